@@ -4,6 +4,7 @@
 #include "cli/input.hpp"
 #include "cli/output.hpp"
 #include "cli/run_exports.hpp"
+#include "cli/run_story.hpp"
 #include "harness/determinism.hpp"
 #include "harness/exercise.hpp"
 #include "harness/explore_store.hpp"
@@ -153,12 +154,24 @@ std::optional<harness::Explanation> why_violated(const scenario::Scenario& scena
     if (options.keep_messages) return harness::explain(outcome, settings, *violation);
     harness::RunOptions with_messages = options;
     with_messages.keep_messages = true;
+    if (outcome.log.empty()) {
+        if (violation->ordinal > events_explained) return std::nullopt;
+        // What happens soon after a violation can belong to its explanation.
+        with_messages.until = std::min(options.until.value_or(sim::SimTime::never()),
+                                       violation->at + settings.longest_wait());
+    }
     const Outcome full = harness::run(scenario, outcome.seed, with_messages);
     return harness::explain(full, settings, *violation);
 }
 
 std::string why_text(const std::optional<harness::Explanation>& why, const Outcome& outcome,
                      const harness::Paint& paint) {
+    if (const auto* violation = first_violation(outcome);
+        !why && violation != nullptr && violation->ordinal > events_explained)
+        return fmt::format(
+            "The cause is not searched after more than {} events. `{} shrink` looks for a shorter "
+            "run that fails.\n\n",
+            harness::grouped(events_explained), harness::program_name());
     if (!why) return "";
     return fmt::format(
         "{}\n{}\n", paint(Tone::Strong, fmt::format("why {}", properties::code_of(why->property))),
@@ -208,7 +221,15 @@ ExitCode run(const RunArguments& arguments) {
     options.keep_log = true;
     options.keep_messages = arguments.verbose || exports[Export::Html] || exports[Export::Perfetto];
     options.checkpoints = true;
-    Outcome outcome = harness::run(scenario, arguments.seed, options);
+    harness::StoryOptions story;
+    story.verbose = arguments.verbose;
+    story.paint = paint;
+    story.width = harness::width_for(STDOUT_FILENO);
+    auto told = run_with_story(
+        scenario, arguments.seed, options, story,
+        options.keep_messages || exports[Export::Events] || exports[Export::History]);
+    if (!told) return bad_input(told.error());
+    Outcome& outcome = told.value().outcome;
     if (outcome.end == End::OutOfTime)
         outcome.end_detail +=
             harness::StopSignals::caught() ? ", by a signal" : ", when the budget was used up";
@@ -247,12 +268,7 @@ ExitCode run(const RunArguments& arguments) {
         else
             fmt::print("  drawn from the seed: {} values and faults (--verbose lists them)\n",
                        outcome.resolved_lines.size());
-        harness::StoryOptions story;
-        story.verbose = arguments.verbose;
-        story.paint = paint;
-        story.width = harness::width_for(STDOUT_FILENO);
-        fmt::print("\n{}\n{}{}  reproduce  {}\n  {}\n",
-                   harness::tell_story(outcome, resolved.plan, story),
+        fmt::print("\n{}\n{}{}  reproduce  {}\n  {}\n", told.value().story,
                    why_text(why, outcome, paint),
                    harness::verdict_text(outcome, demands,
                                          harness::printing_for(STDOUT_FILENO, arguments.verbose)),

@@ -1,6 +1,6 @@
 #include "repro/story.hpp"
 
-#include "repro/storyteller.hpp"
+#include "repro/story_writer.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -24,32 +24,6 @@ std::vector<Violation> violations_of(const Outcome& outcome) {
         return std::tie(a.at, a.ordinal, a.id) < std::tie(b.at, b.ordinal, b.id);
     });
     return all;
-}
-
-std::vector<StoryLine> lines_of(const Outcome& outcome, const sim::FaultPlan& plan, bool raw_too) {
-    Storyteller teller(outcome, plan);
-    const auto violations = violations_of(outcome);
-    auto next = violations.begin();
-    for (const LoggedEvent& logged : outcome.log) {
-        // A violation comes after all events of its instant, because its evidence mentions them.
-        for (; next != violations.end() && next->at < logged.at; ++next) teller.violation(*next);
-        teller.hear(logged, raw_too);
-    }
-    for (; next != violations.end(); ++next) teller.violation(*next);
-    return teller.lines();
-}
-
-/// Selects the important lines, and `context` ordinary lines before and after each.
-std::vector<bool> shown_lines(const std::vector<StoryLine>& lines, std::size_t context) {
-    std::vector<bool> shown(lines.size(), false);
-    for (std::size_t i = 0; i < lines.size(); ++i) {
-        if (lines[i].weight != Weight::Important) continue;
-        const std::size_t from = i < context ? 0 : i - context;
-        const std::size_t to = std::min(lines.size(), i + context + 1);
-        std::fill(shown.begin() + static_cast<std::ptrdiff_t>(from),
-                  shown.begin() + static_cast<std::ptrdiff_t>(to), true);
-    }
-    return shown;
 }
 
 /// Returns the singular of texts such as "sessions opened" and "recoveries".
@@ -80,41 +54,65 @@ std::string left_out_text(const std::map<std::string_view, std::uint64_t>& left_
 
 }  // namespace
 
-std::string tell_story(const Outcome& outcome, const sim::FaultPlan& plan,
-                       const StoryOptions& options) {
-    const auto lines = lines_of(outcome, plan, options.verbose);
-    const auto shown = options.verbose ? std::vector<bool>(lines.size(), true)
-                                       : shown_lines(lines, options.context);
+StoryWriter::StoryWriter(const Outcome& outcome, const sim::FaultPlan& plan,
+                         const StoryOptions& options)
+    : teller_(outcome, plan), options_(options), violations_(violations_of(outcome)) {}
+
+void StoryWriter::hear(const LoggedEvent& logged) {
+    // A violation comes after all events of its instant, because its evidence mentions them.
+    while (told_ < violations_.size() && violations_[told_].at < logged.at)
+        teller_.violation(violations_[told_++]);
+    teller_.hear(logged, options_.verbose);
+    if (teller_.lines().size() >= 2 * open_lines) select(open_lines);
+}
+
+/// Keeps the important lines, and `context` ordinary lines before and after each.
+void StoryWriter::select(std::size_t open) {
+    for (StoryLine& line : teller_.take_lines(open)) {
+        if (options_.verbose || line.weight == Weight::Important) to_show_ = options_.context + 1;
+        before_.push_back(std::move(line));
+        if (to_show_ > 0) {
+            --to_show_;
+            for (StoryLine& near : before_)
+                shown_.push_back({left_out_text(std::exchange(left_out_, {})), std::move(near)});
+            before_.clear();
+        } else if (before_.size() > options_.context) {
+            ++left_out_[before_.front().counted_as];
+            before_.pop_front();
+        }
+    }
+}
+
+std::string StoryWriter::finish() {
+    while (told_ < violations_.size()) teller_.violation(violations_[told_++]);
+    select(0);
+    for (const StoryLine& line : before_) ++left_out_[line.counted_as];
     std::size_t who_width = 8;
-    for (std::size_t i = 0; i < lines.size(); ++i)
-        if (shown[i]) who_width = std::max(who_width, lines[i].who.size());
+    for (const Shown& shown : shown_) who_width = std::max(who_width, shown.line.who.size());
 
     std::string out;
-    std::map<std::string_view, std::uint64_t> left_out;
-    const auto flush = [&] {
-        if (left_out.empty()) return;
-        const auto text = fmt::format(
-            "{:>10}  {:<{}}  {}", "...", "", who_width,
-            wrapped(left_out_text(left_out), when_width + who_width + 4, options.width));
-        out += options.paint(Tone::Faint, text) + "\n";
-        left_out.clear();
+    const auto print = [&](Tone tone, std::string_view when, std::string_view who,
+                           const std::string& text) {
+        out += options_.paint(
+                   tone, fmt::format("{:>10}  {:<{}}  {}", when, who, who_width,
+                                     wrapped(text, when_width + who_width + 4, options_.width))) +
+               "\n";
     };
-    for (std::size_t i = 0; i < lines.size(); ++i) {
-        const StoryLine& line = lines[i];
-        if (!shown[i]) {
-            ++left_out[line.counted_as];
-            continue;
-        }
-        flush();
+    for (const auto& [left_out, line] : shown_) {
+        if (!left_out.empty()) print(Tone::Faint, "...", "", left_out);
         // The verbose story shows microseconds, to tell close events apart.
-        const auto when = options.verbose ? micros_text(line.at.ns) : seconds_text(line.at.ns);
-        const auto text =
-            fmt::format("{:>10}  {:<{}}  {}", when, line.who, who_width,
-                        wrapped(line.text, when_width + who_width + 4, options.width));
-        out += options.paint(line.tone, text) + "\n";
+        print(line.tone, options_.verbose ? micros_text(line.at.ns) : seconds_text(line.at.ns),
+              line.who, line.text);
     }
-    flush();
+    if (!left_out_.empty()) print(Tone::Faint, "...", "", left_out_text(left_out_));
     return out;
+}
+
+std::string tell_story(const Outcome& outcome, const sim::FaultPlan& plan,
+                       const StoryOptions& options) {
+    StoryWriter writer(outcome, plan, options);
+    for (const LoggedEvent& logged : outcome.log) writer.hear(logged);
+    return writer.finish();
 }
 
 }  // namespace lockstep::harness

@@ -60,7 +60,21 @@ void Storyteller::important(std::string text, Tone tone) {
 
 void Storyteller::promote(FencingToken token) {
     const auto it = grants_.find(token);
-    if (it != grants_.end()) lines_[it->second.line].weight = Weight::Important;
+    if (it != grants_.end() && it->second.line >= taken_)
+        lines_[it->second.line - taken_].weight = Weight::Important;
+}
+
+std::vector<StoryLine> Storyteller::take_lines(std::size_t kept) {
+    const auto end = lines_.end() - static_cast<std::ptrdiff_t>(std::min(kept, lines_.size()));
+    std::vector<StoryLine> taken(std::make_move_iterator(lines_.begin()),
+                                 std::make_move_iterator(end));
+    lines_.erase(lines_.begin(), end);
+    taken_ += taken.size();
+    std::erase_if(grants_, [this](const auto& item) {
+        return item.second.line < taken_ && !beliefs_.contains({item.second.client, item.first});
+    });
+    std::erase_if(held_, [](const auto& item) { return item.second.empty(); });
+    return taken;
 }
 
 std::string Storyteller::client_of(SessionId session) const {
@@ -116,7 +130,7 @@ void Storyteller::tell(const events::SessionOpened& e) {
 void Storyteller::tell(const events::Granted& e) {
     const auto client = sessions_.find(e.session);
     grants_[e.token] = {client != sessions_.end() ? client->second : sim::ProcessId(), e.lock, at_,
-                        lines_.size()};
+                        taken_ + lines_.size()};
     held_[e.session][e.lock] = e.token;
     ordinary("grants", fmt::format("grants {} to {}, token {}", names_.lock(e.lock),
                                    client_of(e.session), e.token.value));
@@ -156,13 +170,14 @@ void Storyteller::tell(const events::SessionEnded& e) {
         ordinary("sessions closed", fmt::format("{} closes its session{}", who, free));
     else
         important(fmt::format("{}'s lease expired{}", who, free));
-    expired_line_ = lines_.size() - 1;
+    expired_line_ = taken_ + lines_.size() - 1;
 }
 /// Corrects the line about the ended session, which says that the lock is free. During a lock
 /// delay, nobody can get the lock.
 void Storyteller::tell(const events::DelayStarted& e) {
+    if (expired_line_ < taken_) return;
     const std::string free = names_.lock(e.lock) + " is free";
-    std::string& said = lines_.at(expired_line_).text;
+    std::string& said = lines_.at(expired_line_ - taken_).text;
     if (const auto at = said.rfind(free); at != std::string::npos)
         said.replace(at, free.size(), names_.lock(e.lock) + " stays blocked for lease.lock_delay");
 }
@@ -177,7 +192,7 @@ void Storyteller::tell(const events::GrantTold& e) {
     const auto grant = grants_.find(e.token);
     // Prefer the grants that servers report. If servers report none, use what clients learn.
     if (grant == grants_.end() || (grant->second.told && grant->second.client != process_)) {
-        grants_[e.token] = {process_, e.lock, at_, lines_.size(), true};
+        grants_[e.token] = {process_, e.lock, at_, taken_ + lines_.size(), true};
         ordinary("grants", fmt::format("learns that it holds {}, token {}", names_.lock(e.lock),
                                        e.token.value));
     } else if (grant != grants_.end() && at_ - grant->second.at > late_notice)

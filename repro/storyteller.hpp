@@ -36,13 +36,15 @@ public:
     /// Adds a line for a violation. Call this after all events up to its time.
     void violation(const properties::Violation& violation);
     const std::vector<StoryLine>& lines() const { return lines_; }
+    /// Removes and returns all lines but the last `kept`. Later events no longer change them.
+    std::vector<StoryLine> take_lines(std::size_t kept);
 
 private:
     struct Grant {
         sim::ProcessId client;
         LockId lock;
         sim::SimTime at;
-        std::size_t line;   ///< index into `lines_`
+        std::size_t line;   ///< number of its line, from 0
         bool told = false;  ///< only the client reported the grant, no server did
     };
     /// A lock that a client believes it holds, and the session that holds the lock.
@@ -108,6 +110,7 @@ private:
     Names names_;
     const bool few_faults_;  ///< if so, the end of each fault is important, too
     std::vector<StoryLine> lines_;
+    std::size_t taken_ = 0;  ///< lines before the first of `lines_`
     sim::SimTime at_{};
     sim::ProcessId process_;
     std::map<SessionId, sim::ProcessId> sessions_;
@@ -117,7 +120,7 @@ private:
     std::map<sim::ProcessId, Store> stores_;
     std::set<sim::ProcessId> paused_;
     std::set<sim::ProcessId> stopped_;
-    std::size_t expired_line_ = 0;  ///< index into `lines_`: the last ended session
+    std::size_t expired_line_ = 0;  ///< number of the line about the last ended session
     bool finishing_ = false;        ///< the run ends: servers restart to check their disks
 };
 

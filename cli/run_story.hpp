@@ -1,0 +1,31 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "harness/run.hpp"
+
+#include "repro/story.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace lockstep::cli {
+
+/// A longer run keeps no log, unless an export needs it.
+inline constexpr std::uint64_t events_logged = 250'000;
+/// The cause of a violation is searched if at most this many events come before it.
+inline constexpr std::uint64_t events_explained = 2'000'000;
+/// Exports of longer runs are refused. Their logs would take several gigabytes.
+inline constexpr std::uint64_t events_exported = 20'000'000;
+
+struct ToldRun {
+    harness::Outcome outcome;  ///< has no log if the run was long and nobody needed the log
+    std::string story;
+};
+
+/// Runs the seed and tells its story. Returns an error if the caller `needs_log`, and the beginning
+/// of the run shows that the log would be too long.
+Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t seed,
+                               const harness::RunOptions& options,
+                               const harness::StoryOptions& story, bool needs_log);
+
+}  // namespace lockstep::cli
