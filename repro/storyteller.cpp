@@ -96,6 +96,7 @@ void Storyteller::tell(const events::SteppedDown& e) {
     const char* why = "it learned of a higher term";
     if (e.reason == events::StepDownReason::QuorumLost) why = "no majority answers it";
     if (e.reason == events::StepDownReason::DiskHangs) why = "its disk does not answer";
+    if (e.reason == events::StepDownReason::CannotCommit) why = "no majority stores its entries";
     important(fmt::format("steps down as leader of term {}: {}", e.term.value, why));
 }
 void Storyteller::tell(const events::Recovered& e) {

@@ -74,6 +74,8 @@ public:
 
     /// Creates the file if it does not exist. Returns false and does nothing if the disk is full.
     bool append(std::string_view file, std::span<const std::byte> bytes);
+    /// Creates a file that is durable at once, as if it had been put there before the run.
+    void install(std::string_view file, std::span<const std::byte> bytes);
     /// The file must exist and have at least `size` bytes.
     void truncate(std::string_view file, std::uint64_t size);
     /// Makes everything durable that was written to the file before this call. Then calls

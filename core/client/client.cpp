@@ -12,8 +12,6 @@ using events::LossReason;
 
 namespace {
 
-constexpr std::size_t renewals_kept = 16;
-
 LocalTime after(LocalTime now, Duration d) {
     const Duration room = LocalTime::never() - std::max(now, LocalTime());
     return d >= room ? LocalTime::never() : now + d;
@@ -31,7 +29,8 @@ Client::Client(Config config, Prng prng)
         config_.hold_max.ns == 0 || shrink(config_.hold_max, config_.drift_bound) > config_.margin,
         "hold_max={} drift_bound={} margin={}", config_.hold_max.ns, config_.drift_bound.value,
         config_.margin.ns);
-    LOCKSTEP_ASSERT(config_.requests_max > 0, "client {}", config_.self.value);
+    LOCKSTEP_ASSERT(config_.requests_max > 0 && config_.renewals_kept > 0, "client {}",
+                    config_.self.value);
     LOCKSTEP_ASSERT(config_.renew_every.ns > 0 && config_.retry_every.ns > 0,
                     "renew_every={} retry_every={}", config_.renew_every.ns,
                     config_.retry_every.ns);
@@ -57,8 +56,11 @@ void Client::step(Input&& input, LocalTime now, Effects& effects) {
 void Client::pass_time(LocalTime now, Effects& effects) {
     pass_holds(now, effects);
     pass_deadline(now, effects);
-    if (opening_ && opening_->sent && now >= deadline_from(opening_->first_sent, config_.ttl))
+    if (opening_ && opening_->sent && now >= deadline_from(opening_->first_sent, config_.ttl)) {
+        // With a short lease, this comes before any retry, so silent() would never act.
+        if (target_heard_ <= opening_->first_sent) try_next_server(now);
         begin_opening(now);  // this session would expire before the client could use it
+    }
     std::erase_if(closing_, [now](const Closing& c) { return now >= c.give_up; });
     if (!session_) return;
     for (Pending& pending : session_->pending)
@@ -69,7 +71,7 @@ void Client::pass_time(LocalTime now, Effects& effects) {
 /// Ends the holds that have reached hold_max. The service ends them by itself a little later, so
 /// the client sends no release.
 void Client::pass_holds(LocalTime now, Effects& effects) {
-    if (!session_ || config_.hold_max.ns == 0) return;
+    if (!session_ || session_->hold_max.ns == 0) return;
     const LocalTime upto = std::min(now, session_->deadline);
     session_->grants.erase_if([&](const auto& item) {
         const auto& [lock, grant] = item;
@@ -232,7 +234,7 @@ void Client::send_opening(LocalTime now, Effects& effects) {
 
 void Client::send_renewal(LocalTime now, Effects& effects) {
     sendings_ = sendings_.next();
-    if (session_->renewals.size() == renewals_kept)
+    if (session_->renewals.size() == config_.renewals_kept)
         session_->renewals.erase(session_->renewals.begin());
     session_->renewals.push_back(Sending{sendings_, now});
     session_->renew_at = retry_at(now);
@@ -276,14 +278,16 @@ LocalTime Client::deadline_from(LocalTime sent, Duration ttl) const {
 }
 
 LocalTime Client::hold_until(const Pending& acquire) const {
-    return config_.hold_max.ns == 0 ? LocalTime::never()
-                                    : deadline_from(acquire.waited_at, config_.hold_max);
+    return session_->hold_max.ns == 0 ? LocalTime::never()
+                                      : deadline_from(acquire.waited_at, session_->hold_max);
 }
 
-/// All requests with a lower seq are finished, so the service may forget its answers to them.
+/// All requests with a lower seq are finished or in a queue, so the service may forget its answers
+/// to them.
 RequestSeq Client::mark() const {
     RequestSeq lowest = session_->last_seq.next();
-    for (const Pending& pending : session_->pending) lowest = std::min(lowest, pending.seq);
+    for (const Pending& pending : session_->pending)
+        if (!pending.queued_after) lowest = std::min(lowest, pending.seq);
     return lowest;
 }
 

@@ -21,14 +21,18 @@ struct Config {
     Ppm drift_bound{10'000};            ///< limit on the difference in rate of any two clocks
     Duration margin = milliseconds(50);
     Duration retry_every = milliseconds(500);  ///< repeat an unanswered request after this time
-    Duration hold_max{};  ///< the service ends each hold after this time; zero: no limit
+    /// The service ends each hold after this time; zero: no limit. Used only if the service does
+    /// not state its own value.
+    Duration hold_max{};
     /// The highest number of open requests in a session. An answered request counts, too, if it is
     /// newer than the oldest open request, because the service still keeps its answer. The default
-    /// is half of what the service keeps, so that the client can always release every lock.
+    /// is half of what the service keeps, so that the client can always release every lock. An
+    /// acquire that waits in a queue does not count as open.
     std::uint64_t requests_max = 500;
     /// The first nonce. Later nonces count up from it. After a restart a client must not use its
     /// old nonces again: the service would treat a new Open request as a copy of an old one.
     std::uint64_t first_nonce = 1;
+    std::size_t renewals_kept = 16;  ///< answers to older renewals are ignored
 };
 
 struct Tick {};
@@ -168,7 +172,8 @@ private:
     struct Grant {
         RequestSeq seq;
         FencingToken token;
-        LocalTime until;  ///< the deadline that hold_max sets
+        LocalTime until;       ///< the deadline that hold_max sets
+        SendingNo told_after;  ///< each later renewal must list the grant
     };
     /// An acquire, cancel or release that has no final answer yet.
     struct Pending {
@@ -182,10 +187,14 @@ private:
         LocalTime send_at;
         bool sent = false;
         LocalTime waited_at{};  ///< Acquire: any grant is made after this time
+        /// The last sending before the client learned that the acquire is queued. Zero until then.
+        SendingNo queued_after{};
     };
     struct Session {
         SessionId id;
-        Duration ttl;  ///< as granted, which may differ from the request
+        Duration ttl;                  ///< as granted, which may differ from the request
+        Duration hold_max;             ///< zero: no limit
+        bool hold_max_stated = false;  ///< it comes from the service
         LocalTime deadline;
         RequestSeq last_seq;
         LocalTime renew_at;             ///< when to send the next renewal
@@ -235,6 +244,7 @@ private:
                  Effects& effects);
     void finish_acquire(const Pending& pending, events::AcquireOutcome outcome, FencingToken token,
                         Effects& effects);
+    void notice_ended_holds(const wire::KeepAliveReply& reply, LocalTime now, Effects& effects);
     LocalTime* send_at_of(const wire::Busy& reply);
     void session_over(Effects& effects);
     void lose_grant(LockId lock, FencingToken token, events::LossReason reason, Effects& effects);

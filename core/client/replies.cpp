@@ -103,6 +103,9 @@ void Client::on(NodeId from, const wire::OpenReply& reply, LocalTime now, Effect
     Session session;
     session.id = reply.session;
     session.ttl = reply.ttl;
+    session.hold_max_stated = reply.hold_max.ns > 0;
+    if (reply.hold_max != Duration::max())
+        session.hold_max = session.hold_max_stated ? reply.hold_max : config_.hold_max;
     session.deadline = deadline;
     session.renew_at = renewal_after(opening_->first_sent, reply.ttl);
     session_ = std::move(session);
@@ -140,6 +143,26 @@ void Client::on(NodeId from, const wire::KeepAliveReply& reply, LocalTime now, E
         if (open != nullptr && open->kind == Pending::Kind::Acquire)
             granted(*open, grant.lock, grant.token, now, effects);
     }
+    if (session_->hold_max_stated && session_->hold_max.ns > 0)
+        notice_ended_holds(reply, now, effects);
+}
+
+/// The answer to a renewal lists all grants and waits. If one is missing that the client knew of
+/// before it sent the renewal, the service has ended that hold.
+void Client::notice_ended_holds(const wire::KeepAliveReply& reply, LocalTime now,
+                                Effects& effects) {
+    session_->grants.erase_if([&](const auto& item) {
+        const auto& [lock, grant] = item;
+        if (reply.sending <= grant.told_after ||
+            std::ranges::count(reply.grants, grant.seq, &wire::HeldGrant::seq) > 0)
+            return false;
+        lose_grant(lock, grant.token, LossReason::HoldEnded, effects);
+        return true;
+    });
+    for (Pending& open : session_->pending)
+        if (open.queued && reply.sending > open.queued_after &&
+            std::ranges::count(reply.waits, open.seq) == 0)
+            time_out(open, now, effects);
 }
 
 void Client::on(NodeId from, const wire::RequestReply& reply, LocalTime now, Effects& effects) {
@@ -162,7 +185,7 @@ void Client::on(NodeId from, const wire::RequestReply& reply, LocalTime now, Eff
         return;
     }
     Pending* open = pending(reply.seq);
-    if (open == nullptr || reply.status == AnswerStatus::Stale) return;
+    if (open == nullptr || (reply.status == AnswerStatus::Stale && !open->queued_after)) return;
     switch (open->kind) {
         case Pending::Kind::Acquire:
             if (reply.operation == Operation::Acquire) on_acquire(*open, reply, now, effects);
@@ -193,6 +216,7 @@ void Client::on_acquire(Pending& open, const wire::RequestReply& reply, LocalTim
             return;
         case AnswerStatus::Queued:
             open.queued = true;
+            open.queued_after = sendings_;
             open.send_at = LocalTime::never();
             return;
         case AnswerStatus::Held:
@@ -207,10 +231,13 @@ void Client::on_acquire(Pending& open, const wire::RequestReply& reply, LocalTim
         case AnswerStatus::LimitReached:
             refused(AcquireOutcome::LimitReached);
             return;
+        case AnswerStatus::Stale:  // it was granted, and the hold ended before the client knew
+            time_out(open, now, effects);
+            return;
         case AnswerStatus::Ok:
         case AnswerStatus::Cancelled:  // this client did not cancel it and still waits
         case AnswerStatus::NotHeld:
-        case AnswerStatus::Stale:
+
         case AnswerStatus::SessionOver:
             return;
     }
@@ -228,9 +255,9 @@ void Client::granted(Pending& open, LockId lock, FencingToken token, LocalTime n
     // The service has already ended this client's previous hold of the lock, and the client had not
     // noticed.
     const Grant* last = session_->grants.find(open.lock);
-    if (config_.hold_max.ns > 0 && last != nullptr && last->token != token)
+    if (session_->hold_max.ns > 0 && last != nullptr && last->token != token)
         lose_grant(lock, last->token, LossReason::HoldEnded, effects);
-    session_->grants[open.lock] = Grant{open.seq, token, until};
+    session_->grants[open.lock] = Grant{open.seq, token, until, sendings_};
     effects.events.emplace_back(events::GrantTold{open.lock, session_->id, open.seq, token,
                                                   std::min(session_->deadline, until)});
     finish_acquire(open, AcquireOutcome::Granted, token, effects);

@@ -36,7 +36,8 @@ std::size_t kind_of(std::string_view name) {
 }
 
 std::string_view to_string(StepDownReason v) {
-    return pick(v, std::array<std::string_view, 3>{"higher-term", "quorum-lost", "disk-hangs"});
+    return pick(v, std::array<std::string_view, 4>{"higher-term", "quorum-lost", "disk-hangs",
+                                                   "cannot-commit"});
 }
 std::string_view to_string(EndReason v) {
     return pick(v, std::array<std::string_view, 2>{"expired", "closed"});

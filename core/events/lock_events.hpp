@@ -311,10 +311,12 @@ struct LimitMet {
     Limit limit;
     Operation operation;
     NodeId client;
+    SessionId session{};  ///< that the request names, if any
     void visit(auto&& f) const {
         f("limit", limit);
         f("operation", operation);
         f("client", client);
+        f("session", session);
     }
 };
 

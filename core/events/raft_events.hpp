@@ -7,7 +7,7 @@
 /// digests and printers.
 namespace lockstep::events {
 
-enum class StepDownReason : std::uint8_t { HigherTerm, QuorumLost, DiskHangs };
+enum class StepDownReason : std::uint8_t { HigherTerm, QuorumLost, DiskHangs, CannotCommit };
 
 /// The replica won an election. Its log ends at `last_index`, and `last_hash` is the hash of the
 /// log up to there.

@@ -11,6 +11,7 @@ void fields(wire::Is<Open> auto& m, auto&& f) {
     f("nonce", m.nonce);
     f("ttl", m.ttl);
     f("client", m.client);
+    f("hold_max", m.hold_max);
 }
 void fields(wire::Is<Expire> auto& m, auto&& f) {
     f("session", m.session);
@@ -26,6 +27,17 @@ void fields(wire::Is<EndDelay> auto& m, auto&& f) {
     f("lock", m.lock);
     f("token", m.token);
     f("term", m.term);
+}
+void fields(wire::Is<Limits> auto& m, auto&& f) {
+    f("sessions", m.sessions);
+    f("locks_per_session", m.locks_per_session);
+    f("requests_per_session", m.requests_per_session);
+    f("waiters", m.waiters);
+    f("ended_nonces", m.ended_nonces);
+    f("idle_clients", m.idle_clients);
+}
+void fields(wire::Is<Configure> auto& m, auto&& f) {
+    fields(m.limits, f);
 }
 void fields(wire::Is<ClearCheckpoint> auto& m, auto&& f) {
     f("session", m.session);
@@ -80,9 +92,20 @@ struct Name {
     std::string_view operator()(const EndDelay&) const { return "end-delay"; }
     std::string_view operator()(const Checkpoint&) const { return "checkpoint"; }
     std::string_view operator()(const ClearCheckpoint&) const { return "clear-checkpoint"; }
+    std::string_view operator()(const Configure&) const { return "configure"; }
 };
 
 }  // namespace
+
+void encode_limits(const Limits& limits, Writer& out) {
+    write(limits, out);
+}
+
+Limits decode_limits(Reader& in) {
+    Limits limits;
+    read(in, limits);
+    return limits;
+}
 
 Blob encode(const Command& command) {
     Writer out;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/blob.hpp"
+#include "core/base/codec.hpp"
 #include "core/wire/messages.hpp"
 
 #include <span>
@@ -17,6 +18,7 @@ struct Open {
     Nonce nonce;
     Duration ttl;
     NodeId client;
+    Duration hold_max{};  ///< for all grants of this session; zero: no limit
 };
 
 // These client requests go into the log unchanged.
@@ -67,8 +69,28 @@ struct ClearCheckpoint {
     SessionId session;
 };
 
+/// A request that exceeds one of these limits is refused. The state of the table depends on them,
+/// so they change only through the log (Configure).
+struct Limits {
+    std::uint64_t sessions = 10'000;
+    std::uint64_t locks_per_session = 1'000;     ///< locks that the session holds or waits for
+    std::uint64_t requests_per_session = 1'000;  ///< acquires of one session that are remembered
+    std::uint64_t waiters = 10'000;              ///< of one lock
+    std::uint64_t ended_nonces = 32;             ///< remembered for each client
+    std::uint64_t idle_clients = 1'000;          ///< clients without a session that are remembered
+};
+
+/// These limits apply to all later entries. Each leader begins its term with this command. Lower
+/// limits take nothing away that a session already has.
+struct Configure {
+    Limits limits;
+};
+/// For commands and snapshots.
+void encode_limits(const Limits& limits, Writer& out);
+Limits decode_limits(Reader& in);
+
 using Command = std::variant<Open, Close, Acquire, Cancel, Release, Expire, EndHold, EndDelay,
-                             Checkpoint, ClearCheckpoint>;
+                             Checkpoint, ClearCheckpoint, Configure>;
 
 /// Call it once for each entry, when the entry is proposed. The log, the messages and the disk
 /// share the bytes.

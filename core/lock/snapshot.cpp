@@ -12,12 +12,15 @@ using events::Operation;
 
 void Table::encode(Writer& out) const {
     out.id(applied_);
+    out.boolean(configured_);
+    if (configured_) encode_limits(limits_, out);
     out.varint(sessions_.size());
     for (const auto& [id, session] : sessions_) {
         out.id(id);
         out.id(session.client);
         out.id(session.nonce);
         out.duration(session.ttl);
+        out.duration(session.hold_max);
         out.id(session.mark);
         out.boolean(session.checkpoint.has_value());
         if (session.checkpoint) out.duration(*session.checkpoint);
@@ -64,6 +67,7 @@ std::optional<Table> Table::decode(std::span<const std::byte> bytes, Limits limi
     Reader in(bytes);
     Table table(limits);
     table.applied_ = in.id<LogIndex>();
+    if (in.boolean()) table.set_limits(decode_limits(in));
     if (!table.decode_sessions(in) || !table.decode_locks(in) || !table.decode_ended(in) ||
         !in.done() || !table.kept_agree())
         return std::nullopt;
@@ -80,6 +84,7 @@ bool Table::decode_sessions(Reader& in) {
         session.client = in.id<NodeId>();
         session.nonce = in.id<Nonce>();
         session.ttl = in.duration();
+        session.hold_max = in.duration();
         session.mark = in.id<RequestSeq>();
         if (in.boolean()) session.checkpoint = in.duration();
         if (session.checkpoint.value_or(Duration()).ns < 0) return false;
@@ -190,7 +195,7 @@ bool Table::decode_ended(Reader& in) {
         const auto id = in.id<NodeId>();
         const std::size_t count = in.count();
         if (in.failed() || (!first && id <= last)) return false;
-        if (count == 0 || count > ended_nonces_kept) return false;
+        if (count == 0) return false;
         first = false;
         last = id;
         Client& client = clients_[id];

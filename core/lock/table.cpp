@@ -55,6 +55,7 @@ void Table::on(const Open& c, Outcome& out) {
     session.client = c.client;
     session.nonce = c.nonce;
     session.ttl = c.ttl;
+    session.hold_max = c.hold_max;
     sum_ += hash_of(id, session);
     Client& client = clients_[c.client];
     if (client.live.empty() && !client.ended.empty()) idle_.erase(client.ended.back().at);
@@ -82,7 +83,9 @@ void Table::on(const Acquire& c, Outcome& out) {
     out.answer.operation = Operation::Acquire;
     out.answer.lock = c.lock;
     Session* session = session_asked(c.session, c.seq, c.mark, out);
-    if (session == nullptr || !room_for_acquire(*session, c.seq, out)) return;
+    if (session == nullptr) return;
+    if (c.seq < session->mark) return answer_below_mark(*session, out);
+    if (!room_for_acquire(*session, c.seq, out)) return;
     // A repeat, or an acquire whose cancel overtook it, changes nothing.
     if (!session->kept.contains(c.seq)) acquire_new(c, *session, out);
     answer_kept(*session->kept.find(c.seq), out);
@@ -92,7 +95,9 @@ void Table::on(const Cancel& c, Outcome& out) {
     out.answer.operation = Operation::Cancel;
     out.answer.lock = c.lock;
     Session* session = session_asked(c.session, c.seq, c.mark, out);
-    if (session == nullptr || !room_for_acquire(*session, c.seq, out)) return;
+    if (session == nullptr) return;
+    if (c.seq < session->mark) return cancel_below_mark(c, *session, out);
+    if (!room_for_acquire(*session, c.seq, out)) return;
     if (const Kept* kept = session->kept.find(c.seq)) {
         cancel_kept(c, *session, *kept, out);
     } else {
@@ -108,7 +113,9 @@ void Table::on(const Release& c, Outcome& out) {
     out.answer.lock = c.lock;
     Session* session = session_asked(c.session, c.seq, c.mark, out);
     if (session == nullptr) return;
-    if (const Kept* kept = session->kept.find(c.seq))
+    if (c.seq < session->mark)
+        out.answer.status = AnswerStatus::Stale;
+    else if (const Kept* kept = session->kept.find(c.seq))
         answer_kept(*kept, out);
     else
         release_new(c, *session, out);
@@ -155,6 +162,26 @@ void Table::on(const ClearCheckpoint& c, Outcome& out) {
     if (!session->checkpoint) return;
     set_checkpoint(c.session, *session, std::nullopt);
     out.events.push_back(events::CheckpointCleared{c.session, applied_});
+}
+
+void Table::on(const Configure& c, Outcome&) {
+    set_limits(c.limits);
+}
+
+SessionId Table::opened_by(NodeId id, Nonce nonce) const {
+    const Client* client = clients_.find(id);
+    const SessionId* session = client == nullptr ? nullptr : client->live.find(nonce);
+    return session == nullptr ? SessionId() : *session;
+}
+
+Duration Table::ttl_of(SessionId id) const {
+    const Session* session = sessions_.find(id);
+    return session == nullptr ? Duration() : session->ttl;
+}
+
+Duration Table::hold_max_of(SessionId id) const {
+    const Session* session = sessions_.find(id);
+    return session == nullptr ? Duration() : session->hold_max;
 }
 
 void Table::grants(SessionId id, std::vector<wire::HeldGrant>& out) const {

@@ -2,6 +2,7 @@
 
 #include "core/base/codec.hpp"
 #include "core/base/flat_map.hpp"
+#include "core/base/tree_map.hpp"
 #include "core/events/event.hpp"
 #include "core/lock/command.hpp"
 #include "core/lock/wait_queue.hpp"
@@ -68,15 +69,6 @@ struct Outcome {
     }
 };
 
-/// A request that exceeds one of these limits is refused. They must be equal on all servers,
-/// because the state of the table depends on them.
-struct Limits {
-    std::uint64_t sessions = 10'000;
-    std::uint64_t locks_per_session = 1'000;     ///< locks that the session holds or waits for
-    std::uint64_t requests_per_session = 1'000;  ///< acquires of one session that are remembered
-    std::uint64_t waiters = 10'000;              ///< of one lock
-};
-
 /// The replicated state machine: sessions, their requests, and the locks that they hold or wait
 /// for. Its state depends on the log entries alone: equal logs give equal tables, hashes and
 /// outcomes.
@@ -84,11 +76,13 @@ struct Limits {
 /// Requests. (session, seq) identifies a request, which takes effect at most once. The table keeps
 /// the answer until the client's mark passes the request. A repeated request changes nothing and
 /// reports no events. It gets the current answer. The answer to an acquire can change: from Queued
-/// to Granted, and from either to Cancelled, which is final.
+/// to Granted, and from either to Cancelled, which is final. The mark may pass an acquire that
+/// still waits. Such an acquire is answered and can be cancelled for as long as it waits or holds
+/// its lock. After that it is Stale.
 ///
 /// Open requests. (client, nonce) identifies an Open request, so a repeated one gets the same
-/// session. The table also remembers the nonces of ended sessions: the last `ended_nonces_kept` of
-/// each client. It remembers at most `idle_clients_kept` clients without a session, and forgets
+/// session. The table also remembers the nonces of ended sessions: the last `ended_nonces` of
+/// each client. It remembers at most `idle_clients` clients without a session, and forgets
 /// first the client that has been without a session for longest. If a copy of an Open request
 /// arrives after its nonce was forgotten, it opens a session that the client does not know. Nobody
 /// renews that session, so it expires.
@@ -112,9 +106,10 @@ struct Limits {
 /// what the sessions have, not on how many locks were ever used.
 class Table {
 public:
-    static constexpr std::size_t ended_nonces_kept = 32;
-    static constexpr std::size_t idle_clients_kept = 1'000;
+    static constexpr std::size_t ended_nonces_kept = Limits().ended_nonces;
+    static constexpr std::size_t idle_clients_kept = Limits().idle_clients;
 
+    /// `limits` apply until the first Configure entry.
     explicit Table(Limits limits = {}) : limits_(limits) {}
 
     /// Applies the entry at `index`, which must be the next one.
@@ -132,6 +127,11 @@ public:
         const Session* found = sessions_.find(session);
         return found != nullptr && found->client == client;
     }
+    /// The live session that this Open request made, or zero.
+    SessionId opened_by(NodeId client, Nonce nonce) const;
+    /// These two return zero if the session is over. A hold_max of zero means no limit.
+    Duration ttl_of(SessionId session) const;
+    Duration hold_max_of(SessionId session) const;
     std::size_t session_count() const { return sessions_.size(); }
     /// Appends the grants that the session holds, in the order of the locks. Appends nothing if the
     /// session is over.
@@ -186,12 +186,13 @@ private:
         NodeId client;
         Nonce nonce;
         Duration ttl;
+        Duration hold_max;
         RequestSeq mark{1};
         std::optional<Duration> checkpoint;  ///< remaining time of the lease
         FlatMap<RequestSeq, Kept> kept;
         // Copied from `locks_` for quick access. Not part of the hash or the snapshot.
-        FlatMap<LockId, Grant> grants;
-        FlatMap<LockId, Wait> waits;
+        TreeMap<LockId, Grant> grants;
+        TreeMap<LockId, Wait> waits;
     };
     /// A lock that is held or delayed. A delayed lock has no holder, and its token is that of the
     /// previous grant.
@@ -207,7 +208,7 @@ private:
         LogIndex at;
     };
     struct Client {
-        FlatMap<Nonce, SessionId> live;  // copied from `sessions_`
+        TreeMap<Nonce, SessionId> live;  // copied from `sessions_`
         std::vector<Ended> ended;        // oldest first
     };
 
@@ -222,6 +223,7 @@ private:
     void on(const EndDelay&, Outcome&);
     void on(const Checkpoint&, Outcome&);
     void on(const ClearCheckpoint&, Outcome&);
+    void on(const Configure&, Outcome&);
 
     // The steps that these functions use (transitions.cpp).
     Session* session_asked(SessionId id, RequestSeq seq, RequestSeq mark, Outcome& out);
@@ -242,6 +244,9 @@ private:
                      Outcome& out);
     void set_checkpoint(SessionId id, Session& session, std::optional<Duration> checkpoint);
     void remember_ended(NodeId client, Nonce nonce);
+    void set_limits(const Limits& limits);
+    void answer_below_mark(const Session& session, Outcome& out) const;
+    void cancel_below_mark(const Cancel& c, Session& session, Outcome& out);
 
     // Hashes of the parts of the state. The state's hash contains their sum (table_hash.cpp).
     static std::uint64_t hash_of(SessionId id, const Session& session);
@@ -249,6 +254,7 @@ private:
     static std::uint64_t hash_of(LockId id, const Lock& lock);
     static std::uint64_t hash_of(LockId id, const Waiter& waiter);
     static std::uint64_t hash_of(NodeId client, const Ended& ended);
+    static std::uint64_t hash_of(const Limits& limits);
 
     // Snapshots (snapshot.cpp).
     bool decode_sessions(Reader& in);
@@ -260,11 +266,12 @@ private:
     bool kept_agree() const;
 
     Limits limits_;
+    bool configured_ = false;  ///< `limits_` come from the log, and are part of the state
     LogIndex applied_;
     std::uint64_t sum_ = 0;
-    FlatMap<SessionId, Session> sessions_;
-    FlatMap<LockId, Lock> locks_;
-    FlatMap<NodeId, Client> clients_;
+    TreeMap<SessionId, Session> sessions_;
+    TreeMap<LockId, Lock> locks_;
+    TreeMap<NodeId, Client> clients_;
     /// Clients without a session. The key is the index at which the client's last session ended.
     std::map<LogIndex, NodeId> idle_;
 };

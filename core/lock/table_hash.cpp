@@ -8,7 +8,14 @@ namespace lockstep::lock {
 namespace {
 
 /// Hashed with each part, so that parts of different kinds have different hashes.
-enum PartKind : std::uint64_t { SessionPart = 1, KeptPart, LockPart, WaiterPart, EndedPart };
+enum PartKind : std::uint64_t {
+    SessionPart = 1,
+    KeptPart,
+    LockPart,
+    WaiterPart,
+    EndedPart,
+    LimitsPart
+};
 
 }  // namespace
 
@@ -18,8 +25,8 @@ std::uint64_t Table::state_hash() const {
 
 std::uint64_t Table::hash_of(SessionId id, const Session& session) {
     return hash_words(SessionPart, id.value, session.client.value, session.nonce.value,
-                      session.ttl.ns, session.mark.value, session.checkpoint.has_value(),
-                      session.checkpoint.value_or(Duration()).ns);
+                      session.ttl.ns, session.hold_max.ns, session.mark.value,
+                      session.checkpoint.has_value(), session.checkpoint.value_or(Duration()).ns);
 }
 
 std::uint64_t Table::hash_of(SessionId id, RequestSeq seq, const Kept& kept) {
@@ -35,6 +42,12 @@ std::uint64_t Table::hash_of(LockId id, const Lock& lock) {
 std::uint64_t Table::hash_of(LockId id, const Waiter& waiter) {
     return hash_words(WaiterPart, id.value, waiter.session.value, waiter.seq.value,
                       waiter.since.value);
+}
+
+std::uint64_t Table::hash_of(const Limits& limits) {
+    return hash_words(LimitsPart, limits.sessions, limits.locks_per_session,
+                      limits.requests_per_session, limits.waiters, limits.ended_nonces,
+                      limits.idle_clients);
 }
 
 std::uint64_t Table::hash_of(NodeId client, const Ended& ended) {

@@ -12,8 +12,7 @@ using events::CancelEffect;
 using events::Operation;
 using events::RefusalReason;
 
-/// Returns the session if the request is still valid. Otherwise answers SessionOver or Stale and
-/// returns nullptr.
+/// Returns the session if it is live. Otherwise answers SessionOver and returns nullptr.
 Table::Session* Table::session_asked(SessionId id, RequestSeq seq, RequestSeq mark, Outcome& out) {
     out.answer.session = id;
     out.answer.seq = seq;
@@ -23,23 +22,42 @@ Table::Session* Table::session_asked(SessionId id, RequestSeq seq, RequestSeq ma
         return nullptr;
     }
     raise_mark(id, *session, mark);
-    if (seq < session->mark) {
-        out.answer.status = AnswerStatus::Stale;
-        return nullptr;
-    }
     return session;
 }
 
-/// True if the table has an answer for `seq`, or room for one. Releases need no such check: a
-/// session cannot make more of them than it has locks.
+/// No answer is kept for the acquire in `out`, but it may still wait or hold its lock.
+void Table::answer_below_mark(const Session& session, Outcome& out) const {
+    const Wait* wait = session.waits.find(out.answer.lock);
+    const Grant* held = session.grants.find(out.answer.lock);
+    if (wait != nullptr && wait->seq == out.answer.seq) {
+        out.answer.status = AnswerStatus::Queued;
+    } else if (held != nullptr && held->seq == out.answer.seq) {
+        out.answer.status = AnswerStatus::Granted;
+        out.answer.token = held->token;
+    } else {
+        out.answer.status = AnswerStatus::Stale;
+    }
+}
+
+void Table::cancel_below_mark(const Cancel& c, Session& session, Outcome& out) {
+    answer_below_mark(session, out);
+    if (out.answer.status == AnswerStatus::Stale) return;
+    cancel_kept(c, session, {Operation::Acquire, out.answer.status, c.lock}, out);
+    answer_kept({Operation::Acquire, AnswerStatus::Cancelled, c.lock}, out);
+}
+
+/// True if the table has an answer for `seq`, or room for one. Releases are never refused. Each
+/// needs a grant, so refusing acquires also bounds the kept answers to releases.
 bool Table::room_for_acquire(const Session& session, RequestSeq seq, Outcome& out) const {
     const auto is_acquire = [](const auto& item) {
         return item.second.operation == Operation::Acquire;
     };
-    if (session.kept.size() < limits_.requests_per_session || session.kept.contains(seq) ||
-        static_cast<std::uint64_t>(std::ranges::count_if(session.kept, is_acquire)) <
-            limits_.requests_per_session)
-        return true;
+    const std::uint64_t most = limits_.requests_per_session;
+    if (session.kept.size() < most || session.kept.contains(seq)) return true;
+    const auto acquires =
+        static_cast<std::uint64_t>(std::ranges::count_if(session.kept, is_acquire));
+    const std::uint64_t releases = session.kept.size() - acquires;
+    if (acquires < most && releases / 2 < std::max(most, limits_.locks_per_session)) return true;
     out.answer.status = AnswerStatus::LimitReached;
     out.limit = events::Limit::RequestsPerSession;
     return false;
@@ -65,6 +83,7 @@ void Table::answer_kept(const Kept& kept, Outcome& out) {
 }
 
 void Table::set_kept(SessionId id, Session& session, RequestSeq seq, const Kept& kept) {
+    if (seq < session.mark) return;
     if (const Kept* before = session.kept.find(seq)) sum_ -= hash_of(id, seq, *before);
     session.kept[seq] = kept;
     sum_ += hash_of(id, seq, kept);
@@ -161,9 +180,7 @@ void Table::grant(LockId id, SessionId holder, RequestSeq seq, Outcome& out) {
     sum_ += hash_of(id, lock);
     session.grants[id] = {seq, token};
     out.granted.push_back({id, token});
-    // If the client has raised its mark past this request, it no longer needs the answer.
-    if (seq >= session.mark)
-        set_kept(holder, session, seq, {Operation::Acquire, AnswerStatus::Granted, id, token});
+    set_kept(holder, session, seq, {Operation::Acquire, AnswerStatus::Granted, id, token});
     out.events.push_back(events::Granted{id, holder, seq, token});
 }
 
@@ -240,7 +257,7 @@ void Table::end_session(SessionId id, Term term, events::EndReason reason, Durat
     sum_ -= hash_of(id, session);
     for (const auto& [seq, kept] : session.kept) sum_ -= hash_of(id, seq, kept);
     remember_ended(session.client, session.nonce);
-    const FlatMap<LockId, Grant> held = std::move(session.grants);
+    const TreeMap<LockId, Grant> held = std::move(session.grants);
     sessions_.erase(id);
     out.ended = id;
     out.events.push_back(events::SessionEnded{id, applied_, term, reason});
@@ -261,7 +278,7 @@ void Table::set_checkpoint(SessionId id, Session& session, std::optional<Duratio
 void Table::remember_ended(NodeId id, Nonce nonce) {
     Client& client = clients_[id];
     client.live.erase(nonce);
-    if (client.ended.size() == ended_nonces_kept) {
+    while (!client.ended.empty() && client.ended.size() >= limits_.ended_nonces) {
         sum_ -= hash_of(id, client.ended.front());
         client.ended.erase(client.ended.begin());
     }
@@ -269,11 +286,19 @@ void Table::remember_ended(NodeId id, Nonce nonce) {
     sum_ += hash_of(id, client.ended.back());
     if (!client.live.empty()) return;
     idle_[applied_] = id;
-    if (idle_.size() <= idle_clients_kept) return;
-    const NodeId longest = idle_.begin()->second;
-    idle_.erase(idle_.begin());
-    for (const Ended& ended : clients_.find(longest)->ended) sum_ -= hash_of(longest, ended);
-    clients_.erase(longest);
+    while (idle_.size() > limits_.idle_clients) {
+        const NodeId longest = idle_.begin()->second;
+        idle_.erase(idle_.begin());
+        for (const Ended& ended : clients_.find(longest)->ended) sum_ -= hash_of(longest, ended);
+        clients_.erase(longest);
+    }
+}
+
+void Table::set_limits(const Limits& limits) {
+    if (configured_) sum_ -= hash_of(limits_);
+    configured_ = true;
+    limits_ = limits;
+    sum_ += hash_of(limits_);
 }
 
 }  // namespace lockstep::lock

@@ -66,8 +66,7 @@ private:
     void left() {
         --waiting_;
         while (first_ < places_.size() && !places_[first_].session) ++first_;
-        static constexpr std::size_t few = 16;
-        if (places_.size() < 2 * waiting_ + few) return;
+        if (places_.size() <= 2 * waiting_) return;
         places_.erase(places_.begin(), places_.begin() + static_cast<std::ptrdiff_t>(first_));
         std::erase_if(places_, [](const Waiter& w) { return !w.session; });
         first_ = 0;

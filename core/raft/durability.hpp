@@ -40,6 +40,7 @@ public:
         LOCKSTEP_ASSERT(id <= newest_, "id={} newest={}", id.value, newest_.value);
         if (id <= acknowledged_) return;
         acknowledged_ = id;
+        latency_ = now - silent_since_;
         silent_since_ = now;
         auto it = pending_.begin();
         for (; it != pending_.end() && it->id <= id; ++it) {
@@ -51,6 +52,8 @@ public:
 
     bool done(PersistId id) const { return id <= acknowledged_; }
     PersistId acknowledged() const { return acknowledged_; }
+    /// How long the disk needed for its last answer.
+    Duration latency() const { return latency_; }
     /// The log in memory is durable up to here.
     LogIndex durable_index() const { return durable_index_; }
     /// Returns the request that makes the log durable up to `index`, or zero if it is durable
@@ -85,6 +88,7 @@ private:
     LogIndex durable_index_;
     /// Time of the disk's last answer, or of the first request after all others were answered.
     LocalTime silent_since_;
+    Duration latency_;
 };
 
 }  // namespace lockstep::raft

@@ -27,7 +27,7 @@ void Replica::campaign(Step& s) {
 void Replica::become_candidate(Step& s) {
     set_hard(HardState{term().next(), config_.self}, s);
     const Duration timeout = draw_timeout();
-    role_ = Candidate{MemberSet(), s.now + timeout};
+    role_ = Candidate{MemberSet(), s.now + timeout, timeout};
     ask_for_votes(false, s);
 }
 
@@ -48,6 +48,8 @@ void Replica::ask_for_votes(bool pre, Step& s) {
 void Replica::count_own_vote(Step& s) {
     auto& candidate = std::get<Candidate>(role_);
     if (!disk_.done(hard_persist_)) return;
+    // The requests for votes leave only now, and each voter needs a sync of its own.
+    candidate.deadline = s.now + candidate.timeout;
     candidate.granted.add(self_);
     if (candidate.granted.size() >= quorum_of(config_.members.size())) become_leader(s);
 }
@@ -65,6 +67,19 @@ bool Replica::hears_leader(LocalTime now) const {
         role_);
 }
 
+/// A candidate is silent while it stores its own vote. If that takes longer than election timeouts
+/// differ, every server would campaign meanwhile, and no server would win. So a replica that grants
+/// a pre-vote waits for two of its own syncs. It does so once for each term, because the other
+/// server may never become a candidate.
+void Replica::give_way(Term to, LocalTime now) {
+    if (to <= gave_way_in_) return;
+    gave_way_in_ = to;
+    const LocalTime until = now + std::min(disk_.latency() * 2, config_.election_min);
+    std::visit(Overloaded{[](Leader&) {},
+                          [&](auto& role) { role.deadline = std::max(role.deadline, until); }},
+               role_);
+}
+
 void Replica::handle(NodeId from, const VoteRequest& request, Step& s) {
     if (request.term < term() || hears_leader(s.now)) {
         send_when_durable(from, VoteReply{term(), request.pre, false}, PersistId(), s);
@@ -73,6 +88,7 @@ void Replica::handle(NodeId from, const VoteRequest& request, Step& s) {
     const bool complete = log_.is_up_to_date(request.last_index, request.last_term);
     if (request.pre) {
         const bool granted = complete && request.term > term();
+        if (granted) give_way(request.term, s.now);
         send_when_durable(from, VoteReply{granted ? request.term : term(), true, granted},
                           PersistId(), s);
         return;
@@ -102,6 +118,7 @@ void Replica::handle(NodeId from, const VoteReply& reply, Step& s) {
         if (asking->granted.size() >= quorum) become_candidate(s);
     } else if (auto* candidate = std::get_if<Candidate>(&role_)) {
         if (reply.pre || reply.term != term()) return;
+        if (!disk_.done(hard_persist_)) return;  // no vote was requested yet
         candidate->granted.add(*place_of(from));
         if (candidate->granted.size() >= quorum) become_leader(s);
     }
@@ -120,9 +137,10 @@ void Replica::become_leader(Step& s) {
     leader.heartbeat_due = s.now + config_.heartbeat;
     leader.opening = last.next();
     leader.round = 1;
+    leader.advanced_at = s.now;
     // Entries of earlier terms are committed only through this entry, never by counting replicas
     // (§3.6.2).
-    append(Entry{leader.opening, term(), Blob()}, s);
+    append(Entry{leader.opening, term(), config_.opening_command}, s);
     for (Peer& peer : leader.peers) send_log(leader, peer, s);
     count_round(leader, s);
 }

@@ -65,6 +65,7 @@ bool Replica::reconcile(std::span<Entry> entries, Step& s) {
     if (i == entries.size()) return true;
     const LogIndex from = entries[i].index;
     if (from <= commit_) return false;
+    if (entries[i].term < log_.term_at(from.prev())) return false;
     if (from <= log_.last_index()) {
         LOCKSTEP_ASSERT(!leads(), "from={}", from.value);
         open_record(s).truncate_from = from;

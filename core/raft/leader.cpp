@@ -20,6 +20,7 @@ Peer* Replica::answering_peer(NodeId from, Term reply_term, std::uint64_t round,
     if (leader == nullptr || reply_term < term()) return nullptr;
     const auto peer = std::ranges::find(leader->peers, from, &Peer::id);
     LOCKSTEP_ASSERT(peer != leader->peers.end(), "from={}", from.value);
+    if (round > leader->round || peer->before_loss(round)) return nullptr;
     peer->answered(round, leader->round, s.now);
     return &*peer;
 }
@@ -28,6 +29,7 @@ void Replica::handle(NodeId from, const AppendReply& reply, Step& s) {
     Peer* peer = answering_peer(from, reply.term, reply.round, s);
     if (peer == nullptr) return;
     auto& leader = std::get<Leader>(role_);
+    if (!reply.success) peer->lacks_entries_after(reply.index, reply.round);
     if (reply.success)
         agree(leader, *peer, reply.index, s);
     else
@@ -44,13 +46,18 @@ void Replica::handle(NodeId from, const SnapshotReply& reply, Step& s) {
 }
 
 /// The peer's log agrees with this one up to `index`, and is durable up to there. This stays true
-/// for the whole term, however old the reply is.
+/// for the whole term, however old the reply is, unless its disk loses data.
 void Replica::agree(Leader& leader, Peer& peer, LogIndex index, Step& s) {
     if (index > log_.last_index()) return;
     const LogIndex committed = commit_;
     const bool caught_up = peer.match() < commit_;
-    const bool moved = peer.agreed(index, log_.base_index(), s.now);
-    if (moved) commit_by_quorum(leader, s);
+    const bool awaited = peer.match() <= commit_;
+    const bool moved = peer.agreed(index, log_.oldest_index(), s.now);
+    if (moved) {
+        peer.matched_in(leader.round);
+        if (awaited) leader.advanced_at = s.now;
+        commit_by_quorum(leader, s);
+    }
     if (moved && caught_up && commit_ == committed) announce_commit(leader, peer, s);
     if (peer.mode() != Peer::Mode::Snapshot && peer.next() <= log_.last_index())
         send_log(leader, peer, s);
@@ -60,7 +67,7 @@ void Replica::agree(Leader& leader, Peer& peer, LogIndex index, Step& s) {
 void Replica::disagree(Leader& leader, Peer& peer, LogIndex hint, Term hint_term, Step& s) {
     if (peer.mode() == Peer::Mode::Snapshot || hint < peer.match()) return;
     LogIndex first = hint.next();
-    if (hint >= log_.base_index()) {
+    if (hint >= log_.oldest_index()) {
         const LogIndex agreed = log_.last_at_or_below(hint, hint_term);
         // If even the base has a later term, the logs agree only in entries that are in the
         // snapshot. Then `first` is the base, and send_log() sends the snapshot.
@@ -77,7 +84,7 @@ void Replica::send_log(Leader& leader, Peer& peer, Step& s) {
         const bool probes = peer.mode() == Peer::Mode::Probe;
         if (!probes && peer.next() > log_.last_index()) return;
         const LogIndex prev = peer.next().prev();
-        if (prev < log_.base_index()) {
+        if (prev < log_.oldest_index()) {
             send_snapshot(leader, peer, s);
             return;
         }
@@ -97,17 +104,34 @@ void Replica::send_append(const Leader& leader, const Peer& peer, LogIndex prev,
     s.out.send.push_back(
         Send{peer.id(), AppendRequest{term(),
                                       prev,
-                                      log_.covers(prev) ? log_.term_at(prev) : Term(),
+                                      prev >= log_.oldest_index() ? log_.term_at(prev) : Term(),
                                       commit_,
                                       leader.round,
                                       {entries.begin(), entries.end()}}});
 }
 
-void Replica::send_snapshot(Leader& leader, Peer& peer, Step& s) {
+bool Replica::answers(const Peer& peer, LocalTime now) const {
+    return now - peer.heard_at() < config_.election_max;
+}
+
+/// Returns the index after which entries are worth keeping when the log is compacted.
+LogIndex Replica::needed_from(LogIndex compacted, LocalTime now) const {
+    LogIndex from = compacted;
+    if (const auto* leader = std::get_if<Leader>(&role_))
+        for (const Peer& peer : leader->peers)
+            if (answers(peer, now)) from = std::min(from, peer.match());
+    return LogIndex(compacted.value - std::min<std::uint64_t>(compacted.value - from.value,
+                                                              config_.max_tail_entries));
+}
+
+/// A snapshot is large, so it goes only to a peer that answers. Returns false for other peers.
+bool Replica::send_snapshot(Leader& leader, Peer& peer, Step& s) {
+    if (!peer.listens() || !answers(peer, s.now)) return false;
     const LogIndex index = stored_.snapshot.index;
     peer.sent_snapshot(index, s.now);
     s.out.send.push_back(Send{peer.id(), SnapshotRequest{term(), leader.round, stored_.snapshot}});
     s.out.events.emplace_back(events::SnapshotSent{peer.id(), index, term()});
+    return true;
 }
 
 /// Sends an append without entries. If the peer has made no progress for too long, starts again to
@@ -116,8 +140,8 @@ void Replica::send_heartbeat(Leader& leader, Peer& peer, Step& s) {
     peer.repeat_lost(s.now, retransmit_after_, config_.election_min);
     if (peer.mode() == Peer::Mode::Probe) {
         const LogIndex prev = peer.next().prev();
-        if (prev < log_.base_index()) {
-            send_snapshot(leader, peer, s);
+        if (prev < log_.oldest_index()) {
+            if (!send_snapshot(leader, peer, s)) send_append(leader, peer, LogIndex(), {}, s);
             return;
         }
         peer.sent_probe();
@@ -126,7 +150,8 @@ void Replica::send_heartbeat(Leader& leader, Peer& peer, Step& s) {
     }
     // The heartbeat refers to an entry that the peer is known to have. A later entry may still be
     // in flight, and the peer would then report a conflict. Index zero agrees with every log.
-    send_append(leader, peer, log_.covers(peer.match()) ? peer.match() : LogIndex(), {}, s);
+    send_append(leader, peer, peer.match() >= log_.oldest_index() ? peer.match() : LogIndex(), {},
+                s);
 }
 
 void Replica::start_round(Leader& leader, Step& s) {
@@ -159,6 +184,7 @@ void Replica::commit_by_quorum(Leader& leader, Step& s) {
     LOCKSTEP_ASSERT(reached >= leader.opening, "reached={} opening={}", reached.value,
                     leader.opening.value);
     advance_commit(reached, true, s);
+    leader.advanced_at = s.now;
     for (const Peer& peer : leader.peers) announce_commit(leader, peer, s);
     if (!leader.asked.empty()) answer_asked(leader, s);
 }
@@ -199,7 +225,8 @@ void Replica::answer_asked(Leader& leader, Step& s) {
 }
 
 /// Steps down and returns false if no quorum has answered for an election timeout (§6.2), or if
-/// this leader's own disk hangs.
+/// this leader's own disk hangs, or if the peers that answer store nothing. Servers that this
+/// leader does not reach may then form a majority with some of these peers.
 bool Replica::still_leads(Leader& leader, Step& s) {
     using events::StepDownReason;
     QuorumValues<LocalTime> heard;
@@ -207,9 +234,14 @@ bool Replica::still_leads(Leader& leader, Step& s) {
     for (const Peer& peer : leader.peers) heard.add(peer.heard_at());
     const bool alone = s.now - heard.reached() >= config_.election_max;
     const bool hangs = disk_hangs(s.now);
-    if (!alone && !hangs) return true;
+    const bool stuck =
+        commit_ < log_.last_index() && s.now - leader.advanced_at >= config_.election_max * 3;
+    if (!alone && !hangs && !stuck) return true;
     become_follower(term(), NodeId(),
-                    hangs ? StepDownReason::DiskHangs : StepDownReason::QuorumLost, s);
+                    hangs   ? StepDownReason::DiskHangs
+                    : alone ? StepDownReason::QuorumLost
+                            : StepDownReason::CannotCommit,
+                    s);
     return false;
 }
 

@@ -37,6 +37,7 @@ std::size_t Log::offset_of(LogIndex index) const {
 }
 
 Term Log::term_at(LogIndex index) const {
+    if (index < base_index()) return tail_.at(index.value - oldest_index().value).term;
     return index == base_index() ? stored_.snapshot.term : entry_at(index).term;
 }
 
@@ -50,14 +51,17 @@ const Entry& Log::entry_at(LogIndex index) const {
 
 std::span<const Entry> Log::entries_from(LogIndex first, std::size_t limit) const {
     if (first > last_index()) return {};
-    const auto rest = std::span<const Entry>(stored_.entries).subspan(offset_of(first));
+    const auto rest = first <= base_index() && first > oldest_index()
+                          ? std::span(tail_).subspan(first.value - oldest_index().value)
+                          : std::span<const Entry>(stored_.entries).subspan(offset_of(first));
     return rest.first(std::min(limit, rest.size()));
 }
 
 LogIndex Log::last_at_or_below(LogIndex index, Term term) const {
-    LOCKSTEP_ASSERT(index >= base_index(), "index={} base={}", index.value, base_index().value);
+    LOCKSTEP_ASSERT(index >= oldest_index(), "index={} oldest={}", index.value,
+                    oldest_index().value);
     index = std::min(index, last_index());
-    while (index > base_index() && term_at(index) > term) index = index.prev();
+    while (index > oldest_index() && term_at(index) > term) index = index.prev();
     return index;
 }
 
@@ -83,10 +87,19 @@ void Log::truncate(LogIndex from, LogIndex commit) {
 }
 
 void Log::compact(Snapshot snapshot) {
+    const LogIndex index = snapshot.index;
+    compact(std::move(snapshot), index);
+}
+
+void Log::compact(Snapshot snapshot, LogIndex tail_after) {
     LOCKSTEP_ASSERT(has(snapshot.index, snapshot.term), "index={}/{} base={} last={}",
                     snapshot.index.value, snapshot.term.value, base_index().value,
                     last_index().value);
     const auto gone = static_cast<std::ptrdiff_t>(snapshot.index.value - base_index().value);
+    if (tail_.empty()) tail_.push_back({base_index(), stored_.snapshot.term, Blob()});
+    std::erase_if(tail_, [&](const Entry& entry) { return entry.index < tail_after; });
+    for (Entry& entry : std::span(stored_.entries.begin(), stored_.entries.begin() + gone))
+        if (entry.index >= tail_after) tail_.push_back(std::move(entry));
     stored_.entries.erase(stored_.entries.begin(), stored_.entries.begin() + gone);
     hashes_.erase(hashes_.begin(), hashes_.begin() + gone);
     stored_.snapshot = std::move(snapshot);
@@ -97,6 +110,7 @@ void Log::reset(Snapshot snapshot) {
                     stored_.hard.term.value);
     stored_.entries.clear();
     hashes_.clear();
+    tail_.clear();
     stored_.snapshot = std::move(snapshot);
 }
 

@@ -18,6 +18,9 @@ public:
     explicit Log(Stored& stored);
 
     LogIndex base_index() const { return stored_.snapshot.index; }
+    /// The lowest index whose term is known. It is below the base if compact() kept a tail.
+    /// term_at(), last_at_or_below() and entries_from() reach into the tail.
+    LogIndex oldest_index() const { return tail_.empty() ? base_index() : tail_.front().index; }
     LogIndex first_index() const { return base_index().next(); }
     LogIndex last_index() const { return LogIndex(base_index().value + stored_.entries.size()); }
     Term last_term() const { return term_at(last_index()); }
@@ -46,6 +49,8 @@ public:
     void truncate(LogIndex from, LogIndex commit);
     /// Replaces the log up to `snapshot.index` by the snapshot. The log must cover that index.
     void compact(Snapshot snapshot);
+    /// The same, but keeps the entries after `tail_after` in memory, as far as it still has them.
+    void compact(Snapshot snapshot, LogIndex tail_after);
     /// Replaces everything by the snapshot.
     void reset(Snapshot snapshot);
 
@@ -53,6 +58,8 @@ private:
     std::size_t offset_of(LogIndex index) const;
 
     Stored& stored_;
+    /// Entries up to the base, without a gap. The first may lack its command.
+    std::vector<Entry> tail_;
     std::vector<std::uint64_t> hashes_;  ///< the prefix hash at each entry
 };
 

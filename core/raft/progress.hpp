@@ -55,6 +55,21 @@ public:
     LogIndex next() const { return next_; }
     std::uint64_t round_acked() const { return round_acked_; }
     LocalTime heard_at() const { return heard_at_; }
+    /// True if the peer has answered since its last snapshot and since the last reset of its link.
+    bool listens() const { return listens_; }
+
+    /// match() rose while `round` was the newest round.
+    void matched_in(std::uint64_t round) { matched_in_ = round; }
+    /// The peer said in `round` that its log ends at `hint`. If it had acknowledged more before
+    /// that round began, its disk has lost entries, and nothing is known about its log any more.
+    void lacks_entries_after(LogIndex hint, std::uint64_t round) {
+        if (hint >= match_ || round <= matched_in_) return;
+        match_ = LogIndex();
+        lost_in_ = round;
+    }
+    /// True if an answer of this round may acknowledge entries that the peer has lost since.
+    bool before_loss(std::uint64_t round) const { return round < lost_in_; }
+
     bool may_send() const {
         return mode_ == Mode::Probe ? !probing_ : mode_ == Mode::Replicate && !window_.full();
     }
@@ -64,6 +79,7 @@ public:
     void answered(std::uint64_t round, std::uint64_t newest, LocalTime now) {
         if (round > round_acked_ && round <= newest) {
             round_acked_ = round;
+            listens_ = true;
             heard_at_ = now;
         }
     }
@@ -117,6 +133,7 @@ public:
     void sent_snapshot(LogIndex index, LocalTime now) {
         mode_ = Mode::Snapshot;
         snapshot_ = index;
+        listens_ = false;
         moved_at_ = now;
         window_.clear();
     }
@@ -133,6 +150,7 @@ public:
     /// The messages in flight may be lost. The next heartbeat probes the log. An immediate probe
     /// would cause an endless loop, because a peer that is down resets each connection.
     void link_was_reset() {
+        listens_ = false;
         probe_from(match_.next());
         probing_ = true;
     }
@@ -151,6 +169,9 @@ private:
     LogIndex next_;
     LogIndex snapshot_;  ///< in Snapshot: last index of the snapshot in flight
     std::uint64_t round_acked_ = 0;
+    std::uint64_t matched_in_ = 0;
+    std::uint64_t lost_in_ = 0;  ///< the round that last showed a loss of acknowledged entries
+    bool listens_ = false;
     LocalTime heard_at_;
     LocalTime moved_at_;  ///< when match() last rose, or the first append in flight was sent
     InflightWindow window_;

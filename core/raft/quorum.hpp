@@ -23,6 +23,8 @@ constexpr std::size_t quorum_of(std::size_t members) {
 template <class T>
 class QuorumValues {
 public:
+    QuorumValues() {}
+
     void add(T value) {
         LOCKSTEP_ASSERT(size_ < max_members, "size={}", size_);
         // Insertion sort in descending order, which is the fastest for so few members.
@@ -38,7 +40,9 @@ public:
     }
 
 private:
-    std::array<T, max_members> values_;
+    union {  // leaves the values uninitialised, which saves more time than sorting them takes
+        T values_[max_members];
+    };
     std::size_t size_ = 0;
 };
 

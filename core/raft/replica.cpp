@@ -15,6 +15,28 @@ std::size_t place_in(std::span<const NodeId> members, NodeId id) {
     return static_cast<std::size_t>(it - members.begin());
 }
 
+/// No cluster ever counts this far, and counting on from here cannot overflow.
+constexpr std::uint64_t highest_number = std::uint64_t{1} << 62;
+
+// Each returns false for a message that no replica can have sent.
+bool well_formed(const auto& message) {
+    return message.term.value < highest_number;
+}
+bool well_formed(const SnapshotRequest& request) {
+    return request.term.value < highest_number && request.snapshot.index.value < highest_number &&
+           request.snapshot.term && request.snapshot.term <= request.term;
+}
+bool well_formed(const AppendRequest& request) {
+    LogIndex index = request.prev_index;
+    Term term = std::max(request.prev_term, Term(1));
+    for (const Entry& entry : request.entries) {
+        index = index.next();
+        if (entry.index != index || entry.term < term) return false;
+        term = entry.term;
+    }
+    return term <= request.term && request.term.value < highest_number;
+}
+
 }  // namespace
 
 Replica::Replica(Config config, Stored stored, Prng prng, LocalTime now, Effects& effects)
@@ -84,7 +106,11 @@ void Replica::step(Input&& input, LocalTime now, Effects& effects) {
 void Replica::receive(Receive& received, Step& s) {
     const NodeId from = received.from;
     if (from == config_.self || !place_of(from)) return;  // a message from another group
-    std::visit([&](auto& message) { handle(from, message, s); }, received.message);
+    std::visit(
+        [&](auto& message) {
+            if (well_formed(message)) handle(from, message, s);
+        },
+        received.message);
 }
 
 void Replica::tick(Step& s) {
@@ -109,6 +135,7 @@ std::optional<LogIndex> Replica::propose(Blob command, LocalTime now, Effects& e
     auto* leader = std::get_if<Leader>(&role_);
     if (leader == nullptr) return std::nullopt;
     Step s{now, effects};
+    if (commit_ == log_.last_index()) leader->advanced_at = now;
     const LogIndex index = log_.last_index().next();
     append(Entry{index, term(), std::move(command)}, s);
     for (Peer& peer : leader->peers) send_log(*leader, peer, s);
@@ -123,7 +150,8 @@ void Replica::compact(LogIndex index, std::uint64_t state_hash, Blob state, Loca
     if (index <= log_.base_index()) return;
     Step s{now, effects};
     log_.compact(Snapshot{index, log_.term_at(index), log_.prefix_hash_at(index), state_hash,
-                          std::move(state)});
+                          std::move(state)},
+                 needed_from(index, now));
     rewrite_file(s);
     s.out.events.emplace_back(events::Compacted{index});
     finish(s);

@@ -105,6 +105,7 @@ private:
     void count_own_vote(Step& s);
     void ask_for_votes(bool pre, Step& s);
     bool hears_leader(LocalTime now) const;
+    void give_way(Term to, LocalTime now);
     void handle(NodeId from, const VoteRequest& request, Step& s);
     void handle(NodeId from, const VoteReply& reply, Step& s);
 
@@ -125,7 +126,7 @@ private:
     void send_log(Leader& leader, Peer& peer, Step& s);
     void send_append(const Leader& leader, const Peer& peer, LogIndex prev,
                      std::span<const Entry> entries, Step& s);
-    void send_snapshot(Leader& leader, Peer& peer, Step& s);
+    bool send_snapshot(Leader& leader, Peer& peer, Step& s);
     void send_heartbeat(Leader& leader, Peer& peer, Step& s);
     void start_round(Leader& leader, Step& s);
     void count_round(Leader& leader, Step& s);
@@ -134,6 +135,8 @@ private:
     void answer_asked(Leader& leader, Step& s);
     bool still_leads(Leader& leader, Step& s);
     void reset_link(NodeId peer);
+    bool answers(const Peer& peer, LocalTime now) const;
+    LogIndex needed_from(LogIndex compacted, LocalTime now) const;
 
     const Config config_;
     const std::size_t self_;  ///< this replica's place among the members
@@ -148,7 +151,8 @@ private:
     struct {
         Term term;
         std::uint64_t round = 0;
-    } heard_;  ///< the newest heartbeat
+    } heard_;           ///< the newest heartbeat
+    Term gave_way_in_;  ///< the highest term for which give_way() has waited
     LocalTime last_now_;
     bool persist_open_ = false;  ///< this step has a Persist: the last in Effects::persist
     Duration retransmit_after_;

@@ -28,6 +28,7 @@ struct PreCandidate {
 struct Candidate {
     MemberSet granted;  ///< includes its own vote once that is durable
     LocalTime deadline;
+    Duration timeout{};  ///< begins again when its own vote is durable
 };
 
 struct Leader {
@@ -40,10 +41,12 @@ struct Leader {
     };
     std::vector<Peer> peers;
     LocalTime heartbeat_due;
-    LogIndex opening;               ///< index of this term's first entry, a no-op
+    LogIndex opening;               ///< index of this term's first entry
     std::uint64_t round = 0;        ///< last round that was sent
     std::uint64_t round_acked = 0;  ///< last round that a quorum has acknowledged
     std::vector<Asked> asked;       ///< in ascending order of round
+    /// When the next commit last came closer, or nothing was left to commit.
+    LocalTime advanced_at{};
 };
 
 using Role = std::variant<Follower, PreCandidate, Candidate, Leader>;

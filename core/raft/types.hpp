@@ -161,6 +161,11 @@ struct Config {
     /// This costs one more append and its reply for each commit and follower. It is worth it if
     /// clients wait for the answers of followers.
     bool announce_commits = false;
+    /// The command with which a leader begins its term. Empty: a no-op.
+    Blob opening_command{};
+    /// When a leader compacts its log, it keeps up to this many replaced entries in memory, for
+    /// peers that answer but are behind.
+    std::size_t max_tail_entries = 10'000;
 };
 
 // --- from the driver to the replica ------------------------------------------------------------

@@ -17,6 +17,8 @@ enum class Type : std::uint8_t { Changes = 1, Base = 2, Seal = 3 };
 // All four bytes differ, so two matches in a file cannot overlap.
 constexpr std::uint32_t magic = 0x7061f54c;
 constexpr std::size_t header_size = 4 + 4 + 8 + 1;
+constexpr std::string_view no_first_record =
+    "the first record is damaged, or this is not a log file";
 
 std::uint64_t checksum(std::uint32_t length, Type type, std::span<const std::byte> payload) {
     return hash_bytes(payload, hash_words(length, static_cast<std::uint64_t>(type)));
@@ -199,6 +201,14 @@ private:
     bool open_ = false;  ///< a Base was read, but not yet its Seal
 };
 
+/// True if the bytes can be what a crash left of the first append to an empty file.
+bool begins_like_append(std::span<const std::byte> file) {
+    for (std::size_t i = 0; i < std::min(file.size(), sizeof(magic)); ++i)
+        if (file[i] != static_cast<std::byte>(magic >> (8 * i))) return false;
+    return file.size() < header_size ||
+           file[header_size - 1] == static_cast<std::byte>(Type::Changes);
+}
+
 /// Passes the records to `assembler`. Returns everything but the stored state.
 Recovery read(std::span<const std::byte> file, Assembler& assembler) {
     Recovery recovery;
@@ -220,6 +230,7 @@ Recovery read(std::span<const std::byte> file, Assembler& assembler) {
         rest = rest.subspan(record->size);
         recovery.valid_bytes += record->size;
     }
+    if (recovery.valid_bytes == 0 && !begins_like_append(file)) refuse(no_first_record);
     if (!assembler.sealed()) refuse("rewritten file is incomplete: no Seal record");
     if (recovery.torn && durable_according_to(rest.subspan(1)) > recovery.valid_bytes)
         refuse("damaged record in a durable part of the file");
@@ -251,6 +262,11 @@ Recovery recover(std::span<const std::byte> file) {
     Recovery recovery = read(file, assembler);
     if (!recovery.refused) recovery.stored = assembler.finish();
     return recovery;
+}
+
+Recovery recover_created(std::span<const std::byte> file) {
+    if (!record_at(file)) return {{}, 0, false, true, no_first_record};
+    return recover(file);
 }
 
 Promises promises(std::span<const std::byte> file) {

@@ -27,7 +27,7 @@
 ///
 /// If the data of the last sync is damaged, the replica cannot know that it was durable, and
 /// truncates the file. A snapshot cannot be lost in this way, because a rewritten file without its
-/// Seal is refused.
+/// Seal is refused. So is a file that does not begin like a log.
 namespace lockstep::raft::wal {
 
 /// The content of a log file. An empty file belongs to a new replica.
@@ -49,6 +49,9 @@ void encode_file(const HardState& hard, const Snapshot& snapshot, std::span<cons
 
 /// Reads a log file. Accepts any bytes.
 Recovery recover(std::span<const std::byte> file);
+/// The same for a file that was created whole, with encode_file. No crash can empty such a file or
+/// tear its first record, so both are refused. Drivers should create their file in this way.
+Recovery recover_created(std::span<const std::byte> file);
 
 /// What a replica may have promised to others: its vote, and how far its log goes.
 struct Promises {

@@ -2,6 +2,7 @@
 
 #include "core/base/flat_map.hpp"
 #include "core/base/strong.hpp"
+#include "core/base/tree_map.hpp"
 
 #include <algorithm>
 
@@ -40,7 +41,7 @@ private:
         bool covered = false;
         LogIndex last_clear;  ///< newest proposed ClearCheckpoint entry; zero: none
     };
-    FlatMap<SessionId, State> sessions_;
+    TreeMap<SessionId, State> sessions_;
 };
 
 }  // namespace lockstep::server

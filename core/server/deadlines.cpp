@@ -28,8 +28,8 @@ void Server::become_ready(LocalTime now, Effects& effects) {
     table_.for_each_lock([&](const lock::Hold& hold, Duration delay) {
         if (delay.ns > 0)
             lead.delays.start(hold, delay, now);
-        else if (config_.hold_max.ns > 0)
-            lead.holds.start(hold, config_.hold_max, now);
+        else
+            time_hold(hold, now);
     });
     if (config_.checkpoint_every) lead.checkpoint_due = now + *config_.checkpoint_every;
 }
@@ -42,6 +42,7 @@ void Server::follow_outcome(LocalTime now) {
     if (outcome_.ended) {
         lead.leases.end(outcome_.ended);
         lead.coverage.end(outcome_.ended);
+        lead.renewing.erase(outcome_.ended);
         forget_routes(outcome_.ended);
     }
     if (outcome_.cleared) lead.coverage.cleared(outcome_.cleared, table_.applied());
@@ -49,8 +50,12 @@ void Server::follow_outcome(LocalTime now) {
     for (const lock::Hold& hold : outcome_.ended_delays) lead.delays.end(hold);
     for (const lock::Delay& delay : outcome_.delayed)
         lead.delays.start(delay.after, delay.span, now);
-    if (config_.hold_max.ns == 0) return;
-    for (const lock::Hold& hold : outcome_.granted) lead.holds.start(hold, config_.hold_max, now);
+    for (const lock::Hold& hold : outcome_.granted) time_hold(hold, now);
+}
+
+void Server::time_hold(const lock::Hold& hold, LocalTime now) {
+    const Duration hold_max = table_.hold_max_of(table_.holder(hold.lock));
+    if (hold_max.ns > 0) leading_->holds.start(hold, hold_max, now);
 }
 
 /// Proposes the end of each lease, hold and delay that is due on this leader's clock. Writes a

@@ -40,13 +40,29 @@ Naming naming(const wire::Request& request) {
 
 }  // namespace
 
+/// Returns the live session that the request renews, or zero. A repeated Open request renews, too.
+SessionId Server::renewed_by(NodeId from, const wire::Request& request) const {
+    if (const auto* open = std::get_if<wire::Open>(&request))
+        return table_.opened_by(from, open->nonce);
+    const auto* renewal = std::get_if<wire::KeepAlive>(&request);
+    return renewal != nullptr && table_.belongs(renewal->session, from) ? renewal->session
+                                                                        : SessionId();
+}
+
+/// Whatever other clients send, a holder must be able to keep its locks.
+bool Server::admit(NodeId from, const wire::Request& request) {
+    if (leading_->open() < config_.pending) return true;
+    const SessionId session = renewed_by(from, request);
+    return session && leading_->renewing.insert(session).second;
+}
+
 void Server::on_request(NodeId from, const wire::Request& request, LocalTime now,
                         Effects& effects) {
     if (!leading_) {
         not_leader(from, request, effects);
         return;
     }
-    if (leading_->open() >= config_.pending) {
+    if (!admit(from, request)) {
         busy(from, request, events::Limit::Pending, effects);
         return;
     }
@@ -74,9 +90,14 @@ void Server::take(NodeId from, const wire::Request& request, LocalTime received,
     };
     std::visit(Overloaded{
                    [&](const wire::Open& r) {
+                       if (const SessionId known = renewed_by(from, request)) {
+                           effects.events.push_back(
+                               events::RenewalReceived{known, r.sending, from, leading_->term});
+                           return renew(from, request, received, now, effects);
+                       }
                        const Duration ttl = std::clamp(r.ttl, config_.ttl_min, config_.ttl_max);
-                       propose(from, request, received, lock::Open{r.nonce, ttl, from}, now,
-                               effects);
+                       propose(from, request, received,
+                               lock::Open{r.nonce, ttl, from, config_.hold_max}, now, effects);
                    },
                    [&](const wire::KeepAlive&) { renew(from, request, received, now, effects); },
                    [&](const wire::Close& r) { of_session(r); },
@@ -98,7 +119,8 @@ std::optional<LogIndex> Server::propose(NodeId from, const wire::Request& reques
                                         LocalTime now, Effects& effects) {
     const auto index = replica_.propose(lock::encode(command), now, raft_);
     if (index)
-        leading_->proposals.push_back({*index, from, received, request});
+        leading_->proposals.push_back({*index, from, received, request,
+                                       std::holds_alternative<lock::ClearCheckpoint>(command)});
     else
         not_leader(from, request, effects);
     return index;
@@ -110,7 +132,7 @@ std::optional<LogIndex> Server::propose(NodeId from, const wire::Request& reques
 /// then.
 void Server::renew(NodeId from, const wire::Request& request, LocalTime received, LocalTime now,
                    Effects& effects) {
-    const SessionId session = std::get<wire::KeepAlive>(request).session;
+    const SessionId session = renewed_by(from, request);
     if (!leading_->coverage.covered(session)) {
         confirm(from, request, received, now);
         return;
@@ -143,15 +165,16 @@ void Server::on_confirmation(const raft::Confirmation& confirmation, LocalTime n
     }
     LOCKSTEP_ASSERT(confirmation.read_index <= table_.applied(), "read_index={} applied={}",
                     confirmation.read_index.value, table_.applied().value);
-    if (const auto* renewal = std::get_if<wire::KeepAlive>(&answered.request)) {
+    const Naming name = naming(answered.request);
+    if (name.operation == Operation::KeepAlive || name.operation == Operation::Open) {
         // A checkpoint may have been proposed meanwhile.
-        if (leading_->coverage.covered(renewal->session))
+        if (leading_->coverage.covered(renewed_by(answered.from, answered.request)))
             renew(answered.from, answered.request, answered.received, now, effects);
         else
-            answer_renewal(answered.from, answered.received, *renewal, effects);
+            answer_renewal(answered.from, answered.received, answered.request, effects);
         return;
     }
-    const Naming name = naming(answered.request);
+
     if (table_.belongs(name.session, answered.from)) {  // the session was opened in the meantime
         take(answered.from, answered.request, answered.received, now, effects);
         return;
@@ -161,17 +184,25 @@ void Server::on_confirmation(const raft::Confirmation& confirmation, LocalTime n
            effects);
 }
 
-void Server::answer_renewal(NodeId to, LocalTime received, const wire::KeepAlive& renewal,
+void Server::answer_renewal(NodeId to, LocalTime received, const wire::Request& request,
                             Effects& effects) {
-    wire::KeepAliveReply reply{renewal.session, renewal.sending, AnswerStatus::SessionOver, {}, {}};
-    if (table_.belongs(renewal.session, to)) {
+    const SessionId session = renewed_by(to, request);
+    const auto* open = std::get_if<wire::Open>(&request);
+    const auto renewal = open != nullptr ? wire::KeepAlive{session, open->sending}
+                                         : std::get<wire::KeepAlive>(request);
+    if (session) {
         // Once the leader has proposed the expiry of a session, it never renews that session again,
         // even if the renewal arrived earlier.
         if (leading_->leases.taken(renewal.session)) return;
         leading_->leases.renew(renewal.session, received);
-        reply.status = AnswerStatus::Ok;
+        leading_->renewing.erase(renewal.session);
+    }
+    const AnswerStatus status = session ? AnswerStatus::Ok : AnswerStatus::SessionOver;
+    if (open != nullptr) return answer_opening(to, *open, status, session, effects);
+    wire::KeepAliveReply reply{renewal.session, renewal.sending, status, {}, {}};
+    if (session) {
         table_.grants(renewal.session, reply.grants);
-        if (config_.hold_max.ns > 0) table_.waits(renewal.session, reply.waits);
+        if (table_.hold_max_of(session).ns > 0) table_.waits(renewal.session, reply.waits);
         effects.events.push_back(
             events::RenewalAnswered{renewal.session, renewal.sending, to, leading_->term});
     }
@@ -193,16 +224,14 @@ void Server::answer_applied(const raft::Entry& entry, Effects& effects) {
         return;
     }
     if (outcome_.limit)
-        effects.events.push_back(
-            events::LimitMet{*outcome_.limit, outcome_.answer.operation, proposal.from});
-    if (const auto* open = std::get_if<wire::Open>(&proposal.request)) {
-        answer_opening(proposal.from, *open, effects);
-        return;
-    }
-    if (const auto* renewal = std::get_if<wire::KeepAlive>(&proposal.request)) {
-        answer_renewal(proposal.from, proposal.received, *renewal, effects);
-        return;
-    }
+        effects.events.push_back(events::LimitMet{*outcome_.limit, outcome_.answer.operation,
+                                                  proposal.from, outcome_.answer.session});
+    if (proposal.renews)
+        return answer_renewal(proposal.from, proposal.received, proposal.request, effects);
+    // If this is a copy, it arrived before the session was opened. So it has a full lease, too.
+    if (const auto* open = std::get_if<wire::Open>(&proposal.request))
+        return answer_opening(proposal.from, *open, outcome_.answer.status, outcome_.answer.session,
+                              effects);
     const wire::RequestReply& reply = outcome_.answer;
     if (reply.operation == Operation::Acquire && reply.status == AnswerStatus::Queued)
         leading_->routes[{reply.session, reply.seq}] = proposal.from;
@@ -210,13 +239,15 @@ void Server::answer_applied(const raft::Entry& entry, Effects& effects) {
     answer(proposal.from, reply, effects);
 }
 
-void Server::answer_opening(NodeId to, const wire::Open& open, Effects& effects) {
-    const SessionId session = outcome_.answer.session;
-    if (outcome_.answer.status == AnswerStatus::Ok)
+void Server::answer_opening(NodeId to, const wire::Open& open, AnswerStatus status,
+                            SessionId session, Effects& effects) {
+    if (status == AnswerStatus::Ok)
         effects.events.push_back(
             events::RenewalAnswered{session, open.sending, to, leading_->term});
-    effects.replies.push_back({to, wire::OpenReply{open.nonce, open.sending, outcome_.answer.status,
-                                                   session, outcome_.ttl}});
+    const Duration hold_max = table_.hold_max_of(session);
+    effects.replies.push_back(
+        {to, wire::OpenReply{open.nonce, open.sending, status, session, table_.ttl_of(session),
+                             hold_max.ns > 0 ? hold_max : Duration::max()}});
 }
 
 /// Sends the new grants to the clients that waited for them. If a client has not sent its acquire
@@ -251,17 +282,19 @@ void Server::answer(NodeId to, const wire::RequestReply& reply, Effects& effects
 void Server::busy(NodeId to, const wire::Request& request, events::Limit limit, Effects& effects) {
     const Naming name = naming(request);
     const auto* open = std::get_if<wire::Open>(&request);
-    effects.events.push_back(events::LimitMet{limit, name.operation, to});
+    effects.events.push_back(events::LimitMet{limit, name.operation, to, name.session});
     effects.replies.push_back(
         {to, wire::Busy{name.operation, name.session, name.seq,
                         open == nullptr ? Nonce() : open->nonce, config_.busy_for}});
 }
 
-void Server::not_leader(NodeId to, const wire::Request& request, Effects& effects) {
+void Server::not_leader(NodeId to, const wire::Request& request, Effects& effects,
+                        bool outcome_unknown) {
     const NodeId leader = replica_.leader();
     const Naming name = naming(request);
-    effects.replies.push_back({to, wire::NotLeader{leader == config_.raft.self ? NodeId() : leader,
-                                                   name.operation, name.session, name.seq}});
+    effects.replies.push_back(
+        {to, wire::NotLeader{leader == config_.raft.self ? NodeId() : leader, name.operation,
+                             name.session, name.seq, outcome_unknown}});
 }
 
 void Server::forget_routes(SessionId session) {

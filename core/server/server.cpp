@@ -39,6 +39,12 @@ lock::Table table_of(const raft::Snapshot& snapshot, const lock::Limits& limits)
     return *std::move(table);
 }
 
+raft::Config with_opening(const Config& config) {
+    raft::Config raft = config.raft;
+    raft.opening_command = lock::encode(lock::Configure{config.limits});
+    return raft;
+}
+
 }  // namespace
 
 // `table_` must be initialised before `replica_`, which moves from `stored`. The order of the
@@ -46,7 +52,7 @@ lock::Table table_of(const raft::Snapshot& snapshot, const lock::Limits& limits)
 Server::Server(Config config, raft::Stored stored, Prng prng, LocalTime now, Effects& effects)
     : config_(std::move(config)),
       table_(table_of(stored.snapshot, config_.limits)),
-      replica_(config_.raft, std::move(stored), prng, now, raft_) {
+      replica_(with_opening(config_), std::move(stored), prng, now, raft_) {
     LOCKSTEP_ASSERT(config_.ttl_min.ns > 0 && config_.ttl_min <= config_.ttl_max, "min={} max={}",
                     config_.ttl_min.ns, config_.ttl_max.ns);
     settle(now, effects);
@@ -61,6 +67,7 @@ void Server::step(Input&& input, LocalTime now, Effects& effects) {
                    [&](Tick&&) { replica_.step(raft::Tick{}, now, raft_); },
                    // Construct the input in place, which avoids one more move of the message.
                    [&](PeerMessage&& m) {
+                       if (!can_apply(m.message)) return;
                        replica_.step(raft::Input(std::in_place_type<raft::Receive>, m.from,
                                                  std::move(m.message)),
                                      now, raft_);
@@ -79,6 +86,21 @@ void Server::step(Input&& input, LocalTime now, Effects& effects) {
         end_due(now, effects);
         settle(now, effects);
     }
+}
+
+/// False if the message has a command or snapshot that this server does not understand. Once that
+/// was stored, the server could neither go on nor restart.
+bool Server::can_apply(const raft::Message& message) {
+    if (const auto* append = std::get_if<raft::AppendRequest>(&message)) {
+        for (const raft::Entry& entry : append->entries)
+            if (!entry.command.empty() && !lock::decode(entry.command.bytes(), command_))
+                return false;
+    } else if (const auto* sent = std::get_if<raft::SnapshotRequest>(&message)) {
+        const auto table = lock::Table::decode(sent->snapshot.state.bytes());
+        return table && table->applied() == sent->snapshot.index &&
+               table->state_hash() == sent->snapshot.state_hash;
+    }
+    return true;
 }
 
 LocalTime Server::wake_at() const {
@@ -103,7 +125,7 @@ void Server::follow_leadership(Effects& effects) {
     const bool leads = replica_.leads();
     if (!leading_ && !leads) return;
     if (leading_ && (!leads || replica_.term() != leading_->term)) {
-        for (const Proposal& p : leading_->proposals) not_leader(p.from, p.request, effects);
+        for (const Proposal& p : leading_->proposals) not_leader(p.from, p.request, effects, true);
         for (const Unconfirmed& u : leading_->unconfirmed) not_leader(u.from, u.request, effects);
         for (const Held& h : leading_->held) not_leader(h.from, h.request, effects);
         leading_.reset();

@@ -9,6 +9,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -20,15 +21,17 @@ struct Config {
     Duration ttl_min = milliseconds(100);  ///< lower limit for the TTL that a client asks for
     Duration ttl_max = seconds(3600);      ///< upper limit
     std::uint64_t snapshot_every = 2'000;  ///< applied entries between two snapshots
-    /// The longest time for which one grant may be held. Zero means no limit.
+    /// The longest time for which one grant may be held. Zero means no limit. A session keeps the
+    /// value of the leader that opened it, because its client relies on that value.
     Duration hold_max{};
     /// How long nobody gets a lock after its holder's lease expired. Zero means no delay.
     Duration lock_delay{};
     /// How often the leader writes the remaining time of the leases into the log. std::nullopt
     /// means never.
     std::optional<Duration> checkpoint_every;
-    lock::Limits limits;  ///< must be equal on all servers
+    lock::Limits limits;  ///< apply from when this server begins to lead
     /// The highest number of unanswered requests. A leader answers further requests with Busy.
+    /// Beyond this number, each session may still have one renewal open.
     std::uint64_t pending = 4'096;
     Duration busy_for = milliseconds(100);  ///< how long a client should wait after Busy
 };
@@ -119,6 +122,7 @@ private:
         NodeId from;
         LocalTime received;
         wire::Request request;
+        bool renews = false;  ///< the entry only clears a checkpoint
     };
     /// A request that needs no log entry. It is answered when leadership is confirmed.
     struct Unconfirmed {
@@ -149,6 +153,8 @@ private:
         /// to this leader.
         std::map<std::pair<SessionId, RequestSeq>, NodeId> routes;
 
+        std::set<SessionId> renewing;  ///< sessions with a renewal beyond Config::pending
+
         std::size_t open() const { return proposals.size() + unconfirmed.size() + held.size(); }
         /// No timer is due before this time.
         LocalTime next_due() const;
@@ -161,10 +167,12 @@ private:
     void restore(const raft::Snapshot& snapshot);
     void apply(const raft::Entry& entry, LocalTime now, Effects& effects);
     void compact_if_due(LocalTime now);
+    bool can_apply(const raft::Message& message);
 
     // deadlines.cpp
     void become_ready(LocalTime now, Effects& effects);
     void follow_outcome(LocalTime now);
+    void time_hold(const lock::Hold& hold, LocalTime now);
     void end_due(LocalTime now, Effects& effects);
     void expire_due(LocalTime now, Effects& effects);
     void write_checkpoint(LocalTime now);
@@ -180,14 +188,18 @@ private:
                Effects& effects);
     void confirm(NodeId from, const wire::Request& request, LocalTime received, LocalTime now);
     void on_confirmation(const raft::Confirmation& confirmation, LocalTime now, Effects& effects);
-    void answer_renewal(NodeId to, LocalTime received, const wire::KeepAlive& renewal,
+    void answer_renewal(NodeId to, LocalTime received, const wire::Request& request,
                         Effects& effects);
+    SessionId renewed_by(NodeId from, const wire::Request& request) const;
+    bool admit(NodeId from, const wire::Request& request);
     void answer_applied(const raft::Entry& entry, Effects& effects);
-    void answer_opening(NodeId to, const wire::Open& open, Effects& effects);
+    void answer_opening(NodeId to, const wire::Open& open, events::AnswerStatus status,
+                        SessionId session, Effects& effects);
     void tell_waiters(Effects& effects);
     void answer(NodeId to, const wire::RequestReply& reply, Effects& effects);
     void busy(NodeId to, const wire::Request& request, events::Limit limit, Effects& effects);
-    void not_leader(NodeId to, const wire::Request& request, Effects& effects);
+    void not_leader(NodeId to, const wire::Request& request, Effects& effects,
+                    bool outcome_unknown = false);
     void forget_routes(SessionId session);
 
     Config config_;

@@ -4,6 +4,7 @@
 #include "core/base/flat_map.hpp"
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
+#include "core/base/tree_map.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -89,8 +90,7 @@ private:
     void push(const Alarm& alarm) {
         // A timer that ends early leaves its alarm in the heap. Remove such alarms when there are
         // too many.
-        static constexpr std::size_t stale_allowed = 64;
-        if (heap_.size() >= 2 * running_.size() + stale_allowed) drop_stale();
+        if (heap_.size() > 2 * running_.size()) drop_stale();
         heap_.push_back(alarm);
         std::push_heap(heap_.begin(), heap_.end());
     }
@@ -103,7 +103,7 @@ private:
         std::make_heap(heap_.begin(), heap_.end());
     }
 
-    FlatMap<Key, Timer> running_;
+    TreeMap<Key, Timer> running_;
     std::vector<Alarm> heap_;  ///< of all timers that are not taken, and of some that have ended
 };
 

@@ -59,6 +59,7 @@ void fields(Is<NotLeader> auto& m, auto&& f) {
     f("operation", m.operation);
     f("session", m.session);
     f("seq", m.seq);
+    f("outcome_unknown", m.outcome_unknown);
 }
 void fields(Is<OpenReply> auto& m, auto&& f) {
     f("nonce", m.nonce);
@@ -66,6 +67,7 @@ void fields(Is<OpenReply> auto& m, auto&& f) {
     f("status", m.status);
     f("session", m.session);
     f("ttl", m.ttl);
+    f("hold_max", m.hold_max);
 }
 void fields(Is<HeldGrant> auto& m, auto&& f) {
     f("lock", m.lock);
@@ -204,6 +206,7 @@ public:
     void operator()(const char* name, Operation v) { print(name, events::to_string(v)); }
     void operator()(const char* name, AnswerStatus v) { print(name, events::to_string(v)); }
     void operator()(const char* name, Duration v) {
+        if (v == Duration::max()) return print(name, "forever");
         const bool whole = v.ns % 1'000'000 == 0;
         print(name, fmt::format("{}{}", whole ? v.ns / 1'000'000 : v.ns, whole ? "ms" : "ns"));
     }

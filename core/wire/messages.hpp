@@ -18,8 +18,8 @@ using events::Operation;
 // --- client to server ------------------------------------------------------------------------
 
 /// Opens a session. If the client repeats the request with the same nonce, the service does not
-/// open a second session. It answers with the first session, or with SessionOver if that session
-/// has ended.
+/// open a second session. It renews the first session and answers with it, or with SessionOver if
+/// that session has ended.
 struct Open {
     Nonce nonce;
     SendingNo sending;
@@ -74,6 +74,9 @@ struct NotLeader {
     Operation operation;
     SessionId session;
     RequestSeq seq;
+    /// The server put this copy of the request into its log before it stopped leading. The request
+    /// may still take effect.
+    bool outcome_unknown = false;
 };
 
 struct OpenReply {
@@ -82,6 +85,9 @@ struct OpenReply {
     AnswerStatus status;  ///< Ok, SessionOver, LimitReached
     SessionId session;
     Duration ttl;
+    /// The service ends each hold of this session after this time. Duration::max(): never. Zero:
+    /// the service does not say.
+    Duration hold_max{};
 };
 
 struct HeldGrant {

@@ -26,13 +26,17 @@ constexpr std::uint64_t short_log = 16'384;  ///< bytes
 // file and the directory.
 void RaftLog::open(std::function<void(raft::Stored)> ready) {
     sim::Disk& disk = process_.disk();
-    if (disk.exists(new_log_file)) disk.remove(new_log_file);
-    auto recovery = raft::wal::recover(disk.read(log_file));
+    if (!disk.exists(log_file)) {
+        raft::wal::encode_file({}, {}, {}, encoded_);
+        disk.install(log_file, encoded_.bytes());
+        return begin({}, ready);
+    }
+    auto recovery = raft::wal::recover_created(disk.read(log_file));
     if (recovery.refused) {
         report_(events::StorageRefused{recovery.valid_bytes});
         return;
     }
-    if (!disk.exists(log_file)) return begin(std::move(recovery.stored), ready);
+    if (disk.exists(new_log_file)) disk.remove(new_log_file);
     if (recovery.torn) {
         report_(events::TornTailCut{recovery.valid_bytes});
         disk.truncate(log_file, recovery.valid_bytes);
@@ -73,6 +77,8 @@ void RaftLog::write(std::span<const raft::Persist> requests) {
             raft::wal::encode_file(persist.hard, persist.snapshot, persist.entries, encoded_);
         else  // 0 if held: the new file has no durable bytes yet
             raft::wal::encode_append(persist, encoded_, hold ? 0 : durable_bytes_);
+        // A rewrite contains everything that still waits. Only the current rewrite must finish.
+        if (persist.rewrite) held_.resize(rewriting_ ? 1 : 0);
         if (hold) {
             const auto bytes = encoded_.bytes();
             held_.push_back(Job{persist.id, persist.rewrite, {bytes.begin(), bytes.end()}});
