@@ -105,6 +105,19 @@ std::optional<std::uint32_t> trigger_number(const std::string& service, sim::Tri
     LOCKSTEP_ASSERT(false, "trigger {}", static_cast<int>(on));
 }
 
+/// A request may wait for an earlier one of its client, and both for a rewrite of the log. Returns
+/// zero if requests can queue up for links, disks or the window of appends.
+Duration longest_request(const scenario::Resolved& settings) {
+    const std::uint64_t workers =
+        settings.clients.size() * settings.sessions + settings.rude_clients.size() * 4;
+    if (settings.server_link.per_kib.ns > 0 || settings.disk.per_kib.ns > 0 ||
+        settings.append_entries < workers * 2)
+        return {};
+    const std::int64_t reordered = settings.server_link.reorder_ppm > 0 ? 5 : 1;
+    return (settings.server_link.delay.max * 6 * reordered + settings.disk.sync_max * 6) * 2 +
+           settings.timer_resolution;
+}
+
 sim::FaultInjector::Groups groups_of(const scenario::Resolved& settings) {
     sim::FaultInjector::Groups groups;
     for (std::size_t z = 0; z < settings.zones.size(); ++z)
@@ -170,7 +183,8 @@ void Simulation::add_processes() {
             return std::make_unique<workloads::ClientProgram>(p, recorder_, clients_, settings_,
                                                               guarded_, stopping_);
         });
-    const world::ResourceProgram::Settings resource{kind_of(settings_.resource), settings_.fencing};
+    world::ResourceProgram::Settings resource{kind_of(settings_.resource), settings_.fencing};
+    if (settings_.mixed_settings) resource.file_bytes = 1'024;
     for (const auto& name : settings_.resources)
         guarded_.push_back(world_.add_process(
             name, sim::ProcessKind::Resource,
@@ -241,6 +255,9 @@ properties::Setup Simulation::setup() const {
     setup.probe = probe_of(settings_);
     for (const sim::LinkModel& link : {settings_.server_link, settings_.client_link})
         if (link.loss_ppm != 0 || link.delay.tail_ppm != 0) setup.lossy = true;
+    if (settings_.service == "raft" && !setup.lossy)
+        setup.request_time = longest_request(settings_);
+    setup.tail_entries = settings_.tail_entries;
     const auto duplicates = [](const sim::LinkModel& link) {
         return Ppm{link.mode == sim::LinkMode::Datagram ? link.duplicate_ppm : 0};
     };

@@ -22,7 +22,8 @@ namespace lockstep::properties {
 ///
 /// Openings, renewals, releases, attempts and cancels are judged. Acquires that wait are not,
 /// because they wait for the holder. If a server outside of the majority is still connected to it,
-/// that server may lead. Then clients are judged only while a server of the majority leads.
+/// that server may lead. Then clients are judged while a server of the majority leads, and while
+/// nothing is merely slow: a leader that cannot commit must make way.
 class Availability {
 public:
     explicit Availability(Context& context) : context_(context), majority_(context.majority) {}
@@ -35,6 +36,11 @@ public:
     void on(const Stamp& stamp, const sim::DiskTroubled& e) { change(stamp, e); }
     void on(const Stamp& stamp, const sim::FaultStarted& e) { change(stamp, e); }
     void on(const Stamp& stamp, const sim::FaultEnded& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const sim::DiskStalled& e) { change(stamp, e); }
+    void on(const Stamp&, const sim::AssumptionBroken& e) {
+        if (e.kind == sim::ProcessKind::Server) servers_sound_ = false;
+    }
+    void on(const Stamp&, const events::LogDurable&) { reports_log_ = true; }
     void on(const Stamp&, const sim::LinkTroubled&);
     void on(const Stamp&, const sim::DeadlinePassed&);
 
@@ -102,6 +108,8 @@ private:
     Term term_;  ///< the highest term that had a leader
     sim::ProcessId leader_;
     sim::SimTime leads_since_;
+    bool servers_sound_ = true;  ///< no clock or disk of a server has broken an assumption
+    bool reports_log_ = false;
 };
 
 }  // namespace lockstep::properties

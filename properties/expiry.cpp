@@ -5,7 +5,12 @@
 namespace lockstep::properties {
 
 void Expiry::on(const Stamp& stamp, const events::OpenSent& e) {
-    if (!e.first) return;
+    if (!e.first) {
+        for (Session& session : sessions_)
+            if (session.client == stamp.process && session.nonce == e.nonce)
+                session.reopening = {e.sending, stamp.at};
+        return;
+    }
     static constexpr std::size_t openings_kept = 512;
     std::vector<Opening>& openings = clients_[stamp.process].openings;
     if (openings.size() == openings_kept) openings.erase(openings.begin());
@@ -26,6 +31,7 @@ void Expiry::on(const Stamp& stamp, const events::RenewalSent& e) {
 void Expiry::on(const Stamp&, const events::RenewalAnswered& e) {
     Session* session = find(e.session);
     if (!session || session->client != e.client) return;
+    if (session->reopening.number == e.sending) session->reopened = session->reopening.at;
     const std::size_t kept = std::min(session->sent, Session::kept);
     for (std::size_t back = 1; back <= kept; ++back) {
         Sending& sending = session->sendings[(session->sent - back) % Session::kept];
@@ -41,6 +47,7 @@ void Expiry::on(const Stamp&, const events::SessionOpened& e) {
     const auto opening = std::find_if(openings.begin(), openings.end(),
                                       [&](const Opening& o) { return o.nonce == e.nonce; });
     Session& session = begin(e.session, e.client, e.ttl);
+    session.nonce = e.nonce;
     if (opening == openings.end()) return;
     session.anchor = opening->sent;
     openings.erase(opening);
@@ -62,6 +69,8 @@ Expiry::Session& Expiry::begin(SessionId id, NodeId client, Duration ttl) {
     session.ttl = ttl;
     session.anchor.reset();
     session.sent = 0;
+    session.reopening = {};
+    session.reopened = {};
     session.asked.reset();
     return session;
 }
@@ -113,7 +122,19 @@ void Expiry::not_early(const Stamp& stamp, const events::SessionEnded& e, const 
     context_.ledger.checked(PropertyId::Lock3);
     const Duration passed = proposal.at - *proposal.anchor;
     const Duration least = shrink(session.ttl, context_.setup.drift_bound);
-    if (passed >= least) return;
+    if (passed >= least) {
+        // An answer counts even if it came after the proposal, or answered an Open request.
+        const sim::SimTime last =
+            std::max(session.anchor.value_or(*proposal.anchor), session.reopened);
+        if (stamp.at - last >= least) return;
+        return context_.ledger.object(PropertyId::Lock3, "answer-did-not-renew", stamp, [&] {
+            return fmt::format(
+                "session {} of client {} expired at index {}, only {} after the client sent a "
+                "request that was answered with a full lease; server {} proposed the expiry at {}",
+                e.session.value, context_.name(session.client), e.index.value, say(stamp.at - last),
+                context_.name(proposal.leader), say(proposal.at));
+        });
+    }
     context_.ledger.object(PropertyId::Lock3, "expired-early", stamp, [&] {
         return fmt::format(
             "session {} of client {} expired at index {}: server {} proposed that "

@@ -66,6 +66,9 @@ private:
         std::optional<sim::SimTime> anchor;  ///< std::nullopt if the opening was not seen
         std::array<Sending, kept> sendings;  ///< the latest renewals, as a ring buffer
         std::size_t sent = 0;
+        Nonce nonce;
+        Sending reopening;      ///< the last repetition of the Open request, which renews, too
+        sim::SimTime reopened;  ///< when the last answered one was sent
         /// When the client last sent a renewal, or learned that its session was opened.
         /// std::nullopt if the client does not have the session.
         std::optional<sim::SimTime> asked;

@@ -51,6 +51,15 @@ void Ledger::keep(PropertyId id, const char* kind, const Stamp& stamp, std::stri
                             kind};
 }
 
+void Ledger::object_despite_disks(PropertyId id, const char* kind, const Stamp& stamp,
+                                  std::string evidence) {
+    std::vector<Need>& needs = entries_[index(id)].needs;
+    const std::vector<Need> usual = needs;
+    std::erase(needs, Need{Assumption::DiskHonest, sim::ProcessKind::Server});
+    object(id, kind, stamp, [&] { return std::move(evidence); });
+    needs = usual;
+}
+
 std::vector<Report> Ledger::reports() const {
     std::vector<Report> all;
     all.reserve(entries_.size());

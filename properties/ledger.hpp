@@ -51,6 +51,11 @@ public:
         if (first || (entry.first->excused_by && !assumptions_.broken_by(stamp, entry.needs)))
             keep(id, kind, stamp, std::forward<Evidence>(evidence)());
     }
+    /// The same for a promise that holds even if the disks of servers lose or damage data.
+    void object_despite_disks(PropertyId id, const char* kind, const Stamp& stamp,
+                              std::string evidence);
+    /// True if the property was violated, with or without an excuse.
+    bool objected(PropertyId id) const { return entries_[index(id)].violations > 0; }
     /// For programs of version 0.1.0. Without a kind, the fingerprint depends on the sentence.
     template <class Evidence>
     void object(PropertyId id, const Stamp& stamp, Evidence&& evidence) {

@@ -49,6 +49,11 @@ void Majority::on(const Stamp& stamp, const sim::DiskTroubled& e) {
     changed(stamp, nodes_[stamp.process]);
 }
 
+void Majority::on(const Stamp& stamp, const sim::DiskStalled& e) {
+    nodes_[stamp.process].disk_stalled = e.on;
+    changed(stamp, nodes_[stamp.process]);
+}
+
 void Majority::on(const Stamp& stamp, const sim::FaultStarted&) {
     ++nodes_[stamp.process].faults;
     changed(stamp, nodes_[stamp.process]);
@@ -87,6 +92,15 @@ bool Majority::reaches(sim::ProcessId id) {
     for (std::size_t i = 0; i < servers_.size(); ++i)
         if ((members_ >> i & 1) != 0 && troubled(id, servers_[i])) return false;
     return true;
+}
+
+bool Majority::all_or_nothing(sim::ProcessId client) {
+    for (const auto& [link, trouble] : links_)
+        if (trouble.slow && is_server(link.first) && is_server(link.second)) return false;
+    return std::ranges::none_of(servers_, [&](sim::ProcessId server) {
+        return troubled(client, server) ||
+               (nodes_[server].disk_troubled && !nodes_[server].disk_stalled);
+    });
 }
 
 bool Majority::any_disk_troubled() {

@@ -33,6 +33,7 @@ public:
     void on(const Stamp&, const sim::Paused&);
     void on(const Stamp&, const sim::Resumed&);
     void on(const Stamp&, const sim::DiskTroubled&);
+    void on(const Stamp&, const sim::DiskStalled&);
     void on(const Stamp&, const sim::LinkTroubled&);
     void on(const Stamp&, const sim::FaultStarted&);
     void on(const Stamp&, const sim::FaultEnded&);
@@ -44,6 +45,12 @@ public:
     /// True if every other server is down, paused, or cut off from each member. Then none of them
     /// can lead.
     bool others_cut_off() const { return others_cut_off_; }
+    /// True if each disk of a server and each link between servers either works well or not at all,
+    /// and the client reaches every server. Then each leader either serves the client or can commit
+    /// nothing.
+    bool all_or_nothing(sim::ProcessId client);
+    /// True if every server is a member.
+    bool complete() const { return stands() && members_ + 1 == Set{1} << servers_.size(); }
     /// True if the disk of any server has a fault now.
     bool any_disk_troubled();
     /// True if the server may hear from enough other servers to form a majority with them. Servers
@@ -72,6 +79,7 @@ private:
         std::size_t place = 0;  ///< number of the server, from 1; zero for other processes
         bool up = false;
         bool disk_troubled = false;
+        bool disk_stalled = false;
         std::uint64_t stalled = 0;  ///< one bit for each paused strand
         std::uint32_t faults = 0;   ///< number of current faults aimed at the process
         sim::SimTime changed;

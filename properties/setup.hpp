@@ -74,6 +74,11 @@ struct Setup {
     bool has_tokens = true;
     /// True if all faults of the plan heal, so that liveness can be demanded.
     bool recoverable = true;
+    /// The longest time that delays and syncs allow for one request to a healthy service. Zero if
+    /// that is unknown, or if the network is lossy.
+    Duration request_time{};
+    /// A leader keeps this many compacted entries for servers that are behind.
+    std::uint64_t tail_entries = 0;
 
     /// How long after healing there must be a leader again.
     Duration live1_bound() const { return election_timeout_max * 10; }

@@ -167,6 +167,7 @@ void SteadyMajority::on(const Stamp& stamp, const events::SnapshotInstalled& e) 
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::Recovered& e) {
+    if (e.last_index < durable_[stamp.process]) forgot_in_[stamp.process] = term_;
     durable_[stamp.process] = e.last_index;
 }
 
@@ -181,13 +182,24 @@ void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
                                       later(context_.majority.since(), setup.live1_bound()));
     if (stamp.at <= due) return;
     context_.ledger.checked(PropertyId::Avail4);
-    context_.ledger.object(PropertyId::Avail4, "follower-lags", {due, server, stamp.ordinal}, [&] {
+    const auto evidence = [&] {
         return fmt::format(
             "server {} did not have index {} on its disk by {}; server {} has led since {} and "
             "has index {}, and both have been up, connected and steady since {}",
             context_.name(server), missing.value, say(due), context_.name(leader_),
             say(leads_since_), last_.value, say(context_.majority.since()));
-    });
+    };
+    // A leader can restore what a follower's disk has lost, unless the logs contradict each other.
+    using enum PropertyId;
+    const bool repairable =
+        forgot_in_[server] == term_ &&
+        std::ranges::none_of(std::array{Raft1, Raft3, Raft4, Raft5},
+                             [&](PropertyId id) { return context_.ledger.objected(id); });
+    if (repairable)
+        context_.ledger.object_despite_disks(Avail4, "follower-not-repaired",
+                                             {due, server, stamp.ordinal}, evidence());
+    else
+        context_.ledger.object(Avail4, "follower-lags", {due, server, stamp.ordinal}, evidence);
 }
 
 }  // namespace lockstep::properties

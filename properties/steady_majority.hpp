@@ -81,6 +81,7 @@ private:
     NodeMap<sim::ProcessId, Silence> silences_;
     LogIndex last_;  ///< the end of the leader's log; zero if this service reports no log
     NodeMap<sim::ProcessId, LogIndex> durable_;  ///< the end of each server's log on its disk
+    NodeMap<sim::ProcessId, Term> forgot_in_;  ///< the last term in which each server lost entries
     int elections_ = 0;
     Duration spent_;  ///< by all elections together
 };

@@ -94,6 +94,17 @@ void Storage::on(const Stamp& stamp, const events::StorageRefused& e) {
     });
 }
 
+void Storage::on(const Stamp& stamp, const events::TornTailCut& e) {
+    const Promised& p = promised_[stamp.process];
+    if (e.offset > 0 || (!p.vote && !p.index)) return;
+    context_.ledger.checked(PropertyId::Raft7);
+    context_.ledger.object_despite_disks(
+        PropertyId::Raft7, "damaged-log-discarded", stamp,
+        fmt::format("server {} could read nothing of its log file, discarded it, and starts as if "
+                    "it had never voted; it should refuse the file",
+                    context_.name(stamp.process)));
+}
+
 void Storage::allow_end(Promised& p, LogIndex index) {
     if (index >= p.index) return;
     p.index = index;

@@ -22,6 +22,7 @@ public:
     void on(const Stamp&, const events::Recovered&);
     void on(const Stamp&, const events::WouldRecover&);
     void on(const Stamp&, const events::StorageRefused&);
+    void on(const Stamp&, const events::TornTailCut&);
 
 private:
     /// The minimum that the disk of one server must hold.

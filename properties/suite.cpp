@@ -14,6 +14,7 @@
 #include "properties/lone_leaders.hpp"
 #include "properties/orphans.hpp"
 #include "properties/probe.hpp"
+#include "properties/promptness.hpp"
 #include "properties/quorum.hpp"
 #include "properties/raft_elections.hpp"
 #include "properties/raft_log.hpp"
@@ -21,6 +22,7 @@
 #include "properties/retries.hpp"
 #include "properties/served.hpp"
 #include "properties/service_timers.hpp"
+#include "properties/snapshot_costs.hpp"
 #include "properties/state_machine.hpp"
 #include "properties/steady_majority.hpp"
 #include "properties/storage.hpp"
@@ -40,7 +42,8 @@ struct Suite::Checkers {
         : context(setup),
           all(context, context, context, context, context, context, context, context, context,
               context, context, context, context, context, context, context, context, context,
-              context, context, context, context, context, context, context, context) {}
+              context, context, context, context, context, context, context, context, context,
+              context) {}
 
     template <class E>
     void feed(const Stamp& stamp, const E& event) {
@@ -67,7 +70,7 @@ struct Suite::Checkers {
     std::tuple<RaftLog, RaftElections, Storage, StateMachine, LockTable, Retries, Wakes, Expiry,
                Orphans, Grants, Refusals, Endings, Fencing, Updates, Beliefs, Quorum,
                SteadyMajority, Availability, LeaderReturns, WaitersServed, Probe, Served,
-               ServiceTimers, LoneLeaders, Effort, Linearizable>
+               ServiceTimers, LoneLeaders, Effort, Promptness, SnapshotCosts, Linearizable>
         all;
     std::uint64_t last_ordinal = 0;
     bool finished = false;

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "scenarios/drawer.hpp"
+#include "scenarios/workable_times.hpp"
 
 #include <fmt/core.h>
 
@@ -40,24 +41,54 @@ std::optional<std::string> set_choice(Scenario& scenario, const std::string& key
     return error;
 }
 
+void draw_choice(Scenario& chosen, const Choice& choice, Drawer& draw) {
+    const std::string& value =
+        choice.values[draw.place("draw." + choice.key, choice.values.size())];
+    const auto error = set_choice(chosen, choice.key, value, draw);
+    LOCKSTEP_ASSERT(!error, "draw.{}: {}", choice.key, *error);
+}
+
 /// Draws one combination. Returns std::nullopt if `check` refuses it.
 std::optional<Scenario> combination(const Scenario& scenario, std::uint64_t seed, int attempt,
                                     std::vector<std::string>& notes) {
     Drawer draw(attempt == 0 ? seed : hash_words(seed, static_cast<std::uint64_t>(attempt)), notes);
     Scenario chosen = scenario;
     chosen.draws.clear();
-    for (const Choice& choice : scenario.draws) {
-        const std::string& value =
-            choice.values[draw.place("draw." + choice.key, choice.values.size())];
-        const auto error = set_choice(chosen, choice.key, value, draw);
-        LOCKSTEP_ASSERT(!error, "draw.{}: {}", choice.key, *error);
-    }
+    for (const Choice& choice : scenario.draws) draw_choice(chosen, choice, draw);
     if (check(chosen)) return std::nullopt;
     return chosen;
 }
 
+/// Few combinations of independent times can work. So this does not start over after a conflict. It
+/// draws the key of the conflict again, and a few others.
+std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint64_t seed,
+                                             std::vector<std::string>& notes) {
+    Scenario chosen = scenario;
+    chosen.draws.clear();
+    std::vector<std::vector<std::string>> drawn(scenario.draws.size());
+    std::optional<Objection> conflict;
+    Prng others(hash_words(seed, hash_name("scenario/repair")));
+    for (int attempt = 0; attempt < 10 * attempts; ++attempt) {
+        for (std::size_t i = 0; i < drawn.size(); ++i) {
+            const Choice& choice = scenario.draws[i];
+            if (conflict && conflict->key != choice.key && others.below(12) != 0) continue;
+            drawn[i].clear();
+            Drawer draw(hash_words(seed, attempt), drawn[i]);
+            draw_choice(chosen, choice, draw);
+        }
+        conflict = check(chosen);
+        if (!conflict) conflict = refuse_times(chosen);
+        if (conflict) continue;
+        for (const auto& lines : drawn) notes.insert(notes.end(), lines.begin(), lines.end());
+        return chosen;
+    }
+    return std::nullopt;
+}
+
 std::optional<Scenario> any_combination(const Scenario& scenario, std::uint64_t seed,
                                         std::vector<std::string>& notes) {
+    if (scenario.swarm && scenario.swarm->patterns)
+        return repaired_combination(scenario, seed, notes);
     for (int attempt = 0; attempt < attempts; ++attempt) {
         std::vector<std::string> drawn;
         if (auto chosen = combination(scenario, seed, attempt, drawn)) {
@@ -96,7 +127,8 @@ std::optional<Objection> refuse_choices(const Scenario& scenario) {
     first.draws.clear();
     for (const Choice& choice : scenario.draws)
         (void)set_choice(first, choice.key, choice.values.front(), draw);
-    const auto objection = check(first);
+    auto objection = check(first);
+    if (!objection) objection = refuse_times(first);
     return Objection{
         "draw",
         fmt::format(

@@ -6,6 +6,7 @@
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "sim/swarm.hpp"
+#include "sim/swarm_patterns.hpp"
 
 #include <fmt/core.h>
 
@@ -25,6 +26,7 @@ sim::LinkModel link_of(const NetworkSettings& network, sim::LinkMode mode) {
     link.duplicate_ppm = static_cast<std::uint32_t>(network.duplicate.value);
     link.reorder_ppm = static_cast<std::uint32_t>(network.reorder.value);
     link.connection_timeout = network.connection_timeout;
+    link.per_kib = network.per_kib;
     return link;
 }
 
@@ -44,12 +46,16 @@ void draw_numbers(const Scenario& s, Drawer& draw, Resolved& r) {
     r.heartbeat = s.raft.heartbeat;
     r.snapshot_every = draw.count("raft.snapshot_every", s.raft.snapshot_every);
     r.append_entries = s.raft.append_entries;
+    r.inflight_appends = s.raft.inflight_appends;
+    r.tail_entries = s.raft.tail_entries;
+    r.mixed_settings = s.cluster.mixed_settings;
     r.resource = s.resource.kind;
     r.fencing = s.resource.fencing;
     r.server_link = link_of(s.network, draw.links("network.server_links", s.network.server_links));
     r.client_link = link_of(s.network, draw.links("network.client_links", s.network.client_links));
     r.disk.sync_min = s.disk.sync.min;
     r.disk.sync_max = s.disk.sync.max;
+    r.disk.per_kib = s.disk.per_kib;
     r.workload = s.workload;
     r.wire_codec = draw.on("run.wire_codec", s.run.wire_codec);
 }
@@ -143,6 +149,16 @@ sim::SwarmInput swarm_input(const Scenario& s, const Resolved& r, const Vocabula
     return input;
 }
 
+sim::Rhythm rhythm_of(const Resolved& r) {
+    return {r.election_max,
+            {"became-leader", "became-leader", "became-leader", "stepped-down", "vote-cast",
+             "truncated", "recovered", "commit-advanced", "log-durable"},
+            {"compacted", "snapshot-installed", "snapshot-sent", "torn-tail-cut", "expiry-proposed",
+             "session-opened", "session-ended", "granted", "queued", "cancel-sent", "hold-ended",
+             "delay-started", "leases-checkpointed", "checkpoint-cleared", "lease-inherited",
+             "renewal-answered", "limit-met", "write-accepted"}};
+}
+
 }  // namespace
 
 Vocabulary raft_vocabulary() {
@@ -194,7 +210,9 @@ Resolved resolve(const Scenario& scenario, std::uint64_t seed, const Vocabulary&
     r.recoverable = scenario.run.budget == Budget::Recoverable;
     r.plan = written_plan(scenario, draw, r);
     if (scenario.swarm) {
-        sim::SwarmPlan swarm = sim::draw_swarm(swarm_input(scenario, r, words));
+        const sim::SwarmInput input = swarm_input(scenario, r, words);
+        sim::SwarmPlan swarm = scenario.swarm->patterns ? sim::draw_patterns(input, rhythm_of(r))
+                                                        : sim::draw_swarm(input);
         r.plan.insert(r.plan.end(), swarm.faults.begin(), swarm.faults.end());
         for (std::string& line : swarm.dimensions) r.drawn.push_back("swarm " + std::move(line));
     }

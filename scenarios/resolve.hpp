@@ -75,6 +75,10 @@ struct Resolved {
     Duration longest_turn() const;
     /// One line for each value that was drawn.
     std::vector<std::string> drawn;
+
+    bool mixed_settings = false;
+    std::uint64_t inflight_appends = RaftSettings().inflight_appends;
+    std::uint64_t tail_entries = RaftSettings().tail_entries;
 };
 
 /// The message kinds and roles of a service at which drawn faults can be aimed. Message kinds are

@@ -54,7 +54,7 @@ std::vector<std::string> rude_names(const Scenario& scenario) {
 std::vector<std::string> resource_names(const Scenario& scenario) {
     constexpr std::array<const char*, 4> names{"store", "endpoint", "row", "mailer"};
     const char* name = names.at(static_cast<std::size_t>(scenario.resource.kind));
-    return numbered(name, name, scenario.cluster.locks);
+    return numbered(name, name, std::min(scenario.cluster.locks, limits::resources));
 }
 
 std::vector<std::vector<std::string>> zone_members(const Scenario& scenario) {

@@ -74,7 +74,7 @@ enum class Budget : std::uint8_t { Recoverable, Unlimited };
 struct Cluster {
     std::uint32_t servers = 3;
     std::uint32_t clients = 2;
-    std::uint32_t locks = 1;     ///< each guards one resource
+    std::uint32_t locks = 1;     ///< each guards one resource, up to limits::resources
     std::uint32_t sessions = 1;  ///< per client; each session has its own worker
     /// Clients that come in addition to `clients` and behave badly. They request locks, cancel
     /// requests and close sessions at any moment, and send messages twice.
@@ -83,6 +83,8 @@ struct Cluster {
     /// Timers expire at the next multiple of this time, as in operating systems. 0: exactly on
     /// time.
     Duration timer_resolution{};
+    /// Each process of the service `raft` draws its own limits and thresholds at each start.
+    bool mixed_settings = false;
     bool operator==(const Cluster&) const = default;
 };
 
@@ -106,6 +108,8 @@ struct RaftSettings {
     Duration heartbeat = milliseconds(100);
     CountRange snapshot_every{2'000, 2'000};  ///< log entries between snapshots
     std::uint64_t append_entries = 64;        ///< maximum in one append message
+    std::uint64_t inflight_appends = 16;      ///< unanswered append messages to one server
+    std::uint64_t tail_entries = 10'000;  ///< kept after a snapshot, for servers that are behind
     bool operator==(const RaftSettings&) const = default;
 };
 
@@ -116,6 +120,8 @@ struct ServerLimits {
     std::uint64_t requests_per_session = 1'000;  ///< answers kept for one session
     std::uint64_t waiters = 10'000;              ///< per lock
     std::uint64_t pending = 4'096;               ///< requests that the leader has not answered yet
+    std::uint64_t ended_nonces = 32;             ///< ended sessions remembered for each client
+    std::uint64_t idle_clients = 1'000;          ///< clients without a session that are remembered
     bool operator==(const ServerLimits&) const = default;
 };
 
@@ -135,11 +141,13 @@ struct NetworkSettings {
     Ppm duplicate{0};
     Ppm reorder{0};
     Duration connection_timeout = seconds(5);
+    Duration per_kib{};  ///< a link needs this time for 1,024 bytes; further messages wait
     bool operator==(const NetworkSettings&) const = default;
 };
 
 struct DiskSettings {
     DurationRange sync{microseconds(200), milliseconds(2)};  ///< per sync, uniform
+    Duration per_kib{};  ///< added to a sync for each 1,024 bytes that it writes
     bool operator==(const DiskSettings&) const = default;
 };
 
@@ -192,6 +200,9 @@ struct Swarm {
     bool break_clocks = false;
     /// Some seeds have disks that rot or lie. This breaks the assumption disk-honest.
     bool break_disks = false;
+    /// Also draws faults that belong together (sim/swarm_patterns.hpp). [draw] then leaves out
+    /// combinations of times in which no service could work.
+    bool patterns = false;
     bool operator==(const Swarm&) const = default;
 };
 
@@ -261,8 +272,9 @@ struct Scenario {
 namespace limits {
 inline constexpr std::uint32_t servers = 9;
 inline constexpr std::uint32_t clients = 26;
-inline constexpr std::uint32_t locks = 256;
-inline constexpr std::uint32_t sessions = 200;  ///< per client
+inline constexpr std::uint32_t locks = 100'000;
+inline constexpr std::uint32_t resources = 256;  ///< further locks guard nothing
+inline constexpr std::uint32_t sessions = 200;   ///< per client
 inline constexpr std::uint32_t zones = 9;
 inline constexpr std::size_t faults = 1'000;
 inline constexpr Duration longest = seconds(7 * 24 * 3600);

@@ -46,6 +46,10 @@ void Checker::cluster() {
             "cluster.rude_clients",
             fmt::format("found {}; expected 0, because only the service \"raft\" has rude clients",
                         s_.cluster.rude_clients));
+    if (s_.cluster.mixed_settings && s_.service != "raft")
+        object("cluster.mixed_settings",
+               "found true; expected false, because only the service \"raft\" draws settings for "
+               "each process");
     number("cluster.locks", s_.cluster.locks, 1, limits::locks);
     number("cluster.sessions", s_.cluster.sessions, 1, limits::sessions);
     number("cluster.zones", s_.cluster.zones, 0, limits::zones);
@@ -108,6 +112,8 @@ void Checker::server_limits() {
     number("limits.requests_per_session", l.requests_per_session, 1, 1'000'000);
     number("limits.waiters", l.waiters, 0, 1'000'000);
     number("limits.pending", l.pending, 1, 1'000'000);
+    number("limits.ended_nonces", l.ended_nonces, 1, 1'000);
+    number("limits.idle_clients", l.idle_clients, 0, 1'000'000);
 }
 
 void Checker::raft() {
@@ -126,6 +132,8 @@ void Checker::raft() {
                            to_string(raft.heartbeat), to_string(raft.election_min.min)));
     range("raft.snapshot_every", raft.snapshot_every, 1, 1'000'000'000);
     number("raft.append_entries", raft.append_entries, 1, 10'000);
+    number("raft.inflight_appends", raft.inflight_appends, 1, 10'000);
+    number("raft.tail_entries", raft.tail_entries, 0, 1'000'000);
 }
 
 void Checker::surroundings() {
@@ -138,6 +146,8 @@ void Checker::surroundings() {
     share("network.duplicate", network.duplicate);
     share("network.reorder", network.reorder);
     span("network.connection_timeout", network.connection_timeout, milliseconds(1), seconds(3'600));
+    span("network.per_kib", network.per_kib, Duration{}, seconds(1));
+    span("disk.per_kib", s_.disk.per_kib, Duration{}, seconds(1));
     range("disk.sync", s_.disk.sync, Duration{}, seconds(3'600));
     if (first_ || s_.run.budget != Budget::Recoverable) return;
     // Otherwise no server could win an election in time, and LIVE-1 would blame the service.

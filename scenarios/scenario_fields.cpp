@@ -32,6 +32,7 @@ void visit_scenario(S& s, F&& f) {
     f("cluster.rude_clients", s.cluster.rude_clients);
     f("cluster.zones", s.cluster.zones);
     f("cluster.timer_resolution", s.cluster.timer_resolution);
+    f("cluster.mixed_settings", s.cluster.mixed_settings);
     f("lease.ttl", s.lease.ttl);
     f("lease.renew_every", OrAuto{s.lease.renew_every});
     f("lease.drift_bound", s.lease.drift_bound);
@@ -44,11 +45,15 @@ void visit_scenario(S& s, F&& f) {
     f("raft.heartbeat", s.raft.heartbeat);
     f("raft.snapshot_every", s.raft.snapshot_every);
     f("raft.append_entries", s.raft.append_entries);
+    f("raft.inflight_appends", s.raft.inflight_appends);
+    f("raft.tail_entries", s.raft.tail_entries);
     f("limits.sessions", s.limits.sessions);
     f("limits.locks_per_session", s.limits.locks_per_session);
     f("limits.requests_per_session", s.limits.requests_per_session);
     f("limits.waiters", s.limits.waiters);
     f("limits.pending", s.limits.pending);
+    f("limits.ended_nonces", s.limits.ended_nonces);
+    f("limits.idle_clients", s.limits.idle_clients);
     f("resource.kind", s.resource.kind);
     f("resource.fencing", s.resource.fencing);
     f("network.server_links", s.network.server_links);
@@ -60,7 +65,9 @@ void visit_scenario(S& s, F&& f) {
     f("network.duplicate", s.network.duplicate);
     f("network.reorder", s.network.reorder);
     f("network.connection_timeout", s.network.connection_timeout);
+    f("network.per_kib", s.network.per_kib);
     f("disk.sync", s.disk.sync);
+    f("disk.per_kib", s.disk.per_kib);
     f("workload.kind", s.workload.kind);
     f("workload.think", s.workload.think);
     f("workload.hold", s.workload.hold);
@@ -85,6 +92,7 @@ void visit_swarm(S& s, F&& f) {
     f("swarm.kinds", Kinds{s.kinds});
     f("swarm.break_clocks", s.break_clocks);
     f("swarm.break_disks", s.break_disks);
+    f("swarm.patterns", s.patterns);
 }
 
 template <class S, class F>
@@ -239,7 +247,12 @@ std::optional<std::string> set_value(Scenario& scenario, std::string_view key,
         scenario.service_settings.insert(place, {name, std::string(text)});
         return std::nullopt;
     }
-    visit_scenario(scenario, set);
+    // Each run sets dozens of keys, and only an error needs the list of all keys.
+    visit_scenario(scenario, [&](std::string_view name, auto&& to) {
+        if (name == key) set(name.data(), to);
+    });
+    if (set.found) return set.error;
+    visit_scenario(scenario, [&](const char* name, const auto&) { set.keys.emplace_back(name); });
     Swarm swarm = scenario.swarm.value_or(Swarm());
     visit_swarm(swarm, set);
     if (key.starts_with("swarm.") && set.found && !set.error) scenario.swarm = swarm;

@@ -146,12 +146,16 @@ void Disk::begin_sync(Inode file) {
     LOCKSTEP_ASSERT(!syncs.in_flight && syncs.told.empty(), "inode {} already has a sync in flight",
                     file);
     std::uint64_t name = 0;
+    Duration writing;
     if (file == directory) {
         syncs.covers = first_change_ + changes_.size();
     } else {
         const File& synced = inodes_.at(file);
         syncs.covers = synced.next_write();
         name = synced.name_hash;
+        if (model_.per_kib.ns > 0)
+            writing = model_.per_kib *
+                      static_cast<std::int64_t>(synced.bytes.size() - durable_size(synced)) / 1'024;
     }
     syncs.in_flight = true;
     syncs.due = false;
@@ -163,7 +167,7 @@ void Disk::begin_sync(Inode file) {
     const std::uint64_t luck =
         world_.luck(sync_luck, owner_.value, name, static_cast<std::uint64_t>(now.ns));
     const Duration takes =
-        model_.sync_min + slower_ +
+        model_.sync_min + slower_ + writing +
         Duration{static_cast<std::int64_t>((static_cast<unsigned __int128>(luck) * span) >> 64)};
     syncs.ends = now + takes;
     world_.schedule_io(owner_, takes, name, [this, file] { due(file); });

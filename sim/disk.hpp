@@ -24,6 +24,7 @@ class World;
 struct DiskModel {
     Duration sync_min = microseconds(200);
     Duration sync_max = milliseconds(2);
+    Duration per_kib{};  ///< added for each 1,024 bytes that the sync writes
     bool operator==(const DiskModel&) const = default;
 };
 

@@ -11,6 +11,12 @@ Payload Payload::clone() const {
     return copy;
 }
 
+std::size_t Payload::encoded_size(Writer& scratch) const {
+    scratch.clear();
+    if (ops_ != nullptr) ops_->encode(storage_, scratch);
+    return scratch.size();
+}
+
 Payload Payload::recode(Writer& scratch) const {
     Payload copy;
     if (ops_ == nullptr) return copy;

@@ -76,6 +76,7 @@ public:
     /// Encodes the payload for the wire and returns the decoded result. Asserts that decoding
     /// works.
     Payload recode(Writer& scratch) const;
+    std::size_t encoded_size(Writer& scratch) const;
     std::uint16_t kind() const { return kind_; }  ///< kind of message; faults can select it
     const char* type_name() const { return ops_ == nullptr ? "nothing" : ops_->name; }
     std::string print() const { return ops_ == nullptr ? "nothing" : ops_->print(storage_); }

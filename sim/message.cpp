@@ -88,6 +88,13 @@ void Network::trace(const InFlight& message, const char* dropped) {
     payload = payload.recode(scratch_);
 }
 
+/// Returns how long it takes until the message's last byte has left.
+[[gnu::noinline]] Duration Network::transmit(Link& link, const Payload& payload) {
+    const auto bytes = static_cast<std::int64_t>(payload.encoded_size(scratch_));
+    link.busy_until = std::max(link.busy_until, world_.now_) + link.model.per_kib * bytes / 1'024;
+    return link.busy_until - world_.now_;
+}
+
 /// Reports a lost or late message if no fault affects the link. LinkTroubled reports the effects of
 /// faults.
 [[gnu::noinline]] void Network::tell_hiccup(const Link& link, Duration lasts) {
@@ -137,6 +144,7 @@ void Network::send_datagram(Link& link, std::uint32_t slot, std::uint64_t luck) 
         return;
     }
     Duration takes = draw_delay(link, luck);
+    if (link.model.per_kib.ns > 0) takes += transmit(link, message.envelope.payload);
     if (takes > link.model.delay.max + LinkHiccup::noticeable) tell_hiccup(link, Duration{});
     if (link.reorder_ppm > 0 && chance(link.reorder_ppm, draw(luck, Reorder)))
         takes += link.model.delay.max + up_to(link.model.delay.max * 3, draw(luck, ReorderBy));
@@ -153,7 +161,7 @@ void Network::send_datagram(Link& link, std::uint32_t slot, std::uint64_t luck) 
     copy.ordered = false;
     copy.held = false;
     copy.unacked = false;
-    copy.arrives = world_.now_ + draw_delay(link, draw(luck, CopyDelay));
+    copy.arrives = std::max(world_.now_, link.busy_until) + draw_delay(link, draw(luck, CopyDelay));
     if (chance(astray_ppm, draw(luck, CopyAstray)))
         copy.arrives = copy.arrives + up_to(up_to(longest_detour, draw(luck, CopyDetour)),
                                             draw(luck, CopyDetourPart));
@@ -193,6 +201,7 @@ Duration Network::retransmissions(Link& link, std::uint64_t luck) {
     link.last = slot;
     link.open = true;
     Duration takes = draw_delay(link, luck);
+    if (link.model.per_kib.ns > 0) takes += transmit(link, message.envelope.payload);
     if (link.loss_ppm > 0) takes += retransmissions(link, luck);
     if (takes > link.model.delay.max + LinkHiccup::noticeable) tell_hiccup(link, takes);
     if (!link.plain && (link.starved || link.cuts > 0)) {

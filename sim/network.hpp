@@ -38,6 +38,8 @@ struct LinkModel {
     Duration connection_timeout = seconds(5);
     /// Only for ordered links: an idle end can stay unaware that its connection is gone.
     bool half_open = false;
+    /// The link needs this time to send 1,024 bytes. It sends one message after the other.
+    Duration per_kib{};
     bool operator==(const LinkModel&) const = default;
 };
 
@@ -99,7 +101,8 @@ struct Link {
     SimTime delivered_unacked = SimTime::never();
     SimTime timeout_queued = SimTime::never();
     std::uint64_t timeout_sequence = 0;
-    ResetNotice notice;  ///< tells `to` that its connection with `from` is gone
+    ResetNotice notice;    ///< tells `to` that its connection with `from` is gone
+    SimTime busy_until{};  ///< when the last byte of the last message leaves
 };
 
 /// Directed links between all pairs of processes. All links exist before the first message.
@@ -254,6 +257,7 @@ private:
     void trace(const InFlight& message, const char* dropped);
     void lose(std::uint32_t slot, const char* why);
     void recode(Payload& payload);
+    Duration transmit(Link& link, const Payload& payload);
 
     void send_datagram(Link& link, std::uint32_t slot, std::uint64_t luck);
     void enqueue(const Link& link, InFlight& message, std::uint32_t slot, std::uint64_t ordinal);

@@ -55,6 +55,8 @@ constexpr Plain plain_settings[] = {
      [](Scenario& s, const Scenario& d) {
          s.raft.snapshot_every = d.raft.snapshot_every;
          s.raft.append_entries = d.raft.append_entries;
+         s.raft.inflight_appends = d.raft.inflight_appends;
+         s.raft.tail_entries = d.raft.tail_entries;
      }},
     {"elections as by default",
      [](Scenario& s, const Scenario& d) {
@@ -74,6 +76,10 @@ constexpr Plain plain_settings[] = {
      [](Scenario& s, const Scenario& d) { s.lease.hold_max = d.lease.hold_max; }},
     {"no rude clients",
      [](Scenario& s, const Scenario& d) { s.cluster.rude_clients = d.cluster.rude_clients; }},
+    {"equal settings everywhere",
+     [](Scenario& s, const Scenario&) { s.cluster.mixed_settings = false; }},
+    {"bytes take no time",
+     [](Scenario& s, const Scenario&) { s.network.per_kib = s.disk.per_kib = {}; }},
     {"timers on time",
      [](Scenario& s, const Scenario& d) {
          s.cluster.timer_resolution = d.cluster.timer_resolution;

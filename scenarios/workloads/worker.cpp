@@ -28,7 +28,11 @@ void Worker::rest(const scenario::DurationRange& range) {
 }
 
 LockId Worker::draw_lock() {
-    return LockId(static_cast<std::uint32_t>(1 + prng.below(settings.locks.size())));
+    // Half of all turns use a resource, however many locks have none.
+    const bool with_resource =
+        settings.locks.size() > scenario::limits::resources && prng.below(2) == 0;
+    return LockId(static_cast<std::uint32_t>(
+        1 + prng.below(with_resource ? guarded.size() : settings.locks.size())));
 }
 
 void Worker::have_session() {
@@ -124,6 +128,7 @@ Duration Worker::patience() const {
 
 world::ReadResult Worker::read(LockId lock, FencingToken token) {
     at(Point::BeforeRead);
+    if (lock.value > guarded.size()) return {WriteOutcome::Accepted};
     if (const world::ReadResult* copy = known.find(lock)) {
         recorder.note(process.id(), "does not read {}, because it knows version {}",
                       settings.resources[lock.value - 1], copy->version);
@@ -136,6 +141,7 @@ world::ReadResult Worker::read(LockId lock, FencingToken token) {
 }
 
 bool Worker::write(LockId lock, FencingToken token, std::uint64_t n, world::ReadResult& read) {
+    if (lock.value > guarded.size()) return true;
     at(Point::BeforeWrite);
     const auto written =
         resources.write(resource(lock), lock, token, n, read.version, read.value + 1, patience());
@@ -152,6 +158,7 @@ bool Worker::write(LockId lock, FencingToken token, std::uint64_t n, world::Read
 
 world::CallResult Worker::call(LockId lock, FencingToken token, std::uint64_t key,
                                std::uint64_t value) {
+    if (lock.value > guarded.size()) return {WriteOutcome::Accepted};
     at(Point::BeforeWrite);
     const auto called = resources.call(resource(lock), lock, token, key, value, patience());
     at(Point::AfterWrite);

@@ -1,6 +1,7 @@
 #include "scenarios/services/raft/raft_service.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/hash.hpp"
 #include "scenarios/services/raft/raft_client.hpp"
 #include "scenarios/services/raft/raft_server.hpp"
 #include "scenarios/services/raft/rude_client.hpp"
@@ -9,6 +10,35 @@
 #include <utility>
 
 namespace lockstep::services {
+
+namespace {
+
+Prng own_luck(const scenario::Resolved& settings, const sim::Process& process) {
+    return Prng(
+        hash_words(settings.seed, hash_name("mixed-settings"), process.id().value, process.life()));
+}
+
+// The scenario's values stay valid as promises: no limit is lower, and each lease has its TTL.
+void mix_settings(server::Config& config, Duration ttl, Prng luck) {
+    lock::Limits& limits = config.limits;
+    for (std::uint64_t* limit :
+         {&limits.sessions, &limits.locks_per_session, &limits.requests_per_session,
+          &limits.waiters, &limits.ended_nonces, &limits.idle_clients, &config.pending})
+        *limit += luck.below(3);
+    config.raft.max_entries_per_append += luck.below(2);
+    config.raft.announce_commits = luck.below(4) == 0;
+    config.ttl_min = config.ttl_max = ttl;
+}
+
+void mix_settings(client::Config& config, Prng luck) {
+    config.ttl = config.ttl * luck.between(std::int64_t{1}, std::int64_t{2});
+    config.hold_max = config.hold_max * luck.between(std::int64_t{0}, std::int64_t{2});
+    config.renewals_kept = std::size_t{2} << luck.below(4);
+    // The service must enforce its own limit, too.
+    if (luck.below(4) == 0) config.requests_max *= 4;
+}
+
+}  // namespace
 
 RaftService::RaftService(const scenario::Resolved& settings, world::Recorder& recorder)
     : settings_(settings), recorder_(recorder), applier_(settings.snapshot_every) {
@@ -27,11 +57,16 @@ RaftService::RaftService(const scenario::Resolved& settings, world::Recorder& re
     server_.limits.requests_per_session = settings.limits.requests_per_session;
     server_.limits.waiters = settings.limits.waiters;
     server_.pending = settings.limits.pending;
+    server_.limits.ended_nonces = settings.limits.ended_nonces;
+    server_.limits.idle_clients = settings.limits.idle_clients;
+    server_.raft.max_inflight_appends = settings.inflight_appends;
+    server_.raft.max_tail_entries = settings.tail_entries;
 }
 
 std::unique_ptr<sim::Program> RaftService::make_server(sim::Process& process, std::size_t) {
     server::Config config = server_;
     config.raft.self = process.id();
+    if (settings_.mixed_settings) mix_settings(config, settings_.ttl, own_luck(settings_, process));
     return std::make_unique<RaftServer>(process, recorder_, applier_, std::move(config));
 }
 
@@ -48,6 +83,7 @@ client::Config RaftService::client_config(const sim::Process& process, std::uint
     // A restarted client uses higher nonces than before. Otherwise the service could give it the
     // session of its previous life.
     config.first_nonce = (std::uint64_t{process.life()} << 32) + (std::uint64_t{slot} << 24) + 1;
+    if (settings_.mixed_settings) mix_settings(config, own_luck(settings_, process));
     return config;
 }
 
@@ -61,7 +97,7 @@ std::unique_ptr<sim::Program> RaftService::make_rude_client(sim::Process& proces
                                                             const bool& stopping) {
     return std::make_unique<RudeClient>(process, recorder_, client_config(process, 0),
                                         static_cast<std::uint32_t>(settings_.locks.size()),
-                                        stopping);
+                                        stopping, settings_.mixed_settings);
 }
 
 std::optional<sim::ProcessId> RaftService::who_is(std::string_view role) const {

@@ -19,13 +19,14 @@ constexpr Duration longest_rest = milliseconds(400);
 }  // namespace
 
 RudeClient::RudeClient(sim::Process& process, world::Recorder& recorder, client::Config config,
-                       std::uint32_t locks, const bool& stopping)
+                       std::uint32_t locks, const bool& stopping, bool has_habits)
     : process_(process),
       servers_(config.servers),
       locks_(locks),
       stopping_(stopping),
       driver_(process, recorder, client_timer, std::move(config)),
-      luck_(process.prng().next()) {}
+      luck_(process.prng().next()),
+      left_out_(has_habits ? luck_.next() : 0) {}
 
 void RudeClient::start(sim::Process&) {
     process_.set_timer(act_timer, process_.now() + luck_.between(Duration{}, longest_rest));
@@ -63,7 +64,9 @@ void RudeClient::act() {
         if (!driver_.client.opening()) driver_.client.open(driver_.now(), driver_.effects);
         return pump();
     }
-    switch (luck_.below(16)) {
+    const std::uint64_t action = luck_.below(16);
+    if ((left_out_ >> action & 1) != 0) return;
+    switch (action) {
         case 0:
             driver_.client.close(driver_.now(), driver_.effects);
             return pump();

@@ -17,9 +17,10 @@ namespace lockstep::services {
 /// to no resource.
 class RudeClient final : public sim::Program {
 public:
-    /// `stopping` is set when the run asks clients to finish.
+    /// `stopping` is set when the run asks clients to finish. A client that `has_habits` leaves out
+    /// some kinds of actions, so that its sessions, waits or holds can grow old.
     RudeClient(sim::Process& process, world::Recorder& recorder, client::Config config,
-               std::uint32_t locks, const bool& stopping);
+               std::uint32_t locks, const bool& stopping, bool has_habits = false);
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
@@ -42,6 +43,7 @@ private:
     const bool& stopping_;
     ClientDriver driver_;
     Prng luck_;
+    std::uint64_t left_out_;  ///< one bit for each case of act()
     FlatMap<LockId, FencingToken> held_;
     std::deque<wire::Request> sent_;  ///< the latest requests
     SessionId latest_;                ///< the latest session of this client

@@ -1,0 +1,199 @@
+#include "sim/swarm_patterns.hpp"
+
+#include "core/base/hash.hpp"
+#include "core/base/prng.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+
+namespace lockstep::sim {
+namespace {
+
+/// Draws the faults of one pattern, from a random stream of its own.
+class Pattern {
+public:
+    Pattern(const SwarmInput& input, const Rhythm& rhythm, const char* name, FaultPlan& plan)
+        : in_(input), rhythm_(rhythm), plan_(plan), rng_(hash_words(input.seed, hash_name(name))) {}
+
+    bool one_in(std::uint64_t n) { return rng_.below(n) == 0; }
+
+    void at_start() {
+        for (std::uint64_t left = 1 + rng_.below(3); left > 0; --left) {
+            Fault fault = outage(server());
+            fault.start = one_in(2) ? Duration() : up_to(rhythm_.election);
+            add(fault, up_to(rhythm_.election * 3));
+        }
+    }
+
+    void after_steps() {
+        for (std::uint64_t steps = 1 + rng_.below(4); steps > 0; --steps) {
+            const std::string& step = pick(rhythm_.rare_steps);
+            for (std::uint64_t left = 1 + rng_.below(5); left > 0; --left) {
+                Fault fault = outage(one_in(3) ? leader() : Aim{Aim::By::Trigger, ""});
+                fault.trigger = Trigger{Trigger::On::Event, step, std::nullopt, 1};
+                fault.start = up_to(in_.to);
+                add(fault, up_to(rhythm_.election * 3));
+            }
+        }
+    }
+
+    /// Leaders follow each other before they have spread their entries, so the logs diverge.
+    void churn() {
+        const Duration end = one_in(2) ? in_.to : up_to(in_.to / 2);
+        Duration start;
+        for (int round = 0; round < 30 && start < end; ++round) {
+            for (std::uint64_t left = 2 + rng_.below(3); left > 0; --left) {
+                Fault fault = outage(leader());
+                fault.start = start + up_to(rhythm_.election * 2);
+                if (left > 1) {
+                    fault.aim = {Aim::By::Trigger, ""};
+                    fault.trigger =
+                        Trigger{Trigger::On::Event, pick(rhythm_.election_steps), std::nullopt, 1};
+                }
+                add(fault, rhythm_.election + up_to(rhythm_.election * 2));
+            }
+            start += rhythm_.election * 2 + up_to(rhythm_.election * 3);
+        }
+        if (end < in_.to) lose_minority(start - up_to(rhythm_.election * 4));
+    }
+
+    void lasting() {
+        const Duration start = up_to(in_.to / 3);
+        for (std::uint64_t left = 1 + rng_.below(3); left > 0; --left) {
+            Fault fault = outage(left == 1 ? leader() : server());
+            fault.start = start + up_to(rhythm_.election * 2);
+            add(fault, in_.to);
+        }
+    }
+
+    /// One kind of message is lost, or late by several elections.
+    void one_message() {
+        for (std::uint64_t left = 1 + rng_.below(4); left > 0; --left) {
+            const auto* kinds =
+                pick(std::array{&in_.between_servers, &in_.from_clients, &in_.to_clients});
+            if (kinds->empty()) continue;
+            Fault fault;
+            fault.kind = one_in(2) ? FaultKind::Delay : FaultKind::Loss;
+            fault.aim = one_in(2) ? leader() : server();
+            fault.message = pick(*kinds);
+            if (fault.kind == FaultKind::Delay)
+                fault.amount = milliseconds(1) + up_to(std::min(rhythm_.election * 8, seconds(20)));
+            else
+                fault.ppm = one_in(2) ? 500'000 : 1'000'000;
+            fault.start = up_to(in_.to);
+            add(fault, up_to(in_.to / 2));
+        }
+    }
+
+    /// A disk loses the last things that it has confirmed.
+    void amnesia() {
+        if (!in_.break_disks) return;
+        Fault fault;
+        fault.kind = FaultKind::DiskLies;
+        fault.aim = server();
+        fault.start = up_to(in_.to / 2);
+        const Duration lies = up_to(rhythm_.election * 2);
+        add(fault, lies + milliseconds(1));
+        fault.kind = FaultKind::CrashPower;
+        fault.start += lies;
+        add(fault, up_to(rhythm_.election));
+    }
+
+private:
+    template <class List>
+    const typename List::value_type& pick(const List& list) {
+        return list[rng_.below(list.size())];
+    }
+    Duration up_to(Duration most) {
+        return milliseconds(rng_.between(std::int64_t{0}, most.ns / milliseconds(1).ns));
+    }
+    Aim server() { return {Aim::By::Process, pick(in_.servers)}; }
+    Aim leader() {
+        return std::ranges::count(in_.roles, "leader") > 0 ? Aim{Aim::By::Role, "leader"}
+                                                           : server();
+    }
+
+    /// Returns a fault that takes a process away in whole or in part, without its times.
+    Fault outage(const Aim& aim) {
+        using enum FaultKind;
+        Fault fault;
+        fault.aim = aim;
+        fault.kind = pick(std::array{Cut, Cut, Cut, Cut, CrashKill, CrashPower, CrashPower, Pause,
+                                     DiskStall, DiskStall, DiskSlow});
+        if (fault.kind == DiskSlow) fault.amount = milliseconds(1) + up_to(rhythm_.election);
+        if (fault.kind != Cut) return fault;
+        if (one_in(4)) fault.direction = one_in(2) ? Direction::In : Direction::Out;
+        if (!one_in(3))
+            for (const std::string& name : in_.servers)
+                if (one_in(2) && name != aim.name) fault.peers.push_back(name);
+        if (fault.peers.empty()) fault.peers = {one_in(2) ? "servers" : "others"};
+        return fault;
+    }
+
+    /// From now on, the service needs every server that is left.
+    void lose_minority(Duration start) {
+        const std::size_t first = rng_.below(in_.servers.size());
+        for (std::size_t i = 0; i < (in_.servers.size() - 1) / 2; ++i) {
+            Fault fault;
+            fault.kind = FaultKind::CrashPower;
+            fault.aim = {Aim::By::Process, in_.servers[(first + i) % in_.servers.size()]};
+            fault.start = std::max(start, Duration());
+            add(fault, in_.to);
+        }
+    }
+
+    void add(Fault fault, Duration duration) {
+        fault.duration = std::min(duration, in_.to - fault.start);
+        const bool allowed = in_.kinds.empty() || std::ranges::count(in_.kinds, fault.kind) > 0;
+        if (allowed && fault.duration.ns > 0) plan_.push_back(std::move(fault));
+    }
+
+    const SwarmInput& in_;
+    const Rhythm& rhythm_;
+    FaultPlan& plan_;
+    Prng rng_;
+};
+
+/// Returns the faults of draw_swarm for all, some or none of the kinds.
+SwarmPlan thinned_swarm(const SwarmInput& input) {
+    Prng rng(hash_words(input.seed, hash_name("patterns/kinds")));
+    const std::uint32_t share = std::array{0U, 0U, 150'000U, 400'000U, 1'000'000U}[rng.below(5)];
+    SwarmInput thinned = input;
+    thinned.from = Duration();
+    thinned.kinds.clear();
+    for (std::size_t i = 0; i < fault_kinds; ++i) {
+        const auto kind = static_cast<FaultKind>(i);
+        if (rng.chance(share) && (input.kinds.empty() || std::ranges::count(input.kinds, kind) > 0))
+            thinned.kinds.push_back(kind);
+    }
+    return thinned.kinds.empty() ? SwarmPlan() : draw_swarm(thinned);
+}
+
+}  // namespace
+
+SwarmPlan draw_patterns(const SwarmInput& input, const Rhythm& rhythm) {
+    struct Named {
+        const char* name;
+        void (Pattern::*draw)();
+    };
+    static constexpr std::array patterns{Named{"at the start", &Pattern::at_start},
+                                         Named{"after rare steps", &Pattern::after_steps},
+                                         Named{"leaders in quick succession", &Pattern::churn},
+                                         Named{"lasting together", &Pattern::lasting},
+                                         Named{"one kind of message", &Pattern::one_message},
+                                         Named{"a disk that forgets", &Pattern::amnesia}};
+    SwarmPlan plan = thinned_swarm(input);
+    for (const Named& named : patterns) {
+        const std::size_t before = plan.faults.size();
+        Pattern pattern(input, rhythm, named.name, plan.faults);
+        if (pattern.one_in(3)) (pattern.*named.draw)();
+        if (plan.faults.size() > before)
+            plan.dimensions.push_back(
+                fmt::format("{}: {} planned", named.name, plan.faults.size() - before));
+    }
+    return plan;
+}
+
+}  // namespace lockstep::sim
