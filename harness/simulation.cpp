@@ -105,16 +105,15 @@ std::optional<std::uint32_t> trigger_number(const std::string& service, sim::Tri
     LOCKSTEP_ASSERT(false, "trigger {}", static_cast<int>(on));
 }
 
-/// A request may wait for an earlier one of its client, and both for a rewrite of the log. Returns
-/// zero if requests can queue up for links, disks or the window of appends.
+/// A request may wait for a rewrite of the log, and for the appends of all other workers. Returns
+/// zero if bytes cost time, because the size of a snapshot is not known.
 Duration longest_request(const scenario::Resolved& settings) {
+    if (settings.server_link.per_kib.ns > 0 || settings.disk.per_kib.ns > 0) return {};
     const std::uint64_t workers =
         settings.clients.size() * settings.sessions + settings.rude_clients.size() * 4;
-    if (settings.server_link.per_kib.ns > 0 || settings.disk.per_kib.ns > 0 ||
-        settings.append_entries < workers * 2)
-        return {};
-    const std::int64_t reordered = settings.server_link.reorder_ppm > 0 ? 5 : 1;
-    return (settings.server_link.delay.max * 6 * reordered + settings.disk.sync_max * 6) * 2 +
+    const auto appends = static_cast<std::int64_t>(1 + 2 * workers / settings.append_entries);
+    const std::int64_t reordered = settings.server_link.reorder_ppm > 50'000 ? 5 : 1;
+    return (settings.server_link.delay.max * 8 * reordered + settings.disk.sync_max * 6) * appends +
            settings.timer_resolution;
 }
 
@@ -258,6 +257,10 @@ properties::Setup Simulation::setup() const {
     if (settings_.service == "raft" && !setup.lossy)
         setup.request_time = longest_request(settings_);
     setup.tail_entries = settings_.tail_entries;
+    setup.entry_time =
+        (settings_.server_link.delay.max + settings_.disk.sync_max) * 2 /
+            static_cast<std::int64_t>(std::max<std::uint64_t>(1, settings_.append_entries)) +
+        (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
     const auto duplicates = [](const sim::LinkModel& link) {
         return Ppm{link.mode == sim::LinkMode::Datagram ? link.duplicate_ppm : 0};
     };
@@ -286,7 +289,8 @@ void Simulation::run() {
     // Workers finish their current work and release their locks.
     stopping_ = true;
     world_.emit(sim::ProcessId(), sim::Stopping{});
-    if (!advance(world_.now() + settings_.longest_turn() - idle_second)) return;
+    if (!advance(world_.now() + std::max(settings_.longest_turn() - idle_second, idle_second)))
+        return;
     if (!count_idle_messages()) return;
     if (settings_.recoverable && !probe()) return;
     if (!restart_servers()) return;

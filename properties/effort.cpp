@@ -11,6 +11,20 @@ std::uint64_t with_copies(std::uint64_t count, Ppm duplicates) {
     return count + count * share / static_cast<std::uint64_t>(million);
 }
 
+/// The usual bound of COST-4 covers one renewal or close of each client. Returns the further rounds
+/// that short leases, more sessions and their checkpoints need in a second.
+std::uint64_t rounds_for_sessions(const Context& context, std::uint64_t clients) {
+    const auto in_a_second = [](Duration every) {
+        return every.ns == 0 ? 0 : static_cast<std::uint64_t>(seconds(1).ns / every.ns);
+    };
+    std::uint64_t sessions = 0;
+    context.sessions.for_each([&](SessionId, const Sessions::Session&) { ++sessions; });
+    if (sessions == 0) return 0;
+    return sessions * in_a_second(context.setup.renew_every * 9 / 10) +
+           2 * (sessions - std::min(sessions, clients)) +
+           in_a_second(context.setup.checkpoint_every);
+}
+
 }  // namespace
 
 Effort::Effort(Context& context) : context_(context) {
@@ -123,7 +137,9 @@ void Effort::on(const Stamp& stamp, const sim::MessagesCounted& e) {
         counted_at_ = stamp.at;
         // A message that is already in flight may still cause an answer, however old the message
         // is.
-        messages_ = e.sent + e.in_flight;
+        messages_ = e.sent + e.in_flight +
+                    with_copies(rounds_for_sessions(context_, clients_) * servers_ * 4,
+                                context_.setup.duplicate_messages);
         return;
     }
     if (entries_ == 0) return;  // the service has no replicated log

@@ -158,6 +158,29 @@ void WaitersServed::on(const Stamp& stamp, const events::HoldEnded& e) {
     wait->granted.reset();
 }
 
+/// A renewal that is answered a whole lease after a grant was sent after that grant, so its answer
+/// lists the grant. This holds during faults, too.
+void WaitersServed::on(const Stamp& stamp, const events::DeadlineMoved& e) {
+    const Sessions::Session* session = context_.sessions.find(e.session);
+    if (!session || !sound_) return;
+    for (auto it = waits_.lower_bound({e.session, {}});
+         it != waits_.end() && it->first.first == e.session; ++it) {
+        Wait& wait = it->second;
+        if (!wait.granted || wait.answered ||
+            stamp.at - *wait.granted <= stretch(session->ttl, context_.setup.drift_bound) ||
+            !std::exchange(wait.listed, true))
+            continue;
+        context_.ledger.checked(PropertyId::Live2);
+        context_.ledger.object(PropertyId::Live2, "grant-not-told", stamp, [&] {
+            return fmt::format(
+                "client {} was granted lock {} at {} and had not learned of this grant by {}, "
+                "although it had renewed its session since",
+                context_.name(wait.client), context_.name(wait.lock), say(*wait.granted),
+                say(stamp.at));
+        });
+    }
+}
+
 template <class Over>
 void WaitersServed::drop(const Stamp& stamp, Over&& over) {
     waits_.erase_if([&](auto& item) {
@@ -226,13 +249,14 @@ void WaitersServed::returned(const Stamp& stamp, Wait& wait) {
 }
 
 /// The client's own clock times the wait, whatever the service does. One case may end the wait
-/// early: a grant that arrives after its longest hold has passed.
+/// early: a grant that arrives after its longest hold has passed. A service that has lost its data
+/// may also have lost the wait.
 void WaitersServed::lasted(const Stamp& stamp, const Wait& wait, events::AcquireOutcome outcome) {
     const bool timed = wait.wait_max.ns > 0 && wait.wait_max <= longest_wait;
     if (!timed || context_.stalls.stalled(wait.client)) return;
     const Setup& setup = context_.setup;
     const bool timed_out = outcome == events::AcquireOutcome::TimedOut;
-    const bool too_soon = timed_out && !wait.was_granted &&
+    const bool too_soon = timed_out && !wait.was_granted && (queues_kept_ || !wait.queued) &&
                           stamp.at - wait.called < shrink(wait.wait_max, setup.drift_bound);
     const sim::SimTime from = std::max(wait.called, context_.stalls.resumed(wait.client));
     const bool too_late = stamp.at - from > prompt &&

@@ -72,6 +72,12 @@ public:
     void on(const Stamp&, const events::SessionOverTold&);
     void on(const Stamp&, const events::SessionEnded&);
     void on(const Stamp&, const events::HoldEnded&);
+    void on(const Stamp&, const events::DeadlineMoved&);
+    void on(const Stamp&, const sim::AssumptionBroken& e) {
+        sound_ = false;
+        if (e.assumption == Assumption::DiskHonest && e.kind == sim::ProcessKind::Server)
+            queues_kept_ = false;
+    }
     void on(const Stamp&, const sim::DeadlinePassed&);
     void on(const Stamp&, const sim::ProcessStopped&);
     void on(const Stamp& stamp, const sim::Healed&) { healed_ = stamp.at; }
@@ -94,6 +100,7 @@ private:
         bool answered = false;
         bool was_granted = false;  ///< the lock was granted at some time
         bool queued = false;
+        bool listed = false;  ///< the answer to a renewal must have listed its grant
     };
 
     bool judged() const { return context_.setup.recoverable && healed_.has_value(); }
@@ -119,6 +126,8 @@ private:
     std::uint64_t notices_ = 0;  ///< grants that waiters learned of while nothing disturbed them
     std::uint64_t late_notices_ = 0;
     Stamp last_late_;
+    bool sound_ = true;        ///< no assumption was broken
+    bool queues_kept_ = true;  ///< no disk of a server has lost data
 };
 
 }  // namespace lockstep::properties

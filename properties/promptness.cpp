@@ -13,7 +13,7 @@ bool Promptness::calm(sim::ProcessId client, sim::SimTime since) {
     const sim::SimTime changed =
         std::max({majority.since(), majority.changed(client), context_.leadership.timing_since(),
                   turned_away_[client]});
-    return later(changed, setup.live1_bound() + setup.retry_every * 2) <= since;
+    return later(changed, setup.election_timeout_max * 3 + setup.retry_every * 2) <= since;
 }
 
 void Promptness::count(const Stamp& stamp, Tally& tally, sim::SimTime called) {

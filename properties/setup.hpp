@@ -79,6 +79,8 @@ struct Setup {
     Duration request_time{};
     /// A leader keeps this many compacted entries for servers that are behind.
     std::uint64_t tail_entries = 0;
+    /// The time that network and disk need for each entry that a follower lacks.
+    Duration entry_time{};
 
     /// How long after healing there must be a leader again.
     Duration live1_bound() const { return election_timeout_max * 10; }

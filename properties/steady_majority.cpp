@@ -154,6 +154,7 @@ void SteadyMajority::on(const Stamp& stamp, const events::LogDurable& e) {
         judge_follower(stamp, stamp.process);
     }
     durable_[stamp.process] = e.index;
+    if (e.index >= last_) backlog_[stamp.process] = 0;
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::Truncated& e) {
@@ -175,11 +176,15 @@ void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
     const LogIndex missing = durable_[server].next();
     if (missing > last_ || server == leader_ || !context_.majority.has(server)) return;
     const Setup& setup = context_.setup;
+    std::uint64_t& backlog = backlog_[server];
+    backlog = std::max(backlog, last_.value - missing.value);
     const sim::SimTime appended = std::max(context_.leadership.appended_at(missing), leads_since_);
+    if (stamp.at - appended <= setup.election_timeout_max) return;
     const Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
     // After it lost messages, a connection may wait before it sends them again.
     const sim::SimTime due = std::max(later(appended, timeout * timeouts_to_catch_up),
-                                      later(context_.majority.since(), setup.live1_bound()));
+                                      later(context_.majority.since(), setup.live1_bound())) +
+                             setup.entry_time * static_cast<std::int64_t>(backlog);
     if (stamp.at <= due) return;
     context_.ledger.checked(PropertyId::Avail4);
     const auto evidence = [&] {

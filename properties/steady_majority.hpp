@@ -82,6 +82,8 @@ private:
     LogIndex last_;  ///< the end of the leader's log; zero if this service reports no log
     NodeMap<sim::ProcessId, LogIndex> durable_;  ///< the end of each server's log on its disk
     NodeMap<sim::ProcessId, Term> forgot_in_;  ///< the last term in which each server lost entries
+    /// The most entries that each server has lacked since it last had all.
+    NodeMap<sim::ProcessId, std::uint64_t> backlog_;
     int elections_ = 0;
     Duration spent_;  ///< by all elections together
 };

@@ -60,25 +60,32 @@ std::optional<Scenario> combination(const Scenario& scenario, std::uint64_t seed
 }
 
 /// Few combinations of independent times can work. So this does not start over after a conflict. It
-/// draws the key of the conflict again, and a few others.
+/// draws the key of the conflict again, and now and then another.
 std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint64_t seed,
                                              std::vector<std::string>& notes) {
     Scenario chosen = scenario;
     chosen.draws.clear();
     std::vector<std::vector<std::string>> drawn(scenario.draws.size());
-    std::optional<Objection> conflict;
+    std::optional<TimeConflict> conflict;
+    std::optional<Objection> invalid;
     Prng others(hash_words(seed, hash_name("scenario/repair")));
     for (int attempt = 0; attempt < 10 * attempts; ++attempt) {
         for (std::size_t i = 0; i < drawn.size(); ++i) {
             const Choice& choice = scenario.draws[i];
-            if (conflict && conflict->key != choice.key && others.below(12) != 0) continue;
+            const bool gives_way = conflict ? std::ranges::count(conflict->keys, choice.key) > 0
+                                            : !invalid || invalid->key == choice.key;
+            if (!gives_way && others.below(100) != 0) continue;
             drawn[i].clear();
             Drawer draw(hash_words(seed, attempt), drawn[i]);
             draw_choice(chosen, choice, draw);
         }
-        conflict = check(chosen);
-        if (!conflict) conflict = refuse_times(chosen);
-        if (conflict) continue;
+        invalid = check(chosen);
+        conflict.reset();
+        if (!invalid)
+            conflict = conflict_of_times(chosen);
+        else if (invalid->key == "raft.election_timeout_max")
+            invalid->key = "raft.election_timeout_min";
+        if (conflict || invalid) continue;
         for (const auto& lines : drawn) notes.insert(notes.end(), lines.begin(), lines.end());
         return chosen;
     }
@@ -88,7 +95,7 @@ std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint
 std::optional<Scenario> any_combination(const Scenario& scenario, std::uint64_t seed,
                                         std::vector<std::string>& notes) {
     if (scenario.swarm && scenario.swarm->patterns)
-        return repaired_combination(scenario, seed, notes);
+        return repaired_combination(scenario, hash_words(seed, scenario.run.budget), notes);
     for (int attempt = 0; attempt < attempts; ++attempt) {
         std::vector<std::string> drawn;
         if (auto chosen = combination(scenario, seed, attempt, drawn)) {
@@ -128,7 +135,8 @@ std::optional<Objection> refuse_choices(const Scenario& scenario) {
     for (const Choice& choice : scenario.draws)
         (void)set_choice(first, choice.key, choice.values.front(), draw);
     auto objection = check(first);
-    if (!objection) objection = refuse_times(first);
+    if (const auto conflict = objection ? std::nullopt : conflict_of_times(first))
+        objection = {std::string(conflict->keys[0]), std::string("expected ") + conflict->expected};
     return Objection{
         "draw",
         fmt::format(

@@ -4,7 +4,7 @@
 
 namespace lockstep::scenario {
 
-std::optional<Objection> refuse_times(const Scenario& scenario) {
+std::optional<TimeConflict> conflict_of_times(const Scenario& scenario) {
     const Lease& lease = scenario.lease;
     const RaftSettings& raft = scenario.raft;
     const Duration message = scenario.network.delay.max + scenario.network.per_kib;
@@ -16,35 +16,32 @@ std::optional<Objection> refuse_times(const Scenario& scenario) {
     const Duration whole_run =
         scenario.run.faults_for + lease.ttl.max +
         (scenario.run.budget == Budget::Recoverable ? shortest_quiet(scenario) : Duration());
-    struct Rule {
-        const char* key;
-        bool kept;
-        const char* expected;
-    };
-    const std::array rules{
-        Rule{"lease.ttl", usable(lease.ttl.min) >= lease.ttl.min / 3 + request * 3,
-             "expected a lease that leaves time for three requests after a renewal is due"},
-        Rule{"lease.hold_max", !lease.hold_max || usable(*lease.hold_max) >= request * 4,
-             "expected at least the time of four requests"},
-        Rule{"raft.election_timeout_min", raft.election_min.min >= raft.heartbeat * 3 + request * 2,
-             "expected at least the time of three heartbeats and two requests"},
-        Rule{
-            "raft.election_timeout_max",
-            raft.election_max.min - raft.election_min.max >= request * 4,
-            "expected timeouts that differ by the time of four requests, or votes are often split"},
-        Rule{"raft.heartbeat", whole_run <= raft.heartbeat * 2'000,
-             "expected at most 2,000 heartbeats in a run"},
-        Rule{
-            "workload.think",
-            whole_run <= (scenario.workload.think.max + scenario.workload.hold.max + request) * 600,
-            "expected at most 600 turns of a worker in a run"},
-        Rule{"lease.checkpoint_every",
-             !lease.checkpoint_every || (*lease.checkpoint_every >= request &&
-                                         whole_run <= *lease.checkpoint_every * 1'000),
-             "expected at least the time of a request, and at most 1,000 checkpoints in a run"},
-    };
-    for (const Rule& rule : rules)
-        if (!rule.kept) return Objection{rule.key, rule.expected};
+    const std::int64_t workers = std::int64_t{scenario.cluster.clients} * scenario.cluster.sessions;
+    const Duration turn = scenario.workload.think.max + scenario.workload.hold.max + request;
+    if (usable(lease.ttl.min) < lease.ttl.min / 3 + request * 3)
+        return {{{"network.delay", "disk.sync", "lease.margin"},
+                 "time for three requests after a renewal is due"}};
+    if (lease.hold_max && usable(*lease.hold_max) < request * 4)
+        return {{{"lease.hold_max"}, "time for four requests"}};
+    if (raft.election_max.min - raft.election_min.max < request * 4)
+        return {{{"raft.election_timeout_min", "network.delay", "disk.sync"},
+                 "timeouts that differ by four requests, or votes are often split"}};
+    if (raft.election_min.min < raft.heartbeat * 3 + request * 2)
+        return {{{"raft.election_timeout_min", "raft.heartbeat"},
+                 "time for three heartbeats and two requests"}};
+    if (scenario.run.faults_for < raft.election_max.max * 20 + turn)
+        return {{{"run.faults_for", "workload.think"}, "time for twenty elections and a turn"}};
+    if (whole_run > raft.heartbeat * 1'500)
+        return {{{"raft.heartbeat", "run.faults_for"}, "at most 1,500 heartbeats in a run"}};
+    if (whole_run * workers > turn * 700)
+        return {{{"workload.think", "workload.hold", "cluster.sessions"},
+                 "at most 700 of the longest turns, of all workers together"}};
+    if (whole_run * workers > lease.ttl.min * 400)
+        return {{{"cluster.sessions", "cluster.clients", "run.faults_for"},
+                 "at most 400 leases, of all sessions together"}};
+    const Duration checkpoints = lease.checkpoint_every.value_or(whole_run);
+    if (checkpoints < request || whole_run > checkpoints * 400)
+        return {{{"lease.checkpoint_every"}, "time for a request, and at most 400 checkpoints"}};
     return std::nullopt;
 }
 

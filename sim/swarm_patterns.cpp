@@ -15,7 +15,10 @@ namespace {
 class Pattern {
 public:
     Pattern(const SwarmInput& input, const Rhythm& rhythm, const char* name, FaultPlan& plan)
-        : in_(input), rhythm_(rhythm), plan_(plan), rng_(hash_words(input.seed, hash_name(name))) {}
+        : in_(input),
+          rhythm_(rhythm),
+          plan_(plan),
+          rng_(hash_words(input.seed, hash_name(name), input.unlimited)) {}
 
     bool one_in(std::uint64_t n) { return rng_.below(n) == 0; }
 
@@ -41,9 +44,8 @@ public:
 
     /// Leaders follow each other before they have spread their entries, so the logs diverge.
     void churn() {
-        const Duration end = one_in(2) ? in_.to : up_to(in_.to / 2);
         Duration start;
-        for (int round = 0; round < 30 && start < end; ++round) {
+        for (int round = 0; round < 30 && start < in_.to; ++round) {
             for (std::uint64_t left = 2 + rng_.below(3); left > 0; --left) {
                 Fault fault = outage(leader());
                 fault.start = start + up_to(rhythm_.election * 2);
@@ -56,15 +58,36 @@ public:
             }
             start += rhythm_.election * 2 + up_to(rhythm_.election * 3);
         }
-        if (end < in_.to) lose_minority(start - up_to(rhythm_.election * 4));
     }
 
-    void lasting() {
-        const Duration start = up_to(in_.to / 3);
-        for (std::uint64_t left = 1 + rng_.below(3); left > 0; --left) {
-            Fault fault = outage(left == 1 ? leader() : server());
-            fault.start = start + up_to(rhythm_.election * 2);
-            add(fault, in_.to);
+    /// Faults that begin shortly before `from` and stay until the end.
+    void lasting(Duration from) {
+        const auto stay = [&](Fault fault) {
+            fault.start = from - up_to(std::min(from, rhythm_.election * 2));
+            add(std::move(fault), in_.to);
+        };
+        const std::size_t first = rng_.below(in_.servers.size());
+        const auto nth = [&](std::size_t i) {
+            return in_.servers[(first + i) % in_.servers.size()];
+        };
+        const std::size_t minority = (in_.servers.size() - 1) / 2;
+        const std::uint64_t way = rng_.below(3);
+        if (way == 0) {  // the service needs every server that is left
+            for (std::size_t i = 0; i < minority; ++i)
+                stay(outage({Aim::By::Process, nth(i)}, true));
+        } else if (way == 1 &&
+                   minority > 1) {  // the leader reaches a bare majority, and one of these fails
+            Fault cut;
+            cut.kind = FaultKind::Cut;
+            cut.aim = leader();
+            for (std::size_t i = 0; i < minority; ++i)
+                if (nth(i) != cut.aim.name) cut.peers.push_back(nth(i));
+            cut.start = from + rhythm_.election * 3;
+            add(cut, in_.to);
+            stay(outage({Aim::By::Process, nth(minority)}, true));
+        } else {
+            stay(outage(leader(), one_in(2)));
+            while (one_in(3)) stay(outage(server()));
         }
     }
 
@@ -116,12 +139,13 @@ private:
     }
 
     /// Returns a fault that takes a process away in whole or in part, without its times.
-    Fault outage(const Aim& aim) {
+    Fault outage(const Aim& aim, bool whole = false) {
         using enum FaultKind;
         Fault fault;
         fault.aim = aim;
         fault.kind = pick(std::array{Cut, Cut, Cut, Cut, CrashKill, CrashPower, CrashPower, Pause,
                                      DiskStall, DiskStall, DiskSlow});
+        if (whole) fault.kind = pick(std::array{CrashPower, Pause, DiskStall});
         if (fault.kind == DiskSlow) fault.amount = milliseconds(1) + up_to(rhythm_.election);
         if (fault.kind != Cut) return fault;
         if (one_in(4)) fault.direction = one_in(2) ? Direction::In : Direction::Out;
@@ -130,18 +154,6 @@ private:
                 if (one_in(2) && name != aim.name) fault.peers.push_back(name);
         if (fault.peers.empty()) fault.peers = {one_in(2) ? "servers" : "others"};
         return fault;
-    }
-
-    /// From now on, the service needs every server that is left.
-    void lose_minority(Duration start) {
-        const std::size_t first = rng_.below(in_.servers.size());
-        for (std::size_t i = 0; i < (in_.servers.size() - 1) / 2; ++i) {
-            Fault fault;
-            fault.kind = FaultKind::CrashPower;
-            fault.aim = {Aim::By::Process, in_.servers[(first + i) % in_.servers.size()]};
-            fault.start = std::max(start, Duration());
-            add(fault, in_.to);
-        }
     }
 
     void add(Fault fault, Duration duration) {
@@ -158,7 +170,7 @@ private:
 
 /// Returns the faults of draw_swarm for all, some or none of the kinds.
 SwarmPlan thinned_swarm(const SwarmInput& input) {
-    Prng rng(hash_words(input.seed, hash_name("patterns/kinds")));
+    Prng rng(hash_words(input.seed, hash_name("patterns/kinds"), input.unlimited));
     const std::uint32_t share = std::array{0U, 0U, 150'000U, 400'000U, 1'000'000U}[rng.below(5)];
     SwarmInput thinned = input;
     thinned.from = Duration();
@@ -181,18 +193,29 @@ SwarmPlan draw_patterns(const SwarmInput& input, const Rhythm& rhythm) {
     static constexpr std::array patterns{Named{"at the start", &Pattern::at_start},
                                          Named{"after rare steps", &Pattern::after_steps},
                                          Named{"leaders in quick succession", &Pattern::churn},
-                                         Named{"lasting together", &Pattern::lasting},
+
                                          Named{"one kind of message", &Pattern::one_message},
                                          Named{"a disk that forgets", &Pattern::amnesia}};
-    SwarmPlan plan = thinned_swarm(input);
-    for (const Named& named : patterns) {
-        const std::size_t before = plan.faults.size();
-        Pattern pattern(input, rhythm, named.name, plan.faults);
-        if (pattern.one_in(3)) (pattern.*named.draw)();
-        if (plan.faults.size() > before)
-            plan.dimensions.push_back(
-                fmt::format("{}: {} planned", named.name, plan.faults.size() - before));
+    FaultPlan lasting;
+    Pattern last(input, rhythm, "lasting together", lasting);
+    SwarmInput before = input;
+    if (last.one_in(2)) {
+        before.to = milliseconds(input.to.ns / 4 / milliseconds(1).ns);
+        last.lasting(before.to);
     }
+    SwarmPlan plan = thinned_swarm(before);
+    const auto add = [&](const char* name, const FaultPlan& faults) {
+        if (faults.empty()) return;
+        plan.faults.insert(plan.faults.end(), faults.begin(), faults.end());
+        plan.dimensions.push_back(fmt::format("{}: {} planned", name, faults.size()));
+    };
+    for (const Named& named : patterns) {
+        FaultPlan faults;
+        Pattern pattern(before, rhythm, named.name, faults);
+        if (pattern.one_in(3)) (pattern.*named.draw)();
+        add(named.name, faults);
+    }
+    add("lasting together", lasting);
     return plan;
 }
 

@@ -57,7 +57,10 @@ bool Table::room_for_acquire(const Session& session, RequestSeq seq, Outcome& ou
     const auto acquires =
         static_cast<std::uint64_t>(std::ranges::count_if(session.kept, is_acquire));
     const std::uint64_t releases = session.kept.size() - acquires;
-    if (acquires < most && releases / 2 < std::max(most, limits_.locks_per_session)) return true;
+    // The client cannot raise its mark before its oldest request is answered.
+    const bool oldest = seq == session.mark;
+    if ((acquires < most || oldest) && releases / 3 < std::max(most, limits_.locks_per_session))
+        return true;
     out.answer.status = AnswerStatus::LimitReached;
     out.limit = events::Limit::RequestsPerSession;
     return false;

@@ -16,6 +16,14 @@ constexpr std::size_t sessions_kept = 256;
 constexpr std::uint64_t own_requests = std::uint64_t{1} << 40;
 constexpr Duration longest_rest = milliseconds(400);
 
+/// The bits are the cases of RudeClient::act(), and `timed_waits`.
+constexpr std::uint64_t timed_waits = 1 << 16;
+std::uint64_t draw_left_out(Prng& luck) {
+    constexpr std::uint64_t releases = 0x1f0;
+    const std::uint64_t any = luck.next();
+    return luck.below(3) == 0 ? any | releases : any;
+}
+
 }  // namespace
 
 RudeClient::RudeClient(sim::Process& process, world::Recorder& recorder, client::Config config,
@@ -26,7 +34,7 @@ RudeClient::RudeClient(sim::Process& process, world::Recorder& recorder, client:
       stopping_(stopping),
       driver_(process, recorder, client_timer, std::move(config)),
       luck_(process.prng().next()),
-      left_out_(has_habits ? luck_.next() : 0) {}
+      left_out_(has_habits ? draw_left_out(luck_) : 0) {}
 
 void RudeClient::start(sim::Process&) {
     process_.set_timer(act_timer, process_.now() + luck_.between(Duration{}, longest_rest));
@@ -94,8 +102,9 @@ void RudeClient::ask_for_lock() {
     const Duration shortly = luck_.between(milliseconds(1), milliseconds(100));
     const Duration long_wait = luck_.between(milliseconds(100), seconds(4));
     const Duration waits[] = {Duration{}, shortly, long_wait, Duration::max()};
-    driver_.client.acquire(lock, waits[luck_.below(std::size(waits))], driver_.now(),
-                           driver_.effects);
+    Duration wait = waits[luck_.below(std::size(waits))];
+    if ((left_out_ & timed_waits) != 0 && wait.ns > 0) wait = Duration::max();
+    driver_.client.acquire(lock, wait, driver_.now(), driver_.effects);
     pump();
 }
 

@@ -134,6 +134,9 @@ public:
     /// A new life from what the disk holds.
     void restart(NodeId id) { start(id, raft::Stored(at(id).replica().stored())); }
 
+    /// For servers that start from now on.
+    server::Config& config() { return config_; }
+
     void step(NodeId id, server::Input input) {
         take(id, std::move(input));
         deliver();

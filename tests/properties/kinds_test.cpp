@@ -1,0 +1,91 @@
+#include "tests/properties/pairs.hpp"
+#include "tests/support/catch.hpp"
+
+/// Each story breaks a promise in one particular way if `bad` is set, and keeps it otherwise.
+namespace lockstep::properties::test::kinds {
+
+void objects(PropertyId id, const std::string& kind, void (*tell)(Story&, bool bad)) {
+    for (const bool bad : {true, false}) {
+        Setup setup = cast();
+        setup.request_time = milliseconds(20);
+        setup.tail_entries = 10'000;
+        Story story(setup);
+        all_up(story);
+        does(story, 1);
+        has_session(story);
+        for (const sim::ProcessId server : {n1, n2, n3}) story.by(server, durable(1, 1));
+        tell(story.at(seconds(30)), bad);
+        const Report report = story.end(id);
+        INFO(kind);
+        CHECK((report.verdict == Verdict::Violated && report.first ? report.first->kind : "") ==
+              (bad ? kind : ""));
+    }
+}
+
+constexpr SessionId session(5);
+
+TEST_CASE("properties: answers that are late, refused without need, or worth nothing") {
+    objects(PropertyId::Avail1, "usually-late", [](Story& s, bool bad) {
+        for (int i = 30; i < 40; ++i) {
+            s.at(seconds(i)).by(alice, events::RenewalSent{session, SendingNo(i)});
+            s.at(seconds(i) + milliseconds(bad ? 21 : 20))
+                .by(alice, events::DeadlineMoved{session, {}});
+        }
+    });
+    objects(PropertyId::Avail1, "renewal-refused", [](Story& s, bool bad) {
+        if (!bad) s.by(n1, events::RenewalReceived{session, SendingNo(2), alice, Term(1)});
+        s.by(n1, events::LimitMet{events::Limit::Pending, events::Operation::KeepAlive, alice,
+                                  session});
+    });
+    objects(PropertyId::Avail1, "open-unanswered", [](Story& s, bool bad) {
+        s.by(n1, sim::DiskTroubled{true}).by(n1, sim::DiskStalled{bad});
+        s.by(bob, opens(7)).at(seconds(100));
+    });
+    objects(PropertyId::Live2, "grant-not-told", [](Story& s, bool bad) {
+        s.by(alice, acquires(5, 1, Duration::max())).by(n1, granted(5, 1, 6));
+        s.at(seconds(41)).by(alice, events::DeadlineMoved{session, {}});
+        if (!bad) s.by(alice, told(5, 1, 6));
+        s.at(seconds(44)).by(alice, events::DeadlineMoved{session, {}});
+    });
+    objects(PropertyId::Grant2, "false-limit", [](Story& s, bool bad) {
+        s.by(alice, acquires(5, 1, Duration::max())).at(seconds(bad ? 35 : 30));
+        s.by(alice, acquires(5, 2, {}))
+            .by(alice, returns(5, 2, events::AcquireOutcome::LimitReached));
+    });
+    objects(PropertyId::Lock3, "answer-did-not-renew", [](Story& s, bool bad) {
+        s.by(n1, proposes_expiry(5, 6, 1)).by(alice, events::RenewalSent{session, SendingNo(2)});
+        if (bad) s.by(n1, events::RenewalAnswered{session, SendingNo(2), alice, Term(1)});
+        s.by(n1, expired(5, 6, 1));
+    });
+}
+
+TEST_CASE("properties: a dishonest disk does not excuse everything") {
+    objects(PropertyId::Raft7, "damaged-log-discarded", [](Story& s, bool bad) {
+        s.breaks(Assumption::DiskHonest, sim::ProcessKind::Server)
+            .by(n2, events::TornTailCut{bad ? 0U : 60U});
+    });
+    objects(PropertyId::Avail4, "follower-not-repaired", [](Story& s, bool bad) {
+        s.breaks(Assumption::DiskHonest, sim::ProcessKind::Server);
+        s.by(n2, sim::ProcessStopped{}).by(n2, sim::ProcessStarted{2}).by(n2, events::Recovered{});
+        s.at(seconds(bad ? 60 : 31)).by(n2, durable(1, 1));
+    });
+}
+
+TEST_CASE("properties: snapshots that are sent or written without need") {
+    static constexpr events::SnapshotSent sent{n2, LogIndex(9), Term(1)};
+    objects(PropertyId::Cost1, "snapshots-to-dead-server", [](Story& s, bool bad) {
+        s.by(n2, sim::ProcessStopped{});
+        for (int i = 0; i < (bad ? 9 : 2); ++i) s.by(n1, sim::LinkWasReset{n2}).by(n1, sent);
+    });
+    objects(PropertyId::Cost1, "snapshot-to-healthy-server", [](Story& s, bool bad) {
+        if (!bad) s.by(n2, sim::ProcessStarted{2});
+        s.by(n1, sent);
+    });
+    objects(PropertyId::Cost2, "rewrites-queue-up", [](Story& s, bool bad) {
+        s.by(n1, events::Compacted{LogIndex(bad ? 9 : 3)});
+        for (std::uint64_t i = 1; i < 9; ++i)
+            s.by(n1, events::WouldRecover{Term(1), n1, LogIndex(i), Term(1), false});
+    });
+}
+
+}  // namespace lockstep::properties::test::kinds
