@@ -78,6 +78,7 @@ endfunction()
 # are compiled together. Names in their unnamed namespaces must therefore differ. The core is
 # compiled file by file, so that script/mutants can replace single objects.
 option(LOCKSTEP_UNITY "Compile several files of a folder together, except in core/" ON)
+option(LOCKSTEP_UNITY_CORE "The same in core/; script/mutants cannot use such a build" OFF)
 
 # lockstep_unity_files(VARIABLE NAME MAX_FILES SOURCES...): sets VARIABLE to generated files. Each
 # includes up to MAX_FILES of the sources. Sources with the same UNITY_GROUP share one file. CMake's
@@ -128,7 +129,7 @@ function(lockstep_library name folder)
     add_library(lockstep_${name} INTERFACE)
     target_link_libraries(lockstep_${name} INTERFACE lockstep_options ${ARGN})
   else()
-    if(LOCKSTEP_UNITY AND NOT folder MATCHES "^core/")
+    if(LOCKSTEP_UNITY AND (LOCKSTEP_UNITY_CORE OR NOT folder MATCHES "^core/"))
       lockstep_unity_files(sources ${name} 20 ${sources})
     endif()
     add_library(lockstep_${name} STATIC ${sources})

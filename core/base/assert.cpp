@@ -8,4 +8,9 @@ void assertion_failed(const char* condition, const char* file, int line,
         fmt::format("{}:{}: assertion failed: {}: {}", file, line, condition, values));
 }
 
+void assertion_failed(const char* condition, const char* file, int line, fmt::string_view format,
+                      fmt::format_args values) {
+    assertion_failed(condition, file, line, fmt::vformat(format, values));
+}
+
 }  // namespace lockstep

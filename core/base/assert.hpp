@@ -17,14 +17,23 @@ public:
 
 [[noreturn]] void assertion_failed(const char* condition, const char* file, int line,
                                    const std::string& values);
+[[noreturn]] void assertion_failed(const char* condition, const char* file, int line,
+                                   fmt::string_view format, fmt::format_args values);
+
+/// Keeps the formatting out of the asserting function, which then needs no stack for it.
+template <class... Values>
+[[noreturn, gnu::cold, gnu::noinline]] void assertion_failed_with(
+    const char* condition, const char* file, int line, fmt::format_string<Values...> format,
+    Values&&... values) {
+    assertion_failed(condition, file, line, format, fmt::make_format_args(values...));
+}
 
 }  // namespace lockstep
 
 /// Throws AssertionFailed if `condition` is false, in every build. The message should contain the
 /// values: LOCKSTEP_ASSERT(a <= b, "a={} b={}", a, b).
-#define LOCKSTEP_ASSERT(condition, ...)                                  \
-    do {                                                                 \
-        if (!(condition)) [[unlikely]]                                   \
-            ::lockstep::assertion_failed(#condition, __FILE__, __LINE__, \
-                                         ::fmt::format(__VA_ARGS__));    \
+#define LOCKSTEP_ASSERT(condition, ...)                                                     \
+    do {                                                                                    \
+        if (!(condition)) [[unlikely]]                                                      \
+            ::lockstep::assertion_failed_with(#condition, __FILE__, __LINE__, __VA_ARGS__); \
     } while (false)

@@ -91,7 +91,7 @@ private:
     }
     /// Doubles the buffer. The first allocation has room for most messages and records. Starting
     /// with a single byte would take about six allocations for each of them.
-    void grow(std::size_t more) {
+    [[gnu::noinline]] void grow(std::size_t more) {
         static constexpr std::size_t at_first = 128;
         room_.resize(std::max({used_ + more, 2 * room_.size(), at_first}));
     }
@@ -124,19 +124,7 @@ public:
     std::uint64_t varint() {
         if (!rest_.empty() && static_cast<std::uint8_t>(rest_.front()) < 0x80) [[likely]]
             return u8();
-        std::uint64_t v = 0;
-        for (int shift = 0; shift < 64; shift += 7) {
-            const std::uint64_t b = u8();
-            if (shift == 63 && b > 1) break;
-            v |= (b & 0x7f) << shift;
-            // Refuse a last byte of zero, so that each number has exactly one encoding.
-            if (b < 0x80) {
-                if (b == 0 && shift > 0) break;
-                return v;
-            }
-        }
-        fail();
-        return 0;
+        return long_varint();
     }
     std::span<const std::byte> raw(std::size_t n) {
         if (n > rest_.size()) {
@@ -200,6 +188,21 @@ public:
     }
 
 private:
+    [[gnu::noinline]] std::uint64_t long_varint() {
+        std::uint64_t v = 0;
+        const std::size_t most = std::min<std::size_t>(rest_.size(), 10);
+        for (std::size_t i = 0; i < most; ++i) {
+            const auto b = static_cast<std::uint64_t>(rest_[i]);
+            v |= (b & 0x7f) << (7 * i);
+            if (b >= 0x80) continue;
+            // Refuse a last byte of zero, so that each number has exactly one encoding.
+            if (b == 0 || (i == 9 && b > 1)) break;
+            rest_ = rest_.subspan(i + 1);
+            return v;
+        }
+        fail();
+        return 0;
+    }
     template <class Word>
     Word word() {
         if (rest_.size() < sizeof(Word)) {

@@ -30,8 +30,10 @@ std::uint64_t Table::hash_of(SessionId id, const Session& session) {
 }
 
 std::uint64_t Table::hash_of(SessionId id, RequestSeq seq, const Kept& kept) {
-    return hash_words(KeptPart, id.value, seq.value, kept.operation, kept.status, kept.lock.value,
-                      kept.token.value, kept.other_seq.value, kept.cancel_seen);
+    const std::uint64_t small =
+        std::uint64_t{kept.lock.value} << 32 | static_cast<std::uint64_t>(kept.operation) << 16 |
+        static_cast<std::uint64_t>(kept.status) << 8 | std::uint64_t{kept.cancel_seen};
+    return hash_words(KeptPart, id.value, seq.value, small, kept.token.value, kept.other_seq.value);
 }
 
 std::uint64_t Table::hash_of(LockId id, const Lock& lock) {

@@ -95,22 +95,28 @@ void Replica::finish(Step& s) {
 void Replica::step(Input&& input, LocalTime now, Effects& effects) {
     begin(now);
     Step s{now, effects};
-    std::visit(
-        Overloaded{[&](const Tick&) { tick(s); }, [&](Receive& received) { receive(received, s); },
-                   [&](const Persisted& done) { persisted(done.id, s); },
-                   [&](const LinkReset& reset) { reset_link(reset.peer); }},
-        input);
+    std::visit(Overloaded{[&](const Tick&) { tick(s); },
+                          [&](Receive& received) { receive(received.from, received.message, s); },
+                          [&](const Persisted& done) { persisted(done.id, s); },
+                          [&](const LinkReset& reset) { reset_link(reset.peer); }},
+               input);
     finish(s);
 }
 
-void Replica::receive(Receive& received, Step& s) {
-    const NodeId from = received.from;
+void Replica::step(NodeId from, Message&& message, LocalTime now, Effects& effects) {
+    begin(now);
+    Step s{now, effects};
+    receive(from, message, s);
+    finish(s);
+}
+
+void Replica::receive(NodeId from, Message& received, Step& s) {
     if (from == config_.self || !place_of(from)) return;  // a message from another group
     std::visit(
         [&](auto& message) {
             if (well_formed(message)) handle(from, message, s);
         },
-        received.message);
+        received);
 }
 
 void Replica::tick(Step& s) {

@@ -37,6 +37,8 @@ public:
     Replica& operator=(const Replica&) = delete;
 
     void step(Input&& input, LocalTime now, Effects& effects);
+    /// The same as step() with Receive, without moving the message.
+    void step(NodeId from, Message&& message, LocalTime now, Effects& effects);
 
     /// Appends a command to the log and returns its index. Returns std::nullopt if this replica
     /// does not lead.
@@ -85,7 +87,7 @@ private:
     void begin(LocalTime now);
     void finish(Step& s);
     void tick(Step& s);
-    void receive(Receive& received, Step& s);
+    void receive(NodeId from, Message& message, Step& s);
     void persisted(PersistId id, Step& s);
     Persist& open_record(Step& s);
     void set_hard(HardState hard, Step& s);

@@ -65,12 +65,9 @@ void Server::step(Input&& input, LocalTime now, Effects& effects) {
     };
     std::visit(Overloaded{
                    [&](Tick&&) { replica_.step(raft::Tick{}, now, raft_); },
-                   // Construct the input in place, which avoids one more move of the message.
                    [&](PeerMessage&& m) {
-                       if (!can_apply(m.message)) return;
-                       replica_.step(raft::Input(std::in_place_type<raft::Receive>, m.from,
-                                                 std::move(m.message)),
-                                     now, raft_);
+                       if (can_apply(m.message))
+                           replica_.step(m.from, std::move(m.message), now, raft_);
                    },
                    [&](ClientRequest&& m) { on_request(m.from, m.request, now, effects); },
                    [&](Persisted&& m) { replica_.step(raft::Persisted{m.id}, now, raft_); },
@@ -81,6 +78,15 @@ void Server::step(Input&& input, LocalTime now, Effects& effects) {
                    },
                },
                std::move(input));
+    end_step(now, effects);
+}
+
+void Server::step(NodeId from, raft::Message&& message, LocalTime now, Effects& effects) {
+    if (can_apply(message)) replica_.step(from, std::move(message), now, raft_);
+    end_step(now, effects);
+}
+
+void Server::end_step(LocalTime now, Effects& effects) {
     settle(now, effects);
     if (serves() && leading_->next_due() <= now) {
         end_due(now, effects);
@@ -138,6 +144,7 @@ void Server::take_raft_effects(LocalTime now, Effects& effects) {
     move_to_end(raft_.persist, effects.persist);
     move_to_end(raft_.events, effects.events);
     if (raft_.install.index) restore(std::exchange(raft_.install, {}));
+    if (raft_.committed.empty() && raft_.confirmed.empty()) return;
     // Handling these may cause new effects of the replica. The next call handles those.
     committed_.swap(raft_.committed);
     confirmed_.swap(raft_.confirmed);

@@ -105,6 +105,8 @@ public:
     Server(Config config, raft::Stored stored, Prng prng, LocalTime now, Effects& effects);
 
     void step(Input&& input, LocalTime now, Effects& effects);
+    /// The same as step() with PeerMessage, without moving the message.
+    void step(NodeId from, raft::Message&& message, LocalTime now, Effects& effects);
 
     /// The latest time for the next Tick. An earlier Tick does no harm.
     LocalTime wake_at() const;
@@ -161,6 +163,7 @@ private:
     };
 
     // server.cpp
+    void end_step(LocalTime now, Effects& effects);
     void settle(LocalTime now, Effects& effects);
     void follow_leadership(Effects& effects);
     void take_raft_effects(LocalTime now, Effects& effects);

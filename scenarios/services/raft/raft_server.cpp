@@ -56,12 +56,15 @@ void RaftServer::begin(raft::Stored stored) {
 }
 
 void RaftServer::on_message(sim::Process&, sim::Envelope& message) {
-    if (message.payload.holds<raft::Message>())
-        step(server::Input(std::in_place_type<server::PeerMessage>, message.from,
-                           std::move(message.payload.get<raft::Message>())));
-    else if (message.payload.holds<wire::Request>())
+    if (message.payload.holds<raft::Message>()) {
+        if (!server_ || log_.failed()) return;
+        server_->step(message.from, std::move(message.payload.get<raft::Message>()), process_.now(),
+                      effects_);
+        pump();
+    } else if (message.payload.holds<wire::Request>()) {
         step(server::Input(std::in_place_type<server::ClientRequest>, message.from,
                            message.payload.get<wire::Request>()));
+    }
 }
 
 void RaftServer::on_timer(sim::Process&, sim::TimerId) {
