@@ -78,7 +78,7 @@ TEST_CASE("properties: snapshots that are sent or written without need") {
         for (int i = 0; i < (bad ? 9 : 2); ++i) s.by(n1, sim::LinkWasReset{n2}).by(n1, sent);
     });
     objects(PropertyId::Cost1, "snapshot-to-healthy-server", [](Story& s, bool bad) {
-        if (!bad) s.by(n2, sim::ProcessStarted{2});
+        if (!bad) s.by(n2, sim::ProcessStopped{}).by(n2, sim::ProcessStarted{2});
         s.by(n1, sent);
     });
     objects(PropertyId::Cost2, "rewrites-queue-up", [](Story& s, bool bad) {

@@ -65,7 +65,7 @@ TEST_CASE("properties: LOCK-3 counts from the last renewal that was answered by 
     SECTION("answered after the proposal only") {
         story.at(seconds(12)).by(n1, proposes_expiry(5, 9, 1)).by(n2, answer);
         story.by(n1, expired(5, 9, 1));
-        CHECK(story.end(Lock3).verdict == Verdict::Held);
+        CHECK(story.end(Lock3).verdict == Verdict::Violated);
     }
     SECTION("a second proposal, of a later leader, is measured on its own") {
         story.at(seconds(12)).by(n1, proposes_expiry(5, 9, 1)).at(seconds(13)).by(n2, answer);

@@ -128,11 +128,10 @@ TEST_CASE("client: it opens no more requests than the service keeps answers for"
     ClientDriver d(config);
     d.with_session();
     const RequestSeq waits = d.acquire(lock_a, Duration::max());
-    d.answer(Operation::Acquire, AnswerStatus::Queued, waits, lock_a);
     d.with_grant(lock_b, FencingToken(7));
     const RequestSeq release = d.release(lock_b, FencingToken(7));
     d.answer(Operation::Release, AnswerStatus::Ok, release, lock_b);
-    // Three seqs since the one that still waits.
+    // Three seqs since the one without an answer.
     const RequestSeq refused = d.acquire(lock_b, Duration::max());
     CHECK(d.sent<wire::Acquire>().empty());
     CHECK(d.story() == Story{"acquire-called", "acquire-returned"});
@@ -140,7 +139,7 @@ TEST_CASE("client: it opens no more requests than the service keeps answers for"
     CHECK(d.told<client::AcquireDone>()[0].outcome == AcquireOutcome::LimitReached);
     CHECK(d.told<client::AcquireDone>()[0].seq == refused);
 
-    d.answer(Operation::Acquire, AnswerStatus::Granted, waits, lock_a, FencingToken(9));
+    d.answer(Operation::Acquire, AnswerStatus::Queued, waits, lock_a);
     d.acquire(lock_b, Duration::max());
     REQUIRE(d.sent<wire::Acquire>().size() == 1);
     CHECK(d.sent<wire::Acquire>()[0].mark == d.sent<wire::Acquire>()[0].seq);

@@ -277,7 +277,7 @@ TEST_CASE("client: a release without an answer returns when the session is given
     CHECK(d.reported<events::ReleaseReturned>().empty());
 }
 
-TEST_CASE("client: the mark passes no request before its final answer") {
+TEST_CASE("client: the mark passes no request before its answer") {
     ClientDriver d;
     d.with_session();
     const RequestSeq first = d.acquire(lock_a, seconds(2));
@@ -285,7 +285,6 @@ TEST_CASE("client: the mark passes no request before its final answer") {
     const RequestSeq second = d.acquire(lock_b, Duration::max());
     CHECK(d.sent<wire::Acquire>().at(0).mark == first);
 
-    d.answer(Operation::Acquire, AnswerStatus::Queued, first, lock_a);  // not final
     d.answer(Operation::Acquire, AnswerStatus::Granted, second, lock_b, token);
     const RequestSeq third = d.release(lock_b, token);
     CHECK(d.sent<wire::Release>().at(0).mark == first);

@@ -150,6 +150,7 @@ void Conversation::cluster(const std::vector<std::string>& words) {
     config_ = raft::Config();
     if (const auto n = option(words, "entries")) config_.max_entries_per_append = std::stoul(*n);
     if (const auto n = option(words, "inflight")) config_.max_inflight_appends = std::stoul(*n);
+    config_.max_tail_entries = std::stoul(option(words, "tail").value_or("0"));
     config_.announce_commits = option(words, "announce").has_value();
     nodes_.clear();
     letters_.clear();

@@ -14,7 +14,7 @@ namespace lockstep::test {
 /// A cluster of replicas that is led through a conversation by commands in text. One clock for all;
 /// nothing moves unless a command says so.
 ///
-///   cluster n=3 [entries=64] [inflight=16] [announce=commits]   starts n1, n2, n3 with empty disks
+///   cluster n=3 [entries=64] [inflight=16] [tail=0] [announce=commits]   starts empty n1, n2, n3
 ///   given n1 term=7 [vote=n2] log=1,1,4      restarts n1 from a disk with entries of these terms
 ///   n1 tick 2s          lets time pass, for everybody, and then ticks n1
 ///   n1 run 2s           lets time pass, ticks n1 whenever that is due, and settles after each

@@ -11,6 +11,7 @@ namespace lockstep::test {
 RandomCluster::RandomCluster(std::size_t size, std::uint64_t seed) : seed_(seed) {
     config_.max_entries_per_append = 3;
     config_.max_inflight_appends = 2;
+    config_.max_tail_entries = 2;
     for (std::uint32_t i = 1; i <= size; ++i) {
         config_.members.push_back(NodeId(i));
         nodes_.emplace_back().id = NodeId(i);

@@ -121,6 +121,14 @@ TEST_CASE("table: a wait can be repeated and cancelled after the mark has passed
     CHECK(!d.table.holder(LockId(5)));
 }
 
+TEST_CASE("table: later requests cannot take the room of the oldest") {
+    TableDriver d({10, 10, 1, 10});
+    const SessionId session = d.session(1);
+    d.acquire(session, 2, 2);
+    CHECK(d.acquire(session, 3, 3).answer.status == AnswerStatus::LimitReached);
+    CHECK(d.acquire(session, 1, 1).answer.status == AnswerStatus::Granted);
+}
+
 TEST_CASE("table: kept answers to releases have a bound") {
     TableDriver d({10, 4, 4, 10});
     const SessionId session = d.session(1);

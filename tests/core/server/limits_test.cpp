@@ -25,6 +25,7 @@ TEST_CASE("server: a leader with too many open requests is busy, and logs nothin
     c.acquire(leader, 9, a, 1);
     c.renew(leader, 9, a, 2);
     c.acquire(leader, 9, a, 2, 6);
+    c.renew(leader, 9, a, 4);  // one renewal of each session is taken beyond the limit
     const LogIndex last = c.at(leader).replica().last_index();
     CHECK(c.replies.empty());
     const std::size_t received = c.reported<events::RenewalReceived>().size();
@@ -53,7 +54,7 @@ TEST_CASE("server: a leader with too many open requests is busy, and logs nothin
     c.heal();
     c.run(milliseconds(700));
     REQUIRE(c.at(leader).serves());
-    CHECK(c.replies.size() == 6);
+    CHECK(c.replies.size() == 7);
     c.acquire(leader, 9, a, 3, 7);
     CHECK(c.last<wire::RequestReply>().status == AnswerStatus::Granted);
 }

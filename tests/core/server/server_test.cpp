@@ -248,6 +248,7 @@ TEST_CASE("server: one that missed more than the log holds takes the leader's sn
     const SessionId s = c.open(leader, 9, seconds(600));
     const NodeId behind = c.other_than(leader);
     c.cut(behind);
+    c.run(seconds(3));  // the leader keeps no entries for a silent server
     for (std::uint64_t seq = 1; seq < 100; ++seq) {
         c.acquire(leader, 9, s, seq, 1 + seq % 7);
         c.run(milliseconds(1));

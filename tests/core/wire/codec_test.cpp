@@ -48,11 +48,12 @@ TEST_CASE("wire: requests go round, and print") {
 }
 
 TEST_CASE("wire: replies go round, and print") {
-    goes_round<Reply>(NotLeader{NodeId(2), Operation::Acquire, SessionId(9), RequestSeq(3)},
-                      "not-leader", "not-leader leader=2 operation=acquire session=9 seq=3");
+    goes_round<Reply>(
+        NotLeader{NodeId(2), Operation::Acquire, SessionId(9), RequestSeq(3)}, "not-leader",
+        "not-leader leader=2 operation=acquire session=9 seq=3 outcome_unknown=false");
     goes_round<Reply>(
         OpenReply{Nonce(4), SendingNo(1), AnswerStatus::Ok, SessionId(9), nanoseconds(1)},
-        "open-reply", "open-reply nonce=4 sending=1 status=ok session=9 ttl=1ns");
+        "open-reply", "open-reply nonce=4 sending=1 status=ok session=9 ttl=1ns hold_max=0ms");
     goes_round<Reply>(KeepAliveReply{SessionId(9),
                                      SendingNo(2),
                                      AnswerStatus::Ok,

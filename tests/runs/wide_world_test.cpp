@@ -1,0 +1,52 @@
+#include "harness/catalogue.hpp"
+#include "harness/judge.hpp"
+#include "harness/run.hpp"
+#include "harness/services.hpp"
+#include "tests/support/catch.hpp"
+
+namespace lockstep::harness::wide_world {
+
+/// Returns the number of steps of a run of `calm` that must hold.
+std::uint64_t steps_with(std::vector<std::string> sets, std::uint64_t seed = 1) {
+    sets.emplace_back("run.faults_for=5s");
+    const Outcome outcome = run(load_scenario("calm", sets).value(), seed);
+    INFO(sets.front() << " seed " << seed << " " << outcome.end_detail);
+    CHECK((judge({}, outcome).as_expected() && !outcome.exercise.no_work));
+    return outcome.steps;
+}
+
+TEST_CASE("runs: elections succeed although two syncs take longer than a timeout") {
+    for (const char* servers : {"cluster.servers=3", "cluster.servers=5"})
+        for (std::uint64_t seed = 1; seed <= 5; ++seed)
+            steps_with(
+                {servers, "raft.election_timeout_min=150ms", "raft.election_timeout_max=200ms",
+                 "raft.heartbeat=50ms", "disk.sync=110ms"},
+                seed);
+}
+
+TEST_CASE("runs: bytes cost time on links and on disks") {
+    const std::uint64_t free = steps_with({"workload.hold=1ms", "workload.think=50ms"});
+    for (const char* cost : {"network.per_kib=500ms", "disk.per_kib=500ms"})
+        CHECK(steps_with({cost, "workload.hold=1ms", "workload.think=50ms"}) < free / 2);
+}
+
+TEST_CASE("runs: there may be more locks than resources") {
+    CHECK(steps_with({"cluster.locks=1000"}) > 10'000);
+}
+
+TEST_CASE("runs: wide seeds are valid repros, with leases far below and above an election") {
+    const scenario::Scenario wide = load_scenario("wide-storm", {}).value();
+    int below = 0;
+    int above = 0;
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+        const scenario::Resolved drawn = harness::resolve(wide, seed);
+        CHECK(scenario::check(scenario::pinned(wide, drawn))
+                  .value_or(scenario::Objection())
+                  .message.empty());
+        below += drawn.ttl * 2 < drawn.election_max ? 1 : 0;
+        above += drawn.ttl > drawn.election_max * 8 ? 1 : 0;
+    }
+    CHECK(std::min(below, above) >= 5);
+}
+
+}  // namespace lockstep::harness::wide_world
