@@ -19,7 +19,9 @@ namespace {
 
 constexpr world::Setting<bool> second_look{
     "second_look", true,
-    "after the last answer, the client reads its clock again, and subtracts the time that passed"};
+    "after the last answer, the client reads its clock again, and subtracts the time that passed. "
+    "It rejects a lock with no time left only if this setting, new_start or careful_client is "
+    "given"};
 constexpr world::Setting<bool> new_start{
     "new_start", true,
     "each attempt measures its own time. Otherwise the time counts from the first attempt (a known "
@@ -39,6 +41,10 @@ constexpr world::Setting<Duration> retry{"retry", milliseconds(200),
 constexpr world::Setting<Duration> timeout{
     "timeout", milliseconds(50), "how long to wait for one server", milliseconds(1), seconds(60)};
 
+/// node-redlock's automaticExtensionThreshold, and its retryCount plus one.
+constexpr Duration extension_threshold = milliseconds(500);
+constexpr int attempts_in_a_round = 11;
+
 class Client final : public world::GuestClient {
 public:
     Client(sim::Process& process, world::Reporter& reporter, world::ClientSlot slot,
@@ -47,6 +53,9 @@ public:
           settings_(settings),
           servers_(std::move(servers)),
           usable_(settings.usable_ttl()),
+          careful_(kv::careful_client.in(settings)),
+          checks_validity_(careful_ || kv::is_named(second_look, settings) ||
+                           kv::is_named(new_start, settings)),
           redis_(process, slot, servers_, timeout.in(settings)) {
         set_habits(kv::library_habits(settings));
     }
@@ -54,7 +63,9 @@ public:
     bool on_message(sim::Envelope& message) override { return redis_.on_message(message); }
 
 protected:
-    void connect() override { keep_renewing(settings_.renew_every); }
+    void connect() override {
+        if (careful_) keep_renewing(settings_.renew_every);
+    }
 
     Answer ask(const Ask& ask) override {
         const std::string key = kv::key_of(ask.lock);
@@ -65,8 +76,11 @@ protected:
             const Votes votes =
                 on_all({{kv::absent(key)}, {kv::put(key, mine, settings_.ttl)}, {}});
             const LocalTime deadline = deadline_of(began);
-            if (is_majority(votes.yes) && process().now() < deadline)
-                return settings_.has_tokens ? granted(votes.token, deadline) : granted(deadline);
+            if (is_majority(votes.yes) && (!checks_validity_ || process().now() < deadline)) {
+                if (!careful_) start_extending(ask, deadline);
+                return granted(settings_.has_tokens ? votes.token : FencingToken(),
+                               careful_ ? deadline : LocalTime::never());
+            }
             if (frees_minority.in(settings_)) abandon(ask.lock, ask.session, {});
             return std::nullopt;
         });
@@ -76,9 +90,8 @@ protected:
 
     std::optional<LocalTime> renew(LockId lock, SessionId session, const Grant&) override {
         const LocalTime began = process().now();
-        const Votes votes =
-            on_all({{kv::is_mine(lock, session)}, {kv::refresh(kv::key_of(lock))}, {}});
-        if (is_majority(votes.no) && kv::careful_client.in(settings_)) lose(lock);
+        const Votes votes = on_all(extension(lock, session));
+        if (is_majority(votes.no)) lose(lock);
         if (!is_majority(votes.yes)) return std::nullopt;
         return deadline_of(began);
     }
@@ -97,6 +110,57 @@ private:
         FencingToken token;  ///< the highest number of changes on a server that said yes
     };
 
+    /// The last grant of a lock, as node-redlock's `using` sees it.
+    struct Use {
+        SessionId session;
+        LocalTime valid_until;
+        sim::Condition began;
+    };
+
+    void start_extending(const Ask& ask, LocalTime valid_until) {
+        const auto [found, is_new] = uses_.try_emplace(ask.lock);
+        Use& use = found->second;
+        use.session = ask.session;
+        use.valid_until = valid_until;
+        use.began.notify_all();
+        if (is_new)
+            spawn_renewer("extender", [this, lock = ask.lock, &use] { keep_extending(lock, use); });
+    }
+    void keep_extending(LockId lock, Use& use) {
+        // The library demands a lower threshold for a short lease.
+        const Duration threshold = std::min(extension_threshold, usable_ / 2);
+        for (;;) {
+            const LocalTime now = process().now();
+            const Duration left = use.valid_until - now;
+            if (holds(lock) == nullptr)
+                process().wait(use.began);
+            else if (left > threshold)
+                (void)process().wait_until(use.began, now + (left - threshold));
+            else if (left > Duration{})
+                extend_in_one_round(lock, use);
+            else
+                lose(lock, events::LossReason::DeadlinePassed);
+        }
+    }
+    /// The library does not read its clock during a round, and has no timeout. So only a refusal by
+    /// a majority counts as a failed attempt.
+    void extend_in_one_round(LockId lock, Use& use) {
+        const SessionId session = use.session;
+        const LocalTime began = process().now();
+        report_renewal();
+        for (int refused = 0;; process().sleep(about(retry.in(settings_)))) {
+            const Votes votes = on_all(extension(lock, session));
+            if (holds(lock) == nullptr || use.session != session) return;
+            if (is_majority(votes.yes)) break;
+            if (is_majority(votes.no) && ++refused == attempts_in_a_round) return;
+        }
+        use.valid_until = deadline_of(began);
+        extend(lock, LocalTime::never());
+    }
+
+    static kv::Transaction extension(LockId lock, SessionId session) {
+        return {{kv::is_mine(lock, session)}, {kv::refresh(kv::key_of(lock))}, {}};
+    }
     static kv::Transaction removal(LockId lock, SessionId session) {
         return {{kv::is_mine(lock, session)}, {kv::erase(kv::key_of(lock))}, {}};
     }
@@ -118,7 +182,10 @@ private:
     const scenario::Resolved& settings_;
     const std::vector<sim::ProcessId> servers_;
     const Duration usable_;
+    const bool careful_;
+    const bool checks_validity_;
     kv::Client redis_;
+    std::map<LockId, Use> uses_;
 };
 
 /// A server that answers nobody for a while after a restart.

@@ -10,12 +10,17 @@
 /// Redlock: a lock on several independent Redis servers. A client holds the lock if it has set the
 /// key on a majority of them within the TTL.
 ///
-/// The algorithm gives the holder a validity time, and the worker stops at its end. For a program
-/// that ignores this time, set workload.mistake = "never-checks".
+/// The worker stops when node-redlock's `using` aborts it. The library extends the lock 0.5 s
+/// before the validity ends, whatever lease.renew_every says. It waits for the answers without a
+/// timeout, so a cut-off holder works on. It also returns a lock whose validity is over.
+/// `careful_client` is the algorithm as published: the worker stops at the end of the validity.
+///
+/// The library differs in four ways. It asks all servers at once, and reads the wall clock. Within
+/// 11 attempts, it keeps a minority of keys, and counts the time from the first attempt.
 ///
 /// Sources: https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/ (5 to 50 ms
-/// for the timeout of a server); node-redlock 5.0.0-beta.2, dist/esm/index.js (a retry after 200
-/// ms; `using` aborts only at the end of the validity, and releases in any case).
+/// for the timeout of a server); node-redlock 5.0.0-beta.2, dist/esm/index.js (acquire, extend,
+/// using), and runs of it with ioredis 5.11.1.
 namespace lockstep::services {
 
 std::unique_ptr<world::Service> make_redlock(const scenario::Resolved& settings,
