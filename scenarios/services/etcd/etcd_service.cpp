@@ -28,6 +28,17 @@ constexpr world::Setting<bool> keeps_session{
     "keeps_session", false,
     "the program repeats a request that timed out, and keeps its session. The library itself waits "
     "and sends no copy. careful_client and any value of release_compares imply true"};
+constexpr world::Setting<bool> leaves_silent_server{
+    "leaves_silent_server", false,
+    "renewals go to another server if no answer comes. By default, the library stays until the "
+    "connection breaks. careful_client implies true"};
+
+bool stays_with_server(const scenario::Resolved& settings) {
+    if (settings.client_link.mode != sim::LinkMode::Ordered) return false;  // no connections
+    return !(kv::is_named(leaves_silent_server, settings) ? leaves_silent_server
+                                                          : kv::careful_client)
+                .in(settings);
+}
 
 bool goes_on_after_timeout(const scenario::Resolved& settings) {
     if (kv::is_named(keeps_session, settings)) return keeps_session.in(settings);
@@ -51,6 +62,7 @@ private:
         Settings session = Settings::of_library(settings, systems::etcd.retry_every);
         if (!kv::careful_client.in(settings)) session.longest_silence = settings.ttl;
         session.looks_every = systems::etcd.checks_deadline_every;
+        session.keeps_server = stays_with_server(settings);
         return session;
     }
 
@@ -99,8 +111,8 @@ std::unique_ptr<world::Service> make_etcd(const scenario::Resolved& settings,
 world::ServiceFace etcd_face() {
     world::ServiceFace face;
     face.about = "etcd's lock: a queue of keys that belong to leases";
-    face.settings = {checks_own_key, old_leader_revokes, release_compares,
-                     keeps_session,  kv::careful_client, kv::renewal_thread};
+    face.settings = {checks_own_key,     old_leader_revokes, release_compares,    keeps_session,
+                     kv::careful_client, kv::renewal_thread, leaves_silent_server};
     kv::add_consensus(face);
     face.reports_grants = true;
     face.has_sessions = true;

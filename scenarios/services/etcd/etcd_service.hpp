@@ -16,7 +16,10 @@
 /// grant. Unlock deletes the key without comparing. `etcdctl lock` does not stop its command at
 /// all: that is workload.mistake = "never-checks".
 ///
-/// Sources: etcd 3.7.1, client/v3/lease.go (recvKeepAlive, deadlineLoop),
+/// Renewals use one stream, which has no timeout unless DialKeepAliveTime is set. So a holder whose
+/// server is paused is cut off, even if the other servers are healthy.
+///
+/// Sources: etcd 3.7.1, client/v3/lease.go (recvKeepAlive, deadlineLoop), client/v3/client.go,
 /// client/v3/concurrency/mutex.go and key.go, and the issues that the settings name. The TTL is the
 /// scenario's lease.ttl; the library's default is 60 s.
 namespace lockstep::services {

@@ -33,6 +33,12 @@ public:
     std::optional<Result> call_once(sim::ProcessId server, Transaction transaction) {
         return result_of(calls_.call_once(server, Request{0, std::move(transaction)}));
     }
+    /// Like call_once, but the next call goes to the same server even if this one fails.
+    std::optional<Result> call_and_stay(Transaction transaction) {
+        auto reply = calls_.call_once(calls_.server(), Request{0, std::move(transaction)});
+        if (reply && reply->redirect()) return std::nullopt;
+        return result_of(std::move(reply));
+    }
     /// Repeats the transaction until it is answered, at most until `until`. It may happen several
     /// times.
     std::optional<Result> call(Transaction transaction, LocalTime until) {

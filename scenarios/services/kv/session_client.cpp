@@ -125,10 +125,13 @@ bool SessionClient::refresh_session() {
     const std::string key = session_;
     const LocalTime sent = process().now();
     report_renewal();
-    const auto got = store_.call_once({{present(key)}, {refresh(key)}, {}});
+    Transaction refreshing{{present(key)}, {refresh(key)}, {}};
+    const auto got = settings_.keeps_server && !was_reset_
+                         ? store_.call_and_stay(std::move(refreshing))
+                         : store_.call_once(std::move(refreshing));
     if (session_ != key || end_if_overdue()) return true;
     if (!got) {
-        // The next call goes to another server, which does not know what this client waits for.
+        // The next call may go to another server, which does not know what this client waits for.
         store_.stop_waiting();
         return false;
     }
@@ -138,6 +141,7 @@ bool SessionClient::refresh_session() {
     }
     deadline_ = deadline_of(sent);
     answered_ = process().now();
+    was_reset_ = false;
     extend_all(deadline_);
     on_refreshed();
     return true;

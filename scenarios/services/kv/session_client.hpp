@@ -34,6 +34,8 @@ public:
         bool tells_loss = true;  ///< false: a holder does not learn that its session has ended
         /// The session also ends if the client's machine is silent for so long. Zero: it does not.
         Duration health_check = {};
+        /// Refreshes go to another server only after a connection broke, not after a timeout.
+        bool keeps_server = false;
 
         /// Returns what most services use. The client relies on its session for a TTL after each
         /// refresh, minus the drift of its clock and the scenario's margin.
@@ -46,7 +48,10 @@ public:
                   Settings settings, std::vector<sim::ProcessId> servers);
 
     bool on_message(sim::Envelope& message) override { return store_.on_message(message); }
-    void on_reset(sim::ProcessId) override { store_.stop_waiting(); }
+    void on_reset(sim::ProcessId) override {
+        was_reset_ = true;
+        store_.stop_waiting();
+    }
 
 protected:
     void connect() override;
@@ -90,6 +95,7 @@ private:
     LocalTime answered_;  ///< when the store last confirmed the session
     bool renewing_ = false;
     sim::Condition begins_;
+    bool was_reset_ = false;  ///< a connection broke since the last refresh that succeeded
 };
 
 }  // namespace lockstep::kv
