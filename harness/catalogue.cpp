@@ -127,7 +127,7 @@ void drop_impossible(scenario::Scenario& scenario, const scenario::Scenario& as_
 }
 
 /// The defaults that the models had in version 0.1.0. Each applies to all models with this setting.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 8> former_defaults{{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 11> former_defaults{{
     {"careful_client", "true"},
     {"renewal_thread", "true"},
     {"appendonly", "yes"},
@@ -136,6 +136,9 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 8> former_de
     {"expiry_lag", "100ms"},
     {"release_waits", "false"},
     {"timeout_is_unavailable", "true"},
+    {"whole_seconds", "false"},
+    {"renewal_compares", "false"},
+    {"max_poll_interval", "0s"},
 }};
 
 /// A repro does not list the defaults of its service, but its run depends on them.

@@ -39,7 +39,13 @@ ElectionTimes::ElectionTimes(const scenario::Resolved& settings, Duration lease_
       request_timeout(either(services::request_timeout.in(settings),
                              std::max(renew_deadline / 2, seconds(1)))) {}
 
+void Elector::follow(Rules rules) {
+    rules_ = rules;
+    if (rules.whole_seconds) lease_.count_whole_seconds();
+}
+
 bool Elector::acquire(SessionId session) {
+    newest_ = session;
     if (!lease_.read(soon())) return false;
     const Duration length = uses_length_of_record_ ? lease_.length() : times_.lease;
     const bool free = !lease_.holder() || lease_.unchanged_for() >= length;
@@ -48,7 +54,8 @@ bool Elector::acquire(SessionId session) {
 }
 
 bool Elector::renew(SessionId session, LocalTime until) {
-    if (write(session, std::min(until, soon()))) return true;
+    const bool may_write = !rules_.renewal_compares || lease_.holder() == session;
+    if (may_write && write(session, std::min(until, soon()))) return true;
     return lease_.read(std::min(until, soon())) && lease_.holder() == session &&
            write(session, std::min(until, soon()));
 }
@@ -60,6 +67,15 @@ bool Elector::write(SessionId session, LocalTime until) {
 /// Repeats the request if a renewal was still on its way and has changed the record.
 bool Elector::release(SessionId session, LocalTime until) {
     Written written = Written::No;
+    if (!rules_.release_compares && lease_.holder() == session) {
+        // client-go takes the version from this read, but the holder from its memory.
+        if (!lease_.read(std::min(until, soon()))) return false;
+        const bool was_own = lease_.holder() == session;
+        // A real process has finished its release before it becomes a candidate again.
+        if (!was_own && newest_ != session) return false;
+        written = lease_.write({}, {}, until);
+        if (!was_own) return false;
+    }
     while (written == Written::No && lease_.holder() == session)
         written = lease_.write({}, {}, until);
     return written == Written::Yes;

@@ -33,6 +33,15 @@ public:
           times_(times),
           uses_length_of_record_(uses_length_of_record) {}
 
+    /// See the service's settings with these names.
+    struct Rules {
+        bool whole_seconds = false;
+        bool renewal_compares = false;
+        bool release_compares = true;
+    };
+    /// Call this before the first request.
+    void follow(Rules rules);
+
     /// Reads the record, and writes it if nobody has the lease. Returns true if this session leads.
     bool acquire(SessionId session);
     /// Makes one attempt. Returns true if the lease is renewed.
@@ -49,6 +58,8 @@ private:
     kv::WatchedLease lease_;
     const ElectionTimes times_;
     const bool uses_length_of_record_;
+    Rules rules_;
+    SessionId newest_;  ///< of the last acquire
 };
 
 /// The settings of ElectionTimes, for the service's face.

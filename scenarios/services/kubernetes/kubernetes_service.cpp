@@ -29,6 +29,16 @@ constexpr world::Setting<bool> length_of_record{
 constexpr world::Setting<Duration> other_length{
     "other_length", Duration{},
     "lease length in the configuration of worker-b, worker-d, ...; 0s: lease.ttl"};
+constexpr world::Setting<bool> whole_seconds{
+    "whole_seconds", systems::kubernetes.whole_seconds,
+    "candidates see the lease length and the time of a renewal rounded down to whole seconds"};
+constexpr world::Setting<bool> renewal_compares{
+    "renewal_compares", true,
+    "a leader that has seen another holder in the record does not overwrite it"};
+constexpr world::Setting<bool> release_compares{
+    "release_compares", false,
+    "release_on_cancel frees only the leader's own lease. client-go can free that of the next "
+    "leader"};
 
 class Client final : public world::GuestClient {
 public:
@@ -47,9 +57,11 @@ public:
 protected:
     Answer ask(const Ask& ask) override {
         Lead& lead = lead_of(ask.lock);
+        const bool refused = whole_seconds.in(settings_) && times_.lease < seconds(1);
+        if (refused) note("cannot lead, because the API server refuses a lease of less than 1 s");
         const auto attempt = [&]() -> std::optional<Answer> {
             const LocalTime sent = process().now();
-            if (!lead.elector.acquire(ask.session)) return std::nullopt;
+            if (refused || !lead.elector.acquire(ask.session)) return std::nullopt;
             lead.session = ask.session;
             lead.began.notify_all();
             return granted(stops_at(sent));
@@ -85,7 +97,10 @@ private:
         const auto [found, is_new] =
             leads_.try_emplace(lock, process(), api_, lock, times_, length_of_record.in(settings_));
         Lead& lead = found->second;
-        if (is_new) spawn_renewer("elector", [this, lock, &lead] { keep_leading(lock, lead); });
+        if (!is_new) return lead;
+        lead.elector.follow({whole_seconds.in(settings_), renewal_compares.in(settings_),
+                             release_compares.in(settings_)});
+        spawn_renewer("elector", [this, lock, &lead] { keep_leading(lock, lead); });
         return lead;
     }
 
@@ -154,8 +169,8 @@ std::unique_ptr<world::Service> make_kubernetes(const scenario::Resolved& settin
 world::ServiceFace kubernetes_face() {
     world::ServiceFace face;
     face.about = "leader election of Kubernetes: a Lease object that the leader renews";
-    face.settings = {stops_by_clock, release_on_cancel, length_of_record, other_length,
-                     kv::renewal_thread};
+    face.settings = {stops_by_clock,     release_on_cancel, length_of_record, other_length,
+                     kv::renewal_thread, whole_seconds,     renewal_compares, release_compares};
     for (const world::SettingFace& one : election_time_settings()) face.settings.push_back(one);
     face.gives_tokens = false;
     kv::add_consensus(face);

@@ -20,7 +20,10 @@
 /// * With ReleaseOnCancel, the leader first waits for the answer to its release, and only then
 ///   stops its work.
 ///
-/// Sources: client-go 0.36.3, tools/leaderelection/leaderelection.go (Run,
+/// That release can also free the lease of the next leader (`release_compares`). Only a lock from
+/// NewFromKubeconfig has a request timeout; for other locks, set it to the renew deadline.
+///
+/// Sources: client-go 0.36.3, tools/leaderelection/leaderelection.go (Run, release,
 /// renew, tryAcquireOrRenew), NewFromKubeconfig in its package resourcelock (request timeout),
 /// https://kubernetes.io/docs/concepts/architecture/leases/. kubernetes/kubernetes pull requests
 /// 114872 (whose lease length counts), 98059 (request timeout), 71490 and 139991 (ReleaseOnCancel).

@@ -6,6 +6,7 @@
 #include "sim/fault.hpp"
 
 #include <optional>
+#include <utility>
 
 namespace lockstep::kv {
 
@@ -30,9 +31,12 @@ void WatchedLease::send(SessionId holder, Duration length) {
 }
 
 /// The record's value names the session that holds the lock, and the length of its lease. For
-/// example, "12 15s" is session 12 with a lease of 15 s.
+/// example, "12 15s" is session 12 with a lease of 15 s. With whole seconds, "@" and the time
+/// follow.
 Transaction WatchedLease::writing(SessionId holder, Duration length) const {
-    const std::string value = value_of(holder) + " " + sim::to_string(length);
+    if (whole_seconds_) length = seconds(length.ns / seconds(1).ns);
+    std::string value = value_of(holder) + " " + sim::to_string(length);
+    if (whole_seconds_) value += "@" + std::to_string(process_.wall().ns / seconds(1).ns);
     return {{revision_ == 0 ? absent(key_) : modified_at(key_, revision_)},
             {put(key_, value)},
             {get(key_)}};
@@ -43,10 +47,12 @@ void WatchedLease::see(const Result& result) {
     const Record& record = result.items.front().record;
     if (record.modified == revision_) return;
     revision_ = record.modified;
+    if (whole_seconds_ && std::exchange(value_, record.value) == record.value) return;
     since_ = process_.now();
     const std::size_t space = record.value.find(' ');
     holder_ = SessionId(std::stoull(record.value.substr(0, space)));
-    const auto wrong = scenario::parse(record.value.substr(space + 1), length_);
+    const std::string rest = record.value.substr(space + 1);
+    const auto wrong = scenario::parse(rest.substr(0, rest.find('@')), length_);
     LOCKSTEP_ASSERT(!wrong, "{} = {}", key_, record.value);
 }
 

@@ -19,6 +19,10 @@ class WatchedLease {
 public:
     WatchedLease(sim::Process& process, Client& store, LockId lock);
 
+    /// Records have whole seconds, as in client-go. The length is rounded down, and two renewals
+    /// within one second of the holder's wall clock look the same.
+    void count_whole_seconds() { whole_seconds_ = true; }
+
     /// Who held the lock when this client last saw the record. Zero: nobody.
     SessionId holder() const { return holder_; }
     /// How long the holder's lease lasts, as the record says.
@@ -52,6 +56,8 @@ private:
     SessionId holder_;
     Duration length_;
     LocalTime since_;  ///< when this client saw that change
+    bool whole_seconds_ = false;
+    std::string value_;  ///< as last seen; only with whole seconds
 };
 
 }  // namespace lockstep::kv

@@ -23,7 +23,7 @@ TEST_CASE("libraries: each lock with a lease loses an unfenced update under a lo
 }
 
 TEST_CASE("libraries: a cut-off holder works beside the next one, unless it is careful") {
-    for (const char* service : {"redis", "redis-failover", "consul", "zookeeper"}) {
+    for (const char* service : {"redis", "redis-failover", "redlock", "consul", "zookeeper"}) {
         INFO(service);
         const Runs ordinary(service, holder_cut_off, leading(), 1);
         CHECK(ordinary.always(PropertyId::Fence2));
@@ -41,6 +41,73 @@ TEST_CASE("libraries: etcd's holder stops up to a second late, and then unlocks"
     const Runs repaired("etcd", holder_cut_off, leading(careful));
     CHECK(repaired.held(PropertyId::Belief1));
     CHECK_FALSE(repaired.notes("although it has lost it"));
+}
+
+TEST_CASE("libraries: etcd's holder stays with a paused server") {
+    // All clients begin with n1. The cut keeps it from becoming the leader.
+    const char* pauses =
+        "{kind='cut', aim='n1', peers=['n2', 'n3'], at='0s', for='3s'},"
+        "{kind='pause', aim='n1', at='10s', for='25s'}";
+    const std::string sets = leading("workload.think=7s run.faults_for=35s ");
+    CHECK(Runs("etcd", pauses, sets).blames(PropertyId::Belief1, "only at"));
+    CHECK(Runs("etcd", pauses, sets + "service_settings.leaves_silent_server=true")
+              .held(PropertyId::Belief1));
+    CHECK(Runs("etcd", "{kind='crash-kill', aim='n1', at='10s', for='25s'}", sets, 1)
+              .times<events::LossTold>()
+              .empty());
+}
+
+TEST_CASE("libraries: a cut of a second at its extension gives Redlock two holders") {
+    const char* cut = "{kind='cut', aim='holder', peers=['servers'], at='15200ms', for='1s'}";
+    const std::string sets = leading("workload.think=1s..1100ms run.faults_for=25s ");
+    CHECK(Runs("redlock", "", sets, 1).times<events::LossTold>().empty());
+    CHECK(Runs("redlock", cut, sets).blames(PropertyId::Belief1, "only at"));
+    CHECK(Runs("redlock", cut, sets + careful).held(PropertyId::Belief1));
+}
+
+TEST_CASE("libraries: client-go counts in whole seconds") {
+    const char* cut = "{kind='cut', aim='holder', peers=['servers'], at='6s..7s', for='5s'}";
+    for (const std::string times : {"lease.ttl=3900ms service_settings.renew_deadline=3600ms",
+                                    "lease.ttl=2s service_settings.renew_deadline=1700ms"}) {
+        const std::string sets = times +
+                                 " service_settings.retry_period=100ms workload.kind=election "
+                                 "workload.hold=12s run.faults_for=12s";
+        CHECK(Runs("kubernetes", cut, sets).blames(PropertyId::Belief1, "only at"));
+        CHECK(Runs("kubernetes", cut, sets + " service_settings.whole_seconds=false")
+                  .held(PropertyId::Belief1));
+    }
+    CHECK(Runs("kubernetes", "", "lease.ttl=900ms run.faults_for=5s", 1).notes("cannot lead"));
+}
+
+TEST_CASE(
+    "libraries: client-go's release frees the lease of the next leader, but no renewal does") {
+    const auto leaders = [](const char* fault, const std::string& sets) {
+        const Runs runs("kubernetes", fault, leading("cluster.clients=3 " + sets), 1);
+        return std::ranges::count_if(runs.times<events::GrantTold>(),
+                                     [](Duration at) { return at < seconds(75); });
+    };
+    const char* before_release =
+        "{kind='pause', aim='trigger', for='25s', when={point='before-release', nth=1}},"
+        "{kind='stall-fiber', strand=0, aim='holder', at='33s', for='40s'}";
+    const std::string sets = "workload.hold=35s service_settings.release_on_cancel=true";
+    CHECK((leaders(before_release, sets) == 3));
+    CHECK((leaders(before_release, sets + " service_settings.release_compares=true") == 2));
+
+    const Runs paused("kubernetes", "{kind='pause', aim='holder', at='10s', for='25s'}", leading(),
+                      1);
+    const std::vector<Duration> losses = paused.times<events::LossTold>();
+    CHECK((losses.size() == 1 && losses.front() < seconds(46)));
+}
+
+TEST_CASE("libraries: a consumer whose worker hangs for five minutes loses its partition") {
+    const char* stall =
+        "{kind='stall-fiber', strand=1, aim='trigger', for='1s', when={point='before-write', "
+        "nth=1}}";
+    const std::string sets =
+        "cluster.servers=1 lease.ttl=45s run.faults_for=350s fault[1].for=330s ";
+    CHECK(Runs("consumers", stall, sets, 1).always(PropertyId::Fence2));
+    CHECK(Runs("consumers", stall, sets + "service_settings.max_poll_interval=400s", 1)
+              .held(PropertyId::Fence2));
 }
 
 TEST_CASE("libraries: a late copy of etcd's unlock deletes the next key of its session") {
