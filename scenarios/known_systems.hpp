@@ -124,7 +124,7 @@ inline constexpr System kubernetes{
 };
 
 /// Limits, times and tokens were measured with Consul 1.7.3. The client's waits are from
-/// api/lock.go (commit 14691f7e) and api/session.go (commit 0f017e52).
+/// api/lock.go (commit 89ef229a) and api/session.go (commit 0f017e52).
 inline constexpr System consul{
     .name = "consul",
     .title = "Consul",

@@ -18,10 +18,13 @@
 /// cut off. The real client also stops if its agent returns an error; the model does not. A session
 /// ends early if the health check of its node fails (`agent_fails_too`).
 ///
+/// The real client talks to one agent, and stops renewing after a TTL of errors. The model tries
+/// all servers. To test a paused agent, cut the holder off.
+///
 /// The token is the key's ModifyIndex at the grant. LockIndex cannot fence, because it starts again
 /// when the key is deleted.
 ///
-/// Sources: hashicorp/consul, api/lock.go (commit 14691f7e: Lock, monitorLock, Unlock) and
+/// Sources: hashicorp/consul, api/lock.go (commit 89ef229a: Lock, monitorLock, Unlock) and
 /// api/session.go (commit 0f017e52: RenewPeriodic), runs of Consul 1.7.3, and issues 7523 and 9469
 /// (waiters in step).
 namespace lockstep::services {

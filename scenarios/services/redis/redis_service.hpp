@@ -26,7 +26,8 @@ world::ServiceFace redis_face();
 
 /// The same lock on a primary with asynchronous replicas. If the primary is silent, the other
 /// servers agree on a new one. As in Sentinel's example with three machines, each server also
-/// watches the others.
+/// watches the others. Redisson waits for a replica while the primary has any connected
+/// (CommandAsyncService.java, syncedEval). The model waits never, or always (`wait_for_replicas`).
 ///
 /// Source: https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/. Its default for
 /// down-after-milliseconds is 30 s.

@@ -12,7 +12,7 @@
 ///
 /// A client reads from the server to which it is connected. This server may lag behind. The session
 /// timeout is the scenario's lease.ttl. A client learns that it is disconnected after two thirds of
-/// this time without an answer.
+/// this time without an answer. The model grants any timeout; a server grants 2 to 20 ticks.
 ///
 /// Curator's mutex does not watch the connection, so a holder never learns of a loss. `stops_when`
 /// adds a listener. The token is the czxid of the node. The number in the node's name cannot fence,
