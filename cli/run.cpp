@@ -225,9 +225,10 @@ ExitCode run(const RunArguments& arguments) {
     story.verbose = arguments.verbose;
     story.paint = paint;
     story.width = harness::width_for(STDOUT_FILENO);
-    auto told = run_with_story(
-        scenario, arguments.seed, options, story,
-        options.keep_messages || exports[Export::Events] || exports[Export::History]);
+    LogNeed need = LogNeed::None;
+    if (options.keep_messages || exports[Export::Events] || exports[Export::History])
+        need = arguments.budget.empty() ? LogNeed::Whole : LogNeed::WithinBudget;
+    auto told = run_with_story(scenario, arguments.seed, options, story, need);
     if (!told) return bad_input(told.error());
     Outcome& outcome = told.value().outcome;
     if (outcome.end == End::OutOfTime)

@@ -51,7 +51,7 @@ ToldRun tell_long_run(const scenario::Scenario& scenario, const harness::Outcome
 
 Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t seed,
                                const harness::RunOptions& options,
-                               const harness::StoryOptions& story, bool needs_log) {
+                               const harness::StoryOptions& story, LogNeed need) {
     const scenario::Resolved settings = harness::resolve(scenario, seed);
     const Duration length =
         std::min(settings.faults_for + settings.quiet,
@@ -61,8 +61,9 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
     harness::RunOptions logged = options;
     logged.observer = &counter;
     logged.stop = [&] {
-        too_long = counter.last.ordinal > events_logged &&
-                   (!needs_log || seconds(counter.seconds_for(events_exported)) < length);
+        too_long =
+            counter.last.ordinal > events_logged && need != LogNeed::WithinBudget &&
+            (need == LogNeed::None || seconds(counter.seconds_for(events_exported)) < length);
         return too_long || options.stop();
     };
     harness::Outcome outcome = harness::run(scenario, seed, logged);
@@ -70,7 +71,7 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
         std::string text = harness::tell_story(outcome, settings.plan, story);
         return ToldRun{std::move(outcome), std::move(text)};
     }
-    if (needs_log)
+    if (need == LogNeed::Whole)
         return Error{fmt::format("this run would have more than {} events, which is the limit for "
                                  "--verbose, --events, --history, --html and --perfetto; leave "
                                  "these options out, or add --until {}s",

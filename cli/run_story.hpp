@@ -17,15 +17,18 @@ inline constexpr std::uint64_t events_explained = 2'000'000;
 /// Exports of longer runs are refused. Their logs would take several gigabytes.
 inline constexpr std::uint64_t events_exported = 20'000'000;
 
+/// With `WithinBudget`, the user has limited the run in another way.
+enum class LogNeed : std::uint8_t { None, Whole, WithinBudget };
+
 struct ToldRun {
     harness::Outcome outcome;  ///< has no log if the run was long and nobody needed the log
     std::string story;
 };
 
-/// Runs the seed and tells its story. Returns an error if the caller `needs_log`, and the beginning
-/// of the run shows that the log would be too long.
+/// Runs the seed and tells its story. Returns an error if the caller needs the whole log, and the
+/// beginning of the run shows that the log would be too long.
 Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t seed,
                                const harness::RunOptions& options,
-                               const harness::StoryOptions& story, bool needs_log);
+                               const harness::StoryOptions& story, LogNeed need);
 
 }  // namespace lockstep::cli

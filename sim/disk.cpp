@@ -90,7 +90,6 @@ bool Disk::append(std::string_view file, std::span<const std::byte> bytes) {
 void Disk::install(std::string_view file, std::span<const std::byte> bytes) {
     LOCKSTEP_ASSERT(!exists(file), "installation of {}, which exists", file);
     inodes_.at(inode(file)).bytes.assign(bytes.begin(), bytes.end());
-    changes_.pop_back();
 }
 
 void Disk::truncate(std::string_view file, std::uint64_t size) {

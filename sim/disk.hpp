@@ -75,7 +75,7 @@ public:
 
     /// Creates the file if it does not exist. Returns false and does nothing if the disk is full.
     bool append(std::string_view file, std::span<const std::byte> bytes);
-    /// Creates a file that is durable at once, as if it had been put there before the run.
+    /// Creates a file atomically: until its first sync, a power loss leaves all of it or no file.
     void install(std::string_view file, std::span<const std::byte> bytes);
     /// The file must exist and have at least `size` bytes.
     void truncate(std::string_view file, std::uint64_t size);

@@ -36,9 +36,7 @@ void fields(wire::Is<Limits> auto& m, auto&& f) {
     f("ended_nonces", m.ended_nonces);
     f("idle_clients", m.idle_clients);
 }
-void fields(wire::Is<Configure> auto& m, auto&& f) {
-    fields(m.limits, f);
-}
+
 void fields(wire::Is<ClearCheckpoint> auto& m, auto&& f) {
     f("session", m.session);
 }
@@ -92,8 +90,10 @@ struct Name {
     std::string_view operator()(const EndDelay&) const { return "end-delay"; }
     std::string_view operator()(const Checkpoint&) const { return "checkpoint"; }
     std::string_view operator()(const ClearCheckpoint&) const { return "clear-checkpoint"; }
-    std::string_view operator()(const Configure&) const { return "configure"; }
 };
+
+/// The first byte of a Configure entry. Commands begin with their place in the variant.
+constexpr std::uint8_t settings_kind = 0x80;
 
 }  // namespace
 
@@ -105,6 +105,20 @@ Limits decode_limits(Reader& in) {
     Limits limits;
     read(in, limits);
     return limits;
+}
+
+Blob encode_settings(const Configure& settings) {
+    Writer out;
+    out.u8(settings_kind);
+    encode_limits(settings.limits, out);
+    return Blob::copy_of(out.bytes());
+}
+
+std::optional<Configure> decode_settings(std::span<const std::byte> bytes) {
+    Reader in(bytes);
+    if (in.u8() != settings_kind) return std::nullopt;
+    const Configure settings{decode_limits(in)};
+    return in.done() ? std::optional(settings) : std::nullopt;
 }
 
 Blob encode(const Command& command) {

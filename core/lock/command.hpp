@@ -4,6 +4,7 @@
 #include "core/base/codec.hpp"
 #include "core/wire/messages.hpp"
 
+#include <optional>
 #include <span>
 #include <string>
 #include <variant>
@@ -80,17 +81,20 @@ struct Limits {
     std::uint64_t idle_clients = 1'000;          ///< clients without a session that are remembered
 };
 
-/// These limits apply to all later entries. Each leader begins its term with this command. Lower
+/// These limits apply to all later entries. Each leader begins its term with this entry. Lower
 /// limits take nothing away that a session already has.
 struct Configure {
     Limits limits;
 };
-/// For commands and snapshots.
+/// An entry of its own kind, which no Command decodes from.
+Blob encode_settings(const Configure& settings);
+std::optional<Configure> decode_settings(std::span<const std::byte> bytes);
+/// For such entries and for snapshots.
 void encode_limits(const Limits& limits, Writer& out);
 Limits decode_limits(Reader& in);
 
 using Command = std::variant<Open, Close, Acquire, Cancel, Release, Expire, EndHold, EndDelay,
-                             Checkpoint, ClearCheckpoint, Configure>;
+                             Checkpoint, ClearCheckpoint>;
 
 /// Call it once for each entry, when the entry is proposed. The log, the messages and the disk
 /// share the bytes.

@@ -164,8 +164,9 @@ void Table::on(const ClearCheckpoint& c, Outcome& out) {
     out.events.push_back(events::CheckpointCleared{c.session, applied_});
 }
 
-void Table::on(const Configure& c, Outcome&) {
-    set_limits(c.limits);
+void Table::configure(const Configure& settings, LogIndex index) {
+    skip(index);
+    set_limits(settings.limits);
 }
 
 SessionId Table::opened_by(NodeId id, Nonce nonce) const {

@@ -114,6 +114,7 @@ public:
 
     /// Applies the entry at `index`, which must be the next one.
     void apply(const Command& command, LogIndex index, Term entry_term, Outcome& out);
+    void configure(const Configure& settings, LogIndex index);
     /// Skips an entry that contains no command.
     void skip(LogIndex index);
 
@@ -223,7 +224,6 @@ private:
     void on(const EndDelay&, Outcome&);
     void on(const Checkpoint&, Outcome&);
     void on(const ClearCheckpoint&, Outcome&);
-    void on(const Configure&, Outcome&);
 
     // The steps that these functions use (transitions.cpp).
     Session* session_asked(SessionId id, RequestSeq seq, RequestSeq mark, Outcome& out);

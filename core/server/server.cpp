@@ -41,7 +41,7 @@ lock::Table table_of(const raft::Snapshot& snapshot, const lock::Limits& limits)
 
 raft::Config with_opening(const Config& config) {
     raft::Config raft = config.raft;
-    raft.opening_command = lock::encode(lock::Configure{config.limits});
+    raft.opening_command = lock::encode_settings({config.limits});
     return raft;
 }
 
@@ -99,7 +99,8 @@ void Server::end_step(LocalTime now, Effects& effects) {
 bool Server::can_apply(const raft::Message& message) {
     if (const auto* append = std::get_if<raft::AppendRequest>(&message)) {
         for (const raft::Entry& entry : append->entries)
-            if (!entry.command.empty() && !lock::decode(entry.command.bytes(), command_))
+            if (!entry.command.empty() && !lock::decode(entry.command.bytes(), command_) &&
+                !lock::decode_settings(entry.command.bytes()))
                 return false;
     } else if (const auto* sent = std::get_if<raft::SnapshotRequest>(&message)) {
         const auto table = lock::Table::decode(sent->snapshot.state.bytes());
@@ -169,6 +170,9 @@ void Server::restore(const raft::Snapshot& snapshot) {
 void Server::apply(const raft::Entry& entry, LocalTime now, Effects& effects) {
     if (entry.command.empty()) {
         table_.skip(entry.index);
+        outcome_.clear();
+    } else if (const auto settings = lock::decode_settings(entry.command.bytes())) {
+        table_.configure(*settings, entry.index);
         outcome_.clear();
     } else {
         const bool understood = lock::decode(entry.command.bytes(), command_);

@@ -222,16 +222,36 @@ private:
         return {};
     }
 
+    Told below_mark(const lock::Release&) { return {AnswerStatus::Stale}; }
+    Told below_mark(const lock::Acquire& c) {
+        const Request me{c.session, c.seq};
+        for (const Wait& w : waits)
+            if (w.by == me && w.lock == c.lock) return {AnswerStatus::Queued};
+        for (const Hold& h : holds)
+            if (h.by == me && h.lock == c.lock) return {AnswerStatus::Granted, h.token};
+        return {AnswerStatus::Stale};
+    }
+    Told below_mark(const lock::Cancel& c) {
+        const auto mine = [&](const auto& x) {
+            return x.by == Request{c.session, c.seq} && x.lock == c.lock;
+        };
+        return {std::erase_if(waits, mine) + std::erase_if(holds, mine) > 0
+                    ? AnswerStatus::Cancelled
+                    : AnswerStatus::Stale};
+    }
     std::optional<Told> outside(const auto& c) {
         Session* s = live(c.session);
         if (s == nullptr) return Told{AnswerStatus::SessionOver};
         s->mark = std::max(s->mark, c.mark);
         std::erase_if(answers,
                       [&](const Answer& a) { return a.to.session == s->id && a.to.seq < s->mark; });
-        if (c.seq < s->mark) return Told{AnswerStatus::Stale};
+        if (c.seq < s->mark) return below_mark(c);
         constexpr bool is_release = requires { c.token; };
-        if (!is_release && kept_of(s->id, false) >= limits_.requests_per_session &&
-            answer_to({c.session, c.seq}) == nullptr)
+        const std::uint64_t acquires = kept_of(s->id, false);
+        const bool full = (acquires >= limits_.requests_per_session && c.seq != s->mark) ||
+                          kept_of(s->id, true) - acquires >=
+                              3 * std::max(limits_.requests_per_session, limits_.locks_per_session);
+        if (!is_release && full && answer_to({c.session, c.seq}) == nullptr)
             return Told{AnswerStatus::LimitReached};
         return std::nullopt;
     }

@@ -126,6 +126,8 @@ const std::vector<std::string> catalogue_names{"all-data-lost",
                                                "wait-ends-as-grant-comes",
                                                "waiter-dies-in-line",
                                                "wall-clocks-jump",
+                                               "wide-chaos",
+                                               "wide-storm",
                                                "zone-loss",
                                                "zookeeper-trouble"};
 
