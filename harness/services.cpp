@@ -326,8 +326,13 @@ void use_renewal_of_library(scenario::Resolved& resolved, const scenario::Scenar
 /// harm the lock. So drawn pauses and cuts that outlast the lease also outlast the takeover.
 void outlast_takeover(scenario::Resolved& resolved, const scenario::Scenario& scenario) {
     const bool is_old_repro = scenario.repro && scenario.repro->version == "0.1.0";
-    if (resolved.recovery <= resolved.ttl || is_old_repro) return;
-    for (std::size_t i = scenario.faults.size(); i < resolved.plan.size(); ++i) {
+    if (!scenario.swarm || resolved.recovery <= resolved.ttl || is_old_repro) return;
+    // A listed fault with several targets has one entry in the plan for each.
+    scenario::Scenario listed = scenario;
+    listed.swarm.reset();
+    std::erase_if(listed.draws, [](const auto& draw) { return draw.key.starts_with("swarm."); });
+    const std::size_t first_drawn = scenario::resolve(listed, resolved.seed).plan.size();
+    for (std::size_t i = first_drawn; i < resolved.plan.size(); ++i) {
         sim::Fault& fault = resolved.plan[i];
         const bool silences = fault.kind == sim::FaultKind::Pause ||
                               fault.kind == sim::FaultKind::Cut ||

@@ -81,4 +81,9 @@ TEST_CASE("repro: a model runs a repro of version 0.1.0 exactly as that version 
     }
 }
 
+TEST_CASE("repro: Consul's drawn faults keep their length in a repro of version 0.1.0") {
+    const Recorded drawn{"consul", "swarm.kinds=['pause', 'cut']", 0xb1cd77610e775e5e};
+    CHECK((digest_of(drawn, "0.1.0") == drawn.digest));
+}
+
 }  // namespace lockstep::test::former_defaults
