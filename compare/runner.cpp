@@ -228,7 +228,8 @@ private:
                 Outcome outcome = run_for_cell(experiment.at(strength(scans[i], seed)), seed);
                 // A lock without renewals is meant for work that ends before the lease.
                 if (!experiment.scale().renews &&
-                    outcome.exercise.weakness == harness::Weakness::ShortWork)
+                    (outcome.exercise.weakness == harness::Weakness::ShortWork ||
+                     outcome.exercise.weakness == harness::Weakness::IdleOutage))
                     outcome.exercise.weakness = harness::Weakness::None;
                 return outcome;
             },

@@ -84,6 +84,11 @@ std::string weakness_text(const ExerciseTally& tally) {
                 "the holder finished its work before another client could get the lock. To test a "
                 "takeover, let it work for more than {} (workload.hold)",
                 needed);
+        case Weakness::IdleOutage:
+            return fmt::format(
+                "no holder kept its lock through the outage of a server. To test whether the lock "
+                "survives, let the holder work for more than {} (workload.hold)",
+                needed);
         case Weakness::TooShort:
             return fmt::format(
                 "the longest pause or cut ended after {}, before another client could get the "
@@ -93,6 +98,19 @@ std::string weakness_text(const ExerciseTally& tally) {
             return fmt::format(
                 "the largest clock step was {}, and ended no lease. Make it at least {}", found,
                 needed);
+        case Weakness::SmallDelay:
+            return fmt::format(
+                "the longest delay was {}, and ended no lease. To test a takeover, make it at "
+                "least {}",
+                found, needed);
+        case Weakness::AllSilent:
+            return "all clients were paused or cut off together, so none could take over. Set aim "
+                   "= \"holder\"";
+        case Weakness::NoSilence:
+            return fmt::format(
+                "the holder could always renew its lease. To test a takeover, also cut it off from "
+                "the servers for at least {}",
+                needed);
         case Weakness::MissedHolder:
             return fmt::format(
                 "no fault hit a client that held the lock. Set aim = \"holder\", and let the fault "
@@ -100,6 +118,12 @@ std::string weakness_text(const ExerciseTally& tally) {
                 needed);
         case Weakness::NeverFired:
             return "no fault fired. Check the aim and the trigger of each fault";
+        case Weakness::NoRival:
+            return "no two workers wanted the same lock at the same time. Raise cluster.clients or "
+                   "workload.hold";
+        case Weakness::HarmlessRepeats:
+            return "the endpoint ignores repeated calls, so it is safe without any lock. To test "
+                   "whether a job runs twice, set resource.kind = \"mailer\"";
         case Weakness::None:
             break;
     }

@@ -15,7 +15,7 @@ ExerciseTally exercise_of(const Outcome& outcome);
 /// otherwise, or if the scenario expects a violation of liveness.
 std::string progress_doubt(const ExerciseTally& tally, const Demands& demands);
 
-/// Says why the faults were too weak, and what is enough. Returns "" if they sufficed in any run.
+/// Says why no run could have failed, and what to change. Returns "" if any run could.
 std::string weakness_text(const ExerciseTally& tally);
 
 /// Names long times without work. Unless a run `violated` a property, also names weak faults.

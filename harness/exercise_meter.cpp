@@ -18,20 +18,6 @@ Duration usual_gap(const scenario::Resolved& settings) {
     return takeover + settings.election_max * 2 + work * 2 + workload.think.max + workload.period;
 }
 
-/// True if no server hears from the process, or from one of its threads, during the fault.
-bool silences(const sim::Fault& fault, const std::vector<std::string>& servers) {
-    using sim::FaultKind;
-    if (fault.kind == FaultKind::Pause || fault.kind == FaultKind::StallFiber) return true;
-    if (fault.kind != FaultKind::Cut && fault.kind != FaultKind::BlackHole) return false;
-    const auto names = [&](const std::string& peer) {
-        return std::ranges::find(fault.peers, peer) != fault.peers.end();
-    };
-    const bool all = fault.peers.empty() || names("servers") || names("others");
-    return std::ranges::all_of(servers, [&](const std::string& server) {
-        return (all || names(server)) && !names("!" + server);
-    });
-}
-
 /// False for faults that leave a process able to work.
 bool hinders(sim::FaultKind kind) {
     using sim::FaultKind;
@@ -41,12 +27,6 @@ bool hinders(sim::FaultKind kind) {
 }
 
 }  // namespace
-
-Duration takeover_time(const scenario::Resolved& settings) {
-    const Duration exact =
-        stretch(settings.ttl, settings.drift_bound) + settings.lock_delay + settings.recovery;
-    return seconds(exact.ns / seconds(1).ns + 1);
-}
 
 WorkMeter::WorkMeter(const scenario::Resolved& settings, bool random_faults)
     : settings_(settings),
@@ -120,102 +100,31 @@ void WorkMeter::report(Exercise& exercise) const {
     exercise.idle_from = longest_from_;
 }
 
-void StrengthMeter::on(const world::Stamp& stamp, const events::Event& event) {
-    const auto own = [&](LockId lock) {
-        Holder* holder = holders_.find(lock);
-        return holder != nullptr && holder->client == stamp.process ? holder : nullptr;
-    };
-    if (const auto* grant = std::get_if<events::GrantTold>(&event)) {
-        granted(stamp.process, grant->lock);
-    } else if (const auto* loss = std::get_if<events::LossTold>(&event)) {
-        if (Holder* holder = own(loss->lock)) holder->knows_loss = true;
-        other_test_ = true;
+void ContentionMeter::on(const world::Stamp& stamp, const events::Event& event) {
+    if (contended_ || stamp.process.value > settings_.servers.size() + settings_.clients.size())
+        return;
+    if (const auto* call = std::get_if<events::AcquireCalled>(&event)) {
+        const sim::ProcessId* other = wanted_by_.find(call->lock);
+        contended_ = other != nullptr && (*other != stamp.process || settings_.sessions > 1);
+        wanted_by_[call->lock] = stamp.process;
+    } else if (const auto* answer = std::get_if<events::AcquireReturned>(&event)) {
+        if (answer->outcome != events::AcquireOutcome::Granted) wanted_by_.erase(answer->lock);
     } else if (const auto* release = std::get_if<events::ReleaseCalled>(&event)) {
-        const Holder* holder = own(release->lock);
-        if (holder == nullptr || holder->knows_loss) return;
-        finished_early_ = finished_early_ || is_silent(stamp.process);
-        holders_.erase(release->lock);
-    } else if (std::holds_alternative<events::AcquireCalled>(event)) {
-        waiting_[stamp.process] = true;
-    } else if (std::holds_alternative<events::AcquireReturned>(event)) {
-        waiting_.erase(stamp.process);
-    } else if (std::holds_alternative<events::BecameLeader>(event)) {
-        for (const auto& [fault, silence] : silences_)
-            if (silence.process.value <= settings_.servers.size()) other_test_ = true;
+        wanted_by_.erase(release->lock);
     }
 }
 
-void StrengthMeter::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
-    if (const auto* start = std::get_if<sim::FaultStarted>(&event)) started(stamp, start->fault);
-    if (const auto* end = std::get_if<sim::FaultEnded>(&event)) ended(stamp.at, end->fault);
-}
-
-void StrengthMeter::granted(sim::ProcessId client, LockId lock) {
-    // During a lock delay, the old holder may come back and learn of its loss. That tests nothing.
-    if (const Holder* old = holders_.find(lock); old != nullptr && old->client != client)
-        taken_over_ = taken_over_ || !old->knows_loss || is_silent(old->client);
-    holders_[lock] = {client};
-    for (auto& [fault, silence] : silences_)
-        if (silence.process == client) silence.of_holder = true;
-}
-
-void StrengthMeter::started(const world::Stamp& stamp, std::uint32_t position) {
-    const sim::Fault& fault = settings_.plan[position];
-    fired_ = true;
-    if (fault.kind == sim::FaultKind::ClockStep) {
-        step_ = std::max({step_, fault.amount, -fault.amount});
-        // A small step is enough to repeat a tick.
-        if (settings_.workload.kind == scenario::WorkloadKind::Cron) other_test_ = true;
-        return;
-    }
-    if (!silences(fault, settings_.servers) ||
-        stamp.process.value > settings_.servers.size() + settings_.clients.size()) {
-        other_test_ = true;
-        return;
-    }
-    // A waiter can lose its session, and with it its place in the queue.
-    if (waiting_.contains(stamp.process) && fault.duration >= settings_.ttl) other_test_ = true;
-    const bool holds = std::any_of(holders_.begin(), holders_.end(), [&](const auto& lock) {
-        return lock.second.client == stamp.process;
-    });
-    silences_[position] = {stamp.process, stamp.at, holds};
-}
-
-void StrengthMeter::ended(sim::SimTime now, std::uint32_t position) {
-    const Silence* silence = silences_.find(position);
-    if (silence == nullptr) return;
-    if (silence->of_holder) holder_silence_ = std::max(holder_silence_, now - silence->since);
-    if (silence->process.value <= settings_.servers.size())
-        server_silence_ = std::max(server_silence_, now - silence->since);
-    silences_.erase(position);
-}
-
-bool StrengthMeter::is_silent(sim::ProcessId process) const {
-    return std::any_of(silences_.begin(), silences_.end(),
-                       [&](const auto& fault) { return fault.second.process == process; });
-}
-
-void StrengthMeter::report(Exercise& exercise) const {
-    const Duration takeover = takeover_time(settings_);
-    const auto weak = [&](Weakness weakness, Duration found) {
-        if (found >= takeover) return;
-        exercise.weakness = weakness;
-        exercise.found = found;
-        exercise.needed = takeover;
-    };
-    if (!fired_) return weak(Weakness::NeverFired, {});
-    if (taken_over_) return;
-    if (holder_silence_ >= takeover && finished_early_)
-        return weak(Weakness::ShortWork, settings_.workload.hold.max);
-    if (holder_silence_ > Duration{}) return weak(Weakness::TooShort, holder_silence_);
-    if (other_test_ || std::max(server_silence_, step_) >= settings_.ttl) return;
-    if (server_silence_ > Duration{}) return weak(Weakness::TooShort, server_silence_);
-    weak(step_ > Duration{} ? Weakness::TooSmall : Weakness::MissedHolder, step_);
+void ContentionMeter::report(Exercise& exercise) const {
+    if (settings_.clients.empty()) return;
+    // One worker alone can wait too long.
+    if (!contended_ && !settings_.workload.served_within) exercise.weakness = Weakness::NoRival;
+    if (settings_.resource == scenario::ResourceKind::Endpoint)
+        exercise.weakness = Weakness::HarmlessRepeats;
 }
 
 ExerciseMeter::ExerciseMeter(const scenario::Resolved& settings, bool random_faults,
                              world::Observer* next)
-    : work_(settings, random_faults), next_(next) {
+    : work_(settings, random_faults), contention_(settings), next_(next) {
     if (!random_faults && !settings.plan.empty() && !settings.clients.empty())
         strength_.emplace(settings);
 }
@@ -224,11 +133,13 @@ Exercise ExerciseMeter::exercise() const {
     Exercise exercise;
     work_.report(exercise);
     if (strength_) strength_->report(exercise);
+    contention_.report(exercise);
     return exercise;
 }
 
 void ExerciseMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
     work_.on(stamp, event);
+    contention_.on(stamp, event);
     if (strength_) strength_->on(stamp, event);
     if (next_ != nullptr) next_->on_event(stamp, event);
 }

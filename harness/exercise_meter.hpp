@@ -2,6 +2,7 @@
 
 #include "core/base/flat_map.hpp"
 #include "harness/run.hpp"
+#include "harness/strength_meter.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -11,9 +12,6 @@
 #include <vector>
 
 namespace lockstep::harness {
-
-/// Returns the time after which a healthy service has replaced a silent holder, in whole seconds.
-Duration takeover_time(const scenario::Resolved& settings);
 
 /// Measures the longest time without work beside a healthy service. The service is healthy while
 /// faults spare a majority of the servers, all resources and at least one client.
@@ -40,45 +38,18 @@ private:
     sim::SimTime longest_from_;
 };
 
-/// Finds out whether the faults that a scenario lists were strong enough to harm a lock.
-class StrengthMeter {
+/// Finds out whether the workload needed a lock at all.
+class ContentionMeter {
 public:
-    explicit StrengthMeter(const scenario::Resolved& settings) : settings_(settings) {}
+    explicit ContentionMeter(const scenario::Resolved& settings) : settings_(settings) {}
 
     void on(const world::Stamp& stamp, const events::Event& event);
-    void on(const world::Stamp& stamp, const sim::WorldEvent& event);
     void report(Exercise& exercise) const;
 
 private:
-    /// A pause or a cut that has not ended yet.
-    struct Silence {
-        sim::ProcessId process;
-        sim::SimTime since;
-        bool of_holder = false;
-    };
-    /// The last client that got a lock, unless it has released the lock in time.
-    struct Holder {
-        sim::ProcessId client;
-        bool knows_loss = false;
-    };
-
-    void granted(sim::ProcessId client, LockId lock);
-    void started(const world::Stamp& stamp, std::uint32_t position);
-    void ended(sim::SimTime now, std::uint32_t position);
-    bool is_silent(sim::ProcessId process) const;
-
     const scenario::Resolved& settings_;
-    FlatMap<std::uint32_t, Silence> silences_;  ///< by position in the plan
-    FlatMap<LockId, Holder> holders_;
-    FlatMap<sim::ProcessId, bool> waiting_;
-    bool fired_ = false;
-    bool taken_over_ = false;
-    bool finished_early_ = false;  ///< a silent holder released its lock before it lost it
-    bool other_test_ = false;      ///< a fault has tested something else than a silent holder
-    // The strongest faults so far.
-    Duration holder_silence_;
-    Duration server_silence_;
-    Duration step_;
+    FlatMap<LockId, sim::ProcessId> wanted_by_;  ///< the only client that waits for it or holds it
+    bool contended_ = false;
 };
 
 /// Measures Outcome::exercise, and passes everything on to `next`, which may be null.
@@ -99,6 +70,7 @@ public:
 
 private:
     WorkMeter work_;
+    ContentionMeter contention_;
     std::optional<StrengthMeter> strength_;  ///< absent if there are no faults, or random ones
     world::Observer* next_;
 };

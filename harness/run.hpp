@@ -82,14 +82,20 @@ struct LoggedEvent {
     std::variant<events::Event, sim::WorldEvent, MessageLine, MessageTaken> what;
 };
 
-/// Why the faults of a run could not harm the lock. What came closest to harm is first.
+/// Why a run could not have shown any harm. What came closest to harm is first.
 enum class Weakness : std::uint8_t {
     None,
     ShortWork,     ///< the cut-off holder had finished before another client could get the lock
+    IdleOutage,    ///< no holder kept its lock through the outage of a server
     TooShort,      ///< pauses and cuts ended before another client could get the lock
     TooSmall,      ///< clocks jumped by less than a lease
+    SmallDelay,    ///< a round trip took less than a lease
+    AllSilent,     ///< pauses and cuts left no client that could take over
+    NoSilence,     ///< clocks drifted, but the holder could always renew
     MissedHolder,  ///< pauses and cuts hit only clients that held no lock
     NeverFired,
+    NoRival,          ///< no two workers wanted one lock at the same time
+    HarmlessRepeats,  ///< the resource is an endpoint, which needs no lock
 };
 
 /// Shows whether a run could have failed: did workers make progress, and were the faults strong?

@@ -1,5 +1,6 @@
 #include "tests/cli/program.hpp"
 
+#include <array>
 #include <string>
 
 namespace lockstep::test::program {
@@ -22,6 +23,38 @@ aim = "holder"
 at = "15s"
 for = "2s"
 )";
+
+/// A scenario that is green only because it cannot fail, and the change that its warning asks for.
+struct Toothless {
+    const char* scenario;
+    const char* warning;
+    const char* change;
+};
+constexpr std::array toothless{
+    Toothless{"service='none'\nresource.kind='endpoint'\n"
+              "workload={kind='cron', period='10s', hold='10ms'}\n"
+              "fault=[{kind='clock-step', aim='worker-b', step='-2s', for='60s'}]",
+              "safe without any lock", "resource.kind=mailer"},
+    Toothless{"service='none'\ncluster.clients=1", "no two workers", "cluster.clients=3"},
+    Toothless{"service='redis'\ncluster.servers=1\n"
+              "fault=[{kind='crash-kill', aim='n1', at='10s', for='5s'}]",
+              "work for more than 28 s", "workload.hold=29s"},
+    Toothless{"service='redis'\ncluster.servers=1\n"
+              "fault=[{kind='pause', aim='n1', at='10s', for='20s'}]",
+              "work for more than 43 s", "workload.hold=44s"},
+    Toothless{"service='redis-failover'\n"
+              "fault=[{kind='crash-power', aim='leader', at='10s', for='45s'}]",
+              "through the outage", "workload.hold=100s"},
+    Toothless{"service='redis'\ncluster.servers=1\nworkload.hold='40s'\n"
+              "fault=[{kind='delay', aim='holder', extra='10ms', at='10s', for='45s'}]",
+              "make it at least 13 s", "'fault[1].extra=13s'"},
+    Toothless{"service='redis'\ncluster.servers=1\nworkload.hold='40s'\n"
+              "fault=[{kind='loss', aim='holder', chance='100%', at='10s', for='2s'}]",
+              "last at least 13 s", "'fault[1].for=13s'"},
+    Toothless{"service='redis'\ncluster.servers=1\nworkload.hold='40s'\n"
+              "fault=[{kind='cut', aim='clients', peers=['servers'], at='10s', for='45s'}]",
+              "none could take over", "'fault[1].aim=holder'"},
+};
 
 Answer with_file(const std::string& scenario, const std::string& arguments) {
     const Folder folder;
@@ -85,10 +118,49 @@ TEST_CASE("exercise: each kind of weak fault gets its own advice") {
     CHECK(says(run("--set 'fault[1].kind=cut' --set 'fault[1].peers=servers' --set "
                    "'fault[1].for=30s' --set workload.hold=1s"),
                "let it work for more than 11 s"));
+    CHECK(says(run("--set 'fault[1].kind=clock-drift' --set 'fault[1].rate=-10%'"),
+               "also cut it off"));
     CHECK_FALSE(says(run("--set 'fault[1].for=11s'"), "warning"));
     const Answer compared = with_file(one_fault, "compare etcd --faults s.toml --seeds 2");
     CHECK(compared.code == 4);
     CHECK(says(compared, "let it last at least"));
+}
+
+TEST_CASE("exercise: a run that could not fail names a change with which it does") {
+    for (const Toothless& one : toothless) {
+        const Answer green = with_file(one.scenario, "run s.toml");
+        INFO(one.scenario << "\n" << green.out);
+        CHECK(green.code == 0);
+        CHECK(says(green, one.warning));
+        CHECK(with_file(one.scenario, std::string("run s.toml --set ") + one.change).code == 1);
+    }
+    CHECK(says(with_file(toothless[0].scenario, "explore s.toml --seeds 2"), "mailer"));
+    CHECK(with_file(toothless[0].scenario, "compare redis --faults s.toml --seeds 1").code == 4);
+}
+
+TEST_CASE("exercise: a lock that only one client uses has not held") {
+    const Answer answer =
+        with_file("", "compare dynamodb --faults paused-holder --seeds 1 --set cluster.clients=1");
+    CHECK(answer.code == 4);
+    CHECK(says(answer, "inconclusive: no two workers"));
+}
+
+TEST_CASE("exercise: an outage that the lock survives gets no warning") {
+    const std::string run = "run s.toml --set 'fault[1].kind=crash-kill' --set 'fault[1].for=20s' ";
+    for (const char* sets :
+         {"--set 'fault[1].aim=leader'", "--set 'fault[1].aim=follower' --set workload.hold=2s"}) {
+        const Answer answer = with_file(one_fault, run + sets);
+        CHECK(answer.code == 0);
+        CHECK_FALSE(says(answer, "warning"));
+    }
+}
+
+TEST_CASE("exercise: only drawn faults are made longer for Consul") {
+    for (const std::string swarm : {"", "swarm.kinds = ['reset']\n"})
+        CHECK(says(with_file(swarm + one_fault,
+                             "run s.toml --set service=consul --set 'fault[1].aim=clients' --set "
+                             "'fault[1].for=20s'"),
+                   "pause of worker-b for 20s"));
 }
 
 TEST_CASE("exercise: a long time without work is named if the service is healthy") {
@@ -102,7 +174,7 @@ TEST_CASE("exercise: a long time without work is named if the service is healthy
 TEST_CASE("exercise: a repair that works gets no warning") {
     for (const std::string name :
          {"redis-power-loss", "zookeeper-lost-create", "redis-release-missed",
-          "redis-watchdog-gives-up", "redlock-clock-jumps"}) {
+          "redis-watchdog-gives-up", "redlock-clock-jumps", "cron-runs-twice"}) {
         const Answer answer = with_file("", "explore " + name + "-repaired --seeds 5");
         INFO(answer.out);
         CHECK(answer.code == 0);

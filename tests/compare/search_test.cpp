@@ -148,6 +148,20 @@ TEST_CASE("search: rows have the lease of their library, unless the user sets on
     }
 }
 
+TEST_CASE("search: rows recommend no token that can start again") {
+    const std::map<std::string, std::string> tokens{{"consul", "ModifyIndex"},
+                                                    {"zookeeper", "czxid"},
+                                                    {"etcd", "CreateRevision"},
+                                                    {"redis", "none"},
+                                                    {"kubernetes", "none"}};
+    for (const auto& [service, token] : tokens) {
+        const auto facts =
+            compare::facts_of(compare::prepare({{service}, {"paused-holder"}, {}}).value(), 0);
+        CHECK(facts.token.find(token) != std::string::npos);
+        CHECK(facts.fences == (token != "none"));
+    }
+}
+
 TEST_CASE("search: costs that were not measured are not zero") {
     const auto not_run = compare::prepare({{"etcd"}, {"no-faults"}, {}});
     const compare::CostsTable table = compare::costs_table(not_run.value());

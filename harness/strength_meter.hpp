@@ -1,0 +1,72 @@
+#pragma once
+
+#include "core/base/flat_map.hpp"
+#include "harness/run.hpp"
+#include "scenarios/resolve.hpp"
+#include "scenarios/world/recorder.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+namespace lockstep::harness {
+
+/// Returns the time after which a healthy service has replaced a silent holder, in whole seconds.
+Duration takeover_time(const scenario::Resolved& settings);
+
+/// Finds out whether the faults that a scenario lists were strong enough to harm a lock.
+class StrengthMeter {
+public:
+    explicit StrengthMeter(const scenario::Resolved& settings) : settings_(settings) {}
+
+    void on(const world::Stamp& stamp, const events::Event& event);
+    void on(const world::Stamp& stamp, const sim::WorldEvent& event);
+    void report(Exercise& exercise) const;
+
+private:
+    /// A pause or a cut of a client that has not ended yet.
+    struct Silence {
+        sim::ProcessId process;
+        sim::SimTime since;
+        bool of_holder = false;
+    };
+    /// A crash, pause or cut of a server that has not ended yet.
+    struct Outage {
+        sim::SimTime since;
+        bool failed_over = false;
+        bool masked = false;  ///< the other servers went on granting, without a new leader
+    };
+    /// The last client that got a lock, unless it has released the lock in time.
+    struct Holder {
+        sim::ProcessId client;
+        sim::SimTime since;
+        bool knows_loss = false;
+    };
+
+    void granted(const world::Stamp& stamp, LockId lock);
+    void started(const world::Stamp& stamp, std::uint32_t position);
+    void ended(sim::SimTime now, std::uint32_t position);
+    void client_falls_silent(const world::Stamp& stamp, std::uint32_t position);
+    void service_returns(sim::SimTime now, const Outage& outage);
+    bool is_silent(sim::ProcessId process) const;
+
+    const scenario::Resolved& settings_;
+    FlatMap<std::uint32_t, Silence> silences_;  ///< by position in the plan
+    FlatMap<std::uint32_t, Outage> outages_;    ///< likewise
+    FlatMap<LockId, Holder> holders_;
+    FlatMap<sim::ProcessId, bool> waiting_;
+    bool fired_ = false;
+    bool taken_over_ = false;
+    bool finished_early_ = false;  ///< a silent holder released its lock before it lost it
+    bool other_test_ = false;      ///< a fault has tested something else than a silent holder
+    /// When the service first came back from an outage in which it could lose a lock.
+    std::optional<sim::SimTime> first_return_;
+    // The strongest faults so far.
+    Duration holder_silence_;
+    Duration server_silence_;
+    Duration step_;
+    Duration delay_;
+    std::size_t most_silent_ = 0;  ///< clients, at the same time
+};
+
+}  // namespace lockstep::harness
