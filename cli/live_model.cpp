@@ -61,9 +61,16 @@ std::string scenario_of(const std::string& service, const live::TestOptions& opt
          options.fault != live::FaultKind::None && at < options.run_for;
          at = end + live::time_between_faults) {
         end = at + options.fault_for;
+        // As in the real test, this pause comes between the holder's check and its write.
+        const bool before_write = options.fault == live::FaultKind::Pause && options.lock.careful &&
+                                  live::hits_client(options.aim) &&
+                                  (options.aim == live::Aim::Holder ||
+                                   end + live::time_between_faults >= options.run_for);
         faults += fmt::format("[[fault]]\nkind = \"{}\"\naim = \"{}\"\nat = {}\nfor = {}\n",
-                              live::name_of(options.fault), aim_of(service, options.aim), span(at),
+                              live::name_of(options.fault),
+                              before_write ? "trigger" : aim_of(service, options.aim), span(at),
                               span(options.fault_for));
+        if (before_write) faults += "when = { point = \"before-write\" }\n";
         if (options.fault == live::FaultKind::Delay)
             faults += fmt::format("extra = {}\n", span(options.extra));
         // Clients reach the store without the network that the faults disturb.

@@ -45,7 +45,7 @@ Error Cluster::failure_of(const Server& server, std::string message) const {
     return {message, {}};
 }
 
-Error Cluster::timed_out() const {
+Error Cluster::timed_out(Duration patience) const {
     if (servers_.empty())
         return {fmt::format("no server at {} has carried out a request: {}",
                             access_.endpoints.front(), problem_),
@@ -55,7 +55,7 @@ Error Cluster::timed_out() const {
         fmt::format(
             "the start timed out: the servers are running, but were not ready after {} ({}). They "
             "may start too slowly on a busy machine; try again with less load.\n",
-            harness::span_text(longest_start), problem_));
+            harness::span_text(patience), problem_));
 }
 
 std::string Cluster::add_server(const std::string& name) {
@@ -84,12 +84,16 @@ std::optional<Error> Cluster::check() {
 }
 
 std::optional<Error> Cluster::start(const std::function<bool()>& stop) {
+    return start(stop, servers_.empty() ? longest_answer : longest_start);
+}
+
+std::optional<Error> Cluster::start(const std::function<bool()>& stop, Duration patience) {
     for (std::size_t i = 0; i < servers_.size(); ++i)
         if (auto error = restart(i)) return error;
-    const std::int64_t give_up = now_ns() + (servers_.empty() ? longest_answer : longest_start).ns;
+    const std::int64_t give_up = now_ns() + patience.ns;
     while (!leader() && !stop()) {
         if (auto error = check()) return error;
-        if (now_ns() > give_up) return timed_out();
+        if (now_ns() > give_up) return timed_out(patience);
         sleep_for(milliseconds(50));
     }
     return std::nullopt;

@@ -52,6 +52,8 @@ public:
     /// Starts all servers, and returns when they can serve clients or when `stop` returns true. An
     /// error has the last lines that a server has printed.
     std::optional<Error> start(const std::function<bool()>& stop);
+    /// Does the same, but gives up after `patience`.
+    std::optional<Error> start(const std::function<bool()>& stop, Duration patience);
     /// Returns an error if a server has ended by itself.
     std::optional<Error> check();
     /// Starts a server again that was killed.
@@ -106,7 +108,7 @@ protected:
 private:
     std::filesystem::path log_of(const Server& server) const;
     Error failure_of(const Server& server, std::string message) const;
-    Error timed_out() const;
+    Error timed_out(Duration patience) const;
 
     std::filesystem::path folder_;
     const Network* network_ = nullptr;

@@ -177,15 +177,16 @@ int this_namespace() {
 
 }  // namespace
 
+std::string why_no_tun(int error) {
+    return fmt::format("cannot open /dev/net/tun: {}. {}", std::strerror(error),
+                       error == EACCES
+                           ? "Ask root to let this user read and write it"
+                           : "Try modprobe tun, or in a container --device /dev/net/tun");
+}
+
 std::string why_no_networks() {
     const int device = ::open("/dev/net/tun", O_RDWR | O_CLOEXEC);
-    if (device < 0) {
-        const int why = errno;
-        return fmt::format("cannot open /dev/net/tun: {}. {}", std::strerror(why),
-                           why == EACCES
-                               ? "Ask root to let this user read and write it"
-                               : "Try modprobe tun, or in a container --device /dev/net/tun");
-    }
+    if (device < 0) return why_no_tun(errno);
     ::close(device);
     // Tries it in another process: after half a success, this one would have no network.
     const pid_t pid = ::fork();

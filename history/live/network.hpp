@@ -13,6 +13,8 @@ namespace lockstep::live {
 
 /// Returns the reason why network namespaces cannot be made here, or "" if they can.
 std::string why_no_networks();
+/// Says what to do if opening /dev/net/tun has failed with this errno.
+std::string why_no_tun(int error);
 
 /// The machines of a test, and the network between them.
 ///

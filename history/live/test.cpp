@@ -368,21 +368,25 @@ Culprit culprit_of(const history::HistoryReport& report, bool careful) {
     return report.any(history::State::Violated) ? Culprit::Service : Culprit::Nobody;
 }
 
-/// True if two clients had the lock right after a fault was over.
-bool began_after_fault(const TestResult& result) {
-    const std::int64_t at = result.report.of(properties::PropertyId::Lock1).violation.time;
+/// True if the property broke right after a fault was over.
+bool began_after_fault(const TestResult& result, properties::PropertyId id) {
+    const std::int64_t at = result.report.of(id).violation.time;
     return std::any_of(result.faults.begin(), result.faults.end(), [&](const InjectedFault& fault) {
         return at >= fault.to && at < fault.to + seconds(1).ns;
     });
 }
 
 std::string known_bug_of(const TestResult& result, const Cluster& cluster) {
-    if (!violated(result.report, properties::PropertyId::Lock1)) return "";
+    using properties::PropertyId;
     const TestOptions& options = result.options;
     const bool leader_returns = options.aim == Aim::Leader && !result.faults.empty() &&
                                 options.fault != FaultKind::CrashKill;
+    if (leader_returns && violated(result.report, PropertyId::Lock3) &&
+        began_after_fault(result, PropertyId::Lock3) && result.old_leader_revokes)
+        return cluster.known_bug(true);
+    if (!violated(result.report, PropertyId::Lock1)) return "";
     if (!options.lock.careful)
-        return cluster.known_bug(leader_returns && began_after_fault(result));
+        return cluster.known_bug(leader_returns && began_after_fault(result, PropertyId::Lock1));
     // Careful clients have only the bugs of the servers.
     return leader_returns && result.old_leader_revokes ? cluster.known_bug(true) : "";
 }

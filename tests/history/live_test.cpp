@@ -6,6 +6,7 @@
 #include "history/live/score.hpp"
 
 #include <chrono>
+#include <cstdlib>
 #include <string>
 #include <thread>
 
@@ -70,6 +71,16 @@ TEST_CASE("live: without checks, the store is to blame for a late write of a car
     INFO(answer.out);
     CHECK(answer.code == 1);
     CHECK(answer.out.find("The store accepted a late write") != std::string::npos);
+}
+
+TEST_CASE("live: the model, too, pauses a careful holder between its check and its write") {
+    if (std::getenv("LOCKSTEP_LONG_TESTS") == nullptr || !can_test("redis")) return;
+    const Folder folder;
+    const Answer answer = folder.lockstep_says(
+        "live redis --careful --fencing none --aim holder --ttl 1s --run-for 3s --clients 2 "
+        "--against-model");
+    INFO(answer.out);
+    CHECK(says(answer, "NoLostUpdate  broken in 1 of 1  in 100 of 100"));
 }
 
 TEST_CASE("live: a service that runs already is asked before it is written to") {

@@ -1,12 +1,18 @@
-// What `lockstep live` concludes, without servers.
+// What `lockstep live` concludes, without real servers.
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 
 #include "history/live/client_news.hpp"
+#include "history/live/clock.hpp"
 #include "history/live/strength.hpp"
 #include "history/live/versions.hpp"
 
+#include <array>
+#include <cerrno>
+#include <netinet/in.h>
 #include <string>
+#include <sys/socket.h>
+#include <system_error>
 
 namespace lockstep::live {
 namespace {
@@ -30,6 +36,35 @@ TestResult calm_result(FaultKind fault, Aim aim, Duration fault_for = {}) {
 std::string doubt_about(const TestResult& result) {
     return why_inconclusive(result, seconds(3));
 }
+
+/// Answers each request with the status of a healthy etcd, but only after 220 ms.
+[[noreturn]] void serve_from_afar(int listener) {
+    const std::string answer =
+        "HTTP/1.0 200 OK\r\n\r\n"
+        R"({"header":{"member_id":"1"},"leader":"1","version":"3.5.16"})";
+    for (std::array<char, 1'024> request{};;) {
+        const int client = ::accept(listener, nullptr, nullptr);
+        ::recv(client, request.data(), request.size(), 0);
+        sleep_for(milliseconds(220));
+        ::send(client, answer.data(), answer.size(), MSG_NOSIGNAL);
+        ::shutdown(client, SHUT_WR);  // a close would reset the connection if bytes are unread
+    }
+}
+
+/// Its server runs, and never becomes ready.
+class SlowStarter final : public Cluster {
+public:
+    SlowStarter(const std::string& folder, const Network& network) : Cluster(folder, network) {
+        add_server("n1");
+        servers_.back().command = {"sleep", "600"};
+        problem_ = "the port is not open";
+    }
+    std::optional<std::size_t> leader() override { return std::nullopt; }
+    std::unique_ptr<LockClient> connect(const LockOptions&, std::size_t) override { return {}; }
+    bool gives_tokens() const override { return false; }
+    std::optional<std::uint64_t> entries() override { return 0; }
+    bool is_prefix_taken() override { return false; }
+};
 
 }  // namespace
 
@@ -88,6 +123,42 @@ TEST_CASE("live: a version is blamed only for its own bugs") {
     CHECK(EtcdVersion("etcd 3.5.12").known_bug(false).empty());
     for (const char* fixed : {"etcd 3.5.13", "etcd 3.6.0-rc.1", "etcd 4.0.0", "etcd "})
         CHECK(EtcdVersion(fixed).known_bug(true).empty());
+}
+
+TEST_CASE("live: a distant etcd is accepted, and a missing one gets no hint about passwords") {
+    if (etcd_factory().remote == nullptr) return;
+    const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (listener < 0) throw std::system_error(errno, std::generic_category());
+    sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
+    socklen_t size = sizeof address;
+    auto* const any = reinterpret_cast<sockaddr*>(&address);
+    REQUIRE((::bind(listener, any, size) == 0 && ::getsockname(listener, any, &size) == 0));
+    Access access;
+    access.endpoints = {"127.0.0.1:" + std::to_string(ntohs(address.sin_port))};
+    const auto etcd = etcd_factory().remote(access);
+    const std::string refused = etcd->start([] { return false; }, {}).value_or(Error{}).message;
+    CHECK(refused.find("connect") != std::string::npos);
+    CHECK(refused.find("password") == std::string::npos);
+    REQUIRE(::listen(listener, 4) == 0);
+    const Child server = Child::function([&]() -> int { serve_from_afar(listener); });
+    ::close(listener);
+    CHECK_FALSE(etcd->start([] { return false; }).has_value());
+    CHECK(etcd->version() == "etcd 3.5.16");
+}
+
+TEST_CASE("live: a slow start is named as such") {
+    const test::program::Folder folder;
+    const Network shared(0);
+    SlowStarter cluster(folder.path(), shared);
+    const auto error = cluster.start([] { return false; }, milliseconds(1));
+    CHECK(error.value_or(Error{}).message.starts_with(
+        "the start timed out: the servers are running, but were not ready after 1 ms (the port is "
+        "not open)"));
+}
+
+TEST_CASE("live: a user who cannot open /dev/net/tun is told what to do") {
+    CHECK(why_no_tun(EACCES).starts_with("cannot open /dev/net/tun: Permission denied. Ask root"));
+    CHECK(why_no_tun(ENOENT).ends_with("--device /dev/net/tun"));
 }
 
 TEST_CASE("live: Valkey is not called Redis") {
