@@ -58,6 +58,10 @@ std::vector<Remedy> all_remedies() {
          "Keep servers silent after a restart until all old locks have expired.",
          {"delayed_restart=true"}},
         {crashes,
+         "Keep servers silent after a restart until all old locks have expired, and let the holder "
+         "stop by its own clock.",
+         {"delayed_restart=true", "careful_client=true"}},
+        {crashes,
          "Let servers write each change to the disk before they answer, and let the holder stop by "
          "its own clock.",
          {"appendonly=yes", "appendfsync=always", "careful_client=true"}},

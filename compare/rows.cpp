@@ -24,7 +24,8 @@ struct ServiceRows {
     const systems::System* system = nullptr;
     // For services that are no known system.
     const char* client = "-";
-    Duration lease = {};  ///< zero: the lock has no lease
+    Duration lease = {};        ///< zero: the lock has no lease
+    Duration renew_every = {};  ///< with that lease; zero: as the model chooses
 };
 
 /// To add a row, add its settings to the service. To add a service, add a line.
@@ -58,7 +59,13 @@ const std::vector<ServiceRows>& table() {
         {"postgres", linux_tcp, {{}}, nullptr, "SQL of PostgreSQL 15"},
         {"postgres-pooled", linux_tcp, {{}, {"lock=transaction"}}, nullptr, "SQL of PostgreSQL 15"},
         {"chubby", {}, {{}}, nullptr, "as in the paper of 2006", seconds(12)},
-        {"consumers", {}, {{}, {"stops_in_time=true"}}, nullptr, "as in Kafka", seconds(45)},
+        {"consumers",
+         {},
+         {{}, {"stops_in_time=true"}},
+         nullptr,
+         "as in Kafka",
+         seconds(45),
+         seconds(3)},
         {"none", {}, {{}, {"resource.kind=row"}}},
     };
     return all;
@@ -108,7 +115,11 @@ std::vector<std::string> Row::sets() const {
 std::vector<std::string> Row::lease_sets(const std::vector<std::string>& user_sets) const {
     const auto sets_lease = [](const std::string& set) { return set.starts_with("lease.ttl="); };
     if (lease == Duration{} || std::ranges::any_of(user_sets, sets_lease)) return {};
-    return {"lease.ttl=" + scenario::text_of(lease)};
+    Settings sets{"lease.ttl=" + scenario::text_of(lease)};
+    for (const ServiceRows& known : table())
+        if (known.renew_every > Duration{} && harness::name_of_built_in(known.service) == service)
+            sets.push_back("lease.renew_every=" + scenario::text_of(known.renew_every));
+    return sets;
 }
 
 Result<std::vector<Row>> rows_of(const std::vector<std::string>& services) {
