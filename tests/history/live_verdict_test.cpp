@@ -44,6 +44,7 @@ std::string doubt_about(const TestResult& result) {
         R"({"header":{"member_id":"1"},"leader":"1","version":"3.5.16"})";
     for (std::array<char, 1'024> request{};;) {
         const int client = ::accept(listener, nullptr, nullptr);
+        if (client < 0) ::_exit(1);
         ::recv(client, request.data(), request.size(), 0);
         sleep_for(milliseconds(220));
         ::send(client, answer.data(), answer.size(), MSG_NOSIGNAL);
