@@ -3,8 +3,8 @@
 #include "cli/status_line.hpp"
 
 #include "history/json_writer.hpp"
+#include "input/words.hpp"
 #include "lease/logs/read.hpp"
-#include "lease/logs/words.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 

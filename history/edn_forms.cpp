@@ -1,7 +1,7 @@
 #include "history/edn_forms.hpp"
 
-#include "lease/logs/line_source.hpp"
-#include "lease/logs/words.hpp"
+#include "input/line_source.hpp"
+#include "input/words.hpp"
 #include "text/utf8.hpp"
 #include <fmt/core.h>
 

@@ -5,7 +5,7 @@
 #include "history/edn_forms.hpp"
 #include "history/json_lines.hpp"
 #include "history/record.hpp"
-#include "lease/logs/line_source.hpp"
+#include "input/line_source.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,8 +1,8 @@
 #include "lease/input.hpp"
 
+#include "input/words.hpp"
 #include "lease/logs/histogram.hpp"
 #include "lease/logs/read.hpp"
-#include "lease/logs/words.hpp"
 #include "lease/report.hpp"
 #include "lease/sweep.hpp"
 #include "text/text.hpp"

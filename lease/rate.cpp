@@ -1,7 +1,7 @@
 #include "lease/rate.hpp"
 
+#include "input/words.hpp"
 #include "lease/decimal.hpp"
-#include "lease/logs/words.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 

@@ -1,7 +1,7 @@
 #include "lease/wants.hpp"
 
+#include "input/words.hpp"
 #include "lease/decimal.hpp"
-#include "lease/logs/words.hpp"
 #include "lease/report.hpp"
 #include "lease/statistics.hpp"
 #include "lease/system_rules.hpp"

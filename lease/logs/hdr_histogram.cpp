@@ -1,6 +1,6 @@
 #include "lease/logs/hdr_histogram.hpp"
 
-#include "lease/logs/unzip.hpp"
+#include "input/unzip.hpp"
 
 #include <bit>
 #include <optional>

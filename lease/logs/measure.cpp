@@ -1,5 +1,5 @@
+#include "input/words.hpp"
 #include "lease/logs/read.hpp"
-#include "lease/logs/words.hpp"
 
 #include <array>
 #include <utility>

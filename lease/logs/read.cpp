@@ -2,9 +2,9 @@
 
 #include "core/base/joined.hpp"
 
+#include "input/line_source.hpp"
 #include "lease/logs/combine.hpp"
 #include "lease/logs/format.hpp"
-#include "lease/logs/line_source.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 

@@ -2,10 +2,10 @@
 
 #include "core/base/result.hpp"
 
+#include "input/words.hpp"
 #include "lease/logs/histogram.hpp"
 #include "lease/logs/series.hpp"
 #include "lease/logs/time_axis.hpp"
-#include "lease/logs/words.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -71,6 +71,10 @@ public:
 
     /// Counts lines without usable data.
     void skip(std::string_view why, std::uint64_t lines = 1);
+    /// Counts a line that looks like a measurement, but cannot be read. `lease` then recommends
+    /// nothing. `what` is a plural, such as "pauses without a length".
+    void unreadable(std::string_view what) { unreadable_at(what, line_); }
+    void unreadable_at(std::string_view what, std::uint64_t line);
     void note(std::string text) { notes_.push_back(std::move(text)); }
     /// Rejects the file, because its data cannot be trusted. The first call counts, and ends the
     /// reading.

@@ -4,7 +4,7 @@
 #include "harness/judge.hpp"
 #include "tests/history/histories.hpp"
 
-#include "lease/logs/line_source.hpp"
+#include "input/line_source.hpp"
 
 #include <array>
 #include <cmath>

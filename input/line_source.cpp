@@ -1,4 +1,4 @@
-#include "lease/logs/line_source.hpp"
+#include "input/line_source.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "lease/logs/unzip.hpp"
+#include "input/unzip.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "lease/logs/unzip.hpp"
+#include "input/unzip.hpp"
 
 #include "core/base/assert.hpp"
 

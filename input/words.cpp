@@ -1,4 +1,4 @@
-#include "lease/logs/words.hpp"
+#include "input/words.hpp"
 
 #include <fmt/core.h>
 
