@@ -1,7 +1,10 @@
 // The output of `ping`: iputils and busybox on Linux, macOS and the BSDs, Windows in English.
 #include "lease/logs/format.hpp"
+#include "lease/logs/ping_gaps.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
+
+#include <algorithm>
 
 namespace lockstep::data {
 namespace {
@@ -29,14 +32,16 @@ bool is_unanswered(std::string_view text) {
     for (const std::string_view mark :
          {"Request timeout for icmp_seq", "no answer yet for icmp_seq", "Request timed out.",
           "Destination Host Unreachable", "Destination host unreachable",
-          "Destination Net Unreachable", "Time to live exceeded"})
+          "Destination Net Unreachable", "Destination net unreachable", "Time to live exceeded",
+          "General failure", "ping: sendmsg: ", "ping: sendto: "})
         if (text.find(mark) != std::string_view::npos) return true;
-    return false;
+    return text.starts_with("From ") && sequence_of(text);
 }
 
 class Ping final : public Format {
 public:
-    explicit Ping(Measure measure) : measure_(measure) {}
+    Ping(const ReadOptions& options, Measure measure)
+        : measure_(measure), adds_outages_(measure == Measure::Outage || options.expected) {}
 
     Line line(std::string_view text, Sink& sink) override {
         if (text.starts_with('[')) {
@@ -48,15 +53,19 @@ public:
         } else if (std::string_view rest = text; const auto wall = take_wall_time(rest)) {
             sink.stamp_in_order({wall, std::nullopt});
             text = trimmed(rest);
+        } else {
+            stamp_line({}, sink);
         }
         if (text.starts_with("PING ") || text.starts_with("Pinging ") ||
             text.starts_with("PING6")) {
             end_run(sink);
+            // iputils counts from 1. The others count from 0, which PingRun also accepts.
+            run_ = PingRun(after(text, "): ") ? 0 : 1);
             return Line::Ours;
         }
         if (is_summary(text)) return summary(text, sink);
         if (is_unanswered(text)) {
-            ++unanswered_;
+            run_.unanswered(sequence_of(text), text.starts_with("Request timed out"));
             return Line::Ours;
         }
         if (text.starts_with("---") || text.starts_with("rtt min/") ||
@@ -68,7 +77,7 @@ public:
 
     void finish(Sink& sink) override {
         end_run(sink);
-        if (lost_ > 0) sink.skip("packets that were never answered", lost_);
+        if (!gaps_.empty()) report_gaps(sink);
         if (duration_.ns > 0 && !sink.has_now()) sink.looked(duration_);
         if (below_ > 0)
             sink.note(fmt::format("{} answer{} with 'time<1ms', counted as 1 ms",
@@ -79,7 +88,7 @@ private:
     Line answer(std::string_view text, Sink& sink) {
         const bool from =
             text.find(" bytes from ") != std::string_view::npos || text.starts_with("Reply from ");
-        if (!from) return Line::Foreign;
+        if (!from && !(sequence_of(text) && after(text, "time="))) return Line::Foreign;
         if (text.find("(DUP!)") != std::string_view::npos) {
             sink.skip("answers that came twice");
             return Line::Ours;
@@ -88,36 +97,42 @@ private:
         auto rest = after(text, below ? "time<" : "time=");
         const auto length = rest ? take_span(*rest) : std::nullopt;
         if (!length) {
-            sink.skip("answers without a time");
+            sink.unreadable("answers without a time");
+            run_.answered(sequence_of(text), std::nullopt, sink.line());
             return Line::Ours;
         }
         if (below) ++below_;
-        count_gap(text);
-        sink.ended(measure_, *length);
+        const Duration sent = sink.now() - std::clamp(*length, Duration{}, Sink::longest_length);
+        run_.answered(sequence_of(text), sink.has_now() ? std::optional(sent) : std::nullopt,
+                      sink.line());
+        if (measure_ != Measure::Outage) sink.ended(measure_, *length);
         return Line::Ours;
     }
 
-    /// Counts missing sequence numbers. They have 16 bits, and answers may arrive out of order.
-    void count_gap(std::string_view text) {
-        const auto sequence = sequence_of(text);
-        if (!sequence) return;
-        unanswered_ = 0;
-        const auto now = static_cast<std::uint16_t>(*sequence);
-        if (started_) {
-            const auto ahead = static_cast<std::uint16_t>(now - expected_);
-            if (ahead >= 0x8000) {
-                gaps_ -= gaps_ > 0 ? 1 : 0;
-                return;
-            }
-            gaps_ += ahead;
+    void report_gaps(Sink& sink) {
+        for (const PingGap& gap : gaps_) {
+            sink.begin_line(gap.line);
+            if (measure_ != Measure::Outage)
+                sink.skip("packets that were never answered", gap.packets);
+            // A run without any answer may come before the first time in the file.
+            const Duration at = gap.at.ns == 0 ? sink.time_axis().first() - gap.length : gap.at;
+            if (adds_outages_) sink.at(Measure::Outage, at, gap.length);
         }
-        started_ = true;
-        expected_ = static_cast<std::uint16_t>(now + 1);
+        const PingGap& longest = *std::ranges::max_element(gaps_, {}, &PingGap::length);
+        sink.note(fmt::format("{} {} got no answer before line {}: the longest outage, about {}",
+                              harness::grouped(longest.packets),
+                              longest.packets == 1 ? "packet" : "packets in a row", longest.line,
+                              harness::span_text(longest.length)));
+        if (assumed_interval_)
+            sink.note(
+                "the file has no times, so the outages assume ping's default interval and timeout");
+        if (adds_outages_) duration_ = std::max(duration_, estimated_);
     }
 
     Line summary(std::string_view text, Sink& sink) {
         std::uint64_t sent = 0;
         std::uint64_t received = 0;
+        Duration took;
         if (const auto n = number_after(text, "Sent = ")) {
             sent = *n;
             received = number_after(text, "Received = ").value_or(0);
@@ -131,32 +146,37 @@ private:
             if (auto time = after(text, ", time "))
                 if (const auto span = take_span(*time);
                     span && *span <= Sink::longest_length * 12 && duration_ < Duration::max() / 4)
-                    duration_ += *span;
+                    took = *span;
         }
+        duration_ += took;
         if (received > sent) {
             sink.skip("summaries with more answers than packets");
         } else {
-            lost_ += sent - received;
-            gaps_ = unanswered_ = 0;
+            run_.summary(sent, received, took);
         }
         end_run(sink);
         return Line::Ours;
     }
 
-    void end_run(Sink&) {
-        lost_ += gaps_ + unanswered_;
-        gaps_ = unanswered_ = 0;
-        started_ = false;
+    void end_run(Sink& sink) {
+        PingRun::Outcome outcome = run_.end(sink.line());
+        run_ = PingRun();
+        for (PingGap& gap : outcome.gaps) {
+            if (!gap.after && !gap.before) gap.at = sink.now();
+            gaps_.push_back(gap);
+            assumed_interval_ = assumed_interval_ || outcome.assumed_interval;
+        }
+        estimated_ = std::min(estimated_ + outcome.took, TimeAxis::longest);
     }
 
     Measure measure_;
-    std::uint64_t lost_ = 0;        ///< in runs that have ended
-    std::uint64_t gaps_ = 0;        ///< missing sequence numbers in this run
-    std::uint64_t unanswered_ = 0;  ///< reported one by one since the last answer
+    bool adds_outages_;
+    PingRun run_;
+    std::vector<PingGap> gaps_;  ///< of runs that have ended
+    bool assumed_interval_ = false;
     std::uint64_t below_ = 0;
-    std::uint16_t expected_ = 0;
-    bool started_ = false;
-    Duration duration_;
+    Duration duration_;   ///< according to the summaries
+    Duration estimated_;  ///< from the number of packets
 };
 
 bool is_ping_line(std::string_view line) {
@@ -173,9 +193,9 @@ const FormatEntry ping_format{
     {"ping", "output of ping on Linux, macOS, BSD and Windows", Measure::RoundTrip},
     is_ping_line,
     nullptr,
-    [](const ReadOptions&, Measure measure) -> std::unique_ptr<Format> {
-        return std::make_unique<Ping>(measure);
+    [](const ReadOptions& options, Measure measure) -> std::unique_ptr<Format> {
+        return std::make_unique<Ping>(options, measure);
     },
-    "no packet was answered"};
+    "no packet was answered (or, with --as outage, none was lost)"};
 
 }  // namespace lockstep::data

@@ -40,6 +40,8 @@ struct Skipped {
     std::uint64_t lines = 0;
     std::uint32_t file = 0;
     std::uint32_t first_line = 0;
+    /// The lines look like measurements, but cannot be read. They may contain the longest one.
+    bool unreadable = false;
 };
 
 /// Converts times of a series to wall times. At the time `at`, the wall clock of the source showed

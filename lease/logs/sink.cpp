@@ -63,6 +63,16 @@ void Sink::stamp_in_order(const Stamp& stamp) {
     now_ = moment.at;
 }
 
+void Sink::stamp_in_any_order(WallTime wall) {
+    if (time_axis_.empty()) return stamp({wall, std::nullopt});
+    if (!believes({wall, std::nullopt})) return;
+    now_ = Duration{wall.ns};
+    time_axis_.begins(now_);
+    time_axis_.lasts(now_);
+    if (time_axis_.last() - time_axis_.first() > TimeAxis::longest)
+        refuse("with this time, the file would be longer than 30 years; correct the wrong year");
+}
+
 Found& Sink::found(Measure measure) {
     for (Found& found : found_)
         if (found.measure == measure) return found;
@@ -126,11 +136,21 @@ std::uint64_t Sink::forget(Measure measure) {
 
 void Sink::skip(std::string_view why, std::uint64_t lines) {
     for (Skipped& skipped : skipped_) {
-        if (skipped.why != why) continue;
+        if (skipped.why != why || skipped.unreadable) continue;
         skipped.lines += lines;
         return;
     }
     skipped_.push_back({std::string(why), lines, 0, narrowed(line_)});
+}
+
+void Sink::unreadable_at(std::string_view what, std::uint64_t line) {
+    for (Skipped& skipped : skipped_) {
+        if (skipped.why != what || !skipped.unreadable) continue;
+        ++skipped.lines;
+        skipped.first_line = std::min(skipped.first_line, narrowed(line));
+        return;
+    }
+    skipped_.push_back({std::string(what), 1, 0, narrowed(line), true});
 }
 
 void Sink::refuse(std::string why) {

@@ -47,6 +47,8 @@ public:
     void stamp(const Stamp& stamp);
     /// Like `stamp`, for formats whose times go back only if the file is damaged.
     void stamp_in_order(const Stamp& stamp);
+    /// Like `stamp`, for rows that are not sorted. Use no other kind of stamp in the same file.
+    void stamp_in_any_order(WallTime wall);
     /// The time of the current line, on the axis of the file.
     Duration now() const { return now_; }
     bool has_now() const { return !time_axis_.empty(); }

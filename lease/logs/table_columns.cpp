@@ -1,0 +1,243 @@
+#include "lease/logs/table_columns.hpp"
+
+#include "core/base/joined.hpp"
+
+#include "lease/logs/table_lengths.hpp"
+#include "lease/logs/table_names.hpp"
+#include "lease/logs/table_times.hpp"
+#include "text/text.hpp"
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace lockstep::data::table {
+namespace {
+
+/// What the name and the first fields of a column show.
+struct Profile {
+    enum class Kind : std::uint8_t { Empty, Text, Time, TimeOfDay, Length } kind = Kind::Text;
+    Name name;
+    bool own_units = false;  ///< its fields have units
+    bool day_numbers = false;
+
+    bool has_unit() const { return own_units || name.unit != 0; }
+};
+using Holds = Profile::Kind;
+using Positions = std::vector<std::size_t>;
+
+/// Seconds since a start may have the same size, so the name or a long fraction must show it, too.
+bool has_day_numbers(const Layout& layout, std::size_t column, const Name& name) {
+    bool shown = false;
+    for (const Row& row : layout.rows) {
+        if (!any_length(row[column])) continue;
+        if (!day_number_in_ms(row[column])) return false;
+        shown = shown || name.date || row[column].size() > 12;
+    }
+    return shown && name.unit == 0;
+}
+
+Profile profile_of(const Layout& layout, std::size_t column) {
+    Profile made;
+    made.name = understand_name(layout.header[column]);
+    const Name& name = made.name;
+    const bool for_times = (name.time || name.start || name.end) && !name.length;
+    const bool for_lengths = !for_times && (name.length || name.unit != 0);
+    std::size_t filled = 0, times = 0, clocks = 0, lengths = 0;
+    for (const Row& row : layout.rows) {
+        const std::string_view field = row[column];
+        if (is_blank(folded(field))) continue;
+        ++filled;
+        const auto length = any_length(field);
+        const bool may_be_time = !length || !for_lengths || name.start || name.end;
+        if (may_be_time && is_time(field)) {
+            ++times;
+        } else if (for_times && is_time_of_day(field)) {
+            ++clocks;
+        } else if (length) {
+            ++lengths;
+            made.own_units = made.own_units || length->own_unit != 0;
+        }
+    }
+    made.day_numbers = for_times && has_day_numbers(layout, column, name);
+    if (filled == 0)
+        made.kind = for_lengths ? Holds::Length : Holds::Empty;
+    else if (clocks > times + lengths)
+        made.kind = Holds::TimeOfDay;
+    else if (made.day_numbers || (times > lengths && (for_times || 2 * times >= filled)) ||
+             (name.time && !made.has_unit()))
+        made.kind = Holds::Time;
+    else if (!name.label && lengths > 0 && (for_lengths || 2 * lengths >= filled))
+        made.kind = Holds::Length;
+    return made;
+}
+
+class ColumnChooser {
+public:
+    explicit ColumnChooser(const Layout& layout) : layout_(layout) {
+        for (std::size_t i = 0; i < std::max(layout.width, layout.header.fields.size()); ++i)
+            all_.push_back(profile_of(layout, i));
+    }
+
+    Result<Columns> choose(const std::string& wanted) {
+        const auto named = all_.size() == 1 ? std::optional<std::size_t>(0) : find(wanted);
+        if (named && all_.size() > 1 && all_[*named].kind == Holds::Time && all_[*named].name.end) {
+            find_times(named);
+        } else if (named) {
+            all_[*named].kind = Holds::Length;
+            find_times({});
+            made_.lengths = {*named};
+        } else if (wanted.empty() || wanted == "all") {
+            find_times({});
+            made_.lengths = wanted.empty() ? likely_lengths() : possible_series();
+        } else {
+            return refusal(fmt::format("no column is called '{}'; for --column, the columns are",
+                                       harness::printable(wanted)));
+        }
+        if (!made_.lengths.empty()) made_.unused_end = std::exchange(made_.end, {});
+        if (made_.lengths.empty() && !made_.end)
+            return refusal(
+                "it is not clear which column has the lengths; choose one with --column:");
+        add_notes(wanted.empty());
+        return made_;
+    }
+
+private:
+    Positions where(bool (*test)(const Profile&)) const {
+        Positions found;
+        for (std::size_t i = 0; i < all_.size(); ++i)
+            if (test(all_[i])) found.push_back(i);
+        return found;
+    }
+    Positions numeric() const {
+        return where([](const Profile& p) { return p.kind == Holds::Length; });
+    }
+    /// A series may have its first value after the sample.
+    Positions possible_series() const {
+        Positions found = where([](const Profile& p) {
+            return p.kind == Holds::Length || (p.kind == Holds::Empty && !p.name.label);
+        });
+        std::erase_if(found, [this](std::size_t i) {
+            return all_[i].kind == Holds::Empty && layout_.header[i].empty();
+        });
+        return found;
+    }
+
+    std::optional<std::size_t> find(const std::string& wanted) const {
+        if (wanted.empty()) return std::nullopt;
+        for (std::size_t i = 0; i < all_.size(); ++i)
+            if (layout_.header[i] == wanted) return i;
+        for (std::size_t i = 0; i < all_.size(); ++i)
+            if (folded(layout_.header[i]) == folded(wanted) || std::to_string(i + 1) == wanted)
+                return i;
+        return std::nullopt;
+    }
+
+    /// Gives a time of day the nearest date on its left, or else the first date.
+    TimeColumn with_date(std::size_t column, const Positions& dates) const {
+        if (all_[column].kind == Holds::Time) return {column, {}, all_[column].day_numbers};
+        const auto after = std::ranges::upper_bound(dates, column);
+        return {column, after == dates.begin() ? *after : *(after - 1)};
+    }
+
+    void find_times(std::optional<std::size_t> end) {
+        const Positions dates = where([](const Profile& p) { return p.kind == Holds::Time; });
+        if (dates.empty()) return;
+        Positions times = where([](const Profile& p) { return p.kind == Holds::TimeOfDay; });
+        if (layout_.rows.front()[dates.front()].find(':') != std::string_view::npos) times.clear();
+        times.insert(times.end(), dates.begin(), dates.end());
+        const auto first = [&](bool Name::* says) {
+            const auto it = std::ranges::find_if(times, [&](auto i) { return all_[i].name.*says; });
+            return it == times.end() ? std::nullopt : std::optional(*it);
+        };
+        const std::size_t start =
+            first(&Name::start).value_or(first(&Name::time).value_or(times.front()));
+        if (!end) end = first(&Name::end);
+        if (!end && dates.size() == 2 && times == dates && numeric().empty()) end = dates.back();
+        made_.start = with_date(start, dates);
+        if (end && end != start && end != made_.start->date) made_.end = with_date(*end, dates);
+    }
+
+    /// True if the columns measure the same thing, each for another process.
+    bool are_series(const Positions& columns) const {
+        if (columns.size() < 2 || !made_.start || layout_.header.fields.empty()) return false;
+        const Name& first = all_[columns.front()].name;
+        const auto alike = [&](std::size_t i) {
+            return all_[i].name.stem == first.stem && folded(first.stem) != "p";  // not p50, p99
+        };
+        const auto formatted = [&](std::size_t i) {
+            return (all_[i].own_units || all_[i].kind == Holds::Empty) &&
+                   all_[i].name.length == first.length;
+        };
+        return std::ranges::all_of(columns, alike) || std::ranges::all_of(columns, formatted);
+    }
+
+    /// Returns no column if the choice is unclear, or if start and end give the lengths.
+    Positions likely_lengths() const {
+        Positions named =
+            where([](const Profile& p) { return p.kind == Holds::Length && p.name.length; });
+        Positions with_unit =
+            where([](const Profile& p) { return p.kind == Holds::Length && p.has_unit(); });
+        if (made_.end) return named.size() == 1 && all_[named[0]].has_unit() ? named : Positions{};
+        if (are_series(possible_series())) return possible_series();
+        if (with_unit.size() == 1 && (named.empty() || all_[with_unit[0]].name.length))
+            return with_unit;
+        if (with_unit.empty() && named.size() == 1) return named;
+        if (numeric().size() == 1) return numeric();
+        const Positions others = where([](const Profile& p) { return p.kind != Holds::Time; });
+        return others.size() == 1 ? others : Positions{};
+    }
+
+    std::string called(std::size_t i) const {
+        return layout_.header[i].empty() ? fmt::format("column {}", i + 1)
+                                         : fmt::format("column '{}'", layout_.header[i]);
+    }
+
+    void add_notes(bool guessed) {
+        auto& notes = made_.notes;
+        if (made_.start && made_.start->day_numbers)
+            notes.push_back(called(made_.start->column) +
+                            " is read as a spreadsheet's day numbers");
+        if (made_.start && made_.end)
+            notes.push_back(fmt::format("each length is the time from {} to {}",
+                                        called(made_.start->column), called(made_.end->column)));
+        else if (made_.start && !all_[made_.start->column].name.time)
+            notes.push_back("the times come from " + called(made_.start->column));
+        if (made_.lengths.size() > 1)
+            notes.push_back(
+                fmt::format("the {} series count together, as if one process had them all; "
+                            "--column selects one",
+                            made_.lengths.size()));
+        else if (guessed && !made_.end && possible_series().size() > 1)
+            notes.push_back(fmt::format("the lengths come from {}; --column selects another",
+                                        called(made_.lengths.front())));
+        for (const std::size_t i : where([](const Profile& p) { return p.name.series; }))
+            notes.push_back(fmt::format("all rows count together, whatever {} says", called(i)));
+    }
+
+    Error refusal(std::string text) const {
+        const Row& header = layout_.header;
+        text += header.fields.empty() ? fmt::format(" 1 to {} (without names)", all_.size())
+                                      : " " + harness::printable(joined(header.fields));
+        if (numeric().size() > 1) text += "; --column all reads every column of lengths";
+        return {std::move(text), "", 0, 0};
+    }
+
+    const Layout& layout_;
+    std::vector<Profile> all_;  ///< by column
+    Columns made_;
+};
+
+}  // namespace
+
+std::string TimeColumn::text(const Row& row) const {
+    if (const auto ms = day_numbers ? day_number_in_ms(row[column]) : std::nullopt)
+        return std::to_string(*ms);
+    return date ? fmt::format("{} {}", row[*date], row[column]) : std::string(row[column]);
+}
+
+Result<Columns> choose_columns(const Layout& layout, const std::string& wanted) {
+    return ColumnChooser(layout).choose(wanted);
+}
+
+}  // namespace lockstep::data::table

@@ -1,0 +1,34 @@
+#pragma once
+
+#include "core/base/result.hpp"
+
+#include "lease/logs/table_layout.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::data::table {
+
+/// A time in a row. Its date and its time of day may have a column each.
+struct TimeColumn {
+    std::size_t column = 0;
+    std::optional<std::size_t> date = {};  ///< if set, `column` has only the time of day
+    bool day_numbers = false;              ///< see day_number_in_ms()
+
+    std::string text(const Row& row) const;
+};
+
+/// The columns to read.
+struct Columns {
+    std::optional<TimeColumn> start;
+    std::optional<TimeColumn> end;         ///< only with `start`, and without `lengths`
+    std::optional<TimeColumn> unused_end;  ///< the table has an end beside its lengths
+    std::vector<std::size_t> lengths;      ///< one for each series
+    std::vector<std::string> notes;        ///< choices that the user should check
+};
+
+/// `wanted` is the value of --column: a name, a number from 1, "all", or empty.
+Result<Columns> choose_columns(const Layout& layout, const std::string& wanted);
+
+}  // namespace lockstep::data::table

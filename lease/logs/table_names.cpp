@@ -1,0 +1,78 @@
+#include "lease/logs/table_names.hpp"
+
+#include "input/words.hpp"
+#include "lease/logs/table_lengths.hpp"
+#include "lease/logs/table_rows.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace lockstep::data::table {
+namespace {
+
+/// Splits "pause_ms", "Pause (ms)" and "pauseMs" alike.
+std::vector<std::string> words_of_name(std::string_view name) {
+    std::string spaced;
+    for (const char c : name) {
+        if (c >= 'A' && c <= 'Z' && !spaced.empty() && spaced.back() >= 'a' && spaced.back() <= 'z')
+            spaced += ' ';
+        spaced += std::string_view("_()[].,-@\n").find(c) == std::string_view::npos ? c : ' ';
+    }
+    spaced = folded(spaced);
+    std::vector<std::string> words;
+    for (std::string_view rest = spaced; !rest.empty();) words.emplace_back(take_word(rest));
+    return words;
+}
+
+std::int64_t unit_at_end(std::vector<std::string> words, bool in_brackets) {
+    while (!words.empty() && is_one_of(words.back(), "max avg mean p50 p90 p95 p99"))
+        words.pop_back();
+    if (words.empty()) return 0;
+    const std::string& last = words.back();
+    const std::string before = words.size() > 1 ? words[words.size() - 2] : "";
+    if (is_one_of(last, "mm:ss m:ss")) return unit_of_word("m");
+    if (is_one_of(last, "hh:mm h:mm")) return unit_of_word("h");
+    if (before == "per") return 0;
+    // These may also be a minimum, a part of a date, or the name of a server.
+    const bool doubtful =
+        is_one_of(last, "m min minute second h hr hora heure hour std d day w week");
+    if (doubtful && !in_brackets && !is_one_of(before, "in duration length downtime outage dauer"))
+        return 0;
+    return unit_of_word(last);
+}
+
+}  // namespace
+
+Name understand_name(std::string_view name) {
+    const std::size_t labels = name.find('{');
+    name = trimmed(name.substr(0, labels));
+    const auto words = words_of_name(name);
+    const auto has = [&words](std::string_view list) {
+        return std::ranges::any_of(words, [list](const auto& w) { return is_one_of(w, list); });
+    };
+    constexpr std::string_view times =
+        "time timestamp ts date datetime date/time at when epoch unix utc zeit uhrzeit datum fecha";
+    Name made;
+    made.unit = unit_at_end(words, name.ends_with(')') || name.ends_with(']'));
+    made.time = has(times) && std::ranges::all_of(words, [times](const std::string& word) {
+                    return is_one_of(word, times) || unit_of_word(word) != 0;
+                });
+    made.start =
+        has("start started starts starttime begin began from opened created down "
+            "beginn von début inicio");
+    made.end =
+        has("end ended ends endtime stop stopped finish finished to until closed resolved "
+            "recovered restored up ende bis fin");
+    made.length = has("duration length pause outage downtime latency rtt elapsed stall value dauer "
+                      "durée duración") ||
+                  (words.size() == 1 && made.unit != 0) || folded(name).starts_with("time to ");
+    made.date = has("date datetime datum fecha");
+    made.series = words.size() == 1 && has("series metric instance pod host node");
+    made.label = made.series || (made.unit == 0 && !made.length &&
+                                 has("# id no nr index count note notes comment comments"));
+    if (labels == std::string_view::npos) name = name.substr(0, name.find_first_of("-0123456789"));
+    made.stem = name;
+    return made;
+}
+
+}  // namespace lockstep::data::table

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace lockstep::data::table {
+
+/// What the name of a column or of a metric says about its values.
+struct Name {
+    bool time = false;      ///< it is only a word for times: "Time", "timestamp_ms", "Date (UTC)"
+    bool date = false;      ///< "Start date"
+    bool start = false;     ///< "started_at"
+    bool end = false;       ///< "End time"
+    bool length = false;    ///< "duration", "pause_ms", "seconds"
+    bool label = false;     ///< "id", "Series", "notes"
+    bool series = false;    ///< "Series", "pod"
+    std::int64_t unit = 0;  ///< in nanoseconds; zero: none
+    /// What the names of several series have in common: "pod" for "pod-a", "up" for "up{job=a}".
+    std::string stem;
+
+    bool known() const { return time || start || end || length || unit != 0; }
+};
+
+Name understand_name(std::string_view name);
+
+}  // namespace lockstep::data::table
