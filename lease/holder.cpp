@@ -40,7 +40,18 @@ void Holder::start(sim::Process& process) {
 }
 
 void Holder::on_message(sim::Process&, sim::Envelope& message) {
-    step(client::Receive{message.from, std::move(message.payload.get<wire::Reply>())});
+    wire::Reply& reply = message.payload.get<wire::Reply>();
+    const auto* renewal = std::get_if<wire::KeepAliveReply>(&reply);
+    const SendingNo answered = renewal != nullptr ? renewal->sending : SendingNo();
+    step(client::Receive{message.from, std::move(reply)});
+    if (holds_ && answered && answered == newest_renewal_)
+        listener_.on_idle(client_.wake_at() - client_now());
+}
+
+void Holder::postpone(Duration by) {
+    postponed_ += by;
+    process_.watch_deadline(deadline_key, client_.deadline() + postponed_);
+    process_.set_timer(Wake, client_.wake_at() + postponed_);
 }
 
 void Holder::on_timer(sim::Process&, sim::TimerId timer) {
@@ -56,7 +67,7 @@ bool Holder::release(Duration ask_again_after) {
     step(client::Tick{});  // the deadline may have passed
     if (!holds_) return false;
     holds_ = false;
-    client_.release(the_lock, token_, process_.now(), effects_);
+    client_.release(the_lock, token_, client_now(), effects_);
     listener_.on_released();
     process_.set_timer(AskAgain, process_.now() + ask_again_after);
     pump();
@@ -65,11 +76,11 @@ bool Holder::release(Duration ask_again_after) {
 
 void Holder::ask() {
     if (holds_ || !client_.session()) return;
-    client_.acquire(the_lock, Duration::max(), process_.now(), effects_);
+    client_.acquire(the_lock, Duration::max(), client_now(), effects_);
 }
 
 void Holder::step(client::Input&& input) {
-    client_.step(std::move(input), process_.now(), effects_);
+    client_.step(std::move(input), client_now(), effects_);
     pump();
 }
 
@@ -81,24 +92,26 @@ void Holder::pump() {
         for (const client::Notice& notice : effects_.notices) hear(notice);
         effects_.clear();
         if (std::exchange(reopen_, false))
-            client_.open(process_.now(), effects_);
+            client_.open(client_now(), effects_);
         else if (std::exchange(ask_, false))
             ask();
         else
             break;
     }
-    process_.set_timer(Wake, client_.wake_at());
+    const LocalTime wake = client_.wake_at();
+    process_.set_timer(Wake, wake == LocalTime::never() ? wake : wake + postponed_);
 }
 
 void Holder::watch(const events::Event& event) {
-    if (std::holds_alternative<events::RenewalSent>(event)) {
+    if (const auto* sent = std::get_if<events::RenewalSent>(&event)) {
+        newest_renewal_ = sent->sending;
         listener_.on_renewal_sent();
     } else if (const auto* moved = std::get_if<events::DeadlineMoved>(&event)) {
-        process_.watch_deadline(deadline_key, moved->deadline);
-        listener_.on_renewal_answered(moved->deadline);
+        process_.watch_deadline(deadline_key, moved->deadline + postponed_);
+        listener_.on_renewal_answered(moved->deadline + postponed_);
     } else if (const auto* told = std::get_if<events::SessionTold>(&event)) {
-        process_.watch_deadline(deadline_key, told->deadline);
-        listener_.on_renewal_answered(told->deadline);
+        process_.watch_deadline(deadline_key, told->deadline + postponed_);
+        listener_.on_renewal_answered(told->deadline + postponed_);
     }
 }
 

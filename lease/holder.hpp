@@ -17,6 +17,9 @@ public:
     virtual void on_released() = 0;  ///< the holder released the lock
     virtual void on_renewal_sent() = 0;
     virtual void on_renewal_answered(LocalTime deadline) = 0;
+    /// The holder has the answer to its newest renewal. `wait` is the time until its next step, on
+    /// its own clock.
+    virtual void on_idle(Duration /*wait*/) {}
 };
 
 /// One life of a process that always wants the lock. It runs the real client of the lock service.
@@ -33,6 +36,8 @@ public:
     /// Releases the lock, and asks for it again after `ask_again_after`. Call it only in a callback
     /// of the process. Returns false if the process does not hold the lock.
     bool release(Duration ask_again_after);
+    /// Moves the next renewal and the deadline. Nothing may call the holder for this time.
+    void postpone(Duration by);
     bool holds() const { return holds_; }
     SessionId session() const { return client_.session(); }
     static constexpr std::uint64_t deadline_key = 1;
@@ -45,6 +50,7 @@ private:
     void hear(const client::Notice& notice);
     void watch(const events::Event& event);
     void ask();
+    LocalTime client_now() const { return process_.now() - postponed_; }
 
     sim::Process& process_;
     const sim::ProcessId service_;
@@ -56,6 +62,8 @@ private:
     bool holds_ = false;
     bool reopen_ = false;
     bool ask_ = false;
+    SendingNo newest_renewal_;
+    Duration postponed_;  ///< how far the client's time is behind the clock of the process
 };
 
 /// Returns the configuration of the client for this setting.

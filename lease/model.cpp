@@ -66,6 +66,7 @@ void Model::run_bin() {
     const std::size_t bin = raw_.bins.size() - 1;
     now_counted().without_holder += occurrences_[Pauses].left_out(end - raw_.bin, end);
     if (bin < passed_over_.size()) now_counted().without_holder += passed_over_[bin];
+    if (fast_forward_) fast_forward_->add_to(now_counted(), bin);
     raw_.bins.emplace_back();
 }
 
@@ -95,17 +96,38 @@ void Model::later(Duration after, std::function<void()> call) {
 }
 
 void Model::arm(Chain chain) {
-    Occurrence next = occurrences_[chain].next();
-    const sim::SimTime soon = world_.now() + raw_.bin;
-    while (chain == Pauses && next.at < soon && next.length < too_short()) {
-        pass_over(next);
-        next = occurrences_[chain].next();
-    }
+    if (chain == Pauses) return arm_pause();
+    const Occurrence next = occurrences_[chain].next();
+    next_at_[chain] = next.at;
     if (next.at == sim::SimTime::never()) return;
     world_.at(std::max(next.at, world_.now()), ++order_, [this, chain, next] {
+        unsettle(next.length);
         happen(chain, next);
         arm(chain);
     });
+}
+
+void Model::arm_pause() {
+    if (coming_pauses_.empty()) draw_pause(world_.now() + raw_.bin);
+    const sim::SimTime at = coming_pauses_.front().at;
+    if (at == sim::SimTime::never()) return;
+    armed_pause_ = ++order_;
+    world_.at(std::max(at, world_.now()), order_, [this, order = order_] {
+        if (order != armed_pause_) return;
+        happen(Pauses, coming_pauses_.front());
+        coming_pauses_.pop_front();
+        arm_pause();
+    });
+}
+
+/// Draws the next pause that is long enough to simulate, or that does not begin before `soon`.
+void Model::draw_pause(sim::SimTime soon) {
+    Occurrence next = occurrences_[Pauses].next();
+    while (next.at < soon && next.length < too_short()) {
+        pass_over(next);
+        next = occurrences_[Pauses].next();
+    }
+    coming_pauses_.push_back(next);
 }
 
 void Model::happen(Chain chain, const Occurrence& what) {
@@ -237,6 +259,7 @@ void Model::probe() {
     const std::uint64_t luck = world_.luck(hash_name("probe"), shadow_count_, 0, 0);
     const auto spread_over = static_cast<std::uint64_t>(probe_every.ns);
     const Duration wait{static_cast<std::int64_t>(luck % spread_over)};
+    next_probe_ = world_.now() + wait + probe_every / 2;
     later(wait + probe_every / 2, [this] { probe(); });
     if (!holds_ || !world_.up(holder_id_) || !service_->has_lock(held_by_)) return;
     const std::uint64_t number = ++shadow_count_;
@@ -322,6 +345,7 @@ void Model::on_holds() {
     crashed_.reset();
     released_.reset();
     held_by_ = holder_->session();
+    unsettle({});
 }
 
 void Model::on_lost(events::LossReason reason) {

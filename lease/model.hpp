@@ -3,11 +3,13 @@
 #include "sim/fiber.hpp"
 #include "sim/world.hpp"
 
+#include "lease/fast_forward.hpp"
 #include "lease/holder.hpp"
 #include "lease/occurrences.hpp"
 #include "lease/raw_result.hpp"
 #include "lease/service.hpp"
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -32,6 +34,8 @@ public:
     Model(const Model&) = delete;
     Model& operator=(const Model&) = delete;
 
+    /// From now on, computes renewals that cannot fail instead of simulating them.
+    void use_fast_forward();
     /// Simulates one more bin.
     void run_bin();
     /// Returns the results so far, without takeovers that are still in progress.
@@ -59,6 +63,9 @@ private:
 
     // Events of the simulated world.
     void arm(Chain chain);
+    void arm_pause();
+    void draw_pause(sim::SimTime soon);
+    void unsettle(Duration length);
     void happen(Chain chain, const Occurrence& what);
     void pause(const Occurrence& what);
     Duration too_short() const { return setting_.lease / 1'000; }
@@ -87,6 +94,7 @@ private:
     void on_released() override;
     void on_renewal_sent() override;
     void on_renewal_answered(LocalTime deadline) override;
+    void on_idle(Duration wait) override;
 
     // Counting.
     void touch();
@@ -132,6 +140,13 @@ private:
     /// The lease is lost, but a known system's library lets the holder work until this time, or
     /// until the service answers.
     sim::SimTime unaware_until_{};
+
+    std::optional<FastForward> fast_forward_;
+    std::deque<Occurrence> coming_pauses_;        ///< drawn, but not begun; the first is armed
+    std::uint64_t armed_pause_ = 0;               ///< order of its event; older events are obsolete
+    std::array<sim::SimTime, chains> next_at_{};  ///< by Chain, except for Pauses
+    sim::SimTime next_probe_ = sim::SimTime{} + probe_every;
+    sim::SimTime settled_at_{};  ///< from then on, the holder sends nothing but renewals
 };
 
 /// Simulates one setting, for as many whole bins as fit into the span.

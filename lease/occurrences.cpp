@@ -173,6 +173,16 @@ Occurrence Occurrences::drawn() {
     return made;
 }
 
+Duration longest_of(const Source& source) {
+    Duration longest = source.from_series() ? Duration{} : source.longest;
+    for (const data::Point& point : source.series.points) longest = std::max(longest, point.length);
+    for (const data::Bucket& bucket : source.series.buckets)
+        if (bucket.count > 0)
+            longest =
+                std::max(longest, bucket.up_to == Duration::max() ? bucket.above : bucket.up_to);
+    return longest;
+}
+
 Lengths::Lengths(const Source& source, std::uint64_t seed, const char* purpose)
     : source_(source),
       seed_(hash_words(seed, hash_name(purpose))),

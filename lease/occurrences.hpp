@@ -61,6 +61,9 @@ private:
     std::vector<std::uint64_t> below_;  ///< for each bucket, how many lengths lie before it
 };
 
+/// Returns the longest length that an event of the source can have.
+Duration longest_of(const Source& source);
+
 /// Returns a length for any time, such as a round trip. It depends only on the seed, the source and
 /// the time. Without a timed series, it is constant for `slot`.
 class Lengths {

@@ -91,9 +91,11 @@ Interval Resampling::of_quantile(const std::vector<Takeover>& samples, double p)
     }
     std::vector<std::size_t> block;
     for (const Takeover& sample : samples) block.push_back(block_of(sample.at));
+    std::vector<std::uint64_t> sizes(blocks_);
+    for (const std::size_t b : block) ++sizes[b];
     for (const auto& times : drawn_) {
         std::uint64_t all = 0;
-        for (const std::size_t b : block) all += times[b];
+        for (std::size_t b = 0; b < blocks_; ++b) all += times[b] * sizes[b];
         const double rank = std::max(1.0, std::ceil(p * static_cast<double>(all) - 1e-9));
         std::uint64_t below = 0;
         for (std::size_t i = 0; i < samples.size(); ++i) {

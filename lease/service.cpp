@@ -78,6 +78,11 @@ void Service::reconnect() {
     serve_waiter();
 }
 
+void Service::postpone(Duration by) {
+    if (Session* session = find(owning_)) session->ends = session->ends + by;
+    arm_expiry();
+}
+
 sim::SimTime Service::ends(SessionId session) const {
     const auto it = std::ranges::find(sessions_, session, &Session::id);
     if (it == sessions_.end()) return {};

@@ -47,6 +47,8 @@ public:
     void come_up();
     void cut_off() { ++deaf_; }  ///< can be nested; cuts off only the holder
     void reconnect();
+    /// Lets the session that has the lock expire later.
+    void postpone(Duration by);
     bool down() const { return down_ > 0; }
     bool has_lock(SessionId session) const {
         return owner_ == Owner::Session && owning_ == session;

@@ -242,6 +242,7 @@ private:
             return simulate_full(setting, plan_.world, plan_.seed, plan_.span,
                                  [this] { return go_on(); });
         Model model(setting, plan_.world, plan_.seed, bin_);
+        if (!plan_.every_renewal && plan_.span > seconds(7 * 86'400)) model.use_fast_forward();
         for (std::uint64_t bin = 0; bin < bins_; ++bin) {
             model.run_bin();
             if (!go_on()) break;

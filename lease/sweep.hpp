@@ -81,6 +81,9 @@ struct SweepPlan {
     /// Receives the share of the work that is done. Called from the calling thread. May be empty.
     std::function<void(double done)> progress = nullptr;
     Fidelity fidelity = Fidelity::Lease;
+    /// Simulates even the renewals that cannot fail (fast_forward.hpp). Spans of up to a week
+    /// always do.
+    bool every_renewal = false;
 };
 
 struct Interval {
@@ -205,7 +208,8 @@ struct Sweep {
     std::uint64_t total = 0;     ///< number of settings in all shards, including marked and now
     std::uint64_t identity = 0;  ///< equal for all shards of one plan, even of different builds
     Fidelity fidelity = Fidelity::Lease;
-    std::string release = {};  ///< of the program that simulated it: "0.2.0"
+    std::string release = {};      ///< of the program that simulated it: "0.2.0"
+    bool skip_unreadable = false;  ///< the user wants an answer in spite of unreadable lines
 };
 
 /// Returns 90 days, or more for long logs, up to 1,000 days. Each stop of a log should happen three
