@@ -200,6 +200,8 @@ struct CheckArguments {
     std::optional<std::int64_t> permits = {};
     bool self_renewing = false;
     std::string served_within = {};  ///< a duration; empty: as the file says, or none
+    std::string time_unit = {};      ///< "ms"; empty: nanoseconds
+    std::string ttl_unit = {};       ///< empty: as `time_unit`
 };
 ExitCode check(const CheckArguments& arguments);
 
@@ -253,6 +255,8 @@ struct DataArguments {
     std::string unit;
     std::string as;  ///< what the data measures: "pause", "rtt", ...; empty: as the format implies
     bool json = false;
+    std::string decimal;  ///< see data::ReadOptions
+    std::string dates;
 };
 ExitCode data(const DataArguments& arguments);
 
@@ -265,7 +269,9 @@ struct ProbeArguments {
 ExitCode probe(const ProbeArguments& arguments);
 
 struct LeaseArguments {
-    // Files, or rates with lengths: "2/month x 5s..90s". Empty: none.
+    // Files, or rates with lengths: "2/month x 5s..90s". Empty: none. Here and in `observed`,
+    // list_separator stands between the words of a list.
+    static constexpr char list_separator = '\0';
     std::string pauses;
     std::string rtt;
     std::string disk;
@@ -302,6 +308,14 @@ struct LeaseArguments {
     // Options of an earlier release, which the help does not show.
     std::string fidelity = "lease";  ///< or "full"
     bool compare = false;            ///< compares the model with known results instead
+    // How to read the files: see data::ReadOptions.
+    std::string format;
+    std::string column;
+    std::string unit;
+    std::string decimal;
+    std::string dates;
+    bool every_renewal = false;    ///< see lease::SweepPlan
+    bool skip_unreadable = false;  ///< recommend a lease although some lines cannot be read
 };
 ExitCode lease(const LeaseArguments& arguments);
 

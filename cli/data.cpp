@@ -168,11 +168,14 @@ std::string skipped_text(const data::Series& series, const Paint& paint, std::si
     for (const auto& skipped : series.skipped) {
         const std::string where = fmt::format(
             "{}:{}", harness::printable(series.files[skipped.file]), skipped.first_line);
-        out += "  " + paint(Tone::Faint, "skipped") + "  " +
-               harness::wrapped(fmt::format("{} {}, first {}", harness::grouped(skipped.lines),
-                                            skipped.why, where),
-                                11, width) +
-               "\n";
+        out +=
+            "  " +
+            (skipped.unreadable ? paint(Tone::Bad, "unreadable") : paint(Tone::Faint, "skipped")) +
+            "  " +
+            harness::wrapped(fmt::format("{} {}, first {}", harness::grouped(skipped.lines),
+                                         harness::printable(skipped.why), where),
+                             skipped.unreadable ? 14 : 11, width) +
+            "\n";
     }
     for (const auto& note : series.notes)
         out += "  " + paint(Tone::Warn, "note") + "     " +
@@ -264,6 +267,7 @@ std::string json_of(const Summary& summary) {
                               .number("lines", one.lines)
                               .text("file", harness::printable(series.files[one.file]))
                               .number("first_line", std::uint64_t{one.first_line})
+                              .raw("unreadable", one.unreadable ? "true" : "false")
                               .str());
     object.raw("skipped", list_of(skipped));
     std::vector<std::string> notes;
@@ -286,6 +290,8 @@ ExitCode data(const DataArguments& arguments) {
     options.format = arguments.format;
     options.column = arguments.column;
     options.unit = arguments.unit;
+    options.decimal = arguments.decimal;
+    options.dates = arguments.dates;
     if (!arguments.as.empty()) options.as = data::measure_named(arguments.as);
     StatusLine line;
     options.progress = [&line](std::uint64_t read, std::uint64_t size) {

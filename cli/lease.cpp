@@ -8,6 +8,7 @@
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
+#include "lease/account.hpp"
 #include "lease/known/comparison.hpp"
 #include "lease/page.hpp"
 #include "lease/report.hpp"
@@ -69,6 +70,7 @@ ExitCode compare_with_known(const lease::SweepPlan& plan, const std::string& plo
 struct Asked {
     lease::Conclusions conclusions;
     double loss_cost_s = 0;
+    lease::Input observed_log;  ///< what was read for --observed
 };
 
 /// Returns the options with these questions. The report prints them in the command that reproduces
@@ -76,9 +78,10 @@ struct Asked {
 std::string asked_text(const LeaseArguments& arguments) {
     std::string text;
     for (const std::string& want : arguments.wants) text += " --want " + harness::shell_word(want);
-    for (const auto& [option, value] :
-         {std::pair{"--loss-cost", &arguments.loss_cost}, {"--observed", &arguments.observed}})
-        if (!value->empty()) text += fmt::format(" {} {}", option, harness::shell_word(*value));
+    if (!arguments.loss_cost.empty())
+        text += " --loss-cost " + harness::shell_word(arguments.loss_cost);
+    if (!arguments.observed.empty()) text += " --observed" + shell_words(arguments.observed);
+    if (arguments.skip_unreadable) text += " --skip-unreadable";
     return text;
 }
 
@@ -96,7 +99,7 @@ Result<Asked> asked_of(const LeaseArguments& arguments) {
         asked.loss_cost_s = static_cast<double>(cost.value().ns) / 1e9;
     }
     if (!arguments.observed.empty()) {
-        const auto observed = lease_observed(arguments.observed);
+        const auto observed = lease_observed(arguments.observed, asked.observed_log);
         if (!observed) return observed.error();
         asked.conclusions.observed = observed.value();
     }
@@ -128,7 +131,7 @@ ExitCode code_of(const lease::Conclusions& conclusions) {
 
 std::vector<std::string> files_read(const LeaseArguments& arguments, const lease::SweepPlan& plan) {
     std::vector<std::string> files = arguments.from;
-    files.push_back(arguments.observed);
+    for (const std::string& file : words_of_list(arguments.observed)) files.push_back(file);
     const lease::Conditions& world = plan.world;
     for (const lease::Source* source :
          {&world.pauses, &world.round_trip, &world.disk, &world.outages, &world.partitions,
@@ -239,6 +242,17 @@ void print(const lease::Sweep& sweep, const lease::Conclusions& conclusions) {
     if (!conclusions.emitted.empty()) fmt::print("\n{}", conclusions.emitted);
 }
 
+/// Adds the parts of the account that come from the questions, not from the simulation.
+void complete_account(lease::Sweep& sweep, const LeaseArguments& arguments, Asked& asked) {
+    if (sweep.skip_unreadable && !arguments.skip_unreadable)
+        asked.conclusions.asked += " --skip-unreadable";
+    sweep.skip_unreadable = sweep.skip_unreadable || arguments.skip_unreadable;
+    lease::Input& log = asked.observed_log;
+    log.name = "lost leases";
+    std::erase_if(sweep.inputs, [&](const lease::Input& input) { return input.name == log.name; });
+    if (!log.skipped.empty() || !log.notes.empty()) sweep.inputs.push_back(log);
+}
+
 /// Computes the answers to the user's questions from the sweep.
 std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
     lease::Conclusions& conclusions = asked.conclusions;
@@ -249,7 +263,7 @@ std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
         conclusions.checked = lease::check_observed(*conclusions.observed, sweep.now->figures);
     conclusions.answer =
         lease::answer(sweep, conclusions.wants, {sweep.crashes_a_month, asked.loss_cost_s});
-    if (!lease::says_something(sweep)) {
+    if (!lease::says_something(sweep) || lease::withholds_advice(sweep)) {
         conclusions.answer.chosen.reset();
         conclusions.answer.keep_now = false;
     }
@@ -286,6 +300,7 @@ ExitCode lease(const LeaseArguments& arguments) {
         return ExitCode::Undecided;
     }
     lease::Sweep& sweep = made.value();
+    complete_account(sweep, arguments, asked);
     const bool part = sweep.shards > 1;
     bool emitted = true;
     if (!part) {
@@ -302,7 +317,10 @@ ExitCode lease(const LeaseArguments& arguments) {
     if (const std::string why = files.value().write(sweep, conclusions); !why.empty())
         return bad_input({why, {}});
     if (!to_standard_output(arguments)) print(sweep, conclusions);
+    if ((part || arguments.csv == "-") && lease::withholds_advice(sweep))
+        fmt::print(stderr, "lease: {}\n", lease::unreadable_text(sweep));
     if (part) return ExitCode::AsExpected;
+    if (lease::withholds_advice(sweep)) return ExitCode::Undecided;
     return emitted ? code_of(conclusions) : ExitCode::Undecided;
 }
 

@@ -1,5 +1,6 @@
 #include "cli/lease_emit.hpp"
 
+#include "lease/account.hpp"
 #include "lease/emit.hpp"
 #include "lease/plot_spots.hpp"
 #include <fmt/core.h>
@@ -37,7 +38,8 @@ bool was_simulated(const lease::Setting& emitted, const lease::Setting& swept) {
 Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& sweep,
                                  const lease::Conclusions& conclusions) {
     const auto chosen = recommended(sweep, conclusions);
-    if ((!chosen && !conclusions.answer.keep_now) || !lease::says_something(sweep))
+    if ((!chosen && !conclusions.answer.keep_now) || !lease::says_something(sweep) ||
+        lease::withholds_advice(sweep))
         return LeaseSettings{
             fmt::format("Nothing is recommended, so there are no settings for {}.\n", system)};
     const lease::Setting& setting =

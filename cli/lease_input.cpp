@@ -61,12 +61,15 @@ std::optional<Error> read_sources(const LeaseArguments& arguments, lease::Condit
         {"--crashes", arguments.crashes, Measure::Outage, seconds(10), world.crashes},
         {"--deploys", deploys, Measure::Outage, seconds(10), world.deploys},
     };
+    lease::Source unanswered;
     for (const Wanted& wanted : all) {
-        auto source = lease_source(wanted.option, wanted.text, wanted.measure, wanted.otherwise);
+        auto source =
+            lease_source(wanted.option, wanted.text, wanted.measure, wanted.otherwise, arguments);
         if (!source) return source.error();
-        wanted.source = std::move(source).value();
-        wanted.source.said = wanted.text;
+        wanted.source = std::move(source.value().source);
+        if (wanted.measure == Measure::RoundTrip) unanswered = std::move(source.value().unanswered);
     }
+    if (auto error = add_unanswered(world, std::move(unanswered))) return error;
     // Measure the length of failovers in a simulated cluster.
     lease::Source& failovers = world.failovers;
     if (failovers.per_day > 0 && arguments.failovers.find('x') == std::string::npos) {
@@ -140,6 +143,30 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Sweep
     return std::nullopt;
 }
 
+/// Removes the settings in which only the slow clock makes a cut-off leader work beside the next.
+std::optional<Error> remove_unsafe_with_drift(lease::SweepPlan& plan) {
+    const double rate = 1 - static_cast<double>(plan.world.drift.value) / 1e6;
+    std::erase_if(plan.settings, [rate](const lease::Setting& setting) {
+        const systems::System* system = systems::find(setting.system);
+        return system != nullptr && system->deadline == systems::Deadline::FromNextRenewal &&
+               lease::skew_survived(setting).ratio * rate < 1;
+    });
+    if (!plan.settings.empty()) return std::nullopt;
+    return Error{
+        "no setting is possible: with this --drift, a cut-off leader works beside the next one; "
+        "expected a longer lease or a shorter deadline",
+        "", 0, 0};
+}
+
+void warn_of_replaced_preset(const LeaseArguments& arguments) {
+    const lease::Preset* preset = lease::preset(arguments.preset);
+    const lease::Preset* emitted = lease::preset(arguments.emit);
+    if (preset != nullptr && emitted != nullptr &&
+        preset->setting.system != emitted->setting.system)
+        fmt::print(stderr, "lease: the figures are those of --emit {}, not those of --preset {}\n",
+                   arguments.emit, arguments.preset);
+}
+
 /// Finds out which part of the sweep to simulate. Works like --shard of `explore`.
 std::optional<Error> read_shard(const LeaseArguments& arguments, lease::SweepPlan& plan) {
     const auto found = harness::find_shard(
@@ -166,7 +193,7 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments) {
     lease::SweepPlan plan;
     if (const auto error = read_sources(arguments, plan.world)) return *error;
     if (const auto error = read_settings(arguments, plan)) return *error;
-    if (const auto error = read_shard(arguments, plan)) return *error;
+    warn_of_replaced_preset(arguments);
     plan.span = lease::default_span(plan.world);
     if (!arguments.span.empty()) {
         const auto span = lease::parse_length("--span", arguments.span);
@@ -181,7 +208,10 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments) {
     const auto drift = parse_drift("--drift", arguments.drift);
     if (!drift) return drift.error();
     plan.world.drift = drift.value();
+    if (const auto error = remove_unsafe_with_drift(plan)) return *error;
+    if (const auto error = read_shard(arguments, plan)) return *error;
     plan.seed = arguments.seed;
+    plan.every_renewal = arguments.every_renewal;
     if (arguments.fidelity == "full") plan.fidelity = lease::Fidelity::Full;
     plan.jobs = jobs_of(arguments.jobs);
     return plan;
@@ -198,6 +228,11 @@ std::string lease_command(const LeaseArguments& arguments) {
         {"--failovers", &LeaseArguments::failovers},
         {"--crashes", &LeaseArguments::crashes},
         {"--deploys", &LeaseArguments::deploys},
+        {"--format", &LeaseArguments::format},
+        {"--column", &LeaseArguments::column},
+        {"--unit", &LeaseArguments::unit},
+        {"--decimal", &LeaseArguments::decimal},
+        {"--dates", &LeaseArguments::dates},
         {"--preset", &LeaseArguments::preset},
         {"--emit", &LeaseArguments::emit},
         {"--lease", &LeaseArguments::lease},
@@ -213,9 +248,10 @@ std::string lease_command(const LeaseArguments& arguments) {
     std::string text = harness::program_name() + " lease";
     for (const auto& [option, member] : texts)
         if (arguments.*member != otherwise.*member)
-            text += fmt::format(" {} {}", option, harness::shell_word(arguments.*member));
+            text += fmt::format(" {}{}", option, shell_words(arguments.*member));
     if (arguments.points != otherwise.points) text += fmt::format(" --points {}", arguments.points);
     if (arguments.without_defaults) text += " --without-defaults";
+    if (arguments.every_renewal) text += " --every-renewal";
     return text + fmt::format(" --seed {}", arguments.seed);
 }
 

@@ -6,6 +6,7 @@
 #include "lease/sweep.hpp"
 #include "lease/wants.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,12 +22,25 @@ std::string lease_command(const LeaseArguments& arguments);
 /// the command that made the sweep in `command`.
 Result<lease::Sweep> lease_from(const std::vector<std::string>& files, std::string& command);
 
-/// Parses "3 losses in 90d", or reads a log of lost leases.
-Result<lease::Observed> lease_observed(const std::string& text);
+/// Splits the value of an option that takes several files.
+std::vector<std::string> words_of_list(const std::string& list);
+/// Returns the same words for a shell, each with a blank before it.
+std::string shell_words(const std::string& list);
 
-/// Reads a file, or parses a rate with lengths ("2/month x 5s..90s"). If the rate has no lengths,
+/// Parses "3 losses in 90d", or reads logs of lost leases and describes them in `log`.
+Result<lease::Observed> lease_observed(const std::string& text, lease::Input& log);
+
+struct LeaseSource {
+    lease::Source source;
+    lease::Source unanswered = {};  ///< outages that a log of round trips shows
+};
+/// Reads files, or parses a rate with lengths ("2/month x 5s..90s"). If the rate has no lengths,
 /// each event takes `otherwise`. An empty text means that there are no such events.
-Result<lease::Source> lease_source(const std::string& option, const std::string& text,
-                                   data::Measure measure, Duration otherwise);
+Result<LeaseSource> lease_source(const std::string& option, const std::string& text,
+                                 data::Measure measure, Duration otherwise,
+                                 const LeaseArguments& arguments);
+
+/// Adds the outages that ping has seen, unless the world already has longer ones.
+std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unanswered);
 
 }  // namespace lockstep::cli

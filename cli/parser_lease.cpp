@@ -1,6 +1,7 @@
 #include "cli/parser_lease.hpp"
 
 #include "cli/option_checks.hpp"
+#include "core/base/joined.hpp"
 
 #include "lease/emit.hpp"
 #include "lease/logs/read.hpp"
@@ -11,6 +12,29 @@
 #include <vector>
 
 namespace lockstep::cli {
+namespace {
+
+/// Adds the options that `data` and `lease` share.
+template <class Arguments>
+std::vector<CLI::Option*> add_reading_options(CLI::App& command, Arguments& arguments) {
+    return {
+        command.add_option("--format", arguments.format, "Format, if it is not recognised")
+            ->type_name("NAME"),
+        command.add_option("--column", arguments.column, "Column of a table: name, number or all")
+            ->type_name("NAME"),
+        command.add_option("--unit", arguments.unit, "Unit of numbers without one: ns us ms s m h")
+            ->type_name("UNIT")
+            ->check(CLI::IsMember({"ns", "us", "ms", "s", "m", "h"}).description("")),
+        command.add_option("--decimal", arguments.decimal, "Decimal mark of a table: point comma")
+            ->type_name("MARK")
+            ->check(CLI::IsMember({"point", "comma"}).description("")),
+        command
+            .add_option("--dates", arguments.dates, "Order in dates such as 01/02/2026: dmy mdy")
+            ->type_name("ORDER")
+            ->check(CLI::IsMember({"dmy", "mdy"}).description(""))};
+}
+
+}  // namespace
 
 void add_data(CLI::App& app, DataArguments& arguments) {
     CLI::App* command =
@@ -18,13 +42,7 @@ void add_data(CLI::App& app, DataArguments& arguments) {
     command->add_option("files", arguments.files, "Log files, also as gzip; - for stdin")
         ->type_name("FILE")
         ->required();
-    command->add_option("--format", arguments.format, "Format, if it is not recognised (see below)")
-        ->type_name("NAME");
-    command->add_option("--column", arguments.column, "Column of a table: name or number")
-        ->type_name("NAME");
-    command->add_option("--unit", arguments.unit, "Unit of numbers without one: ns us ms s m h")
-        ->type_name("UNIT")
-        ->check(CLI::IsMember({"ns", "us", "ms", "s", "m", "h"}).description(""));
+    add_reading_options(*command, arguments);
     command->add_option("--as", arguments.as, "What was measured: pause rtt disk outage lost")
         ->type_name("WHAT")
         ->check(CLI::IsMember({"pause", "rtt", "disk", "outage", "lost"}).description(""));
@@ -78,6 +96,7 @@ public:
 
     void add() {
         add_world();
+        add_reading();
         add_former_options();
         add_settings();
         add_simulation();
@@ -88,6 +107,18 @@ public:
 private:
     CLI::Option* text(const char* name, std::string& to, const char* help, const char* type) {
         return grouped(command_.add_option(name, to, help)->type_name(type)->check(not_empty()));
+    }
+    /// Adds an option that takes several words, such as the files of a shell pattern.
+    void list(const char* name, std::string& to, const char* help, const char* type) {
+        const auto store = [&to](const CLI::results_t& words) {
+            to = joined(words, std::string(1, LeaseArguments::list_separator));
+            return true;
+        };
+        grouped(command_.add_option(name, CLI::callback_t(store), help)
+                    ->type_name(type)
+                    ->expected(1, -1)
+                    ->allow_extra_args()
+                    ->check(not_empty()));
     }
     /// Refuses an empty value. It usually comes from an unset shell variable, not from a user who
     /// wanted to leave out the option.
@@ -108,22 +139,31 @@ private:
 
     void add_world() {
         group_ = "Inputs (DATA: log files, or a rate and lengths)";
-        text("--pauses", arguments_.pauses, "Pauses of the lock holder: gc.log, or 1/day x 2s..20s",
+        list("--pauses", arguments_.pauses, "Pauses of the lock holder: gc.log, or 1/day x 2s..20s",
              "DATA");
-        text("--rtt", arguments_.rtt, "Round trips to the lock service: ping.txt, or 1ms..5ms",
+        list("--rtt", arguments_.rtt, "Round trips to the lock service: ping.txt, or 1ms..5ms",
              "DATA");
-        text("--disk", arguments_.disk, "Sync times of the lock service's disks", "DATA");
-        text("--outages", arguments_.outages,
+        list("--disk", arguments_.disk, "Sync times of the lock service's disks", "DATA");
+        list("--outages", arguments_.outages,
              "Times when nobody reaches the service: 2/month x 5s..90s", "DATA");
-        text("--partitions", arguments_.partitions,
+        list("--partitions", arguments_.partitions,
              "Times when only the holder cannot reach the service", "DATA");
-        text("--failovers", arguments_.failovers, "Changes of the service's leader: 1/week",
+        list("--failovers", arguments_.failovers, "Changes of the service's leader: 1/week",
              "DATA");
-        text("--crashes", arguments_.crashes, "Crashes of lock holders (default 1/week)", "RATE");
-        text("--deploys", arguments_.deploys,
+        list("--crashes", arguments_.crashes, "Crashes of lock holders (default 1/week)", "RATE");
+        list("--deploys", arguments_.deploys,
              "Restarts in which the holder releases the lock (default 2/day)", "RATE");
         text("--drift", arguments_.drift, "How slow the holder's clock may run: 200ppm, 1%",
              "SHARE");
+    }
+
+    void add_reading() {
+        group_ = "Reading the inputs (`lockstep data --help` lists the formats)";
+        for (CLI::Option* option : add_reading_options(command_, arguments_)) grouped(option);
+        command_
+            .add_flag("--skip-unreadable", arguments_.skip_unreadable,
+                      "Recommends although some values cannot be read")
+            ->group(group_);
     }
 
     void add_settings() {
@@ -160,6 +200,8 @@ private:
         number("--seed", arguments_.seed, "Random seed (default 1)");
         text("--budget", arguments_.budget, "Stops after this time, with wider intervals", "SPAN")
             ->check(wall_time());
+        grouped(command_.add_flag("--every-renewal", arguments_.every_renewal,
+                                  "Also simulates renewals that cannot fail; slow"));
         text("--shard", arguments_.shard,
              "Simulates only this part of the settings: 2/4; see --from", "I/N");
         of_the_sweep_ = false;
@@ -181,7 +223,7 @@ private:
         text("--emit", arguments_.emit, "Prints the recommendation as settings of that system",
              "kubernetes|etcd")
             ->check(CLI::IsMember(lease::emit_names()).description(""));
-        text("--observed", arguments_.observed, "Losses that you saw: '3 losses in 90d', or a log",
+        list("--observed", arguments_.observed, "Losses that you saw: '3 losses in 90d', or a log",
              "COUNT");
     }
 
@@ -222,8 +264,8 @@ void add_lease(CLI::App& app, LeaseArguments& arguments) {
         "Simulates months of one lock for each setting, with the same pauses and outages.\n"
         "With --want, recommends the cheapest setting that meets all targets. If a log\n"
         "does not say its column, unit or length: 'stops.csv column pause unit ms in 7d'.\n"
-        "Exit codes: 0 done, 2 bad input, 3 no setting meets the targets, or --observed\n"
-        "contradicts the model.\n"
+        "Exit codes: 0 done, 2 bad input, 3 no setting meets the targets, a value cannot\n"
+        "be read, or --observed contradicts the model.\n"
         "\n"
         "Examples:\n"
         "  lockstep lease --pauses gc.log --html lease.html\n"

@@ -1,3 +1,4 @@
+#include "lease/account.hpp"
 #include "lease/report.hpp"
 #include "lease/system_notes.hpp"
 #include <fmt/core.h>
@@ -34,6 +35,10 @@ public:
     std::vector<AnswerLine> take() { return std::move(out_); }
 
     std::vector<AnswerLine> tell() {
+        if (withholds_advice(sweep_)) {
+            line(unreadable_text(sweep_), Kind::Headline, Tone::Bad);
+            return std::move(out_);
+        }
         if (conclusions_.checked && !tell_observed()) return std::move(out_);
         if (std::ranges::none_of(sweep_.results,
                                  [](const SettingResult& one) { return works(one.figures); })) {
@@ -56,6 +61,7 @@ public:
             tell_chosen();
         else
             tell_none();
+        if (unreadable_lines(sweep_) > 0) line(unreadable_text(sweep_), Kind::Plain, Tone::Warn);
         for (std::string& note : system_notes(sweep_, conclusions_.command))
             line(std::move(note), Kind::Plain, Tone::Warn);
         return std::move(out_);

@@ -30,7 +30,8 @@ std::string release_advice(const Setting& s) {
         return fmt::format(
             "ReleaseOnCancel is off in these figures. You may turn it on for faster deploys, if "
             "your work ends before you cancel the context. A cut-off leader then works for up to "
-            "{}, which is within the lease.",
+            "{}, which is within the lease. But a late release, such as after a pause, can free "
+            "the next leader's lease (client-go 0.36.3).",
             works);
     return fmt::format(
         "Leave ReleaseOnCancel off (the default). With it, a cut-off leader works for up to {}, "

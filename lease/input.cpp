@@ -1,6 +1,7 @@
 #include "lease/input.hpp"
 
 #include "input/words.hpp"
+#include "lease/account.hpp"
 #include "lease/logs/histogram.hpp"
 #include "lease/logs/read.hpp"
 #include "lease/report.hpp"
@@ -43,6 +44,7 @@ std::vector<data::Bucket> decades(const data::Histogram& tally) {
 
 void measure(Input& input, const data::Series& series) {
     input.measured = true;
+    add_account(input, series);
     input.observed = series.observed;
     std::string quantiles;
     if (!series.points.empty()) {

@@ -12,6 +12,15 @@ namespace lockstep::lease {
 
 struct Conditions;
 
+/// Like data::Skipped, with the name of the file.
+struct SkippedLines {
+    std::string why;
+    std::uint64_t lines = 0;
+    std::string file;
+    std::uint64_t first_line = 0;
+    bool unreadable = false;
+};
+
 /// What was read from one source, or is assumed about it. For reports.
 struct Input {
     std::string name;   ///< "pauses", "round trips", "outages", ...
@@ -25,6 +34,8 @@ struct Input {
     /// The distribution of the lengths, in ascending order. Points are counted into four buckets
     /// per decade.
     std::vector<data::Bucket> lengths;
+    std::vector<SkippedLines> skipped = {};
+    std::vector<std::string> notes = {};  ///< of the reader
 };
 
 /// Returns one Input for each source that is present.

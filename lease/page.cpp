@@ -1,5 +1,6 @@
 #include "lease/page.hpp"
 
+#include "lease/account.hpp"
 #include "lease/page_style.hpp"
 #include "lease/page_tables.hpp"
 #include "lease/plot.hpp"
@@ -67,10 +68,12 @@ public:
     std::string make() {
         put_head();
         put_answer();
+        if (unreadable_lines(sweep_) > 0) put_account();
         put_plots();
         put_harms();
         put_tables();
         put_inputs();
+        if (unreadable_lines(sweep_) == 0) put_account();
         put_again();
         out_ += "</main>\n</body>\n</html>\n";
         return std::move(out_);
@@ -106,6 +109,7 @@ private:
     }
 
     std::string_view answer_style() const {
+        if (withholds_advice(sweep_)) return "answer bad";
         if (conclusions_.checked && !conclusions_.checked->consistent) return "answer bad";
         if (conclusions_.wants.empty()) return "answer";
         return conclusions_.answer.chosen ? "answer" : "answer open";
@@ -254,6 +258,12 @@ private:
             "Not simulated: holders that pause right after they took over, pauses that the logs do "
             "not show, and queues of waiters. docs/lease-model.md explains the model, each figure, "
             "and how the model was tested.");
+    }
+
+    void put_account() {
+        if (account_lines(sweep_).empty()) return;
+        section("Skipped lines and notes");
+        out_ += account_table(sweep_);
     }
 
     void put_again() {

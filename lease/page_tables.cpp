@@ -1,5 +1,6 @@
 #include "lease/page_tables.hpp"
 
+#include "lease/account.hpp"
 #include "lease/plot_spots.hpp"
 #include "lease/plot_text.hpp"
 #include "text/text.hpp"
@@ -177,6 +178,16 @@ std::string harm_table(const SettingResult& result) {
     }
     return table(head("what", "", "left") + head("length", "") + head("cost the lease", "times") +
                      head("", "share") + head("where", "", "left"),
+                 body);
+}
+
+std::string account_table(const Sweep& sweep) {
+    std::string body;
+    for (const AccountLine& line : account_lines(sweep))
+        body += fmt::format(R"(<tr><th scope="row">{}</th>)", escaped(line.source)) +
+                cell(line.kind, line.kind == "unreadable" ? "left sign no" : "left soft") +
+                cell(line.text, "left wrap") + "</tr>\n";
+    return table(head("source", "", "left") + head("kind", "", "left") + head("what", "", "left"),
                  body);
 }
 

@@ -15,5 +15,7 @@ std::string other_table(const Sweep& sweep, const Conclusions& conclusions);
 /// Shows which events cost leases at this setting, and how often they did.
 std::string harm_table(const SettingResult& result);
 std::string input_table(const Sweep& sweep);
+/// The skipped lines and the notes of all inputs.
+std::string account_table(const Sweep& sweep);
 
 }  // namespace lockstep::lease

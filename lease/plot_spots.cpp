@@ -1,5 +1,6 @@
 #include "lease/plot_spots.hpp"
 
+#include "lease/account.hpp"
 #include "lease/plot_text.hpp"
 #include <fmt/core.h>
 
@@ -24,6 +25,7 @@ std::string_view role_name(Role role) {
 }
 
 std::optional<Pick> pick(const Sweep& sweep, const Conclusions& conclusions) {
+    if (withholds_advice(sweep)) return std::nullopt;
     if (conclusions.checked && !conclusions.checked->consistent) return std::nullopt;
     if (conclusions.wants.empty()) {
         const auto bend = knee(sweep, front(sweep));

@@ -1,3 +1,4 @@
+#include "lease/account.hpp"
 #include "lease/report.hpp"
 #include "lease/statistics.hpp"
 #include <fmt/core.h>
@@ -86,6 +87,14 @@ Json result_json(const SettingResult& result) {
 Json input_json(const Input& input) {
     Json json{{"name", input.name}, {"said", input.said}, {"about", input.about}};
     json["measured"] = input.measured;
+    json["skipped"] = Json::array();
+    for (const SkippedLines& one : input.skipped)
+        json["skipped"].push_back({{"why", one.why},
+                                   {"lines", one.lines},
+                                   {"file", one.file},
+                                   {"first_line", one.first_line},
+                                   {"unreadable", one.unreadable}});
+    json["notes"] = input.notes;
     if (!input.measured) return json;
     json["count"] = input.count;
     json["observed_s"] = in_seconds(input.observed);
@@ -128,7 +137,8 @@ void put_answer(Json& json, const Sweep& sweep, const Conclusions& conclusions) 
         json["wants"].push_back(want);
     }
     json["front"] = front(sweep);
-    if (const auto bend = knee(sweep, front(sweep))) json["knee"] = *bend;
+    if (const auto bend = knee(sweep, front(sweep)); bend && !withholds_advice(sweep))
+        json["knee"] = *bend;
     if (conclusions.answer.chosen) json["chosen"] = *conclusions.answer.chosen;
     if (conclusions.checked)
         json["observed"] = {{"losses", conclusions.observed->losses},
@@ -158,6 +168,8 @@ std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions) {
               {"axes", sweep.axes},
               {"observed_s", in_seconds(sweep.observed)},
               {"crashes_a_month", sweep.crashes_a_month},
+              {"unreadable", unreadable_lines(sweep)},
+              {"skip_unreadable", sweep.skip_unreadable},
               {"inputs", Json::array()}};
     for (const Input& input : sweep.inputs) json["inputs"].push_back(input_json(input));
     json["settings"] = results_json(sweep.results);

@@ -1,5 +1,7 @@
 #include "harness/services.hpp"
 
+#include "input/document.hpp"
+#include "lease/account.hpp"
 #include "lease/identity.hpp"
 #include "lease/report.hpp"
 #include "text/text.hpp"
@@ -10,6 +12,7 @@
 #include <charconv>
 #include <cmath>
 #include <limits>
+#include <tuple>
 #include <utility>
 
 /// Reads what report_json.cpp writes. If a member is missing or has another type, the JSON library
@@ -143,6 +146,11 @@ Input input(const Json& json) {
     made.said = shown(json.at("said"));
     made.about = shown(json.at("about"));
     made.measured = json.at("measured").get<bool>();
+    for (const Json& one : json.value("skipped", Json::array()))
+        made.skipped.push_back({shown(one.at("why")), count_of(one.at("lines")),
+                                shown(one.at("file")), count_of(one.at("first_line")),
+                                one.at("unreadable").get<bool>()});
+    for (const Json& one : json.value("notes", Json::array())) made.notes.push_back(shown(one));
     if (!made.measured) return made;
     made.count = count_of(json.at("count"));
     made.observed = duration(json.at("observed_s"));
@@ -171,6 +179,7 @@ Sweep parsed(const Json& json, std::string& command) {
     sweep.shards = json.at("shards").get<std::uint64_t>();
     sweep.total = json.at("total").get<std::uint64_t>();
     sweep.whole = json.at("whole").get<bool>();
+    sweep.skip_unreadable = json.value("skip_unreadable", false);
     sweep.axes = json.at("axes").get<std::vector<std::string>>();
     sweep.observed = duration(json.at("observed_s"));
     sweep.crashes_a_month = amount(json.at("crashes_a_month"));
@@ -192,6 +201,7 @@ Result<Sweep> read_sweep(const std::string& name, std::string_view json, std::st
                                  harness::program_name(), harness::printable(why)),
                      name, 0, 0};
     };
+    if (const auto error = data::check_json_nesting(json)) return refused(error->message);
     try {
         return parsed(Json::parse(json), command);
     } catch (const Json::exception& e) {
@@ -231,6 +241,14 @@ Result<Sweep> merge(std::vector<Sweep> shards) {
         std::ranges::move(part.marked, std::back_inserter(whole.marked));
         if (part.now) whole.now = std::move(part.now);
         whole.whole = whole.whole && part.whole;
+        // Parts of earlier releases do not say what was skipped. Keep the fullest account.
+        const auto told = [](const Sweep& sweep) {
+            return std::tuple{withholds_advice(sweep), unreadable_lines(sweep),
+                              account_lines(sweep).size()};
+        };
+        if (told(part) <= told(whole)) continue;
+        whole.inputs = std::move(part.inputs);
+        whole.skip_unreadable = part.skip_unreadable;
     }
     for (std::uint64_t i = 0; i < count; ++i)
         if (!there[i]) return refused(fmt::format("part {}/{} is missing", i + 1, count));
