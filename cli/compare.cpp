@@ -13,6 +13,7 @@
 #include "compare/stories.hpp"
 #include "compare/table_text.hpp"
 #include "compare/verdict.hpp"
+#include "text/paths.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -80,7 +81,7 @@ std::string command_text(const CompareArguments& arguments) {
     for (const std::string& service : arguments.services)
         text += " " + harness::shell_word(service);
     for (const std::string& fault : arguments.faults)
-        text += " --faults " + harness::shell_word(fault);
+        text += " --faults " + harness::shell_path(fault);
     text += fmt::format(" --seeds {}", arguments.seeds);
     if (arguments.first_seed != 1) text += fmt::format(" --first-seed {}", arguments.first_seed);
     if (!arguments.lease.empty()) text += " --lease " + harness::shell_word(arguments.lease);
@@ -108,7 +109,7 @@ std::vector<std::string> stories_beside(const CompareArguments& arguments,
                                [&](const harness::ExploreProgress& p) { progress.show(p); });
     progress.finish();
     for (std::string& link : links)
-        if (!link.empty()) link = (folder.filename() / link).string();
+        if (!link.empty()) link = harness::link_target((folder.filename() / link).string());
     return links;
 }
 

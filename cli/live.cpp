@@ -4,6 +4,7 @@
 #include "harness/stop_signals.hpp"
 
 #include "history/timeline.hpp"
+#include "text/paths.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -63,8 +64,9 @@ Result<std::string> new_live_history(const std::string& name) {
 std::string write_live_page(const live::TestResult& result) {
     std::FILE* const file = std::fopen(result.history.c_str(), "re");
     if (file == nullptr) return "";
-    const auto page = history::timeline_page({{::fileno(file), result.history}}, result.report,
-                                             "lockstep check " + result.history);
+    const auto page =
+        history::timeline_page({{::fileno(file), result.history}}, result.report,
+                               "lockstep check " + harness::shell_path(result.history));
     std::fclose(file);
     const std::string path = std::filesystem::path(result.history).replace_extension("html");
     if (!page || !(std::ofstream(path) << page.value()).flush()) return "";
@@ -302,7 +304,8 @@ void print_models(const live::Score& real, const std::string& version, const Liv
                            score.runs());
     };
     table.row({{"all held"}, {""}, {held(real)}, {held(model.score)}});
-    fmt::print("{}\nThe model: lockstep run {}\n", table.text({}, ""), model.scenario);
+    fmt::print("{}\nThe model: lockstep run {}\n", table.text({}, ""),
+               harness::shell_path(model.scenario));
 }
 
 /// Returns where to write the history of a run.

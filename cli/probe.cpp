@@ -5,6 +5,7 @@
 #include "harness/stop_signals.hpp"
 
 #include "lease/logs/probe_text.hpp"
+#include "text/paths.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -260,7 +261,8 @@ ExitCode probe(const ProbeArguments& arguments) {
         fmt::print(stderr, "; {} connections, {} lost", harness::grouped(counts.trips),
                    harness::grouped(counts.lost));
     if (arguments.out != "-")
-        fmt::print(stderr, "\nnext: {} data {}", harness::program_name(), arguments.out);
+        fmt::print(stderr, "\nnext: {} data {}", harness::program_name(),
+                   harness::shell_path(arguments.out));
     fmt::print(stderr, "\n");
     return ExitCode::AsExpected;
 }

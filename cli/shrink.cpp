@@ -8,6 +8,7 @@
 
 #include "gate/shrunk_failure.hpp"
 #include "repro/cause_finder.hpp"
+#include "text/paths.hpp"
 #include <fmt/core.h>
 
 #include <cstdio>
@@ -73,7 +74,7 @@ ExitCode shrink(const ShrinkArguments& arguments) {
             fmt::format("{} with seed {} does not {}; `{} explore {}` looks for a seed that does",
                         harness::printable(arguments.scenario), arguments.seed,
                         arguments.property.empty() ? "fail" : "violate " + arguments.property,
-                        harness::program_name(), harness::printable(arguments.scenario)),
+                        harness::program_name(), harness::shell_path(arguments.scenario)),
             {}});
 
     if (why->property)

@@ -8,6 +8,7 @@
 #include "compare/row_facts.hpp"
 #include "compare/verdict.hpp"
 #include "text/markdown.hpp"
+#include "text/paths.hpp"
 #include <fmt/core.h>
 
 #include <string_view>
@@ -16,13 +17,16 @@
 namespace lockstep::compare {
 namespace {
 
+using harness::markdown_code;
+using harness::markdown_escaped;
 using harness::markdown_head;
 using harness::markdown_row;
 
 /// "[redis](#redis) `appendfsync=always`"
 std::string name_of(const Row& row) {
-    std::string name = fmt::format("[{0}](#{0})", row.service);
-    for (const std::string& change : row.changes) name += fmt::format(" `{}`", change);
+    std::string name =
+        fmt::format("[{}](#{})", markdown_escaped(row.service), harness::link_target(row.service));
+    for (const std::string& change : row.changes) name += " " + markdown_code(change);
     return name;
 }
 
@@ -35,12 +39,12 @@ std::string cell_of(const Trial& trial) {
 std::string overview(const Comparison& comparison) {
     std::vector<std::string> heads{"service", "client", "lease", "wait after a crash",
                                    "fencing token"};
-    for (const Column& column : comparison.columns) heads.push_back(column.title);
+    for (const Column& column : comparison.columns) heads.push_back(markdown_escaped(column.title));
     std::string out = markdown_head(heads);
     for (std::size_t r = 0; r < comparison.rows.size(); ++r) {
         const RowFacts facts = facts_of(comparison, r);
-        std::vector<std::string> cells{name_of(comparison.rows[r]), facts.client, facts.lease,
-                                       facts.wait, facts.token};
+        std::vector<std::string> cells{name_of(comparison.rows[r]), markdown_escaped(facts.client),
+                                       facts.lease, facts.wait, markdown_escaped(facts.token)};
         for (std::size_t c = 0; c < comparison.columns.size(); ++c)
             cells.push_back(cell_of(comparison.trial(r, c)));
         out += markdown_row(cells);
@@ -55,7 +59,8 @@ std::string overview(const Comparison& comparison) {
 std::string trouble_list(const Comparison& comparison) {
     std::string out = "\n## Kinds of trouble\n\n" + markdown_head({"trouble", "what happens"});
     for (const Column& column : comparison.columns)
-        out += markdown_row({column.title, first_paragraph(column.story)});
+        out += markdown_row(
+            {markdown_escaped(column.title), markdown_escaped(first_paragraph(column.story))});
     return out;
 }
 
@@ -74,18 +79,19 @@ std::string costs(const Comparison& comparison) {
 }
 
 std::string finding_text(const Comparison& comparison, const Finding& finding) {
-    std::string out = fmt::format("\n### {}: {}\n\n", comparison.rows[finding.rows.front()].service,
-                                  comparison.columns[finding.column].title);
+    std::string out = fmt::format("\n### {}: {}\n\n",
+                                  markdown_escaped(comparison.rows[finding.rows.front()].service),
+                                  markdown_escaped(comparison.columns[finding.column].title));
     for (const std::size_t row : finding.rows) {
         const std::string name = row_name(comparison.rows[row]);
         out += fmt::format("* {}: {}\n",
-                           comparison.rows[row].changes.empty() ? name : "`" + name + "`",
-                           verdict_of(comparison.trial(row, finding.column)));
+                           comparison.rows[row].changes.empty() ? name : markdown_code(name),
+                           markdown_escaped(verdict_of(comparison.trial(row, finding.column))));
     }
     const std::size_t first = finding.rows.front();
     const std::string proof = proof_of(comparison, comparison.trial(first, finding.column));
-    out += "\n" + comparison.trial(first, finding.column).why + "\n";
-    if (!proof.empty()) out += "\n" + proof + "\n";
+    out += "\n" + markdown_escaped(comparison.trial(first, finding.column).why) + "\n";
+    if (!proof.empty()) out += "\n" + markdown_escaped(proof) + "\n";
     return out + "\n    " + command_of(comparison, first, finding.column) + "\n";
 }
 
@@ -93,12 +99,13 @@ std::string finding_text(const Comparison& comparison, const Finding& finding) {
 
 std::string markdown_text(const Comparison& comparison, const std::string& command) {
     std::string out = fmt::format("# Which lock survives what\n\n{}\n\n    {}\n\n",
-                                  introduction(comparison), command);
+                                  markdown_escaped(introduction(comparison)), command);
     out += overview(comparison) + trouble_list(comparison);
     if (comparison.with_costs()) out += costs(comparison);
     for (const Chapter& chapter : chapters_of(comparison)) {
         const std::string& service = comparison.rows[chapter.rows.front()].service;
-        out += fmt::format("\n## {}\n\n{}.\n", service, harness::find_service(service)->face.about);
+        out += fmt::format("\n## {}\n\n{}.\n", markdown_escaped(service),
+                           markdown_escaped(harness::find_service(service)->face.about));
         for (const Finding& finding : chapter.findings) out += finding_text(comparison, finding);
     }
     return out;

@@ -5,6 +5,7 @@
 #include "scenarios/scenario_toml.hpp"
 
 #include "gate/shrunk_failure.hpp"
+#include "text/paths.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -34,7 +35,7 @@ GateRegression regression_of(const RegressionFile& file) {
     one.file = file.path;
     one.scenario = file.repro.scenario.name;
     one.was = file.repro.fingerprint;
-    one.again = fmt::format("{} replay {}", program_name(), shell_word(file.path));
+    one.again = fmt::format("{} replay {}", shell_word(program_name()), shell_path(file.path));
     return one;
 }
 

@@ -1,4 +1,9 @@
+#include "harness/services.hpp"
+
 #include "gate/gate.hpp"
+#include "text/html.hpp"
+#include "text/markdown.hpp"
+#include "text/paths.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -6,29 +11,6 @@
 
 namespace lockstep::harness {
 namespace {
-
-/// Escapes text for a cell of a Markdown table. Evidence may contain any characters.
-std::string cell(std::string_view text) {
-    std::string out;
-    for (const char c : printable(text)) {
-        if (c == '<') {
-            out += "&lt;";
-            continue;
-        }
-        if (std::string_view("\\`*_{}[]#|>~").find(c) != std::string_view::npos) out += '\\';
-        out += c;
-    }
-    return out;
-}
-
-/// Formats text as inline code. Replaces backticks, because a backtick would end the code.
-std::string code(std::string_view text) {
-    std::string out = printable(text);
-    std::replace(out.begin(), out.end(), '`', '\'');
-    std::string escaped;
-    for (const char c : out) escaped += c == '|' ? std::string("\\|") : std::string(1, c);
-    return "`" + escaped + "`";
-}
 
 const char* headline(ExitCode code) {
     switch (code) {
@@ -44,7 +26,7 @@ const char* headline(ExitCode code) {
 }
 
 /// Escapes a value for a GitHub workflow command, as GitHub's documentation requires.
-std::string escaped(std::string_view text, bool property) {
+std::string workflow_value(std::string_view text, bool property) {
     std::string out;
     for (const char c : text) {
         if (c == '%')
@@ -66,8 +48,8 @@ std::string escaped(std::string_view text, bool property) {
 std::string annotation(bool error, const std::string& title, const std::string& text,
                        const std::string& file = "") {
     return fmt::format("::{} {}title={}::{}\n", error ? "error" : "warning",
-                       file.empty() ? "" : "file=" + escaped(file, true) + ",",
-                       escaped(title, true), escaped(text, false));
+                       file.empty() ? "" : "file=" + workflow_value(file, true) + ",",
+                       workflow_value(title, true), workflow_value(text, false));
 }
 
 std::string failures_table(const GateReport& report) {
@@ -76,31 +58,26 @@ std::string failures_table(const GateReport& report) {
         "\n### Failures\n\n| | scenario | seed | runs | why | evidence | |\n"
         "|---|---|---|---|---|---|---|\n";
     for (const GateFailure& one : report.failures) {
-        std::string note = one.known.empty() ? "" : cell(one.known);
-        if (!one.also.empty()) note += (note.empty() ? "" : "; ") + cell("also " + also_text(one));
+        std::string note = one.known.empty() ? "" : markdown_escaped(one.known);
+        if (!one.also.empty())
+            note += (note.empty() ? "" : "; ") + markdown_escaped("also " + also_text(one));
         if (const auto words = baseline_words(one.baseline); !words.empty())
-            note += (note.empty() ? "" : "; ") + cell(words);
-        out += fmt::format(
-            "| {} | {} | {} ({}) | {} of {} | {} | {} | {} |\n", to_string(one.standing),
-            cell(report.all.tallies[one.subject].scenario()), one.seed, to_string(one.stage),
-            one.runs, one.of_runs, code(to_string(one.why)), cell(one.evidence), note);
+            note += (note.empty() ? "" : "; ") + markdown_escaped(words);
+        out +=
+            markdown_row({std::string(to_string(one.standing)),
+                          markdown_escaped(report.all.tallies[one.subject].scenario()),
+                          fmt::format("{} ({})", one.seed, to_string(one.stage)),
+                          fmt::format("{} of {}", one.runs, one.of_runs),
+                          markdown_code(to_string(one.why)), markdown_escaped(one.evidence), note});
     }
     for (const GateFailure& one : report.failures) {
         out += fmt::format("\n    {}\n", printable(one.again));
         if (!one.repro.empty())
-            out += fmt::format("    lockstep replay {}\n", printable(one.repro));
+            out += fmt::format("    {} replay {}\n", shell_word(program_name()),
+                               shell_path(one.repro));
         if (one.report.empty()) continue;
-        out +=
-            fmt::format("\n<details><summary>{}</summary>\n\n~~~text\n", cell(to_string(one.why)));
-        std::size_t begin = 0;
-        while (begin < one.report.size()) {
-            const std::size_t end = std::min(one.report.find('\n', begin), one.report.size());
-            std::string line = printable(std::string_view(one.report).substr(begin, end - begin));
-            if (line.starts_with("~~~")) line.insert(0, " ");
-            out += line + "\n";
-            begin = end + 1;
-        }
-        out += "~~~\n\n</details>\n";
+        out += fmt::format("\n<details><summary>{}</summary>\n\n{}\n</details>\n",
+                           escaped(to_string(one.why)), markdown_block(one.report));
     }
     return out;
 }
@@ -109,8 +86,8 @@ std::string regressions_table(const GateReport& report) {
     std::string rows;
     for (const GateRegression& one : report.regressions) {
         if (one.result == GateRegression::Result::Held) continue;
-        rows += fmt::format("| {} | {} | {} |\n", code(one.file), to_string(one.result),
-                            code(to_string(one.was)));
+        rows += markdown_row({markdown_code(one.file), std::string(to_string(one.result)),
+                              markdown_code(to_string(one.was))});
     }
     return rows.empty() ? "" : "\n### Regressions\n\n| file | now | was |\n|---|---|---|\n" + rows;
 }
@@ -118,7 +95,7 @@ std::string regressions_table(const GateReport& report) {
 std::string list(const char* title, const std::vector<std::string>& lines) {
     if (lines.empty()) return "";
     std::string out = fmt::format("\n### {}\n\n", title);
-    for (const auto& line : lines) out += "- " + cell(line) + "\n";
+    for (const auto& line : lines) out += "- " + markdown_escaped(line) + "\n";
     return out;
 }
 
@@ -138,8 +115,8 @@ std::string gate_markdown(const GateReport& report) {
     out += fmt::format("| fresh seeds from {} | {} | {} |\n", report.fresh_from,
                        grouped(fresh.runs), grouped(fresh.failed));
     out += fmt::format("\nBase {}. Repeated {} of {} sampled runs; {} had another result.\n",
-                       code(report.base), grouped(report.ran_twice), grouped(report.sampled),
-                       report.differing.size());
+                       markdown_code(report.base), grouped(report.ran_twice),
+                       grouped(report.sampled), report.differing.size());
     out += failures_table(report) + regressions_table(report);
     out += list("Undecided", too_little(report));
     return out + list("Inconclusive", gate_doubts(report));

@@ -3,6 +3,7 @@
 #include "core/base/joined.hpp"
 #include "harness/services.hpp"
 
+#include "text/paths.hpp"
 #include <fmt/core.h>
 
 #include <filesystem>
@@ -127,7 +128,7 @@ void tell_where(FailureFacts& facts, const std::string& path, std::uint64_t seed
     std::error_code code;
     const bool without_config = fs::exists(settings_file, code);
     facts.look = repeat_command({path, {}, without_config}, seed) + " --html why.html";
-    facts.keep = fmt::format("{} accept {}", program_name(), shell_word(path));
+    facts.keep = fmt::format("{} accept {}", shell_word(program_name()), shell_path(path));
 }
 
 }  // namespace lockstep::harness

@@ -6,6 +6,7 @@
 #include "harness/services.hpp"
 #include "harness/summary.hpp"
 
+#include "text/paths.hpp"
 #include <fmt/core.h>
 
 #include <cerrno>
@@ -157,17 +158,13 @@ bool StoredResults::replay(std::size_t subject,
 }
 
 std::string StoredResults::command_that_finishes() const {
-    std::string command = program_name() + " explore";
-    const auto quoted = [](const std::string& word) {
-        return word.find_first_of(" '\"$\\*?;&|<>()") == std::string::npos ? word
-                                                                           : "'" + word + "'";
-    };
+    std::string command = shell_word(program_name()) + " explore";
     if (!about_.whole_catalogue)
-        for (const auto& repeat : about_.repeats) command += " " + quoted(repeat.scenario);
+        for (const auto& repeat : about_.repeats) command += " " + shell_path(repeat.scenario);
     if (identity_.first_seed != 1) command += fmt::format(" --first-seed {}", identity_.first_seed);
     command += fmt::format(" --seeds {}", identity_.seeds);
     if (!about_.repeats.empty())
-        for (const auto& set : about_.repeats.front().sets) command += " --set " + quoted(set);
+        for (const auto& set : about_.repeats.front().sets) command += " --set " + shell_word(set);
     // --out named the parent folder: each shard has its own folder inside it.
     std::filesystem::path out = directory_;
     if (!out.has_filename()) out = out.parent_path();
@@ -175,7 +172,7 @@ std::string StoredResults::command_that_finishes() const {
         command += " --shard " + to_string(*identity_.shard);
         if (out.filename() == folder_of(*identity_.shard)) out = out.parent_path();
     }
-    return command + " --out " + quoted(out.empty() ? "." : out.string());
+    return command + " --out " + shell_path(out.empty() ? "." : out.string());
 }
 
 }  // namespace lockstep::harness

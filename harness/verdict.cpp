@@ -4,6 +4,7 @@
 #include "harness/exercise.hpp"
 #include "harness/services.hpp"
 
+#include "text/paths.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -124,10 +125,8 @@ std::string not_reached_text(const Outcome& outcome, const Demands& demands, con
 }  // namespace
 
 std::string repeat_command(const Repeat& repeat, std::uint64_t seed) {
-    // The program would read a file name that begins with - as an option.
-    const std::string path = (repeat.scenario.starts_with('-') ? "./" : "") + repeat.scenario;
-    std::string out =
-        fmt::format("{} run {} --seed {}", shell_word(program_name()), shell_word(path), seed);
+    std::string out = fmt::format("{} run {} --seed {}", shell_word(program_name()),
+                                  shell_path(repeat.scenario), seed);
     for (const auto& set : repeat.sets) out += " --set " + shell_word(set);
     if (!repeat.until.empty()) out += " --until " + shell_word(repeat.until);
     if (repeat.without_config) out += " --no-config";
