@@ -1,5 +1,6 @@
 #include "lease/logs/combine.hpp"
 
+#include "lease/logs/format.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -24,6 +25,20 @@ struct Group {
     std::string_view format;
     std::vector<Part> parts;
 };
+
+/// A file without a measurement shows that none occurred in its time.
+void count_quiet_files(std::vector<FileFound>& files) {
+    for (FileFound& quiet : files) {
+        const TimeAxis& axis = quiet.sink.time_axis();
+        if (!quiet.sink.empty() || axis.empty() || quiet.sink.refused()) continue;
+        const auto other = std::ranges::find_if(files, [&](const FileFound& file) {
+            return !file.sink.empty() && file.format == quiet.format &&
+                   file.process == quiet.process &&
+                   file.sink.time_axis().is_wall() == axis.is_wall();
+        });
+        if (other != files.end()) quiet.sink.looked_for(other->sink.all().front().measure);
+    }
+}
 
 std::vector<Group> groups_of(std::vector<FileFound>& files) {
     std::vector<Group> groups;
@@ -52,7 +67,7 @@ Duration looked(const FileFound& file) {
 void note_seam(const Part& before, const Part& after, Series& series) {
     const TimeAxis& earlier = before.file->sink.time_axis();
     const TimeAxis& later = after.file->sink.time_axis();
-    if (!earlier.is_wall() || !later.is_wall()) return;
+    if (!earlier.is_wall() || !later.is_wall() || before.file->name == after.file->name) return;
     const Duration gap = later.first() - earlier.last();
     if (gap < seconds(-1))
         series.notes.push_back(fmt::format(
@@ -119,25 +134,69 @@ void place(Part part, std::uint32_t index, Duration by, bool keep_points, Summar
     buckets.insert(buckets.end(), found.buckets.begin(), found.buckets.end());
 }
 
-Summary combined(const Group& group, bool keep_points) {
+/// Returns the position of the file in the series, and adds the file if it is new.
+std::uint32_t file_index(const std::string& name, Series& series) {
+    auto known = std::ranges::find(series.files, name);
+    if (known == series.files.end()) known = series.files.insert(known, name);
+    return static_cast<std::uint32_t>(known - series.files.begin());
+}
+
+/// True if another file goes on where this one ends.
+bool is_continued(const FileFound& file, const Group& group) {
+    return std::ranges::any_of(group.parts, [&](const Part& part) {
+        const Duration gap = part.file->sink.time_axis().first() - file.sink.time_axis().last();
+        const Duration beyond = part.file->sink.time_axis().last() - file.sink.time_axis().last();
+        return part.file->process == file.process && gap < seconds(1) && beyond.ns > 0;
+    });
+}
+
+/// Adds the files of the series, with their skipped lines and notes. Parts without a measurement
+/// belong to each series of their format or their file.
+void add_account(const Group& group, const std::vector<FileFound>& files, Series& series) {
+    std::vector<const FileFound*> own;
+    for (const FileFound& file : files) {
+        const bool belongs =
+            std::ranges::any_of(group.parts,
+                                [&](const Part& part) { return part.file == &file; }) ||
+            (file.sink.empty() && std::ranges::any_of(files, [&](const FileFound& other) {
+                 return other.format == group.format && other.name == file.name;
+             }));
+        if (!belongs) continue;
+        own.push_back(&file);
+        file_index(file.name, series);
+    }
+    for (const FileFound* file : own) {
+        for (Skipped skipped : file->sink.skipped()) {
+            if (skipped.why == pause_at_end_of_file && is_continued(*file, group)) continue;
+            skipped.file = file_index(file->name, series);
+            series.skipped.push_back(std::move(skipped));
+        }
+        std::vector<std::string> notes = file->sink.notes();
+        if (const auto& error = file->sink.refused()) notes.push_back(error->message);
+        const auto processes = std::ranges::count_if(
+            group.parts, [&](const Part& part) { return part.file->name == file->name; });
+        if (processes > 1)
+            notes.push_back(fmt::format(
+                "the lines are from {} processes, which count one after the other", processes));
+        for (std::string& note : notes) {
+            if (series.files.size() > 1) note.insert(0, file->name + ": ");
+            if (std::ranges::count(series.notes, note) == 0) series.notes.push_back(note);
+        }
+    }
+}
+
+Summary combined(const Group& group, const std::vector<FileFound>& files, bool keep_points) {
     Summary summary;
     Series& series = summary.series;
     series.measure = group.measure;
     series.format = std::string(group.format);
     series.timed = true;
+    add_account(group, files, series);
     bool known = true;
     for (const Part& part : group.parts) {
-        const auto index = static_cast<std::uint32_t>(series.files.size());
-        series.files.push_back(part.file->name);
         series.timed = series.timed && part.found->timed;
         series.none_below = std::max(series.none_below, part.found->none_below);
-        known = known && looked(*part.file).ns > 0;
-        for (Skipped skipped : part.file->sink.skipped()) {
-            skipped.file = index;
-            series.skipped.push_back(std::move(skipped));
-        }
-        for (const auto& note : part.file->sink.notes())
-            series.notes.push_back(group.parts.size() == 1 ? note : part.file->name + ": " + note);
+        known = known && (looked(*part.file).ns > 0 || !part.file->sink.time_axis().empty());
     }
     const auto order = order_of(group);
     Duration cursor;
@@ -145,7 +204,7 @@ Summary combined(const Group& group, bool keep_points) {
         const Part& part = group.parts[order[i]];
         const TimeAxis& axis = part.file->sink.time_axis();
         const Duration by = cursor - axis.first();
-        place(part, static_cast<std::uint32_t>(order[i]), by, keep_points, summary);
+        place(part, file_index(part.file->name, series), by, keep_points, summary);
         if (series.timed)
             for (const Piece& piece : axis.pieces())
                 series.pieces.push_back({piece.at + by, piece.wall});
@@ -166,8 +225,9 @@ Summary combined(const Group& group, bool keep_points) {
 }  // namespace
 
 std::vector<Summary> combine(std::vector<FileFound>& files, bool keep_points) {
+    count_quiet_files(files);
     std::vector<Summary> all;
-    for (const Group& group : groups_of(files)) all.push_back(combined(group, keep_points));
+    for (const Group& group : groups_of(files)) all.push_back(combined(group, files, keep_points));
     return all;
 }
 

@@ -9,11 +9,12 @@
 
 namespace lockstep::data {
 
-/// What was found in one file.
+/// What was found in one file about one process. An empty sink still has skipped lines and notes.
 struct FileFound {
     std::string name;
     std::string_view format;
     Sink sink;
+    std::string process = {};  ///< the container or worker, if the lines name one
 };
 
 /// Joins the files into series. If `keep_points` is false, the series have no points, and the

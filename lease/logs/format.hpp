@@ -23,6 +23,22 @@ public:
     virtual Line line(std::string_view text, Sink& sink) = 0;
     /// Called after the last line.
     virtual void finish(Sink& sink) { static_cast<void>(sink); }
+
+    /// Sets the time that a container runtime or a system log wrote before the next line. A time
+    /// without a year is given as an uptime.
+    void set_received(const Stamp& time) { received_ = time; }
+
+protected:
+    const Stamp& received() const { return received_; }
+    /// Stamps the line with its own times. The received time stands in for those that it lacks.
+    void stamp_line(Stamp own, Sink& sink) const {
+        if (!own.wall && !own.up) own = received_;
+        if (!own.wall) own.wall = received_.wall;
+        if (own.wall || own.up) sink.stamp(own);
+    }
+
+private:
+    Stamp received_;
 };
 
 struct FormatEntry {
@@ -40,16 +56,31 @@ struct FormatEntry {
 /// The text before the length of a stop in the logs of every JDK.
 inline constexpr std::string_view jdk_stopped = "application threads were stopped: ";
 
+/// Follows the name of a collector whose log has no pauses. Another file of the set may have them.
+inline constexpr std::string_view jdk_lacks_pauses =
+    " stops the program too, but this log does not contain its pauses; run Java with "
+    "-Xlog:safepoint";
+
+/// Why a line is unreadable, unless the next file of a rotated set goes on with the pause.
+inline constexpr std::string_view pause_at_end_of_file =
+    "full collections that have no end in their file";
+
+/// Returns the process and worker that wrote a line of Node's --trace-gc, or an empty text.
+std::string_view node_isolate(std::string_view line);
+
 /// All formats, in the order in which they are tried.
 std::span<const FormatEntry* const> all_formats();
 
 extern const FormatEntry jdk_unified_format;
 extern const FormatEntry jdk8_format;
+extern const FormatEntry openj9_format;
+extern const FormatEntry node_format;
 extern const FormatEntry go_gctrace_format;
 extern const FormatEntry ping_format;
 extern const FormatEntry hdr_log_format;
 extern const FormatEntry hdr_percentiles_format;
 extern const FormatEntry prometheus_format;
+extern const FormatEntry prometheus_range_format;
 extern const FormatEntry fio_format;
 extern const FormatEntry etcd_format;
 extern const FormatEntry throttle_format;

@@ -1,5 +1,6 @@
 // The JSON log lines of etcd that report a slow disk.
 #include "lease/logs/format.hpp"
+#include "lease/logs/line_search.hpp"
 
 namespace lockstep::data {
 namespace {
@@ -13,7 +14,9 @@ std::optional<std::string_view> member(std::string_view text, std::string_view n
         if (at == std::string_view::npos) return std::nullopt;
         from = at + name.size();
         std::string_view rest = text.substr(from);
-        if (at == 0 || text[at - 1] != '"' || !take(rest, "\":\"")) continue;
+        if (at == 0 || text[at - 1] != '"' || !take(rest, "\":")) continue;
+        rest = trimmed(rest);
+        if (!take(rest, "\"")) continue;
         const std::size_t end = rest.find('"');
         if (end == std::string_view::npos) return std::nullopt;
         return rest.substr(0, end);
@@ -21,9 +24,7 @@ std::optional<std::string_view> member(std::string_view text, std::string_view n
 }
 
 bool is_etcd(std::string_view line) {
-    return line.find("{\"level\":\"") != std::string_view::npos &&
-           line.find("\"caller\":\"") != std::string_view::npos &&
-           line.find("\"msg\":\"") != std::string_view::npos;
+    return member(line, "level") && member(line, "caller") && member(line, "msg");
 }
 
 class Etcd final : public Format {
@@ -31,13 +32,14 @@ public:
     explicit Etcd(Measure measure) : measure_(measure) {}
 
     Line line(std::string_view text, Sink& sink) override {
-        if (!is_etcd(text)) return Line::Foreign;
+        const bool slow = mentions_any(text, {"slow fdatasync", "slow fsync"});
+        if (!slow && !is_etcd(text)) return Line::Foreign;
         if (const auto ts = member(text, "ts")) {
             std::string_view rest = *ts;
             if (const auto wall = take_wall_time(rest)) sink.stamp({wall, std::nullopt});
         }
         const auto message = member(text, "msg").value_or("");
-        if (message != "slow fdatasync" && message != "slow fsync") {
+        if (!slow) {
             if (message.find("took too long") != std::string_view::npos)
                 sink.skip("slow requests, which are not disk syncs");
             else
@@ -48,7 +50,7 @@ public:
         std::string_view rest = took.value_or("");
         const auto length = take_span(rest);
         if (!length || !rest.empty()) {
-            sink.skip("incomplete lines about slow syncs");
+            sink.unreadable("incomplete lines about slow syncs");
             return Line::Ours;
         }
         sink.ended(measure_, *length);
@@ -62,7 +64,7 @@ private:
 };
 
 bool is_etcd_line(std::string_view line) {
-    return is_etcd(line) && line.find("\"msg\":\"slow f") != std::string_view::npos;
+    return mentions_any(line, {"\"slow fdatasync\"", "\"slow fsync\""}) && is_etcd(line);
 }
 
 }  // namespace

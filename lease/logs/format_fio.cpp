@@ -64,6 +64,8 @@ public:
         if (!all_.empty() && looked_.ns > 0) sink.looked(looked_);
         for (const auto& bucket : all_)
             sink.bucket(measure_, bucket.above, bucket.up_to, bucket.count);
+        if (!all_.empty() && !found_.empty())
+            sink.unreadable("jobs without the number of their syncs");
         if (all_.empty() && !found_.empty())
             sink.refuse(
                 "the number of syncs is missing; expected a line 'issued rwts: total=...' after "
@@ -90,8 +92,10 @@ private:
             text = trimmed(text);
             take(text, ",");
             text = trimmed(text);
+            if (text.empty()) return;
             const auto share = take_decimal(text, false);
-            if (!share || !take(text, "th=[")) return;
+            if (!share || !take(text, "th=["))
+                return sink.unreadable("incomplete lines about percentiles");
             text = trimmed(text);
             const auto value = take_decimal(text, false);
             text = trimmed(text);

@@ -1,5 +1,6 @@
 // The output of a Go program that runs with GODEBUG=gctrace=1.
 #include "lease/logs/format.hpp"
+#include "lease/logs/line_search.hpp"
 
 namespace lockstep::data {
 namespace {
@@ -18,19 +19,16 @@ std::optional<Head> take_head(std::string_view& text) {
     return Head{scaled(*at, ns_per_s)};
 }
 
-/// Removes what a container's log puts before each line: "2026-03-01T12:00:00.123456789Z ", and the
-/// name of the stream from which the line comes.
-std::optional<WallTime> take_prefix(std::string_view& text) {
-    std::string_view rest = text;
-    const auto wall = take_wall_time(rest);
-    if (!wall || !rest.starts_with(' ')) return std::nullopt;
-    rest = trimmed(rest);
-    if (take(rest, "stdout ") || take(rest, "stderr ")) {
-        take(rest, "F ");
-        take(rest, "P ");
+/// Like take_head(), but the program's own output may stand before the head.
+std::optional<Head> find_head(std::string_view& text) {
+    for (std::size_t at = text.find("gc "); at < text.size(); at = text.find("gc ", at + 1)) {
+        std::string_view rest = text.substr(at);
+        if (const auto head = take_head(rest)) {
+            text = rest;
+            return head;
+        }
     }
-    text = rest;
-    return wall;
+    return std::nullopt;
 }
 
 class GoGctrace final : public Format {
@@ -38,40 +36,21 @@ public:
     explicit GoGctrace(Measure measure) : measure_(measure) {}
 
     Line line(std::string_view text, Sink& sink) override {
-        const auto wall = take_prefix(text);
         if (text.starts_with("scvg") || text.starts_with("pacer: ") ||
             text.starts_with("gc forced") || text.starts_with("GC forced"))
             return Line::Ours;
         std::string_view rest = text;
-        const auto head = take_head(rest);
+        auto head = find_head(rest);
         if (!head) {
-            if (!text.starts_with("gc ") || text.find('@') == std::string_view::npos)
+            if (!(text.starts_with("gc ") && mentions(text, " @")) &&
+                !mentions(text, " ms clock, "))
                 return Line::Foreign;
-            sink.skip("incomplete lines about collections");
+            sink.unreadable("incomplete lines about collections");
             return Line::Ours;
         }
-        sink.stamp({wall, head->at});
-        // Sweep termination + concurrent marking + mark termination.
-        std::vector<Decimal>& parts = parts_;
-        parts.clear();
-        do {
-            const auto part = take_decimal(rest, false);
-            if (!part) break;
-            parts.push_back(*part);
-        } while (take(rest, "+"));
-        if (!rest.starts_with(" ms clock")) {
-            sink.skip("incomplete lines about collections");
-        } else if (parts.size() != 3) {
-            sink.skip("collections without three phases, as in Go before 1.6");
-        } else {
-            const Duration first = scaled(parts.front(), ns_per_ms);
-            const Duration last = scaled(parts.back(), ns_per_ms);
-            if (first.ns < 0 || last.ns < 0)
-                sink.refuse("a phase of a collection has a negative length");
-            else
-                sink.began(measure_, first > Sink::longest_length || last > Sink::longest_length
-                                         ? Duration::max()
-                                         : first + last);
+        for (; head; head = find_head(rest)) {
+            stamp_line({std::nullopt, head->at}, sink);
+            phases(rest, sink);
         }
         return Line::Ours;
     }
@@ -84,13 +63,37 @@ public:
     }
 
 private:
+    void phases(std::string_view rest, Sink& sink) {
+        // Sweep termination + concurrent marking + mark termination.
+        std::vector<Decimal>& parts = parts_;
+        parts.clear();
+        do {
+            const auto part = take_decimal(rest, false);
+            if (!part) break;
+            parts.push_back(*part);
+        } while (take(rest, "+"));
+        if (!rest.starts_with(" ms clock")) {
+            sink.unreadable("incomplete lines about collections");
+        } else if (parts.size() != 3) {
+            sink.unreadable("collections without three phases, as in Go before 1.6");
+        } else {
+            const Duration first = scaled(parts.front(), ns_per_ms);
+            const Duration last = scaled(parts.back(), ns_per_ms);
+            if (first.ns < 0 || last.ns < 0)
+                sink.refuse("a phase of a collection has a negative length");
+            else
+                sink.began(measure_, first > Sink::longest_length || last > Sink::longest_length
+                                         ? Duration::max()
+                                         : first + last);
+        }
+    }
+
     Measure measure_;
     std::vector<Decimal> parts_;
 };
 
 bool is_go_gctrace_line(std::string_view line) {
-    take_prefix(line);
-    return take_head(line).has_value();
+    return find_head(line).has_value();
 }
 
 }  // namespace

@@ -42,7 +42,7 @@ public:
         std::string_view rest = text;
         if (take(rest, "Tag=")) {
             const std::size_t comma = rest.find(',');
-            if (comma == std::string_view::npos) return Line::Foreign;
+            if (comma == std::string_view::npos) return damaged(text, sink);
             if (tag_ && *tag_ != rest.substr(0, comma)) {
                 sink.skip("intervals with a different tag than the first interval");
                 return Line::Ours;
@@ -51,12 +51,12 @@ public:
             rest.remove_prefix(comma + 1);
         }
         const auto start = take_decimal(rest, false);
-        if (!start || !take(rest, ",")) return Line::Foreign;
+        if (!start || !take(rest, ",")) return damaged(text, sink);
         const auto length = take_decimal(rest, false);
-        if (!length || !take(rest, ",")) return Line::Foreign;
+        if (!length || !take(rest, ",")) return damaged(text, sink);
         const std::size_t comma = rest.find(',');
         if (comma == std::string_view::npos) {
-            sink.skip("incomplete lines about intervals");
+            sink.unreadable("incomplete lines about intervals");
             return Line::Ours;
         }
         interval(scaled(*start, ns_per_s), scaled(*length, ns_per_s), rest.substr(comma + 1), sink);
@@ -74,6 +74,14 @@ public:
     }
 
 private:
+    static Line damaged(std::string_view text, Sink& sink) {
+        if (!after(text, "HIST") && !text.starts_with("Tag=") &&
+            text.find_first_not_of("0123456789.,") != std::string_view::npos)
+            return Line::Foreign;
+        sink.unreadable("incomplete lines about intervals");
+        return Line::Ours;
+    }
+
     void interval(Duration start, Duration length, std::string_view payload, Sink& sink) {
         if (start.ns < 0 || length.ns < 0 || length > Sink::longest_length)
             return sink.refuse(
@@ -128,6 +136,10 @@ public:
         const auto share = take_decimal(rest, false);
         rest = trimmed(rest);
         const auto total = take_decimal(rest, false);
+        if (value && !total && (share || rest.empty() || rest.starts_with(','))) {
+            sink.unreadable("incomplete lines about percentiles");
+            return Line::Ours;
+        }
         if (!value || !share || !total) return Line::Foreign;
         if (!unit_) {
             sink.refuse("the values have no unit; give it with --unit (wrk2 writes ms)");

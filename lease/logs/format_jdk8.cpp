@@ -1,5 +1,7 @@
 // Logs of JDK 8 and earlier: -XX:+PrintGCApplicationStoppedTime, -XX:+PrintGCDetails, -verbose:gc.
 #include "lease/logs/format.hpp"
+#include "lease/logs/jdk8_records.hpp"
+#include "lease/logs/line_search.hpp"
 
 #include <algorithm>
 
@@ -8,55 +10,27 @@ namespace {
 
 constexpr std::string_view total_time = "Total time for which ";
 
-/// Reads the time stamp at the end of `text`: "2026-03-01T12:00:00.123+0100: 4.097: ", or only one
-/// of the two.
-Stamp stamp_before(std::string_view text) {
+/// Reads the time stamp at the front of `text`, and removes it: "2026-03-01T12:00:00.123+0100:
+/// 4.097: #7: ". Each part is optional. The last is the number from -XX:+PrintGCID.
+Stamp take_jdk8_stamp(std::string_view& text) {
     Stamp stamp;
-    const auto drop_colon = [](std::string_view& t) {
-        const std::string_view trim = trimmed(t);
-        if (!trim.ends_with(':')) return false;
-        t = trim.substr(0, trim.size() - 1);
-        return true;
-    };
     std::string_view rest = text;
-    if (!drop_colon(rest)) return stamp;
-    const std::size_t begin = rest.find_last_not_of("0123456789.,");
-    std::string_view word = rest.substr(begin == std::string_view::npos ? 0 : begin + 1);
-    const bool part_of_date = begin != std::string_view::npos &&
-                              (rest[begin] == '+' || rest[begin] == '-' ||
-                               (rest[begin] == ':' && begin + 1 == rest.size() - word.size() &&
-                                begin > 0 && is_digit(rest[begin - 1]) && word.size() < 3));
-    if (!part_of_date && !word.empty()) {
-        if (const auto number = take_decimal(word); number && word.empty()) {
-            stamp.up = scaled(*number, ns_per_s);
-            rest = rest.substr(0, begin == std::string_view::npos ? 0 : begin + 1);
-            if (!drop_colon(rest)) return stamp;
-        }
-    }
-    // The possible lengths of a date. With a fraction and a zone, it has 28 or 29 characters.
-    for (const std::size_t size : {28U, 29U, 24U, 23U, 25U, 19U}) {
-        if (rest.size() < size) continue;
-        std::string_view date = rest.substr(rest.size() - size);
-        const auto wall = take_wall_time(date);
-        if (!wall || !date.empty()) continue;
-        stamp.wall = wall;
-        break;
-    }
-    return stamp;
-}
-
-/// Reads the time stamp at the front of a line.
-Stamp stamp_of(std::string_view text) {
-    Stamp stamp;
-    if (text.empty() || !is_digit(text.front())) return stamp;
-    std::string_view rest = text;
-    if (const auto wall = take_wall_time(rest); wall && take(rest, ": ")) {
+    // If two threads write at once, the date stands there twice.
+    while (const auto wall = take_wall_time(rest)) {
+        if (!take(rest, ": ")) break;
         stamp.wall = wall;
         text = rest;
     }
     rest = text;
-    if (const auto number = take_decimal(rest); number && take(rest, ": "))
-        stamp.up = scaled(*number, ns_per_s);
+    if (!rest.empty() && is_digit(rest.front())) {
+        const auto number = take_decimal(rest);
+        if (number && number->exponent < 0 && take(rest, ": ")) {
+            stamp.up = scaled(*number, ns_per_s);
+            text = rest;
+        }
+    }
+    rest = text;
+    if (take(rest, "#") && take_decimal(rest) && take(rest, ": ")) text = rest;
     return stamp;
 }
 
@@ -64,165 +38,133 @@ bool says(const Stamp& stamp) {
     return stamp.wall || stamp.up;
 }
 
-/// Finds the garbage collections in the lines. One line may have several collections. A collection
-/// may contain others, and may continue over several lines.
-class Collections {
-public:
-    void line(std::string_view text, Measure measure, Sink& sink) {
-        if (depth_ > 0 && ++lines_ > most_lines) depth_ = 0;
-        for (std::size_t i = 0; i < text.size(); ++i) {
-            if (text[i] == '[') {
-                open(text, i, sink);
-            } else if (text[i] == ']' && depth_ > 0) {
-                if (--depth_ == 0) close(text.substr(0, i), measure, sink);
-            }
-        }
+/// Reads the time stamp at the end of `text`. Ignores one whose digits have run into other digits.
+Stamp stamp_before(std::string_view text) {
+    constexpr std::size_t longest = 64;
+    for (std::size_t i = text.size() - std::min(text.size(), longest); i < text.size(); ++i) {
+        if (!is_digit(text[i]) || (i > 0 && mentions("0123456789.,:+-", text.substr(i - 1, 1))))
+            continue;
+        std::string_view rest = text.substr(i);
+        const Stamp stamp = take_jdk8_stamp(rest);
+        if (trimmed(rest).empty()) return stamp;
     }
-    bool inside() const { return depth_ > 0; }
+    return {};
+}
 
-private:
-    void open(std::string_view text, std::size_t i, Sink& sink) {
-        const std::string_view here = text.substr(i);
-        const bool begins = here.starts_with("[GC") || here.starts_with("[Full GC");
-        // If a line was cut off within a collection, its closing bracket is missing. So if a line
-        // begins with a collection, the count of open brackets starts again.
-        const bool anew = begins && (i == 0 || is_digit(text.front())) && depth_ > 0 &&
-                          lines_ > 0 && stamped_at_front(text, i);
-        if (depth_ > 0 && !anew) {
-            ++depth_;
-            return;
-        }
-        if (!begins) return;
-        depth_ = 1;
-        lines_ = 0;
-        concurrent_ = here.starts_with("[GC concurrent");
-        stamp_ = stamp_before(text.substr(0, i));
-        if (says(stamp_)) sink.stamp(stamp_);
-        began_ = sink.now();
-        timed_ = says(stamp_);
-    }
-    static bool stamped_at_front(std::string_view text, std::size_t i) {
-        return text.substr(0, i).find('[') == std::string_view::npos;
-    }
-    void close(std::string_view text, Measure measure, Sink& sink) {
-        if (concurrent_) {
-            sink.skip("concurrent phases, which do not stop the program");
-            return;
-        }
-        if (!text.ends_with(" secs")) {
-            sink.skip("collections without a length");
-            return;
-        }
-        text.remove_suffix(5);
-        std::string_view number = text.substr(text.rfind(' ') + 1);
-        const auto length = take_decimal(number);
-        if (!length || !number.empty()) return sink.skip("collections without a length");
-        if (timed_ || !sink.has_now())
-            sink.at(measure, began_, scaled(*length, ns_per_s));
-        else
-            sink.ended(measure, scaled(*length, ns_per_s));
-    }
+/// Returns where the next stopped time begins, even if its first or last words are cut off.
+std::size_t next_stop(std::string_view text) {
+    const std::size_t words = std::min(text.find(jdk_stopped), text.size());
+    return std::min(text.substr(0, words).rfind(total_time), words);
+}
 
-    static constexpr int most_lines = 200;
-    int depth_ = 0;
-    int lines_ = 0;
-    bool concurrent_ = false;
-    bool timed_ = false;
-    Stamp stamp_;
-    Duration began_;
-};
+/// "  12:   3400   81600  [Ljava.lang.Object;" has a bracket that never closes.
+bool is_class_histogram_row(std::string_view text) {
+    text = trimmed(text);
+    const auto rank = take_decimal(text);
+    return rank && rank->exponent == 0 && text.starts_with(":  ") && !mentions(text, "]");
+}
+
+bool is_jdk8_line(std::string_view line) {
+    if (mentions_any(line, {jdk_stopped, "Total time for which app",
+                            "[Times: user=", ": Application time: ", "[GC concurrent-",
+                            "[CMS-concurrent-", ": [Concurrent ", "GC log file created"}))
+        return true;
+    if (line.starts_with("CommandLine flags: -XX") ||
+        (starts_with_any(line, {"Java HotSpot(TM) ", "OpenJDK "}) && mentions(line, ") for ")))
+        return true;
+    for (std::size_t at = line.find('['); at < line.size(); at = line.find('[', at + 1))
+        if (is_jdk8_collection(line.substr(at))) return true;
+    return mentions(line, " secs]") && (mentions(line, "->") || line.starts_with(", "));
+}
 
 class Jdk8 final : public Format {
 public:
-    explicit Jdk8(Measure measure) : measure_(measure) {}
+    explicit Jdk8(Measure measure) : pauses_(measure), records_(pauses_) {}
 
     Line line(std::string_view text, Sink& sink) override {
-        const Stamp stamp = stamp_of(text);
-        if (says(stamp)) sink.stamp(stamp);
-        bool ours = says(stamp) || is_detail(text);
-        ours = stops(text, sink) || ours;
-        if (text.find("-concurrent-") != std::string_view::npos)
-            sink.skip("concurrent phases, which do not stop the program");
-        if (stops_ > 0) {
-            if (text.find("[GC") != std::string_view::npos ||
-                text.find("[Full GC") != std::string_view::npos) {
-                sink.skip(inside);
-                ours = true;
+        if (is_class_histogram_row(text)) return Line::Ours;
+        std::string_view rest = text;
+        const Stamp front = take_jdk8_stamp(rest);
+        if (!says(front) && jdk_unified_format.recognises(text)) return Line::Foreign;
+        const bool ours =
+            (says(front) && starts_with_any(rest, {"[", "Total t", "Application t"})) ||
+            mentions(text, " secs]") || is_jdk8_line(text);
+        stamped_ = stamped_ || (ours && says(front));
+        if (ours && says(front)) stamp_line(front, sink);
+        if (ours || records_.inside() || mentions(text, "[Concurrent ")) {
+            while (!text.empty()) {
+                const std::size_t stop = next_stop(text);
+                brackets(text.substr(0, stop), sink);
+                text = stopped_time(text, stop, sink);
             }
-            return ours ? Line::Ours : Line::Foreign;
+            records_.end_line(sink);
         }
-        if (collections_.inside() || text.find("GC") != std::string_view::npos) {
-            collections_.line(text, measure_, sink);
-            ours = true;
-        }
-        return ours ? Line::Ours : Line::Foreign;
+        return ours || is_detail(rest) ? Line::Ours : Line::Foreign;
     }
 
     void finish(Sink& sink) override {
-        if (stops_ == 0 && !sink.empty())
-            sink.note(
-                "this log contains only collections; run Java with "
-                "-XX:+PrintGCApplicationStoppedTime to log every stop, with the time until all "
-                "threads have stopped");
+        records_.end_pause(sink);
+        pauses_.finish("-XX:+PrintGCApplicationStoppedTime", sink);
     }
 
 private:
-    /// Reads all stops in the line. There may be several, because threads write into each other's
-    /// lines.
-    bool stops(std::string_view text, Sink& sink) {
-        bool any = false;
+    /// Sets the time of the record after `before`. Returns true if the JVM stamped the record.
+    bool time_record(std::string_view before, Sink& sink) const {
+        const Stamp stamp = stamp_before(before);
+        if (says(stamp) || !stamped_) stamp_line(stamp, sink);
+        return says(stamp);
+    }
+
+    void brackets(std::string_view text, Sink& sink) {
         std::size_t from = 0;
-        for (;;) {
-            const std::size_t at = text.find(jdk_stopped, from);
-            if (at == std::string_view::npos) return any;
-            std::string_view rest = text.substr(at + jdk_stopped.size());
-            const std::size_t begin = text.rfind(total_time, at);
-            const bool whole = begin != std::string_view::npos && begin >= from;
-            const Stamp stamp = stamp_before(text.substr(from, (whole ? begin : at) - from));
-            from = at + jdk_stopped.size();
-            const auto length = take_span(rest);
-            if (!length) {
-                sink.skip("incomplete lines about stops");
-                any = true;
-                continue;
-            }
-            if (says(stamp)) sink.stamp(stamp);
-            if (stops_++ == 0)
-                if (const auto before = sink.forget(measure_); before > 0)
-                    sink.skip(inside, before);
-            sink.ended(measure_, *length);
-            any = true;
+        bool addresses = false;  // "[0x1000, 0x2000)" ends with either kind of bracket
+        for (std::size_t i = 0; i < text.size(); ++i) {
+            if (text[i] == ')') addresses = false;
+            if (text[i] != '[' && text[i] != ']') continue;
+            const std::string_view before = text.substr(from, i - from);
+            const std::string_view here = text.substr(i);
+            from = i + 1;
+            if (text[i] == ']' && !addresses) records_.close(before, sink);
+            addresses = here.starts_with("[0x");
+            if (text[i] == '[' && !addresses)
+                records_.open(here, records_.begins_pause(here, sink) && time_record(before, sink),
+                              sink);
         }
     }
+
+    /// Reads the stopped time that begins at `at`, if any. Returns the text after it.
+    std::string_view stopped_time(std::string_view text, std::size_t at, Sink& sink) {
+        std::string_view rest = text.substr(at);
+        if (rest.empty()) return rest;
+        take(rest, total_time);
+        const auto length = take(rest, jdk_stopped) ? take_decimal(rest) : std::nullopt;
+        if (length && rest.starts_with(" s")) {
+            records_.end_pause(sink);
+            time_record(text.substr(0, at), sink);
+            pauses_.safepoint(JvmPauses::ended(scaled(*length, ns_per_s), sink), sink);
+        } else {
+            sink.unreadable("incomplete lines about stops");
+        }
+        return rest;
+    }
+
     static bool is_detail(std::string_view text) {
-        constexpr std::string_view starts = " \t[{}-:,";
+        constexpr std::string_view starts = " \t}-:,";
         if (text.empty() || starts.find(text.front()) != std::string_view::npos) return true;
         for (const std::string_view word :
-             {"Java HotSpot", "OpenJDK", "Memory: ", "CommandLine flags", "Heap",
+             {"Java HotSpot", "OpenJDK", "Memory: ", "CommandLine flags", "Heap", "{Heap",
               "Desired survivor", "Before GC", "After GC", "Statistics", "Total Free",
               "Max   Chunk", "Number of", "Av.  Block", "Tree      Height", "Application time",
-              "----"})
+              "[Unloading"})
             if (text.starts_with(word)) return true;
         return text.find("GC log ") != std::string_view::npos;
     }
 
-    static constexpr std::string_view inside =
-        "collections, because the stops that contain them are counted";
-    Measure measure_;
-    std::uint64_t stops_ = 0;
-    Collections collections_;
+    JvmPauses pauses_;
+    Jdk8Records records_;
+    bool stamped_ =
+        false;  ///< the JVM writes times, so the axis does not follow those of a wrapper
 };
-
-bool is_jdk8_line(std::string_view line) {
-    if (line.find(jdk_stopped) != std::string_view::npos) return true;
-    if (line.starts_with("CommandLine flags: -XX") || line.starts_with("Java HotSpot(TM) ") ||
-        line.starts_with("OpenJDK 64-Bit Server VM ("))
-        return true;
-    for (const std::string_view mark : {"[GC ", "[GC(", "[Full GC ", "[Full GC(", "[GC-",
-                                        "[Times: user=", ": Application time: "})
-        if (line.find(mark) != std::string_view::npos) return true;
-    return false;
-}
 
 }  // namespace
 

@@ -1,7 +1,11 @@
 // Logs of JDK 9 and later: -Xlog:safepoint, -Xlog:gc, with any decorations.
 #include "lease/logs/format.hpp"
+#include "lease/logs/jvm_pauses.hpp"
+#include "lease/logs/line_search.hpp"
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
 namespace lockstep::data {
 namespace {
@@ -12,7 +16,7 @@ constexpr std::int64_t wall_from_ms = 100'000'000'000;
 /// Reads the text between two brackets, if it is a time.
 void take_decoration(std::string_view inside, Stamp& stamp) {
     if (inside.size() < 2 || !is_digit(inside.front())) return;
-    if (inside.size() > 18 && inside[4] == '-') {
+    if (inside.size() > 18 && inside[4] == '-' && inside[10] == 'T') {
         if (const auto wall = take_wall_time(inside)) stamp.wall = wall;
         return;
     }
@@ -31,120 +35,201 @@ void take_decoration(std::string_view inside, Stamp& stamp) {
     }
 }
 
-/// Removes all decorations from the front. Returns true if there were any.
-bool take_decorations(std::string_view& text, Stamp& stamp) {
-    bool any = false;
-    while (!text.empty() && text.front() == '[') {
+/// "[1.5s][info][gc] GC(17) Y: message"
+struct UnifiedRecord {
+    Stamp stamp;
+    int decorations = 0;
+    std::string_view tags;  ///< only if they begin with gc or safepoint
+    std::optional<std::int64_t> collection;
+    std::string_view message;
+};
+
+UnifiedRecord unified_record(std::string_view text) {
+    UnifiedRecord record;
+    for (; text.starts_with('[') && mentions(text, "]"); ++record.decorations) {
         const std::size_t end = text.find(']');
-        if (end == std::string_view::npos) return any;
-        take_decoration(text.substr(1, end - 1), stamp);
+        const std::string_view inside = trimmed(text.substr(1, end - 1));
+        take_decoration(inside, record.stamp);
+        if (inside == "gc" || starts_with_any(inside, {"gc,", "safepoint"})) record.tags = inside;
         text.remove_prefix(end + 1);
-        any = true;
     }
-    return any;
-}
-
-/// Removes "GC(17) ", and also "Y: ", which generational collectors write.
-void take_collection(std::string_view& text) {
-    if (text.starts_with("GC(")) {
-        const std::size_t end = text.find(") ");
-        if (end == std::string_view::npos) return;
-        text.remove_prefix(end + 2);
-        text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
+    text = trimmed(text);
+    if (std::string_view rest = text; take(rest, "GC(")) {
+        if (const auto number = take_decimal(rest); number && take(rest, ") ")) {
+            record.collection = number->digits;
+            text = trimmed(rest);
+        }
     }
+    // Generational ZGC names the generation.
     if (text.size() > 3 && text[1] == ':' && text[2] == ' ') text.remove_prefix(3);
+    record.message = text;
+    return record;
 }
 
-/// Reads the length at the end of a line: "... 7.965ms".
-std::optional<Duration> length_at_end(std::string_view text) {
-    if (!text.ends_with("ms")) return std::nullopt;
-    std::string_view word = text.substr(text.rfind(' ') + 1);
-    const auto number = take_decimal(word);
-    if (!number || word != "ms") return std::nullopt;
-    return scaled(*number, ns_per_ms);
+bool is_stall(std::string_view message) {
+    return starts_with_any(message, {"Allocation Stall (", "Relocation Stall ("});
 }
 
 bool is_safepoint(std::string_view message) {
-    return message.starts_with("Safepoint \"") ||
-           message.starts_with("Total time for which application");
+    return starts_with_any(message, {"Safepoint \"", "Total time for which"});
+}
+
+/// False for the program's own output, which may have brackets and times, too.
+bool is_from_jvm(const UnifiedRecord& record) {
+    if (record.collection || is_stall(record.message) || record.message.starts_with("Safepoint \""))
+        return true;
+    if (!record.tags.empty()) return record.decorations > 1 || is_safepoint(record.message);
+    return (record.stamp.up || record.stamp.wall) &&
+           starts_with_any(record.message,
+                           {"Total time for which", "Pause Young", "Pause Full", "Using G1",
+                            "Using Serial", "Using Parallel", "Using Shenandoah", "Using The Z"});
+}
+
+/// Returns where a record begins in the middle of a line, or the size of `text`. This happens after
+/// a prefix, and after output without a line end.
+std::size_t next_unified_record(std::string_view text) {
+    constexpr std::size_t longest_head = 240;
+    for (std::size_t at = text.find('[', 1); at < text.size(); at = text.find('[', at + 1))
+        if (text[at - 1] != ']' && is_from_jvm(unified_record(text.substr(at, longest_head))))
+            return at;
+    return text.size();
+}
+
+/// Finds a pause in a line whose beginning is damaged.
+std::optional<std::string_view> pause_within(std::string_view text) {
+    if (mentions(text, "GC(") && mentions(text, ") Pause "))
+        return text.substr(text.find(") Pause ") + 2);
+    if (mentions(text, "Safepoint \"") && mentions(text, "Time since last"))
+        return text.substr(text.find("Safepoint \""));
+    return std::nullopt;
+}
+
+/// Reads the first length after the cause and the sizes: "Pause Full (x) 9M->1M(9M) 7.965ms".
+std::optional<Duration> pause_length(std::string_view text) {
+    for (std::size_t at = text.find("ms"); at < text.size(); at = text.find("ms", at + 1)) {
+        std::string_view before = trimmed(text.substr(0, at));
+        std::string_view digits = take_suffix(before, "0123456789.,-");
+        if (digits.empty()) continue;
+        const auto number = take_decimal(digits);
+        if (!number || !digits.empty() || take_suffix(before, " \t").empty()) break;
+        if (!before.empty() && is_digit(before.back())) break;
+        return scaled(*number, ns_per_ms);
+    }
+    return std::nullopt;
+}
+
+/// True for the line that announces a pause. It has a name and causes, but no figures.
+bool is_start_of_pause(const UnifiedRecord& record) {
+    if (!record.tags.empty()) return mentions(record.tags, "start");
+    int depth = 0;
+    for (const char c : record.message) {
+        depth += static_cast<int>(c == '(') - static_cast<int>(c == ')');
+        if (depth == 0 && is_digit(c)) return false;
+    }
+    return depth == 0;
 }
 
 class JdkUnified final : public Format {
 public:
-    explicit JdkUnified(Measure measure) : measure_(measure) {}
+    explicit JdkUnified(Measure measure) : pauses_(measure) {}
 
     Line line(std::string_view text, Sink& sink) override {
-        Stamp stamp;
-        const bool decorated = take_decorations(text, stamp);
-        if (stamp.wall || stamp.up) sink.stamp(stamp);
-        text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
-        const bool collection = text.starts_with("GC(");
-        take_collection(text);
-        if (text.empty()) return Line::Ours;
-        switch (text.front()) {
-            case 'P':
-                if (text.starts_with("Pause ")) return pause(text, sink);
-                break;
-            case 'S':
-            case 'T':
-                if (is_safepoint(text)) return safepoint(text, sink);
-                break;
-            case 'C':
-                if (text.starts_with("Concurrent ") && length_at_end(text)) {
-                    sink.skip("concurrent phases, which do not stop the program");
-                    return Line::Ours;
-                }
-                break;
-            case 'U':
-            case 'I':
-            case 'G':
-            case 'M':
-                note_collector(text, sink);
-                break;
-            default:
-                break;
+        bool ours = false;
+        while (!text.empty()) {
+            const std::size_t end = next_unified_record(text);
+            ours = read(text.substr(0, end), sink) || ours;
+            text.remove_prefix(end);
         }
-        return decorated || collection ? Line::Ours : Line::Foreign;
+        return ours ? Line::Ours : Line::Foreign;
     }
 
     void finish(Sink& sink) override {
+        pauses_.finish("-Xlog:safepoint", sink);
+        if (started_line_ > 0 && started_full_)
+            sink.unreadable_at(pause_at_end_of_file, started_line_);
+        else if (started_line_ > 0)
+            sink.skip("pauses that have no end in their file");
         if (sink.empty() && !concurrent_.empty())
-            return sink.refuse_at(std::string(concurrent_) +
-                                      " stops the program too, but this log does not contain its "
-                                      "pauses; run Java with -Xlog:safepoint",
-                                  concurrent_line_);
-        if (safepoints_ == 0 && !sink.empty())
-            sink.note(
-                "this log contains only the pauses of collections; run Java with -Xlog:safepoint "
-                "to log every stop, with the time until all threads have stopped");
+            sink.refuse_at(std::string(concurrent_).append(jdk_lacks_pauses), concurrent_line_);
     }
 
 private:
-    Line pause(std::string_view text, Sink& sink) {
-        const auto length = length_at_end(text);
-        if (!length) return Line::Ours;  // the line that begins the pause
-        if (safepoints_ > 0)
-            sink.skip(inside);
-        else
-            sink.ended(measure_, *length);
-        return Line::Ours;
+    bool read(std::string_view text, Sink& sink) {
+        UnifiedRecord record = unified_record(text);
+        const std::tuple shape{record.decorations, record.stamp.up.has_value(),
+                               record.stamp.wall.has_value()};
+        if (is_from_jvm(record) || (shape == shape_ && is_safepoint(record.message))) {
+            shape_ = shape;
+        } else if (const auto pause = pause_within(text)) {
+            record = {};
+            record.message = *pause;
+        } else if (shape == shape_ && (record.stamp.up || record.stamp.wall)) {
+            record.message = {};  // another tag of the JVM: only its time matters
+        } else {
+            return false;
+        }
+        if (shape == shape_) stamp_line(record.stamp, sink);
+        message(record, sink);
+        return true;
     }
 
-    Line safepoint(std::string_view text, Sink& sink) {
-        auto rest = after(text, text.front() == 'T' ? jdk_stopped : "Total:");
-        std::optional<Duration> length;
-        if (rest) {
-            *rest = trimmed(*rest);
-            length = take_span(*rest);
+    void message(const UnifiedRecord& record, Sink& sink) {
+        const std::string_view text = record.message;
+        if (text.starts_with("Pause ")) return pause(record, sink);
+        if (is_safepoint(text)) return safepoint(text, sink);
+        if (is_stall(text)) return stall(record, sink);
+        if (text.starts_with("Concurrent ") && text.ends_with("ms"))
+            return sink.skip(concurrent_phases);
+        if (text.starts_with("Using ") && !record.collection && started_line_ > 0 &&
+            !mentions(text, "workers"))
+            sink.unreadable_at("pauses during which the process ended",
+                               std::exchange(started_line_, 0));
+        note_collector(text, sink);
+    }
+
+    void pause(const UnifiedRecord& record, Sink& sink) {
+        const std::string_view text = record.message;
+        // Shenandoah's statistics and ZGC's subphases repeat parts of pauses.
+        if (record.tags == "gc,stats" || mentions_any(text, {" (G) ", " (N) ", " = "}) ||
+            starts_with_any(text, {"Pause Roots", "Pause Weak Roots", "Pause Mark Try"}))
+            return;
+        const bool full = starts_with_any(text, {"Pause Full", "Pause Degenerated"});
+        const auto length = pause_length(text);
+        if (!length && is_start_of_pause(record)) {
+            started_line_ = sink.line();
+            started_full_ = full;
+            return;
         }
-        if (!length) {
-            sink.skip("safepoints without a total time");
-            return Line::Ours;
-        }
-        if (safepoints_++ == 0)
-            if (const auto before = sink.forget(measure_); before > 0) sink.skip(inside, before);
-        sink.ended(measure_, *length);
-        return Line::Ours;
+        started_line_ = 0;
+        JvmPauses::Pause pause = JvmPauses::ended(length.value_or(Duration{}), sink);
+        pause.complete = length.has_value();
+        // Serial and CMS may run a full collection within a young one, which then ends later.
+        if (last_full_ && record.collection == *last_full_ - 1 && text.starts_with("Pause Young"))
+            pauses_.outer_collection(pause, sink);
+        else
+            pauses_.collection(pause, sink);
+        last_full_ = full ? record.collection : std::nullopt;
+    }
+
+    void safepoint(std::string_view text, Sink& sink) {
+        std::string_view rest =
+            trimmed(after(text, text.front() == 'T' ? jdk_stopped : "Total:").value_or(""));
+        const auto number = take_decimal(rest);
+        rest = trimmed(rest);
+        if (!number || !starts_with_any(rest, {"ns", "s"}))
+            return sink.unreadable("safepoints without a total time");
+        started_line_ = 0;
+        pauses_.safepoint(
+            JvmPauses::ended(scaled(*number, rest.front() == 's' ? ns_per_s : 1), sink), sink);
+    }
+
+    void stall(const UnifiedRecord& record, Sink& sink) {
+        // The name of the thread may contain anything.
+        if (const auto length =
+                pause_length(record.message.substr(record.message.find_last_of("()"))))
+            pauses_.stall(JvmPauses::ended(*length, sink), sink);
+        else if (!is_start_of_pause(record))
+            sink.unreadable("stalls without a readable length");
     }
 
     void note_collector(std::string_view text, Sink& sink) {
@@ -159,24 +244,19 @@ private:
         concurrent_line_ = sink.line();
     }
 
-    static constexpr std::string_view inside =
-        "pauses of collections, because the safepoints that contain them are counted";
-    Measure measure_;
-    std::uint64_t safepoints_ = 0;
+    JvmPauses pauses_;
+    /// The JVM's last line: how many decorations it had, and whether an uptime and a wall time.
+    std::tuple<int, bool, bool> shape_;
+    std::uint64_t started_line_ = 0;  ///< where a pause began that has not ended yet
+    bool started_full_ = false;
+    std::optional<std::int64_t> last_full_;  ///< the number of the last collection, if it was full
     std::string_view concurrent_;  ///< name of the collector, if it hardly stops the program
     std::uint64_t concurrent_line_ = 0;
 };
 
 bool is_jdk_unified_line(std::string_view line) {
-    const bool bare = line.starts_with("GC(") && line.size() > 4 && is_digit(line[3]);
-    if (bare || line.starts_with("Safepoint \"")) return true;
-    if (!line.starts_with('[')) return false;
-    const std::string_view head = line.substr(0, 240);
-    return head.find("][gc") != std::string_view::npos ||
-           head.find("][safepoint") != std::string_view::npos ||
-           head.find("] GC(") != std::string_view::npos ||
-           head.find("] Safepoint \"") != std::string_view::npos ||
-           (head.find("] Total time for which application") != std::string_view::npos);
+    return is_from_jvm(unified_record(line)) || next_unified_record(line) < line.size() ||
+           pause_within(line);
 }
 
 }  // namespace

@@ -25,6 +25,10 @@ public:
         rest = trimmed(rest);
         const auto number = take_decimal(rest, false);
         const bool one = number && rest.empty();
+        if (!one && is_counter(word)) {
+            sink.unreadable("counters without a number");
+            return Line::Ours;
+        }
         if (!one) return Line::Foreign;
         const auto value = whole(*number);
         if (!is_counter(word)) return Line::Ours;

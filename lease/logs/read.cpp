@@ -1,227 +1,90 @@
 #include "lease/logs/read.hpp"
 
-#include "core/base/joined.hpp"
-
-#include "input/line_source.hpp"
-#include "lease/logs/combine.hpp"
-#include "lease/logs/format.hpp"
-#include "text/text.hpp"
-#include <fmt/core.h>
+#include "input/file.hpp"
+#include "lease/logs/read_file.hpp"
+#include "lease/logs/reading.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
+#include <filesystem>
 #include <utility>
 
 namespace lockstep::data {
 namespace {
 
 constexpr std::array entries{
-    &probe_format,      &hdr_log_format,     &hdr_percentiles_format,
-    &go_gctrace_format, &ping_format,        &prometheus_format,
-    &fio_format,        &etcd_format,        &election_format,
-    &throttle_format,   &jdk_unified_format, &jdk8_format,
+    &probe_format,      &hdr_log_format,  &hdr_percentiles_format,
+    &go_gctrace_format, &ping_format,     &prometheus_range_format,
+    &prometheus_format, &fio_format,      &etcd_format,
+    &election_format,   &throttle_format, &jdk_unified_format,
+    &jdk8_format,       &openj9_format,   &node_format,
     &csv_format,        &numbers_format,
 };
 
-Error error_of(std::string message, std::uint64_t line = 0) {
-    Error error;
-    error.message = std::move(message);
-    error.line = static_cast<int>(std::min<std::uint64_t>(line, INT32_MAX));
-    return error;
+Result<FileContents> read_path(const std::string& path, const ReadOptions& options,
+                               bool keep_points) {
+    const auto file = InputFile::open(path);
+    if (!file) return file.error();
+    LineSource source(file.value().fd());
+    return read_log_file(file.value().name(), source, file.value().size(), options, keep_points);
 }
 
-const FormatEntry* entry_named(std::string_view name) {
-    const auto it = std::ranges::find_if(
-        entries, [name](const FormatEntry* entry) { return entry->note.name == name; });
-    return it == entries.end() ? nullptr : *it;
+/// The same for "gc.log", "gc.log.2.gz", "gc.log.3.current" and "gc-2026-03-01.log".
+std::string rotation_stem(std::string name) {
+    for (const std::string_view suffix : {".gz", ".current", ".old"})
+        if (name.ends_with(suffix)) name.resize(name.size() - suffix.size());
+    std::erase_if(name, [](char c) { return is_digit(c) || c == '.' || c == '-' || c == '_'; });
+    return name;
 }
 
-/// Returns the format that a line must belong to, or null if several formats are possible.
-const FormatEntry* recognised(std::string_view line) {
-    for (const FormatEntry* const entry : entries)
-        if (entry->recognises != nullptr && entry->recognises(line)) return entry;
+/// Returns the format of a file with measurements, in whose set `empty` may be. Otherwise null.
+const FormatEntry* format_of_set(const FileContents& empty,
+                                 const std::vector<FileContents>& files) {
+    for (const FileContents& file : files) {
+        for (const FileFound& part : file.parts) {
+            if (part.sink.empty()) continue;
+            const FormatEntry* entry = *std::ranges::find(
+                entries, part.format, [](const FormatEntry* one) { return one->note.name; });
+            if (empty.blank || (!empty.parts.empty() && empty.parts.front().format == part.format))
+                return entry;
+            if (is_program_log(*entry) && rotation_stem(file.name) == rotation_stem(empty.name) &&
+                std::filesystem::is_regular_file(empty.name))
+                return entry;
+        }
+    }
     return nullptr;
 }
 
-/// Calls `take` with each line, until `take` returns true.
-template <class Take>
-void each_line(std::string_view text, Take take) {
-    while (!text.empty()) {
-        const std::size_t end = std::min(text.find('\n'), text.size());
-        std::string_view line = text.substr(0, end);
-        if (line.ends_with('\r')) line.remove_suffix(1);
-        if (take(line)) return;
-        text.remove_prefix(std::min(end + 1, text.size()));
-    }
-}
-
-/// True if there are bytes that no text has, in any encoding that logs use. Zeros at the beginning
-/// are allowed: a log that was truncated while a program wrote to it begins with zeros and goes on
-/// with text.
-bool is_binary(std::string_view beginning) {
-    beginning.remove_prefix(std::min(beginning.find_first_not_of('\0'), beginning.size()));
-    const std::string_view head = beginning.substr(0, 65'536);
-    return std::ranges::count_if(head, [](char c) {
-               return (c >= 0 && c < 0x20 && c != '\n' && c != '\r' && c != '\t' && c != '\x1b') ||
-                      c == 0x7f;
-           }) > 0;
-}
-
-Result<const FormatEntry*> format_of(std::string_view beginning, const ReadOptions& options) {
-    if (beginning.empty()) return error_of("the file is empty");
-    if (is_binary(beginning))
-        return error_of(
-            "this is a binary file; expected a log as text, plain or compressed with gzip");
-    if (!options.format.empty()) {
-        const FormatEntry* entry = entry_named(options.format);
-        if (entry != nullptr) return entry;
-        std::vector<std::string_view> names;
-        for (const FormatEntry* known : entries) names.push_back(known->note.name);
-        return error_of(fmt::format("no format is called '{}'; expected one of {}", options.format,
-                                    joined(names)));
-    }
-    const FormatEntry* found = nullptr;
-    std::string first;
-    each_line(beginning, [&](std::string_view line) {
-        if (first.empty()) first = std::string(trimmed(line).substr(0, 60));
-        found = recognised(line);
-        return found != nullptr;
-    });
-    if (found != nullptr) return found;
-    for (const FormatEntry* entry : entries)
-        if (entry->may_be != nullptr && entry->may_be(beginning)) return entry;
-    if (first.empty()) return error_of("the file has only empty lines");
-    return error_of(fmt::format("no known format has lines like '{}'; `lockstep data --help` lists "
-                                "the formats, and --format chooses one",
-                                harness::printable(first)),
-                    1);
-}
-
-/// Reads one file from its first to its last line.
-class Reading {
-public:
-    Reading(const FormatEntry& entry, const ReadOptions& options, bool keep_points)
-        : entry_(entry),
-          measure_(options.as.value_or(entry.note.measure)),
-          format_(entry.make(options, measure_)),
-          sink_(keep_points) {}
-
-    std::optional<Error> read(LineSource& source, const std::function<void()>& progress) {
-        std::string_view line;
-        while (source.next(line)) {
-            sink_.begin_line(source.number());
-            take(line);
-            if (sink_.refused()) return sink_.refused();
-            if (source.number() % 16'384 == 0 && progress) progress();
-        }
-        if (source.failure()) return error_of(*source.failure(), source.number() + 1);
-        format_->finish(sink_);
-        if (sink_.refused()) return sink_.refused();
-        return emptiness(source.number());
-    }
-    Sink& sink() { return sink_; }
-
-private:
-    void take(std::string_view line) {
-        if (line.empty()) return;
-        if (line.front() == '\0') {
-            line.remove_prefix(std::min(line.find_first_not_of('\0'), line.size()));
-            sink_.skip(
-                "lines that begin with zeros, because the file was cut while a program wrote to "
-                "it");
-        }
-        if (format_->line(line, sink_) == Format::Line::Ours) return;
-        if (trimmed(line).empty()) return;
-        const FormatEntry* other = recognised(line);
-        if (other != nullptr && other != &entry_)
-            return sink_.refuse(
-                fmt::format("this line is of the format {}, but the lines before are of {}; put "
-                            "each format into its own file",
-                            other->note.name, entry_.note.name));
-        sink_.skip("lines that are not of this format");
-    }
-    std::optional<Error> emptiness(std::uint64_t lines) {
-        const auto& all = sink_.all();
-        const bool any = std::ranges::any_of(all, [](const Found& found) {
-            return found.count > 0 || found.measure == Measure::LeadershipLost;
-        });
-        if (any) {
-            std::erase_if(sink_.all(), [](const Found& found) {
-                return found.count == 0 && found.measure != Measure::LeadershipLost;
-            });
-            return std::nullopt;
-        }
-        return error_of(fmt::format("nothing was found in {} line{} of the format {}: {}",
-                                    harness::grouped(lines), lines == 1 ? "" : "s",
-                                    entry_.note.name, entry_.if_empty));
-    }
-
-    const FormatEntry& entry_;
-    Measure measure_;
-    std::unique_ptr<Format> format_;
-    Sink sink_;
-};
-
-Result<FileFound> read_source(const std::string& name, LineSource& source, std::uint64_t size,
-                              const ReadOptions& options, bool keep_points) {
-    const auto in_file = [&name](Error error) {
-        error.file = name;
-        return error;
-    };
-    const auto beginning = source.beginning();
-    if (source.failure() && beginning.empty()) return in_file(error_of(*source.failure(), 1));
-    const auto entry = format_of(beginning, options);
-    if (!entry) return in_file(entry.error());
-    Reading reading(*entry.value(), options, keep_points);
-    std::function<void()> progress;
-    if (options.progress) progress = [&] { options.progress(source.bytes(), size); };
-    if (auto error = reading.read(source, progress)) return in_file(*std::move(error));
-    return FileFound{name, entry.value()->note.name, std::move(reading.sink())};
-}
-
-/// An open file or standard input. The destructor closes the file.
-class Opened {
-public:
-    explicit Opened(const std::string& path) : standard_(path == "-") {
-        fd_ = standard_ ? STDIN_FILENO : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-        struct stat status{};
-        if (fd_ < 0 || ::fstat(fd_, &status) != 0) return;
-        if (S_ISREG(status.st_mode)) size_ = static_cast<std::uint64_t>(status.st_size);
-    }
-    ~Opened() {
-        if (fd_ >= 0 && !standard_) ::close(fd_);
-    }
-    Opened(const Opened&) = delete;
-    Opened& operator=(const Opened&) = delete;
-    int fd() const { return fd_; }
-    std::uint64_t size() const { return size_; }
-
-private:
-    bool standard_;
-    int fd_ = -1;
-    std::uint64_t size_ = 0;
-};
-
-Result<std::vector<Summary>> read_all(const std::vector<std::string>& files,
+Result<std::vector<Summary>> read_all(const std::vector<std::string>& paths,
                                       const ReadOptions& options, bool keep_points) {
-    std::vector<FileFound> found;
-    for (const auto& path : files) {
-        const std::string name = path == "-" ? "stdin" : path;
-        const Opened opened(path);
-        if (opened.fd() < 0) {
-            Error error = error_of(fmt::format("cannot be opened: {}", std::strerror(errno)));
-            error.file = name;
-            return error;
-        }
-        LineSource source(opened.fd());
-        auto one = read_source(name, source, opened.size(), options, keep_points);
-        if (!one) return one.error();
-        found.push_back(std::move(one).value());
+    std::vector<FileContents> files;
+    for (const std::string& path : expand_paths(paths)) {
+        auto file = read_path(path, options, keep_points);
+        if (!file) return file.error();
+        files.push_back(std::move(file).value());
     }
+    for (FileContents& file : files) {
+        if (!file.nothing_found) continue;
+        const FormatEntry* entry = format_of_set(file, files);
+        if (entry == nullptr) {
+            if (file.blank && !std::ranges::all_of(files, &FileContents::blank)) continue;
+            return *file.nothing_found;
+        }
+        if (!file.blank &&
+            (file.parts.empty() || file.parts.front().format == csv_format.note.name)) {
+            // No line shows the format, but the times of the lines still count.
+            ReadOptions known = options;
+            known.format = entry->note.name;
+            auto again = read_path(file.name, known, keep_points);
+            if (!again) return again.error();
+            file = std::move(again).value();
+        }
+        if (!file.nothing_found) continue;
+        file.parts.push_back({file.name, entry->note.name, Sink(keep_points)});
+        file.parts.back().sink.note(file.nothing_found->message);
+    }
+    std::vector<FileFound> found;
+    for (FileContents& file : files)
+        for (FileFound& part : file.parts) found.push_back(std::move(part));
     return combine(found, keep_points);
 }
 
@@ -261,11 +124,10 @@ Result<std::vector<Summary>> summarise(const std::vector<std::string>& files,
 Result<std::vector<Series>> read_text(const std::string& name, std::string_view bytes,
                                       const ReadOptions& options) {
     LineSource source(bytes);
-    auto one = read_source(name, source, bytes.size(), options, true);
+    auto one = read_log_file(name, source, bytes.size(), options, true);
     if (!one) return one.error();
-    std::vector<FileFound> found;
-    found.push_back(std::move(one).value());
-    return series_of(combine(found, true));
+    if (const auto& error = one.value().nothing_found) return *error;
+    return series_of(combine(one.value().parts, true));
 }
 
 }  // namespace lockstep::data

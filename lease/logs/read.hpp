@@ -16,7 +16,7 @@
 namespace lockstep::data {
 
 struct ReadOptions {
-    std::string format;  ///< a name from formats(); empty: detect it by the first lines
+    std::string format;  ///< a name from formats(); empty: detect it by the lines
     std::string column;  ///< CSV: name or number (from 1) of a column; Prometheus: the metric
     /// The unit of numbers that have none: "ns", "us", "ms", "s", "m", "h". Empty: the file must
     /// say it.
@@ -25,6 +25,10 @@ struct ReadOptions {
     /// Called from time to time with the number of bytes read so far, and the size of the file (0:
     /// unknown).
     std::function<void(std::uint64_t read, std::uint64_t size)> progress;
+    std::string decimal = {};  ///< tables: "point" or "comma"; empty: the column must show it
+    std::string dates = {};    ///< tables: "dmy" or "mdy"; empty: the column must show it
+    /// What the lengths measure if neither `as` nor the format says it, as in a table.
+    std::optional<Measure> expected = {};
 };
 
 /// Reads all files. "-" is standard input, and files may be compressed with gzip. Returns one

@@ -180,8 +180,6 @@ TEST_CASE("data: a table's column has its unit in its name, and its times") {
     refused("a,b\n1,2\n", 1, "no column is called 'c'", with_column("c"));
     refused("a,b\n1,2\n1\n", 2, "no unit", with_column("b"));
     refused("a,b_ms\n1,2\n1\n", 3, "1 field, but", with_column("b_ms"));
-    refused("time,b_ms\n1772352000,1\n1772351000,1\n", 3, "the time goes back",
-            with_column("b_ms"));
 }
 
 TEST_CASE("data: numbers carry a unit, or are given one") {

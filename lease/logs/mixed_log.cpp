@@ -1,0 +1,104 @@
+#include "lease/logs/mixed_log.hpp"
+
+#include <fmt/core.h>
+
+namespace lockstep::data {
+namespace {
+
+constexpr std::size_t most_processes = 2'000;
+constexpr std::size_t most_kept_lines = 16;
+constexpr std::size_t longest_kept_line = 2'048;
+
+}  // namespace
+
+MixedLog::MixedLog(const FormatEntry* only, const ReadOptions& options, bool keep_points)
+    : only_(only),
+      options_(options),
+      keep_points_(keep_points),
+      election_(election_format, options, keep_points),
+      has_election_(only == &election_format) {
+    if (only != nullptr && !has_election_) readings_[""].emplace_back(*only, options, keep_points);
+}
+
+void MixedLog::take(const LogLine& line) {
+    others_.begin_line(line.number);
+    if (line.after_zeros) others_.skip(lines_after_zeros);
+    if (trimmed(line.text).empty()) return;
+    std::string process(line.source);
+    if (const auto isolate = node_isolate(line.text); !isolate.empty())
+        process += fmt::format("[{}]", isolate);
+    if (offer(process, line)) return;
+    const FormatEntry* entry = recognised_format(line.text);
+    if (entry != nullptr && only_ != nullptr && entry != only_)
+        return others_.skip(fmt::format("lines of the format {}", entry->note.name));
+    if (entry == &election_format)
+        has_election_ = true;
+    else if (entry != nullptr && (is_program_log(*entry) || !has_election_))
+        return begin(*entry, process, line);
+    election_.offer(line);
+    if (foreign_++ == 0) first_foreign_ = line.number;
+    keep(process, line);
+}
+
+bool MixedLog::offer(const std::string& process, const LogLine& line) {
+    const auto known = readings_.find(process);
+    if (known == readings_.end()) return false;
+    for (Reading& reading : known->second) {
+        const bool taken = reading.offer(line);
+        if (reading.refused()) refused_ = reading.refused();
+        if (taken) return true;
+    }
+    return false;
+}
+
+void MixedLog::begin(const FormatEntry& entry, const std::string& process, const LogLine& line) {
+    std::vector<Reading>& readings = readings_[process];
+    if (readings_.size() > most_processes) {
+        others_.refuse(fmt::format(
+            "this log is from more than {} processes; use grep to keep those that hold the lease",
+            most_processes));
+        refused_ = others_.refused();
+        return;
+    }
+    // A reader that cannot share its file refuses the line.
+    auto reading = std::ranges::find_if(readings, [&](const Reading& one) {
+        return &one.entry() == &entry || !is_program_log(entry) || !is_program_log(one.entry());
+    });
+    if (reading == readings.end()) {
+        reading = readings.emplace(readings.begin(), entry, options_, keep_points_);
+        for (KeptLine& kept : kept_[process]) {
+            kept.line.text = kept.text;
+            if (reading->offer(kept.line)) --foreign_;
+        }
+        kept_.erase(process);
+    }
+    LogLine counted = line;
+    counted.after_zeros = false;
+    reading->take(counted);
+    if (reading->refused()) refused_ = reading->refused();
+}
+
+void MixedLog::keep(const std::string& process, const LogLine& line) {
+    if (line.text.size() > longest_kept_line || readings_.contains(process)) return;
+    if (kept_.size() > most_processes) kept_.clear();
+    std::vector<KeptLine>& lines = kept_[process];
+    if (lines.size() == most_kept_lines) lines.erase(lines.begin() + most_kept_lines / 2);
+    lines.push_back({line, std::string(line.text)});
+}
+
+std::vector<FileFound> MixedLog::finish() {
+    std::vector<FileFound> parts;
+    for (auto& [process, readings] : readings_) {
+        for (Reading& reading : readings) {
+            parts.push_back(reading.finish());
+            parts.back().process = process;
+        }
+    }
+    others_.begin_line(first_foreign_);
+    if (!parts.empty() && foreign_ > 0) others_.skip(foreign_lines, foreign_);
+    if (has_election_) parts.push_back(election_.finish());
+    if (!parts.empty()) parts.push_back({"", "", std::move(others_)});
+    return parts;
+}
+
+}  // namespace lockstep::data

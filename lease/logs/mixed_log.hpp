@@ -1,0 +1,52 @@
+#pragma once
+
+#include "lease/logs/reading.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace lockstep::data {
+
+/// Reads a log in which a format may begin at any line, and in which the lines of several processes
+/// may alternate. Each process has its own clock and its own open records, so it gets its own
+/// readers.
+class MixedLog {
+public:
+    /// `only`: the format that the user chose, or null. `options` must outlive this object.
+    MixedLog(const FormatEntry* only, const ReadOptions& options, bool keep_points);
+
+    void take(const LogLine& line);
+    const std::optional<Error>& refused() const { return refused_; }
+    /// Returns a part for each process and format, and a last part that counts the other lines.
+    /// Returns no part if no format was recognised.
+    std::vector<FileFound> finish();
+
+private:
+    struct KeptLine {
+        LogLine line;  ///< its views are no longer valid
+        std::string text;
+    };
+
+    bool offer(const std::string& process, const LogLine& line);
+    void begin(const FormatEntry& entry, const std::string& process, const LogLine& line);
+    void keep(const std::string& process, const LogLine& line);
+
+    const FormatEntry* only_;
+    const ReadOptions& options_;
+    bool keep_points_;
+    std::map<std::string, std::vector<Reading>> readings_;  ///< by process
+    /// The first and the latest lines of each process without a reader. They may turn out to be a
+    /// header, or to say when the log began.
+    std::map<std::string, std::vector<KeptLine>> kept_;
+    /// Replicas compete for one lease, so all processes share this reader. It gets every line of no
+    /// other format, because their times show how long the controller was observed.
+    Reading election_;
+    bool has_election_;
+    Sink others_{false};
+    std::uint64_t foreign_ = 0;
+    std::uint64_t first_foreign_ = 0;
+    std::optional<Error> refused_;
+};
+
+}  // namespace lockstep::data
