@@ -425,7 +425,8 @@ TEST_CASE("data: real logs have the stops that are known of them") {
         {"jdk17-g1-unified.log", 10, 428'033'000, 0, 0},
         {"jdk9-g1-minimal.log", 3'435, 134'764'000, 1'810'000, 0},
         {"jdk7-parallel-one-22s-stop.log", 614, 22'830'654'000, 68'000, 3'611},
-        {"jdk8-parallel-one-17s-stop.log.gz", 6'651, 17'249'844'600, 559'000, 93'024},
+        // 6,651 stops, and a last collection whose stop is not in the file.
+        {"jdk8-parallel-one-17s-stop.log.gz", 6'652, 17'249'844'600, 559'000, 93'024},
     };
     for (const Known& known : all) {
         const auto summary = data::summarise({root + "/data/pauses/" + known.file}, {});
