@@ -51,9 +51,9 @@ TEST_CASE("gate: no evidence is markup in the summary") {
     CHECK(text.find('\x1b') == std::string::npos);
     CHECK(text.find('\xff') == std::string::npos);
     // The report stands in a block of code, which none of its lines ends.
-    CHECK(holds(text, "\n ~~~\n"));
+    CHECK(holds(text, "\n~~~~text\nfirst\n~~~\n"));
     std::size_t fences = 0;
-    for (std::size_t at = 0; (at = text.find("\n~~~", at)) != std::string::npos; ++at) ++fences;
+    for (std::size_t at = 0; (at = text.find("\n~~~~", at)) != std::string::npos; ++at) ++fences;
     CHECK(fences == 2);
     CHECK(holds(text, "`LOCK-1/a-b`"));
     CHECK(holds(text, "lockstep run one --seed 3"));
