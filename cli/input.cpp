@@ -4,14 +4,13 @@
 #include "harness/services.hpp"
 #include "scenarios/scenario_values.hpp"
 
+#include "input/document.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
-#include <fstream>
-#include <iterator>
 #include <limits>
 #include <string_view>
 #include <thread>
@@ -129,9 +128,8 @@ Result<bool> check_seeds(std::uint64_t first, std::uint64_t count) {
 }
 
 Result<std::string> read_file(const std::string& option, const std::string& path) {
-    std::ifstream in(path, std::ios::binary);
-    std::string text{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-    if (!in.good() && text.empty()) return Error{option + ": cannot be read", path};
+    auto text = data::read_document(path);
+    if (!text) return Error{option + ": " + text.error().message, path, text.error().line};
     return text;
 }
 

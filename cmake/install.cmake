@@ -24,6 +24,8 @@ install(FILES script/completion/lockstep.bash RENAME lockstep
 install(FILES script/completion/_lockstep
   DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
 install(FILES README.md CHANGELOG.md TYPE DOC)
+# The CSV library is compiled into the program, and its licence asks for this notice.
+install(FILES /usr/share/doc/libfccp-dev/copyright RENAME libfccp.copyright TYPE DOC OPTIONAL)
 install(DIRECTORY docs TYPE DOC)
 # The manual links to the examples, but many containers leave out the folder of documents.
 foreach(folder ${CMAKE_INSTALL_DATADIR}/lockstep ${CMAKE_INSTALL_DOCDIR})

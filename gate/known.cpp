@@ -2,12 +2,13 @@
 
 #include "scenarios/scenario_toml.hpp"
 
+#include "input/document.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
-#include <fstream>
 #include <map>
+#include <sstream>
 #include <string_view>
 #include <utility>
 
@@ -47,7 +48,9 @@ struct Header {
 };
 std::vector<Header> headers_in(const std::string& path) {
     std::vector<Header> all;
-    std::ifstream in(path, std::ios::binary);
+    const auto text = data::read_document(path);
+    if (!text) return all;  // load_settings has reported the error
+    std::istringstream in(text.value());
     int number = 0;
     for (std::string line; std::getline(in, line);) {
         ++number;

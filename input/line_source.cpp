@@ -1,140 +1,113 @@
 #include "input/line_source.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <unistd.h>
+#include <array>
 
 namespace lockstep::data {
+namespace {
 
-LineSource::LineSource(int fd) : fd_(fd), buffer_(std::make_unique<char[]>(capacity)) {}
-
-LineSource::LineSource(std::string_view bytes)
-    : memory_(bytes), buffer_(std::make_unique<char[]>(capacity)) {}
-
-std::string_view LineSource::beginning() {
-    while (end_ < block && fill()) {
-    }
-    // Some editors put a byte order mark before the text.
-    if (number_ == 0 && std::string_view(buffer_.get(), end_).starts_with("\xEF\xBB\xBF"))
-        begin_ = scanned_ = 3;
-    return {buffer_.get() + begin_, end_ - begin_};
+bool mostly_lone_returns(std::string_view text) {
+    if (text.find('\r') == std::string_view::npos) return false;
+    std::ptrdiff_t lone = 0;
+    for (std::size_t i = 1; i < text.size(); ++i)
+        if (text[i - 1] == '\r' && text[i] != '\r' && text[i] != '\n') ++lone;
+    return lone > 0 && lone >= std::ranges::count(text, '\n');
 }
 
-bool LineSource::next(std::string_view& line) {
-    if (!started_) beginning();
-    unfinished_ = false;
-    for (;;) {
-        const char* from = buffer_.get() + begin_;
-        const void* found = std::memchr(buffer_.get() + scanned_, '\n', end_ - scanned_);
-        if (found != nullptr) {
-            const char* stop = static_cast<const char*>(found);
-            line = std::string_view(from, static_cast<std::size_t>(stop - from));
-            begin_ = scanned_ = static_cast<std::size_t>(stop - buffer_.get()) + 1;
-            break;
-        }
-        scanned_ = end_;
-        if (end_ - begin_ > longest_line) {
-            failure_ = "this line is longer than 1 MiB; expected a log with shorter lines";
-            return false;
-        }
-        if (fill()) continue;
-        if (failure_ || begin_ == end_) return false;
-        line = std::string_view(from, end_ - begin_);
-        begin_ = scanned_ = end_;
-        unfinished_ = true;
-        break;
+std::size_t leading_zeros(std::string_view text) {
+    static constexpr std::array<char, 256> zeros{};
+    std::size_t count = 0;
+    while (text.substr(count).starts_with({zeros.data(), zeros.size()})) count += zeros.size();
+    return std::min(text.find_first_not_of('\0', count), text.size());
+}
+
+}  // namespace
+
+std::string line_too_long() {
+    return fmt::format("this line is longer than {} MiB; expected a log with shorter lines",
+                       limits::line / limits::mebibyte);
+}
+
+void LineSource::begin() {
+    constexpr std::size_t sample = std::size_t{1} << 14;
+    begun_ = true;
+    skip_padding();
+    while (unread().size() < sample && fill()) {
     }
-    ++number_;
-    if (line.ends_with('\r')) line.remove_suffix(1);
+    return_ends_line_ = mostly_lone_returns(unread().substr(0, sample));
+    if (return_ends_line_) convert_returns(begin_);
+}
+
+std::string_view LineSource::peek(std::size_t size) {
+    if (!begun_) begin();
+    while (unread().size() < size && fill()) {
+    }
+    return unread();
+}
+
+bool LineSource::next_within(std::string_view& line, bool in_parts) {
+    if (!begun_) begin();
+    if (too_long_) return false;
+    if (!continues_) skip_padding();
+    const std::size_t most = in_parts ? limits::record : longest_line;
+    std::size_t end = unread().find('\n');
+    while (end == std::string_view::npos && unread().size() <= most) {
+        const std::size_t scanned = unread().size();
+        if (!fill()) break;
+        end = unread().find('\n', scanned);
+    }
+    line = unread().substr(0, end);
+    const bool is_long = line.size() > most;
+    if (is_long && !in_parts) {
+        too_long_ = line_too_long();
+        return false;
+    }
+    const bool last = end == std::string_view::npos && !is_long;
+    if (last && (failure() || (line.empty() && zeros_before_ <= number_))) return false;
+    unfinished_ = last;
+    if (!continues_) ++number_;
+    continues_ = is_long;
+    line = line.substr(0, most);
+    begin_ += line.size() + (last || is_long ? 0 : 1);
+    while (!is_long && line.ends_with('\r')) line.remove_suffix(1);
     return true;
 }
 
 bool LineSource::fill() {
-    if (at_end_) return false;
-    if (begin_ > 0 && end_ + block > capacity) {
-        std::memmove(buffer_.get(), buffer_.get() + begin_, end_ - begin_);
-        end_ -= begin_;
-        scanned_ -= begin_;
-        begin_ = 0;
-    }
-    if (!started_) recognise_compression();
-    char* room = buffer_.get() + end_;
-    const std::size_t size = std::min(block, capacity - end_);
-    std::size_t got = 0;
-    const bool good =
-        gunzip_ != nullptr ? fill_unzipped(room, size, got) : fill_raw(room, size, got);
-    end_ += got;
-    if (!good || got == 0 || failure_) at_end_ = true;
-    return got > 0;
-}
-
-bool LineSource::fill_raw(char* room, std::size_t size, std::size_t& got) {
-    if (!packed_.empty()) {  // bytes that were read to detect the compression
-        got = std::min(size, packed_.size());
-        std::memcpy(room, packed_.data(), got);
-        packed_.remove_prefix(got);
-        return true;
-    }
-    if (fd_ < 0) {
-        got = std::min(size, memory_.size());
-        if (got > 0) std::memcpy(room, memory_.data(), got);
-        memory_.remove_prefix(got);
-        bytes_ += got;
-        return true;
-    }
-    for (;;) {
-        const ssize_t count = ::read(fd_, room, size);
-        if (count < 0 && errno == EINTR) continue;
-        if (count < 0) {
-            failure_ = std::string("cannot be read: ") + std::strerror(errno);
-            return false;
-        }
-        got = static_cast<std::size_t>(count);
-        bytes_ += got;
-        return true;
-    }
-}
-
-bool LineSource::fill_unzipped(char* room, std::size_t size, std::size_t& got) {
-    const std::size_t wanted = size;
-    while (size > 0) {
-        if (packed_.empty()) {
-            std::size_t count = 0;
-            if (!fill_raw(compressed_.get(), block, count)) break;
-            packed_ = std::string_view(compressed_.get(), count);
-            if (count == 0) {
-                if (!gunzip_->between())
-                    failure_ = "the compressed data ends too early: the file was cut off";
-                break;
-            }
-        }
-        // Archives on tape are padded with zeros.
-        if (gunzip_->between() && packed_.front() == '\0') {
-            packed_.remove_prefix(std::min(packed_.find_first_not_of('\0'), packed_.size()));
-            continue;
-        }
-        if (gunzip_->step(packed_, room, size) == Gunzip::State::Damaged) {
-            failure_ = "the compressed data is damaged";
-            break;
-        }
-    }
-    got = wanted - size;
+    buffer_.erase(0, begin_);
+    begin_ = 0;
+    const std::size_t had = buffer_.size();
+    if (!text_.append_to(buffer_)) return false;
+    if (return_ends_line_) convert_returns(had);
     return true;
 }
 
-void LineSource::recognise_compression() {
-    started_ = true;
-    compressed_ = std::make_unique<char[]>(block);
-    std::size_t have = 0;
-    while (have < 2) {
-        std::size_t got = 0;
-        if (!fill_raw(compressed_.get() + have, block - have, got) || got == 0) break;
-        have += got;
+/// Turns "\r" and "\r\n" into "\n".
+void LineSource::convert_returns(std::size_t from) {
+    std::size_t to = from;
+    for (const char c : std::string_view(buffer_).substr(from)) {
+        if (c != '\n' || !after_return_) buffer_[to++] = c == '\r' ? '\n' : c;
+        after_return_ = c == '\r';
     }
-    const std::string_view head(compressed_.get(), have);
-    if (is_gzip(head)) gunzip_ = std::make_unique<Gunzip>();
-    packed_ = head;
+    buffer_.resize(to);
+}
+
+void LineSource::skip_padding() {
+    constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+    for (;;) {
+        while (unread().size() < byte_order_mark.size() && fill()) {
+        }
+        if (unread().starts_with('\0')) {
+            begin_ += leading_zeros(unread());
+            zeros_before_ = number_ + 1;
+        } else if (unread().starts_with(byte_order_mark)) {
+            begin_ += byte_order_mark.size();
+        } else {
+            return;
+        }
+    }
 }
 
 }  // namespace lockstep::data

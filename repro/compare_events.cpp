@@ -2,13 +2,14 @@
 #include "harness/export_json.hpp"
 #include "harness/services.hpp"
 
+#include "input/file.hpp"
+#include "input/line_source.hpp"
 #include "repro/repro.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
 #include <filesystem>
-#include <fstream>
 #include <set>
 #include <string_view>
 
@@ -49,23 +50,26 @@ Result<Lines> read_lines(const std::string& path) {
     if (status.type() == std::filesystem::file_type::not_found)
         return Error{"there is no such file; expected a file that `lockstep run --events` wrote",
                      path};
-    std::ifstream in(path, std::ios::binary);
-    if (!in || std::filesystem::is_directory(status))
+    const auto file = data::InputFile::open(path);
+    if (!file)
         return Error{"cannot be read; expected a file that `lockstep run --events` wrote", path};
     Lines lines;
-    std::string line;
-    for (int number = 1; std::getline(in, line); ++number) {
+    data::LineSource source(file.value().fd());
+    std::string_view line;
+    for (int number = 1; source.next(line); ++number) {
         if (!is_event_line(line))
             return Error{
                 fmt::format("found no {}event; expected a complete file that `lockstep run "
                             "--events` wrote",
-                            in.eof() ? "complete " : ""),
+                            source.unfinished() ? "complete " : ""),
                 path, number};
         if (is_skipped(line)) continue;
         if (const auto process = text_field(line, "process")) lines.processes.emplace(*process);
-        lines.events.push_back(line);
+        lines.events.emplace_back(line);
         lines.numbers.push_back(static_cast<std::uint64_t>(number));
     }
+    if (source.failure())
+        return Error{*source.failure(), path, static_cast<int>(source.number() + 1)};
     if (lines.events.empty())
         return Error{"found no events; expected a file that `lockstep run --events` wrote", path};
     return lines;

@@ -7,6 +7,7 @@
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_toml.hpp"
 
+#include "input/document.hpp"
 #include "repro/cause_finder.hpp"
 #include "repro/checksum.hpp"
 #include <fmt/core.h>
@@ -14,8 +15,6 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <fstream>
-#include <sstream>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -115,11 +114,11 @@ bool was_edited(const Repro& repro) {
 
 /// True if the file has the values and the seed for which its checksum was computed.
 bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checksum) {
-    std::ostringstream file;
-    file << std::ifstream(path, std::ios::binary).rdbuf();
-    if (repro_checksum(file.str(), repro.seed, repro.version) == checksum) return true;
+    const auto file = data::read_document(path);
+    if (!file) return false;
+    if (repro_checksum(file.value(), repro.seed, repro.version) == checksum) return true;
     // The file may only have been formatted in another way. Read it without former defaults.
-    const auto written = scenario::parse_scenario(file.str(), path, {default_service(), nullptr});
+    const auto written = scenario::parse_scenario(file.value(), path, {default_service(), nullptr});
     return written && repro_checksum(scenario::to_toml(written.value()), repro.seed,
                                      repro.version) == checksum;
 }

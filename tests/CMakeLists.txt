@@ -28,7 +28,7 @@ function(lockstep_tests name sources)
   set(first base events wire raft lock client resource server sim properties scenario world
     services_raft services_kv workloads harness)
   if(name STREQUAL "tests_runs")
-    list(APPEND first repro explain timeline logs lease history)
+    list(APPEND first repro explain timeline input logs lease history)
   endif()
   list(TRANSFORM first REPLACE "(.+)" "$<TARGET_FILE:lockstep_\\1>")
   target_link_options(${name} PRIVATE -Wl,--whole-archive ${first} -Wl,--no-whole-archive)
