@@ -7,17 +7,16 @@
 #include "history/judge_file.hpp"
 #include "history/report.hpp"
 #include "history/timeline.hpp"
+#include "input/file.hpp"
+#include "input/words.hpp"
+#include "text/paths.hpp"
 #include <fmt/core.h>
 
-#include <cerrno>
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <cstring>
-#include <deque>
-#include <fcntl.h>
 #include <optional>
 #include <string>
-#include <sys/stat.h>
 #include <unistd.h>
 #include <utility>
 #include <vector>
@@ -26,32 +25,6 @@ namespace lockstep::cli {
 namespace {
 
 using harness::Tone;
-
-/// A file, or standard input. The destructor closes the file.
-class Input {
-public:
-    explicit Input(const std::string& path) : standard_(path == "-") {
-        fd_ = standard_ ? STDIN_FILENO : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-        struct stat status{};
-        if (fd_ >= 0 && ::fstat(fd_, &status) == 0 && S_ISREG(status.st_mode))
-            size_ = static_cast<std::uint64_t>(status.st_size);
-    }
-    ~Input() {
-        if (fd_ >= 0 && !standard_) ::close(fd_);
-    }
-    Input(const Input&) = delete;
-    Input& operator=(const Input&) = delete;
-
-    int fd() const { return fd_; }
-    /// Goes back to the beginning. Returns false for a pipe.
-    bool rewind() const { return ::lseek(fd_, 0, SEEK_SET) == 0; }
-    std::uint64_t size() const { return size_; }  ///< in bytes; zero: unknown
-
-private:
-    bool standard_;
-    int fd_ = -1;
-    std::uint64_t size_ = 0;
-};
 
 /// Shows how much of a file has been read, and how fast.
 class Meter {
@@ -79,17 +52,18 @@ private:
 };
 
 /// Opens the file for the page. The page needs a second look at the histories.
-Result<OutputFile> open_page(const CheckArguments& arguments, const std::deque<Input>& inputs) {
+Result<OutputFile> open_page(const CheckArguments& arguments,
+                             const std::vector<data::InputFile>& inputs) {
     if (arguments.html.empty()) return OutputFile();
     if (arguments.html == "-" && arguments.json)
         return error_of("--json, --html: only one of them can go to standard output");
     for (std::size_t i = 0; i < inputs.size(); ++i) {
-        const std::string& path = arguments.files[i];
+        const std::string& path = inputs[i].name();
         if (!inputs[i].rewind())
             return error_of(fmt::format(
                 "--html: {} is a pipe, and the page needs a second look at the history; write the "
                 "history to a file first",
-                path == "-" ? "stdin" : path));
+                path));
         if (same_file(path, arguments.html))
             return Error{"--html: this file is a history; write to another one", path};
     }
@@ -99,7 +73,7 @@ Result<OutputFile> open_page(const CheckArguments& arguments, const std::deque<I
 /// Returns the command that writes the page again.
 std::string command_of(const CheckArguments& arguments) {
     std::string command = harness::program_name() + " check";
-    for (const std::string& file : arguments.files) command += " " + harness::shell_word(file);
+    for (const std::string& file : arguments.files) command += " " + harness::shell_path(file);
     const auto add = [&](const char* option, const std::string& value) {
         if (!value.empty()) command += fmt::format(" {} {}", option, harness::shell_word(value));
     };
@@ -110,20 +84,33 @@ std::string command_of(const CheckArguments& arguments) {
     if (arguments.permits) add("--permits", std::to_string(*arguments.permits));
     if (arguments.self_renewing) command += " --self-renewing";
     add("--served-within", arguments.served_within);
+    add("--time-unit", arguments.time_unit);
+    add("--ttl-unit", arguments.ttl_unit);
     add("--html", arguments.html);
     return command;
 }
 
 /// Writes the page and closes its file. Returns the error, if there is one.
-std::optional<Error> write_page(const CheckArguments& arguments, const std::deque<Input>& inputs,
+std::optional<Error> write_page(const CheckArguments& arguments,
+                                const std::vector<data::InputFile>& inputs,
                                 const std::vector<history::HistoryFile>& files,
                                 const history::HistoryReport& report, OutputFile& page) {
-    for (const Input& input : inputs) (void)input.rewind();
+    for (const data::InputFile& input : inputs) (void)input.rewind();
     const auto html = history::timeline_page(files, report, command_of(arguments));
     if (!html) return html.error();
     page.write(html.value());
     const std::string why = page.close();
     return why.empty() ? std::nullopt : std::optional(error_of(why));
+}
+
+/// Returns the unit in ns, or zero if the name is empty.
+Result<std::int64_t> parse_history_unit(const char* option, const std::string& name) {
+    if (name.empty()) return std::int64_t{0};
+    const std::string one = "1" + name;
+    std::string_view rest = one;
+    const auto unit = data::take_span(rest);
+    if (unit && rest.empty() && std::ranges::none_of(name, data::is_digit)) return unit->ns;
+    return error_of(fmt::format("{}: found '{}'; expected ns, us, ms or s", option, name));
 }
 
 Result<history::Given> settings_given(const CheckArguments& arguments) {
@@ -148,6 +135,11 @@ Result<history::Given> settings_given(const CheckArguments& arguments) {
     given.permits = arguments.permits;
     if (arguments.reentrant) given.reentrant = true;
     if (arguments.self_renewing) given.self_renewing = true;
+    const auto time_unit = parse_history_unit("--time-unit", arguments.time_unit);
+    if (!time_unit) return time_unit.error();
+    const auto ttl_unit = parse_history_unit("--ttl-unit", arguments.ttl_unit);
+    if (!ttl_unit) return ttl_unit.error();
+    given.units = {time_unit.value(), ttl_unit.value()};
     return given;
 }
 
@@ -156,17 +148,14 @@ Result<history::Given> settings_given(const CheckArguments& arguments) {
 ExitCode check(const CheckArguments& arguments) {
     const auto given = settings_given(arguments);
     if (!given) return bad_input(given.error());
-    std::deque<Input> inputs;
+    std::vector<data::InputFile> inputs;
     std::vector<history::HistoryFile> files;
     std::uint64_t size = 0;
-    for (const std::string& path : arguments.files) {
-        const Input& input = inputs.emplace_back(path);
-        if (input.fd() < 0) {
-            Error missing = error_of(fmt::format("cannot be opened: {}", std::strerror(errno)));
-            missing.file = path;
-            return bad_input(missing);
-        }
-        files.push_back({input.fd(), path == "-" ? "stdin" : path});
+    for (const std::string& path : data::expand_paths(arguments.files)) {
+        auto file = data::InputFile::open(path);
+        if (!file) return bad_input(file.error());
+        const data::InputFile& input = inputs.emplace_back(std::move(file).value());
+        files.push_back({input.fd(), input.name()});
         size += input.size();
     }
     auto opened = open_page(arguments, inputs);

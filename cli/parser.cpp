@@ -294,6 +294,14 @@ void add_check(CLI::App& app, CheckArguments& arguments) {
         ->add_option("--drift-bound", arguments.drift_bound,
                      "How much faster one clock may run: 1%, 200ppm")
         ->type_name("SHARE");
+    command
+        ->add_option("--time-unit", arguments.time_unit,
+                     "Unit of the times: ns (default), us, ms or s")
+        ->type_name("UNIT");
+    command
+        ->add_option("--ttl-unit", arguments.ttl_unit,
+                     "Unit of the TTLs, if it differs from the times")
+        ->type_name("UNIT");
     command->add_flag("--reentrant", arguments.reentrant,
                       "A holder may acquire again; counts nested holds");
     command->add_option("--permits", arguments.permits, "Each lock is a semaphore for N holders")
@@ -310,11 +318,11 @@ void add_check(CLI::App& app, CheckArguments& arguments) {
         ->add_option("--html", arguments.html, "Writes the timeline as an HTML page; - for stdout")
         ->type_name("FILE");
     command->footer(
-        "docs/history-format.md describes the format. docs/record-*.md have recorders. A\n"
+        "docs/history-format.md describes the format. docs/record.md has recorders. A\n"
         "property is undecidable if the history does not show enough to judge it.\n"
         "Several files are merged by time.\n"
         "Exit codes: 0 held, 1 violated, 2 bad input, 3 undecidable, or nothing to judge,\n"
-        "4 inconclusive: nobody got the lock.\n"
+        "4 inconclusive: nobody got the lock, or a unit is doubtful.\n"
         "\n"
         "Examples:\n"
         "  lockstep run chaos --history chaos.jsonl\n"

@@ -63,6 +63,13 @@ bool Checker::refuse(std::string problem) {
     return false;
 }
 
+void Checker::pack(std::size_t most) {
+    leases_.pack(most);
+    waits_.pack(most);
+    resources_.pack(most);
+    clocks_.pack(most);
+}
+
 bool Checker::on(const Record& record) {
     if (!in_order(record)) return false;
     last_line_ = record.line;
@@ -142,7 +149,7 @@ bool Checker::call(const Record& record, std::uint32_t number) {
                           : fmt::format("id {} of process {} is still in use: {} has not ended",
                                         record.id, record.process, called(open, record)));
     }
-    ++operations_;
+    if (++operations_ % 64 == 0) pack(most_unpacked);
     process.hashes.push_back(hash);
     OpenCall& open = process.calls.emplace_back();
     open.id = record.id;
@@ -241,6 +248,7 @@ void Checker::finish_call(const Record& record, OpenCall& open) {
         open.nested = end.kind == Kind::Ok && leases_.is_nested(open, end);
         waits_.ended(open, end);
     }
+    units_.ended(open, end);
     leases_.ended(open, end);
     linearity_.ended(open, end);
     if (open.op == Op::Write || open.op == Op::Read) {

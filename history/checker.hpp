@@ -11,6 +11,7 @@
 #include "history/record.hpp"
 #include "history/resources.hpp"
 #include "history/terms.hpp"
+#include "history/unit_check.hpp"
 #include "history/waits.hpp"
 
 #include <cstdint>
@@ -36,12 +37,18 @@ public:
     bool on(const Record& record);
     const std::string& problem() const { return problem_; }
 
+    /// Packs the state of locks and resources if more than `most` are unpacked. This changes no
+    /// verdict. `on` calls it as needed.
+    void pack(std::size_t most);
+
     /// Ends the history and returns the findings. Call this once.
     std::vector<Finding> finish();
     /// Complete after `finish`.
     const std::vector<Warning>& warnings() const { return findings_.warnings(); }
     /// True if acquires have ended, and none with a grant.
     bool all_acquires_failed() const { return waits_.any_failure() && !waits_.any_grant(); }
+
+    std::vector<UnitDoubt> unit_doubts() const { return units_.doubts(); }
 
     /// Proof that the times come from several clocks, if there is any.
     const std::optional<ClockDifference>& clock_difference() const { return clocks_.difference(); }
@@ -83,6 +90,7 @@ private:
     Resources resources_;
     Clocks clocks_;
     Linearity linearity_;
+    UnitCheck units_{terms_};
     Listener* listener_ = nullptr;
     std::uint64_t last_line_ = 0;
     std::uint64_t operations_ = 0;

@@ -17,7 +17,7 @@ void Clocks::saw(Resource& resource, std::uint64_t version, const Sight& sight) 
 }
 
 void Clocks::ended(const OpenCall& call, const End& end) {
-    if (all_.size() <= call.resource) all_.resize(call.resource + 1);
+    if (!call.version && !call.read_version) return;
     Resource& resource = all_[call.resource];
     const Sight sight{end.time, end.line, call.process};
     if (call.op == Op::Read && call.version) saw(resource, call.version.value, sight);

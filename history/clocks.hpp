@@ -3,6 +3,7 @@
 #include "history/findings.hpp"
 #include "history/numbering.hpp"
 #include "history/open_call.hpp"
+#include "history/packed_table.hpp"
 
 #include <cstdint>
 #include <map>
@@ -30,6 +31,8 @@ public:
 
     /// The largest difference that the history proves, if any.
     const std::optional<ClockDifference>& difference() const { return difference_; }
+    /// See PackedTable::pack.
+    void pack(std::size_t most) { all_.pack(most); }
 
 private:
     struct Sight {
@@ -41,13 +44,15 @@ private:
         std::set<std::uint64_t> made;  ///< the latest versions whose writes have ended
         /// The first process that saw each version whose write has not ended yet.
         std::map<std::uint64_t, Sight> early;
+
+        void state(auto& visit) { visit(made, early); }
     };
 
     void saw(Resource& resource, std::uint64_t version, const Sight& sight);
 
     const Numbering& processes_;
     const Numbering& resources_;
-    std::vector<Resource> all_;
+    PackedTable<Resource> all_;
     std::optional<ClockDifference> difference_;
 };
 

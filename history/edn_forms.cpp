@@ -1,12 +1,14 @@
 #include "history/edn_forms.hpp"
 
-#include "input/line_source.hpp"
 #include "input/words.hpp"
 #include "text/utf8.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <optional>
+#include <utility>
 
 namespace lockstep::history {
 namespace {
@@ -47,12 +49,13 @@ std::size_t end_of_form(std::string_view text, std::size_t at) {
             ++at;
             continue;
         } else {
+            const bool tag = c == '#' && text.substr(at, 2) != "##";  // ##Inf is a number
             at += c == '\\' ? 2 : 1;  // after a backslash, any character is part of the form
             while (at < text.size() && !is_blank(text[at]) && !opens(text[at]) &&
                    !closes(text[at]) && text[at] != '"' && text[at] != ';')
                 ++at;
             // A tag belongs to the form after it.
-            if (c == '#') continue;
+            if (tag) continue;
         }
         if (depth == 0) return std::min(at, text.size());
     }
@@ -70,6 +73,62 @@ bool is_whole(std::string_view text) {
     return !text.empty() && std::ranges::all_of(text, data::is_digit);
 }
 
+/// Removes the next form from the text, and returns it. Returns "" if there is none.
+std::string_view take_form(std::string_view& text) {
+    std::size_t discarded = 0;
+    while (!text.empty()) {
+        if (is_blank(text.front())) {
+            text.remove_prefix(1);
+        } else if (text.front() == ';') {
+            text.remove_prefix(std::min(text.find('\n'), text.size()));
+        } else if (data::take(text, "#_")) {
+            ++discarded;
+        } else {
+            const std::string_view form = text.substr(0, end_of_form(text, 0));
+            text.remove_prefix(form.size());
+            if (discarded-- == 0) return form;
+        }
+    }
+    return {};
+}
+
+/// Returns what stands between the brackets, if the form is such a collection, with or without a
+/// tag.
+std::string_view items_of(std::string_view form, char bracket) {
+    if (form.starts_with('#') && !form.starts_with("#{") && !form.starts_with("#object"))
+        form.remove_prefix(std::min(form.find_first_of("{[(\""), form.size()));
+    return form.size() >= 2 && form.front() == bracket ? form.substr(1, form.size() - 2) : "";
+}
+
+std::string_view member_of(std::string_view map, std::string_view wanted) {
+    std::string_view items = items_of(map, '{');
+    for (auto key = take_form(items); !key.empty(); key = take_form(items))
+        if (const std::string_view value = take_form(items); key == wanted) return value;
+    return {};
+}
+
+/// The key and value that jepsen.independent pairs. Both are empty if the form is something else.
+std::pair<std::string_view, std::string_view> tuple_of(std::string_view form) {
+    std::string_view items = items_of(form, '[');
+    const std::string_view key = take_form(items);
+    const std::string_view value = take_form(items);
+    if (value.empty() || !take_form(items).empty()) return {};
+    return {key, value};
+}
+
+std::optional<Op> op_of_jepsen(std::string_view f) {
+    if (f == "lock") return Op::Acquire;
+    if (f == "unlock") return Op::Release;
+    for (const Op op : {Op::Acquire, Op::Renew, Op::Release, Op::Write, Op::Read, Op::Lost})
+        if (f == to_string(op)) return op;
+    return std::nullopt;
+}
+
+/// As much of a form as a message shows.
+std::string_view excerpt(std::string_view form) {
+    return form.substr(0, 60);
+}
+
 }  // namespace
 
 bool EdnForms::fail(std::string message) {
@@ -78,211 +137,150 @@ bool EdnForms::fail(std::string message) {
 }
 
 Got EdnForms::read(std::string_view line, std::uint64_t number, Record& record) {
-    text_.erase(0, at_);
-    at_ = 0;
-    if (text_.empty()) first_line_ = number;
-    line_ = number;
-    text_.append(line);
-    text_ += '\n';
+    maps_.add(line, number, true);
     return more(record);
 }
 
 Got EdnForms::more(Record& record) {
     for (;;) {
-        end_ = text_.size();
-        space();
-        // The maps may be in one vector or list, and each map may have a tag.
-        while (at_ < text_.size() &&
-               (text_[at_] == '[' || text_[at_] == '(' || text_[at_] == ']' || text_[at_] == ')')) {
-            lists_ += opens(text_[at_]) ? 1 : -1;
-            if (lists_ < 0) {
-                fail(fmt::format("found '{}' without a matching opening bracket", text_[at_]));
-                return Got::Bad;
-            }
-            ++at_;
-            space();
-        }
-        if (at_ == text_.size()) return Got::Nothing;
-        if (at_ > 0 && line_ != first_line_ && text_[at_ - 1] == '\n') first_line_ = line_;
-        const std::size_t tag = at_;
-        if (text_[at_] == '#') {
-            while (at_ < text_.size() && text_[at_] != '{' && !is_blank(text_[at_])) ++at_;
-            space();
-        }
-        if (at_ == text_.size()) {
-            at_ = tag;
-            return Got::Nothing;
-        }
-        if (text_[at_] != '{') {
-            const auto rest = std::string_view(text_).substr(at_, 12);
-            fail(
-                fmt::format("found '{}'; expected a map such as {{:process 0, :type :invoke, :f "
-                            ":acquire, :time 12}}",
-                            rest.substr(0, rest.find('\n'))));
+        const Got split = maps_.next();
+        if (split == Got::Bad) fail(maps_.problem());
+        if (split != Got::Record) return split;
+        const Got got = read_map(maps_.map(), record);
+        record.line = maps_.line();
+        if (got == Got::Record && !has_times()) {
+            fail("':time' is missing; every map needs :process, :type, :f and :time");
             return Got::Bad;
         }
-        const std::size_t end = end_of_form(text_, at_);
-        if (end == std::string::npos) {
-            at_ = tag;
-            if (text_.size() - at_ <= data::LineSource::longest_line) return Got::Nothing;
-            fail("this map is too long for one operation; is a } missing?");
-            return Got::Bad;
-        }
-        end_ = end;
-        if (text_[end - 1] != '}') {
-            fail(fmt::format("this map ends with '{}'; is a }} missing?", text_[end - 1]));
-            return Got::Bad;
-        }
-        if (!map(record)) return Got::Bad;
-        at_ = end;
-        if (client_) {
-            record.line = first_line_;
-            return Got::Record;
-        }
+        if (got != Got::Nothing) return got;
     }
 }
 
 bool EdnForms::complete() {
-    end_ = text_.size();
-    space();
-    if (at_ != text_.size())
-        return fail("the map that begins here has no end: is the file cut off?");
-    return lists_ == 0 || fail("the list has no end: is the file cut off?");
+    if (maps_.in_map()) return fail("the map that begins here has no end: is the file cut off?");
+    return !maps_.in_list() || fail("the list has no end: is the file cut off?");
 }
 
-void EdnForms::space() {
-    while (at_ < end_) {
-        if (text_[at_] == ';')
-            at_ = std::min(text_.find('\n', at_), end_);
-        else if (is_blank(text_[at_]))
-            ++at_;
-        else
-            return;
-    }
+Got EdnForms::read_map(std::string_view map, Record& record) {
+    Fields fields;
+    return split(map, fields) ? operation(fields, record) : Got::Bad;
 }
 
-/// Returns the text of the next form in the map.
-std::string_view EdnForms::form() {
-    space();
-    const std::size_t from = at_;
-    const std::string_view within(text_.data(), end_);
-    const std::size_t end = end_of_form(within, at_);
-    at_ = std::min(end, end_);
-    return within.substr(from, at_ - from);
+Got EdnForms::read_row(std::string_view row, Record& record) {
+    if (data::trimmed(row).empty()) return Got::Nothing;
+    Fields fields;
+    for (std::string_view* field : {&fields.process, &fields.type, &fields.f, &fields.value})
+        *field = take_form(row);
+    if (!fields.value.empty() && fields.type.starts_with(':')) return operation(fields, record);
+    fail("expected a row such as '0 :invoke :acquire nil'; pass history.edn instead of this file");
+    return Got::Bad;
 }
 
-bool EdnForms::map(Record& record) {
-    record = {};
-    has_ = 0;
-    client_ = true;
-    ++at_;
-    --end_;  // without the bracket that closes the map
-    for (space(); at_ < end_; space()) {
-        const std::string_view key = form();
-        if (key.empty()) return fail("found a closing bracket without a matching opening bracket");
+bool EdnForms::split(std::string_view map, Fields& fields) {
+    static constexpr std::array<std::pair<std::string_view, std::string_view Fields::*>, 8> keys{{
+        {":process", &Fields::process},
+        {":type", &Fields::type},
+        {":f", &Fields::f},
+        {":time", &Fields::time},
+        {":index", &Fields::index},
+        {":value", &Fields::value},
+        {":lock", &Fields::lock},
+        {":session", &Fields::session},
+    }};
+    std::string_view items = items_of(map, '{');
+    for (auto key = take_form(items); !key.empty(); key = take_form(items)) {
         if (opens(key.front()))
             return fail(
                 fmt::format("found '{}'; expected a key; is a }} missing before it?", key.front()));
-        space();
-        if (at_ >= end_) return fail(fmt::format("'{}' has no value", key));
-        const std::size_t before = at_;
-        if (!pair(key, record)) return false;
-        if (at_ == before) return fail(fmt::format("'{}' has no value", key));
+        const std::string_view value = take_form(items);
+        if (value.empty()) return fail(fmt::format("'{}' has no value", excerpt(key)));
+        for (const auto& [name, field] : keys)
+            if (key == name && value != "nil") fields.*field = value;
     }
-    if (!client_) return true;
-    constexpr std::array<std::string_view, 4> names{":process", ":type", ":f", ":time"};
-    for (std::size_t i = 0; i < names.size(); ++i)
-        if ((has_ >> i & 1) == 0)
-            return fail(fmt::format(
-                "'{}' is missing; every map needs :process, :type, :f and :time", names[i]));
-    return true;
+    return items.empty() || fail("found a closing bracket without a matching opening bracket");
 }
 
-bool EdnForms::pair(std::string_view key, Record& record) {
-    const auto name = [&](std::string_view& out) {
-        out = bare(form());
-        return is_utf8(out) || fail(fmt::format("{}: the text is not UTF-8", key));
-    };
-    if (key == ":process") {
-        has_ |= HasProcess;
-        const std::string_view text = form();
-        // Processes such as :nemesis cause faults. They use no locks.
-        if (!is_whole(text)) client_ = false;
-        record.process = text;
-        return true;
+Got EdnForms::operation(const Fields& fields, Record& record) {
+    record = {};
+    record.process = bare(fields.process);
+    record.lock = bare(fields.lock);
+    record.session = bare(fields.session);
+    const auto op = op_of_jepsen(bare(fields.f));
+    // Processes such as :nemesis cause faults. They use no locks.
+    if (record.process == "nemesis" ||
+        (!op && !fields.process.empty() && !is_whole(fields.process)))
+        return Got::Nothing;
+    if (!kind_and_time(fields, record) || !value(fields.value, record)) return Got::Bad;
+    if (!op) {
+        fail(fmt::format(
+            ":f: found '{}'; expected :acquire, :release, :renew, :write, :read or :lost",
+            excerpt(fields.f)));
+        return Got::Bad;
     }
-    if (key == ":type") return type(form(), record);
-    if (key == ":f") return f(form(), record);
-    if (key == ":value") return value(record);
-    if (key == ":lock") return name(record.lock);
-    if (key == ":session") return name(record.session);
-    if (key == ":time") {
-        has_ |= HasTime;
-        std::uint64_t time = 0;
-        if (!whole(key, INT64_MAX, time)) return false;
-        record.time = static_cast<std::int64_t>(time);
-        return true;
-    }
-    form();
-    return true;
+    record.op = *op;
+    if (is_utf8(record.process) && is_utf8(record.lock) && is_utf8(record.session))
+        return Got::Record;
+    fail("the name of the process, lock or session is not UTF-8");
+    return Got::Bad;
 }
 
-bool EdnForms::type(std::string_view text, Record& record) {
-    has_ |= HasType;
+bool EdnForms::kind_and_time(const Fields& fields, Record& record) {
+    for (const auto& [key, text] :
+         {std::pair{":process", fields.process}, {":type", fields.type}, {":f", fields.f}})
+        if (text.empty())
+            return fail(
+                fmt::format("'{}' is missing; every map needs :process, :type and :f", key));
     constexpr std::array<std::string_view, 4> names{":invoke", ":ok", ":fail", ":info"};
-    const auto found = std::ranges::find(names, text);
+    const auto found = std::ranges::find(names, fields.type);
     if (found == names.end())
-        return fail(fmt::format(":type: found '{}'; expected :invoke, :ok, :fail or :info", text));
+        return fail(fmt::format(":type: found '{}'; expected :invoke, :ok, :fail or :info",
+                                excerpt(fields.type)));
     record.kind = static_cast<Kind>(found - names.begin());
+    index_.given =
+        is_whole(fields.index) && whole(":index", fields.index, UINT64_MAX, index_.value);
+    const bool timed = !fields.time.empty() && fields.time != "-1";
+    if (!timed_) timed_ = timed;
+    if (timed != timed_.value)
+        return fail(fmt::format("':time' is missing {}; expected it in all operations, or in none",
+                                timed ? "before this line" : "here"));
+    std::uint64_t time = 0;
+    if (timed && !whole(":time", fields.time, INT64_MAX, time)) return false;
+    record.time = static_cast<std::int64_t>(time);
     return true;
 }
 
-bool EdnForms::f(std::string_view text, Record& record) {
-    has_ |= HasF;
-    for (const Op op : {Op::Acquire, Op::Renew, Op::Release, Op::Write, Op::Read, Op::Lost}) {
-        if (bare(text) != to_string(op)) continue;
-        record.op = op;
-        return true;
+/// In mutex tests, :value is nil, the token, or a map that contains the token as :fence. A test of
+/// several locks pairs it with a key.
+bool EdnForms::value(std::string_view text, Record& record) {
+    const auto [key, inner] = tuple_of(text);
+    if (record.kind == Kind::Call && !key.empty() && record.lock.empty()) {
+        keyed_.emplace(record.process);
+        has_keys_ = true;
+        record.lock = bare(key);
+        text = inner;
+    } else if (const auto open = keyed_.find(record.process); open != keyed_.end()) {
+        keyed_.erase(open);
+        if (!key.empty()) {
+            record.lock = bare(key);
+            text = inner;
+        }
     }
-    if (!client_) return true;
-    return fail(fmt::format(
-        ":f: found '{}'; expected :acquire, :release, :renew, :write, :read or :lost", text));
+    // Jepsen's tests of Hazelcast write the fence 0 where there is none.
+    const std::string_view fence = member_of(text, ":fence");
+    if (!fence.empty() && fence != "0") text = fence;
+    if (text.empty() || !data::is_digit(text.front())) return true;
+    record.token.given = true;
+    return whole(fence.empty() ? ":value" : ":fence", text, UINT64_MAX, record.token.value);
 }
 
-/// In mutex tests, :value is nil, the token, or a map that contains the token as :fence.
-bool EdnForms::value(Record& record) {
-    std::uint64_t token = 0;
-    if (data::is_digit(text_[at_])) {
-        if (!whole(":value", UINT64_MAX, token)) return false;
-        record.token = token;
-        return true;
-    }
-    const std::string_view all = form();
-    const std::size_t fence = all.starts_with('{') ? all.find(":fence ") : std::string_view::npos;
-    if (fence == std::string_view::npos) return true;
-    const std::size_t after = at_;
-    at_ = static_cast<std::size_t>(all.data() - text_.data()) + fence + 7;
-    space();
-    if (data::is_digit(text_[at_])) {
-        if (!whole(":fence", UINT64_MAX, token)) return false;
-        record.token = token;
-    }
-    at_ = after;
-    return true;
-}
-
-bool EdnForms::whole(std::string_view key, std::uint64_t most, std::uint64_t& out) {
-    const std::string_view text = form();
-    out = 0;
-    for (const char c : text) {
-        if (!data::is_digit(c))
-            return fail(fmt::format("{}: found '{}'; expected a whole number", key, text));
-        const auto digit = static_cast<std::uint64_t>(c - '0');
-        if (out > (most - digit) / 10)
-            return fail(fmt::format("{}: found {}; expected at most {}", key, text, most));
-        out = out * 10 + digit;
-    }
-    return !text.empty() || fail(fmt::format("'{}' has no value", key));
+bool EdnForms::whole(std::string_view key, std::string_view text, std::uint64_t most,
+                     std::uint64_t& out) {
+    const std::string_view digits = text.substr(0, text.size() - (text.ends_with('N') ? 1 : 0));
+    if (!is_whole(digits))
+        return fail(fmt::format("{}: found '{}'; expected a whole number", key, excerpt(text)));
+    const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), out);
+    return (read.ec == std::errc() && out <= most) ||
+           fail(fmt::format("{}: found {}; expected at most {}", key, excerpt(text), most));
 }
 
 }  // namespace lockstep::history

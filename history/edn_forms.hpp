@@ -1,21 +1,19 @@
 #pragma once
 
 #include "history/json_lines.hpp"
+#include "history/map_splitter.hpp"
 #include "history/record.hpp"
 
 #include <cstdint>
+#include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 
 namespace lockstep::history {
 
 /// Reads histories of Jepsen's mutex tests in EDN. Each map is the call or the end of one
-/// operation. The maps are on separate lines or in one vector, with any line breaks.
-///
-/// These keys are used: :process, :type (:invoke, :ok, :fail, :info), :f (the name of the
-/// operation), :time (ns), :value, :lock and :session. The token is a whole number in :value, or
-/// :fence in a map in :value. Other keys are ignored. So are maps of processes that are not
-/// clients, such as :nemesis.
+/// operation. docs/history-format.md lists the keys that are used. Maps of the nemesis are ignored.
 class EdnForms {
 public:
     /// Takes one more line. Returns `Nothing` if no map is complete yet. After `Record`, call
@@ -25,31 +23,41 @@ public:
     /// Call this after the last line. Returns false if a map has no end, and `problem` says so.
     bool complete();
 
+    /// Reads one whole map, for callers that split the text themselves. Sets no line.
+    Got read_map(std::string_view map, Record& record);
+    /// Reads a line of Jepsen's history.txt: process, type, f and value. Sets no line.
+    Got read_row(std::string_view row, Record& record);
+
     const Problem& problem() const { return problem_; }
     /// The line on which the refused map began.
-    std::uint64_t problem_line() const { return first_line_; }
+    std::uint64_t problem_line() const { return maps_.line(); }
+
+    /// False if the operations have no :time. Only `read_map` and `read_row` accept that, and set
+    /// each time to zero.
+    bool has_times() const { return !timed_ || timed_.value; }
+    /// The :index of the last record.
+    Maybe<std::uint64_t> index() const { return index_; }
+    /// True once the key in a `:value [key value]` has named a lock.
+    bool has_keys() const { return has_keys_; }
 
 private:
-    enum : std::uint8_t { HasProcess = 1, HasType = 2, HasF = 4, HasTime = 8 };
+    /// The forms of one map. Empty: absent or nil.
+    struct Fields {
+        std::string_view process, type, f, time, index, value, lock, session;
+    };
 
-    bool map(Record& record);
-    bool pair(std::string_view key, Record& record);
-    bool type(std::string_view text, Record& record);
-    bool f(std::string_view text, Record& record);
-    bool value(Record& record);
-    bool whole(std::string_view key, std::uint64_t most, std::uint64_t& out);
-    void space();
-    std::string_view form();
+    bool split(std::string_view map, Fields& fields);
+    Got operation(const Fields& fields, Record& record);
+    bool kind_and_time(const Fields& fields, Record& record);
+    bool value(std::string_view text, Record& record);
+    bool whole(std::string_view key, std::string_view text, std::uint64_t most, std::uint64_t& out);
     bool fail(std::string message);
 
-    std::string text_;    ///< text of maps that were not read yet
-    std::size_t at_ = 0;  ///< `text_` was read up to here
-    std::size_t end_ = 0;
-    std::uint64_t line_ = 0;
-    std::uint64_t first_line_ = 0;
-    std::uint8_t has_ = 0;
-    bool client_ = true;
-    int lists_ = 0;  ///< number of open vectors and lists around the maps
+    MapSplitter maps_{MapSplitter::Syntax::Edn};
+    Maybe<bool> timed_;  ///< as the first operation
+    Maybe<std::uint64_t> index_;
+    std::set<std::string, std::less<>> keyed_;  ///< processes whose open call has a key
+    bool has_keys_ = false;
     Problem problem_;
 };
 

@@ -40,16 +40,13 @@ void Floor::confirmed(const Mark& mark, std::int64_t now) {
 }
 
 void Floor::forget(std::int64_t now) {
-    while (!recent_.empty() && recent_.front().time + 2 * error_ < now) {
-        raise(settled_, recent_.front());
-        recent_.pop_front();
-    }
-    while (!young_.empty() && young_.front().time + 2 * error_ < now) {
-        if (!young_.front().over && young_.front().maybe.line != 0)
-            grown_.emplace(first_young_, young_.front().maybe);
-        young_.pop_front();
-        ++first_young_;
-    }
+    auto mark = recent_.begin();
+    for (; mark != recent_.end() && mark->time + 2 * error_ < now; ++mark) raise(settled_, *mark);
+    recent_.erase(recent_.begin(), mark);
+    auto call = young_.begin();
+    for (; call != young_.end() && call->time + 2 * error_ < now; ++call, ++first_young_)
+        if (!call->over && call->maybe.line != 0) grown_.emplace(first_young_, call->maybe);
+    young_.erase(young_.begin(), call);
 }
 
 }  // namespace lockstep::history

@@ -1,8 +1,8 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
+#include <vector>
 
 namespace lockstep::history {
 
@@ -43,6 +43,8 @@ public:
     /// How many items are in memory, for tests.
     std::size_t kept() const { return recent_.size() + young_.size() + grown_.size(); }
     void confirmed(const Mark& mark, std::int64_t now);
+    /// For PackedTable.
+    void state(auto& visit) { visit(settled_, recent_, young_, first_young_, grown_); }
 
 private:
     struct Young {
@@ -58,8 +60,8 @@ private:
 
     std::int64_t error_;  ///< largest error of the difference between two timestamps, in ns
     Mark settled_;        ///< the highest mark that comes before all future calls
-    std::deque<Mark> recent_;
-    std::deque<Young> young_;  ///< recent calls; later lines may come before them
+    std::vector<Mark> recent_;
+    std::vector<Young> young_;  ///< recent calls; later lines may come before them
     std::uint64_t first_young_ = 0;
     /// For older open calls, by number: the highest mark that may have been confirmed before them.
     std::map<std::uint64_t, Mark> grown_;

@@ -1,5 +1,8 @@
 #include "history/json_lines.hpp"
 
+#include "input/encoding.hpp"
+#include "input/limits.hpp"
+#include "input/words.hpp"
 #include "text/utf8.hpp"
 #include <fmt/core.h>
 
@@ -169,7 +172,7 @@ bool JsonLines::value_of(Field field, Record& record, Header& header) {
     std::string_view text;
     switch (field) {
         case Field::Time:
-            if (!number(time, "time")) return false;
+            if (!duration(time, "time", units_.of_time())) return false;
             record.time = time.value;
             return true;
         case Field::Process:
@@ -199,13 +202,13 @@ bool JsonLines::value_of(Field field, Record& record, Header& header) {
         case Field::Version:
             return number(record.version, "version");
         case Field::Ttl:
-            return number(record.ttl, "ttl");
+            return duration(record.ttl, "ttl", units_.of_ttl());
         case Field::Format:
             if (!number(version, "lockstep_history")) return false;
             version_ = version.value;
             return true;
         case Field::ClockError:
-            return number(header.clock_error, "clock_error");
+            return duration(header.clock_error, "clock_error", units_.of_time());
         case Field::DriftPpm:
             return number(header.drift_ppm, "drift_ppm");
         case Field::Lost: {
@@ -225,7 +228,7 @@ bool JsonLines::kind_of_lock(Field field, Header& header) {
     if (field == Field::Reentrant) return boolean(header.reentrant, "reentrant");
     if (field == Field::SelfRenewing) return boolean(header.self_renewing, "self_renewing");
     if (field == Field::ServedWithin)
-        return number(header.served_within, "served_within") &&
+        return duration(header.served_within, "served_within", units_.of_time()) &&
                (header.served_within.value > 0 ||
                 fail("served_within: found 0; expected a longer time, in nanoseconds"));
     const char* const from = at_;
@@ -379,6 +382,27 @@ bool JsonLines::number(Maybe<T>& out, std::string_view what) {
     return true;
 }
 
+bool JsonLines::duration(Maybe<std::int64_t>& out, std::string_view what, std::int64_t unit) {
+    const bool named = units_.time != 0 || (units_.ttl != 0 && what == "ttl");
+    if (!named && number(out, what)) return true;
+    const std::string_view option = what == "ttl" ? "--ttl-unit" : "--time-unit";
+    if (!named) {
+        problem_.message +=
+            fmt::format("; for decimals or another unit, add {} s, ms, us or ns", option);
+        return false;
+    }
+    if (unit == 1 && number(out, what)) return true;  // a Decimal has only 18 digits
+    std::string_view rest(at_, static_cast<std::size_t>(end_ - at_));
+    const auto decimal = data::take_decimal(rest, false);
+    if (!decimal || !is_digit(*at_)) return fail_here(what, "a number, such as 1.5");
+    const Duration length = data::scaled(*decimal, unit);
+    if (length == Duration::max())
+        return fail_here(what, fmt::format("less than 292 years; is {} right?", option));
+    out = length.ns;
+    at_ = rest.data();
+    return true;
+}
+
 bool JsonLines::op(Record& record) {
     const char* const from = at_;
     std::string_view text;
@@ -439,23 +463,6 @@ int hex_of(char c) {
     if (c >= 'a' && c <= 'f') return c - 'a' + 10;
     if (c >= 'A' && c <= 'F') return c - 'A' + 10;
     return -1;
-}
-
-void append_utf8(std::string& out, std::uint32_t c) {
-    const auto byte = [&](std::uint32_t b) { out += static_cast<char>(b); };
-    if (c < 0x80) return byte(c);
-    if (c < 0x800) {
-        byte(0xc0 | c >> 6);
-    } else {
-        if (c < 0x10000) {
-            byte(0xe0 | c >> 12);
-        } else {
-            byte(0xf0 | c >> 18);
-            byte(0x80 | (c >> 12 & 0x3f));
-        }
-        byte(0x80 | (c >> 6 & 0x3f));
-    }
-    byte(0x80 | (c & 0x3f));
 }
 
 }  // namespace
@@ -519,13 +526,15 @@ bool JsonLines::escape(std::string& out) {
     } else if (code >= 0xdc00 && code <= 0xdfff) {
         return fail("\\u: found the second half of a surrogate pair without the first half");
     }
-    append_utf8(out, code);
+    data::append_utf8(out, code);
     return true;
 }
 
 /// Skips any JSON value, for fields that are not used.
 bool JsonLines::skip_value(int depth) {
-    if (depth > 64) return fail("the values are nested more than 64 levels deep");
+    if (depth > int{data::limits::nesting})
+        return fail(
+            fmt::format("the values are nested more than {} levels deep", data::limits::nesting));
     if (at_ == end_) return fail_here("", "a value");
     if (*at_ == '"') {
         const std::size_t texts = unescaped_count_;

@@ -20,11 +20,14 @@ struct Problem {
 
 /// Reads the lines of a history. Each line is one JSON object. This parser is written by hand,
 /// because histories have millions of lines with a dozen known fields. It builds no tree, and it
-/// copies only texts that contain escapes.
+/// copies only texts that contain escapes. docs/adr/0010-json-reader-of-histories.md compares it
+/// with simdjson.
 class JsonLines {
 public:
     Got read(std::string_view text, Record& record, Header& header);
     const Problem& problem() const { return problem_; }
+    /// Numbers in a unit that the user has named may have decimals.
+    void count_in(Units units) { units_ = units; }
 
 private:
     enum class Field : std::uint8_t;
@@ -46,6 +49,7 @@ private:
     bool name(std::string_view& out, std::string_view what);
     template <class T>
     bool number(Maybe<T>& out, std::string_view what);
+    bool duration(Maybe<std::int64_t>& out, std::string_view what, std::int64_t unit);
     bool op(Record& record);
     bool kind(Record& record);
     bool mode(Record& record);
@@ -62,6 +66,7 @@ private:
     std::uint64_t version_ = 0;
     std::array<std::string, 9> unescaped_;  ///< texts with escapes; a line has at most nine
     std::size_t unescaped_count_ = 0;
+    Units units_;
     Problem problem_;
 };
 

@@ -5,6 +5,29 @@
 #include <algorithm>
 
 namespace lockstep::history {
+namespace {
+
+/// Adds the warning, and withdraws the verdicts that rest on the doubtful unit.
+void apply_doubt(const UnitDoubt& doubt, HistoryReport& report) {
+    report.warnings.push_back(doubt.warning);
+    if (doubt.spoils == UnitDoubt::Spoils::Nothing) return;
+    const std::string reason =
+        "the verdicts depend on a doubtful unit; add --" + doubt.warning.kind;
+    for (const PropertyId id : {PropertyId::Lock1, PropertyId::Lock3, PropertyId::Belief1,
+                                PropertyId::Lin1, PropertyId::Live5}) {
+        Finding& finding = report.findings[static_cast<std::size_t>(id)];
+        // A lease that is too short makes a held lock look free, and so stuck.
+        if (finding.state == State::Violated && doubt.spoils == UnitDoubt::Spoils::Held &&
+            id != PropertyId::Live5)
+            continue;
+        finding = {};
+        finding.id = id;
+        finding.not_exercised_because = finding.idle_because = reason;
+    }
+    if (!report.any(State::Violated)) report.inconclusive = reason;
+}
+
+}  // namespace
 
 bool HistoryReport::any(State state) const {
     return std::ranges::any_of(findings, [&](const Finding& f) { return f.state == state; });
@@ -23,6 +46,10 @@ Result<HistoryReport> judge_files(const std::vector<HistoryFile>& files, const G
         if (++count % tell_every == 0 && progress) progress(records.bytes(), checker.operations());
     }
     if (records.error()) return *records.error();
+    const std::vector<Warning> of_files = records.warnings();
+    if (checker.operations() == 0 && !of_files.empty())
+        return records.error_at(of_files.front().evidence.lines.front(),
+                                "the history has no operation: " + of_files.front().evidence.text);
     if (checker.operations() == 0)
         return Error{
             "the history has no operation; expected a line for each call and each end "
@@ -34,6 +61,11 @@ Result<HistoryReport> judge_files(const std::vector<HistoryFile>& files, const G
     out.terms = terms.value();
     out.findings = checker.finish();
     out.warnings = checker.warnings();
+    for (Warning warning : of_files) {
+        warning.evidence.time = std::max(warning.evidence.time, checker.first_time());
+        out.warnings.push_back(std::move(warning));
+    }
+    for (const UnitDoubt& doubt : checker.unit_doubts()) apply_doubt(doubt, out);
     if (checker.all_acquires_failed() && !out.any(State::Violated))
         out.inconclusive = "nobody got the lock, so the history does not show whether it is safe";
     out.lines = records.lines();

@@ -16,20 +16,18 @@ Leases::Leases(const Terms& terms, Findings& findings, const Numbering& processe
       lock_names_(locks),
       error_(2 * terms.clock_error) {}
 
-Leases::Lock& Leases::at(std::uint32_t lock) {
-    while (locks_.size() <= lock) {
-        const auto number = static_cast<std::uint32_t>(locks_.size());
-        locks_.emplace_back(terms_.clock_error);
-        if (listener_ != nullptr || terms_.permits > 1)
-            locks_.back().beliefs.tell([this, number](const Span& span) {
-                if (listener_ != nullptr) listener_->believed(number, span);
-                if (terms_.permits > 1) settled(number, PropertyId::Belief1, span);
-            });
-        if (terms_.permits > 1)
-            locks_.back().holds.tell(
-                [this, number](const Span& span) { settled(number, PropertyId::Lock1, span); });
-    }
-    return locks_[lock];
+Leases::Lock Leases::new_lock(std::uint32_t number) {
+    lock_count_ = std::max(lock_count_, number + 1);
+    Lock lock(terms_.clock_error);
+    if (listener_ != nullptr || terms_.permits > 1)
+        lock.beliefs.tell([this, number](const Span& span) {
+            if (listener_ != nullptr) listener_->believed(number, span);
+            if (terms_.permits > 1) settled(number, PropertyId::Belief1, span);
+        });
+    if (terms_.permits > 1)
+        lock.holds.tell(
+            [this, number](const Span& span) { settled(number, PropertyId::Lock1, span); });
+    return lock;
 }
 
 const std::string& Leases::process_name(std::uint32_t number) const {
@@ -121,6 +119,7 @@ void Leases::acquired(const OpenCall& call, const End& end) {
         begin_belief(call.lock, grant, end.time, end.line, end.now);
     if (!terms_.self_renewing) forget_grants(call.lock);
     lock.grants.push_back(grant);
+    holders_.insert(key_of(call.process, call.lock));
 }
 
 void Leases::begin_lease(Grant& grant, const OpenCall& call) {
@@ -234,16 +233,13 @@ void Leases::token_rises(const OpenCall& call, const End& end, Lock& lock) {
             had, before.height.major);
     };
     if (lock.granted > 0) findings_.checked(PropertyId::Lock2);
-    const std::uint64_t kept = std::min<std::uint64_t>(lock.granted, lock.latest.size());
-    const auto twin =
-        std::find_if(lock.latest.begin(), lock.latest.begin() + static_cast<std::ptrdiff_t>(kept),
-                     [&](const Mark& m) {
-                         return m.height.major == mine && !(again && m.process == call.process);
-                     });
+    const auto twin = std::ranges::find_if(lock.latest, [&](const Mark& m) {
+        return m.height.major == mine && !(again && m.process == call.process);
+    });
     if (sure.line != 0 && mine <= sure.height.major && !(again && mine == sure.height.major))
         findings_.violated(PropertyId::Lock2, end.time, {sure.line, call.line, end.line},
                            [&] { return text(sure, "had"); });
-    else if (twin != lock.latest.begin() + static_cast<std::ptrdiff_t>(kept))
+    else if (twin != lock.latest.end())
         findings_.violated(PropertyId::Lock2, end.time, {twin->line, call.line, end.line}, [&] {
             return fmt::format("processes {} and {} were both granted {} with token {}",
                                process_name(twin->process), process_name(call.process),
@@ -254,7 +250,9 @@ void Leases::token_rises(const OpenCall& call, const End& end, Lock& lock) {
                             std::abs(call.time - maybe.time) / 2, "",
                             [&] { return text(maybe, "may have"); });
     const Mark mark{{mine, 0}, end.line, end.time, call.process};
-    lock.latest[lock.granted++ % lock.latest.size()] = mark;
+    constexpr std::size_t kept = 16;
+    if (lock.latest.size() < kept) lock.latest.emplace_back();
+    lock.latest[lock.granted++ % kept] = mark;
     lock.tokens.confirmed(mark, end.now);
 }
 
@@ -341,7 +339,7 @@ Leases::Grant* Leases::find(const OpenCall& call, const Maybe<std::uint64_t>& to
 }
 
 std::int64_t Leases::taken_until(std::uint32_t number) const {
-    const Lock& lock = locks_[number];
+    const Lock& lock = at(number);
     if (std::ssize(lock.grants) < terms_.permits) return lock.freed;
     const auto end_of = [&](const Grant& grant) {
         return terms_.self_renewing ? INT64_MAX : std::max(deadline_of(grant), grant.latest_end);
@@ -362,6 +360,9 @@ std::int64_t Leases::taken_until(std::uint32_t number) const {
 void Leases::remove(std::uint32_t number, std::size_t position, std::int64_t time) {
     Lock& lock = at(number);
     lock.freed = std::min(time, taken_until(number));
+    const std::uint32_t process = lock.grants[position].process;
+    if (std::ranges::count(lock.grants, process, &Grant::process) == 1)
+        holders_.erase(key_of(process, number));
     leave(lock.grants[position]);
     lock.grants.erase(lock.grants.begin() + static_cast<std::ptrdiff_t>(position));
 }
@@ -387,6 +388,7 @@ void Leases::release_called(OpenCall& call, std::int64_t now) {
     hint_at_renewals(call, *grant);
     judge_takeover(call.lock, *grant, call.time, call.line);
     call.grant = grant->hold;
+    call.deadline = deadline_of(*grant);
     // If the release names no token, the token of the grant counts.
     if (!call.token && grant->token) call.token = grant->token;
     lock.beliefs.end(grant->belief, call.time, call.line, Ending::Release, now,
@@ -403,6 +405,15 @@ void Leases::release_ended(const OpenCall& call, const End& end) {
                                                        : Reading::Unknown;
         at(call.lock).holds.answered(call.grant, reading, end.line, end.now, both_hold(call.lock));
     }
+    if (end.kind == Kind::No && call.matched && call.deadline != INT64_MAX &&
+        end.time + error_ < call.deadline && !terms_.lost_is_exact)
+        findings_.warn("release-refused", call.deadline - end.time, [&] {
+            return Evidence{end.time,
+                            fmt::format("the release of {} was refused {} before the lease could "
+                                        "expire; the service may have lost the lock",
+                                        lock_name(call.lock), span_text(call.deadline - end.time)),
+                            {call.line, end.line}};
+        });
     if (end.kind != Kind::Ok) return;
     Past& own = past(call.process, call.lock);
     if (!call.nested && (!call.token || own.last_had(call.token))) own.ended = true;
@@ -414,9 +425,7 @@ void Leases::release_ended(const OpenCall& call, const End& end) {
 
 /// Checks whether this process was ever granted the lock with this token.
 void Leases::no_such_grant(const OpenCall& call, const End& end) {
-    const auto known = pasts_.find(key_of(call.process, call.lock));
-    const Past nothing;
-    const Past& before = known == pasts_.end() ? nothing : known->second;
+    const Past& before = past(call.process, call.lock);
     if (before.unclear) return;
     const std::uint64_t kept = std::min<std::uint64_t>(before.count, before.tokens.size());
     bool granted = before.count > 0;
@@ -450,13 +459,14 @@ void Leases::used(const OpenCall& call, const End& end) {
 
 void Leases::finish(std::int64_t now) {
     last_time_ = now;
-    for (std::uint32_t lock = 0; lock < locks_.size(); ++lock) {
-        for (Grant& grant : locks_[lock].grants) judge_takeover(lock, grant);
+    for (std::uint32_t lock = 0; lock < lock_count_; ++lock) {
+        pack(most_unpacked);
+        for (Grant& grant : at(lock).grants) judge_takeover(lock, grant);
         // Some deadlines lie after the end of the history.
-        for (Grant& grant : locks_[lock].grants)
+        for (Grant& grant : at(lock).grants)
             if (!grant.over && deadline_of(grant) != INT64_MAX) pass_deadline(lock, grant, now);
-        locks_[lock].beliefs.finish(both_believe(lock));
-        locks_[lock].holds.finish(both_hold(lock));
+        at(lock).beliefs.finish(both_believe(lock));
+        at(lock).holds.finish(both_hold(lock));
     }
 }
 

@@ -5,10 +5,12 @@
 #include "history/numbering.hpp"
 #include "history/open_call.hpp"
 #include "history/overlaps.hpp"
+#include "history/packed_table.hpp"
 #include "history/permits.hpp"
 
 #include <array>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -50,6 +52,11 @@ public:
 
     bool any_deadline() const { return any_deadline_; }
     bool any_token() const { return any_token_; }
+    /// See PackedTable::pack.
+    void pack(std::size_t most) {
+        locks_.pack(most);
+        pasts_.pack(most);
+    }
 
 private:
     struct Session {
@@ -106,13 +113,18 @@ private:
         Overlaps holds;
         std::vector<Grant> grants;
         std::vector<Departed> departed;
-        std::array<Mark, 16> latest{};  ///< the latest grants, to find equal tokens
+        std::vector<Mark> latest;  ///< the latest grants, to find equal tokens
         std::uint64_t granted = 0;
         std::uint32_t last_holder = no_number;
         std::int64_t freed = 0;  ///< `taken_until` of the grants that are gone
         bool any_shared = false;
         Permits believers;  ///< only for a semaphore
         Permits holders;
+
+        void state(auto& visit) {
+            visit(tokens, beliefs, holds, grants, departed, latest, granted, last_holder, freed,
+                  any_shared, believers, holders);
+        }
     };
     /// The grants of one lock to one process.
     struct Past {
@@ -125,12 +137,18 @@ private:
         bool shared = false;   ///< the last grant was shared
         bool refused = false;  ///< the last acquire was refused
 
+        void state(auto& visit) {
+            visit(tokens, count, unclear, last, session, ended, shared, refused);
+        }
         bool last_had(const Maybe<std::uint64_t>& token) const {
             return count > 0 && token && tokens[(count - 1) % tokens.size()] == token.value;
         }
     };
 
-    Lock& at(std::uint32_t lock);
+    Lock& at(std::uint32_t lock) const {
+        return locks_.at(lock, [&] { return new_lock_(lock); });
+    }
+    Lock new_lock(std::uint32_t number);
     static std::uint64_t key_of(std::uint32_t process, std::uint32_t lock) {
         return std::uint64_t{process} << 32 | lock;
     }
@@ -207,12 +225,16 @@ private:
     Listener* listener_ = nullptr;
     const Outages* outages_ = nullptr;
     std::int64_t last_time_ = 0;  ///< of the history; known in `finish`
-    std::vector<Lock> locks_;
+    std::function<Lock(std::uint32_t)> new_lock_ = [this](auto lock) { return new_lock(lock); };
+    mutable PackedTable<Lock> locks_;  ///< reading a lock unpacks it
+    std::uint32_t lock_count_ = 0;
+    /// `key_of` each grant in `locks_`, and of some grants that are gone.
+    std::set<std::uint64_t> holders_;
     std::vector<Session> sessions_;
     std::vector<std::uint32_t> free_sessions_;
     std::unordered_map<std::string, std::uint32_t, TextHash, std::equal_to<>> session_numbers_;
     std::size_t sweep_at_ = 1'024;  ///< forget old sessions when there are this many
-    std::unordered_map<std::uint64_t, Past> pasts_;
+    PackedTable<Past> pasts_;
     std::uint64_t next_grant_ = 1;
     bool any_deadline_ = false;
     bool any_token_ = false;

@@ -195,7 +195,7 @@ void Linearity::granted(const OpenCall& call, const End& end) {
     if (call.nested || call.shared()) return passed_over(call, end);
     while (per_lock_.size() <= call.lock) per_lock_.emplace_back();
     Lock& lock = per_lock_[call.lock];
-    if (lock.grants++ == 0) lock.with_tokens = call.token.given;
+    if (!std::exchange(lock.granted, true)) lock.with_tokens = call.token.given;
     if (lock.with_tokens && !call.token)
         return unplaced(call, end, "without a token, although other grants have one",
                         "a token in each grant of the lock");
@@ -289,9 +289,11 @@ std::int64_t Linearity::promise(SessionId session, std::int64_t from, std::int64
 void Linearity::lost(const OpenCall& said) {
     if (!on()) return;
     history_.place(said.line);
-    for (const auto& [key, held] : held_) {
-        if (key >> 32 != said.process || !held.session) continue;
-        if (said.lock != no_number && said.lock != (key & 0xffff'ffff)) continue;
+    const std::uint64_t last = key_of(said);
+    const std::uint64_t first = said.lock == no_number ? last - no_number : last;
+    for (auto it = held_.lower_bound(first); it != held_.end() && it->first <= last; ++it) {
+        const auto& [key, held] = *it;
+        if (!held.session) continue;
         const Session* session = session_of(held.session);
         if (session != nullptr && !said.session.empty() && session->name != said.session) continue;
         lapse(said, key, held);
@@ -308,7 +310,8 @@ void Linearity::lapse(const OpenCall& said, std::uint64_t key, const Held& held)
 
 void Linearity::look(std::uint64_t line, std::int64_t now) {
     constexpr std::uint64_t look_every = 4'096;
-    constexpr std::size_t most_kept = 100'000;
+    // The last grants of each lock, and their sessions, are kept even if every call has ended.
+    const std::size_t most_kept = 100'000 + 8 * per_lock_.size() + sessions_.size();
     if (const auto& objection = history_.objection()) {
         findings_.violated(PropertyId::Lin1, objection->at.ns + first_, objection->places,
                            [&] { return objection->evidence; });

@@ -7,6 +7,7 @@
 #include "history/open_call.hpp"
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -55,7 +56,7 @@ private:
         bool releasing = false;  ///< a release was called
     };
     struct Lock {
-        std::uint64_t grants = 0;
+        bool granted = false;
         bool with_tokens = false;
         std::uint64_t last = 0;
     };
@@ -103,7 +104,7 @@ private:
     /// Sessions whose name came only with the answer of their first acquire. The key is the number
     /// that their lease got when the acquire was called.
     std::unordered_map<std::uint64_t, std::size_t> adopted_;
-    std::unordered_map<std::uint64_t, Held> held_;  ///< the last grant by process and lock
+    std::map<std::uint64_t, Held> held_;  ///< the last grant by process and lock
     std::uint64_t leases_ = 0;
     std::int64_t first_ = 0;
     std::vector<Lock> per_lock_;

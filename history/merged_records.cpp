@@ -20,8 +20,17 @@ MergedRecords::MergedRecords(const std::vector<HistoryFile>& files) {
 }
 
 Result<Terms> MergedRecords::begin(const Given& given) {
-    for (std::size_t file = 0; file < files_.size(); ++file)
+    for (std::size_t file = 0; file < files_.size(); ++file) {
+        const bool several_clocks = given.clock_error.value_or(0) > 0;
+        files_[file].assume(given.units, several_clocks);
         if (!advance(file)) return *error_;
+        const bool needs_times = files_.size() > 1 || several_clocks || given.ttl.value_or(0) > 0 ||
+                                 given.served_within.value_or(0) > 0;
+        if (needs_times && !files_[file].has_times())
+            return error_at(files_[file].record().line,
+                            "':time' is missing; judge a history without times alone, and without "
+                            "--ttl, --clock-error and --served-within");
+    }
     for (const std::size_t file : heap_) {
         const Record& first = files_[heap_.front()].record();
         const Record& other = files_[file].record();
@@ -84,6 +93,13 @@ bool MergedRecords::has_own_name(const Record& record) {
 Error MergedRecords::error_at(std::uint64_t line, std::string message) const {
     const auto number = std::min<std::uint64_t>(number_in_file(line), INT32_MAX);
     return {std::move(message), files_[file_of(line)].name(), static_cast<int>(number)};
+}
+
+std::vector<Warning> MergedRecords::warnings() const {
+    std::vector<Warning> all;
+    for (const RecordSource& file : files_)
+        all.insert(all.end(), file.warnings().begin(), file.warnings().end());
+    return all;
 }
 
 std::uint64_t MergedRecords::lines() const {

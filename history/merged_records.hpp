@@ -35,6 +35,9 @@ public:
     /// Returns an error about this line of the history.
     Error error_at(std::uint64_t line, std::string message) const;
 
+    /// What the files left out or assumed.
+    std::vector<Warning> warnings() const;
+
     std::uint64_t lines() const;  ///< read so far, from all files
     std::uint64_t bytes() const;
 

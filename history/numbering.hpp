@@ -22,20 +22,37 @@ public:
     std::uint32_t number_of(std::string_view name) {
         // Consecutive lines often name the same process or lock.
         if (last_ < names_.size() && names_[last_] == name) return last_;
-        const auto found = numbers_.find(name);
-        if (found != numbers_.end()) return last_ = found->second;
-        last_ = static_cast<std::uint32_t>(names_.size());
-        names_.emplace_back(name);
-        numbers_.emplace(name, last_);
-        return last_;
+        if (2 * names_.size() >= slots_.size()) grow();
+        std::uint32_t& slot = slots_[slot_of(name)];
+        if (slot == empty) {
+            slot = static_cast<std::uint32_t>(names_.size());
+            names_.emplace_back(name);
+        }
+        return last_ = slot;
     }
     const std::string& name_of(std::uint32_t number) const { return names_[number]; }
-    bool contains(std::string_view name) const { return numbers_.contains(name); }
+    bool contains(std::string_view name) const {
+        return !slots_.empty() && slots_[slot_of(name)] != empty;
+    }
     std::size_t size() const { return names_.size(); }
 
 private:
+    static constexpr std::uint32_t empty = UINT32_MAX;
+
+    std::size_t slot_of(std::string_view name) const {
+        const std::size_t mask = slots_.size() - 1;
+        std::size_t slot = TextHash{}(name)&mask;
+        while (slots_[slot] != empty && names_[slots_[slot]] != name) slot = (slot + 1) & mask;
+        return slot;
+    }
+    void grow() {
+        slots_.assign(slots_.empty() ? 64 : 2 * slots_.size(), empty);
+        for (std::uint32_t i = 0; i < names_.size(); ++i) slots_[slot_of(names_[i])] = i;
+    }
+
     std::vector<std::string> names_;
-    std::unordered_map<std::string, std::uint32_t, TextHash, std::equal_to<>> numbers_;
+    /// A hash table of numbers, at most half full. A map would store each name a second time.
+    std::vector<std::uint32_t> slots_;
     std::uint32_t last_ = 0;
 };
 

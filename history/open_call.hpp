@@ -56,6 +56,8 @@ struct OpenCall {
     Maybe<Mode> mode = {};
     bool nested = false;  ///< acquire or release inside another hold of a reentrant lock
     Permission permission = Permission::Granted;
+    bool after_release = false;         ///< write: its process had released its last grant
+    std::int64_t deadline = INT64_MAX;  ///< release: of the grant that it ends
 
     bool shared() const { return mode.value == Mode::Shared; }
 };

@@ -73,6 +73,8 @@ public:
     /// The process asks for the lock again. This ends its holds in the second interpretation, too.
     void asks_again(std::uint32_t process, std::int64_t at, std::int64_t now, const Found& found);
     void finish(const Found& found);
+    /// For PackedTable.
+    void state(auto& visit) { visit(holds_); }
 
 private:
     struct Hold {

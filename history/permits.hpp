@@ -27,6 +27,8 @@ public:
     void begin(std::uint64_t grant) { waiting_.try_emplace(grant); }
     /// The span is final. `error` is the largest error of the difference between two timestamps.
     void end(const Span& span, std::size_t permits, std::int64_t error, const Found& found);
+    /// For PackedTable.
+    void state(auto& visit) { visit(waiting_, judged_); }
 
 private:
     std::optional<Crowd> longest_crowd(const Span& newest, std::size_t permits) const;

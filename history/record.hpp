@@ -66,6 +66,15 @@ struct Record {
     Maybe<Mode> mode = {};
 };
 
+/// The units of the numbers in a file, each in ns. Zero: the user has named none.
+struct Units {
+    std::int64_t time = 0;
+    std::int64_t ttl = 0;
+
+    constexpr std::int64_t of_time() const { return time != 0 ? time : 1; }
+    constexpr std::int64_t of_ttl() const { return ttl != 0 ? ttl : of_time(); }
+};
+
 /// Settings for the whole history, from its first line.
 struct Header {
     std::uint64_t line = 0;           ///< number of the line; zero: the file has no such line

@@ -186,10 +186,14 @@ void Leases::lost(const OpenCall& said, std::int64_t now) {
         return said.session.empty() || grant.session == no_number ||
                sessions_[grant.session].name == said.session;
     };
-    for (std::uint32_t lock = 0; lock < locks_.size(); ++lock) {
-        if (said.lock != no_number && said.lock != lock) continue;
-        for (std::size_t i = locks_[lock].grants.size(); i-- > 0;)
-            if (concerns(locks_[lock].grants[i])) lose(lock, i, said.time, said.line, now);
+    const std::uint64_t last = key_of(said.process, said.lock);
+    const std::uint64_t first = said.lock == no_number ? key_of(said.process, 0) : last;
+    const std::vector<std::uint64_t> keys(holders_.lower_bound(first), holders_.upper_bound(last));
+    for (const std::uint64_t key : keys) {
+        pack(most_unpacked);
+        const auto lock = static_cast<std::uint32_t>(key);
+        for (std::size_t i = at(lock).grants.size(); i-- > 0;)
+            if (concerns(at(lock).grants[i])) lose(lock, i, said.time, said.line, now);
     }
 }
 

@@ -232,7 +232,8 @@ std::string report_text(const HistoryReport& report, const Paint& paint) {
         return out + "  " + paint(Tone::Warn, "inconclusive: " + report.inconclusive) + "\n";
     out += "  " + paint(Tone::Good,
                         fmt::format("{:<8}  {} propert{}", "held", held, held == 1 ? "y" : "ies"));
-    if (held > 0) out += fmt::format(" in {} checks: {}", grouped(checks), codes);
+    if (held > 0)
+        out += fmt::format(" in {} check{}: {}", grouped(checks), checks == 1 ? "" : "s", codes);
     return out + "\n" + not_exercised_text(report, paint);
 }
 

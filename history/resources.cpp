@@ -29,13 +29,12 @@ bool stale(const OpenCall& call, const Height& mine, const Height& before) {
 }  // namespace
 
 Resources::Resource& Resources::at(std::uint32_t resource) {
-    while (all_.size() <= resource) all_.emplace_back(terms_.clock_error);
-    return all_[resource];
+    return all_.at(resource, [&] { return Resource(terms_.clock_error); });
 }
 
 Floor& Resources::grants_of(const OpenCall& call) {
     const std::uint64_t key = std::uint64_t{call.resource} << 32 | call.lock;
-    return grants_.try_emplace(key, terms_.clock_error).first->second;
+    return grants_.at(key, [&] { return Floor(terms_.clock_error); });
 }
 
 void Resources::called(OpenCall& call, std::int64_t now) {
@@ -166,7 +165,7 @@ void Resources::versions_rise(const OpenCall& call, const End& end, Resource& re
 /// Two updates cannot both replace the same version. An update also cannot be computed from a
 /// version that another update had already replaced. Timestamps do not matter for this.
 void Resources::updated(const OpenCall& call, const End& end, Resource& resource) {
-    const std::uint64_t kept = std::min<std::uint64_t>(resource.count, resource.updates.size());
+    const std::uint64_t kept = resource.updates.size();
     const std::uint64_t read = call.read_version.value;
     bool good = true;
     for (std::uint64_t i = 0; i < kept && good; ++i) {
@@ -184,8 +183,9 @@ void Resources::updated(const OpenCall& call, const End& end, Resource& resource
             good = true;
     }
     if (kept > 0) findings_.checked(PropertyId::Fence2);
-    resource.updates[resource.count++ % resource.updates.size()] = {read, call.version, end.line,
-                                                                    call.process};
+    constexpr std::size_t most_kept = 64;
+    if (kept < most_kept) resource.updates.emplace_back();
+    resource.updates[resource.count++ % most_kept] = {read, call.version, end.line, call.process};
 }
 
 void Resources::object_to(const OpenCall& call, const End& end, const Update& other,

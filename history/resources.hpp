@@ -4,11 +4,10 @@
 #include "history/floor.hpp"
 #include "history/numbering.hpp"
 #include "history/open_call.hpp"
+#include "history/packed_table.hpp"
 
-#include <array>
 #include <cstdint>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 namespace lockstep::history {
@@ -29,6 +28,11 @@ public:
 
     void called(OpenCall& call, std::int64_t now);
     void ended(const OpenCall& call, const End& end);
+    /// See PackedTable::pack.
+    void pack(std::size_t most) {
+        all_.pack(most);
+        grants_.pack(most);
+    }
 
 private:
     struct Update {
@@ -48,8 +52,10 @@ private:
         Floor heights;
         Floor exclusive_heights;
         Floor versions;
-        std::array<Update, 64> updates{};  ///< the latest acknowledged updates
+        std::vector<Update> updates;  ///< the latest acknowledged updates
         std::uint64_t count = 0;
+
+        void state(auto& visit) { visit(heights, exclusive_heights, versions, updates, count); }
     };
 
     Resource& at(std::uint32_t resource);
@@ -67,8 +73,8 @@ private:
     const Numbering& processes_;
     const Numbering& locks_;
     const Numbering& resources_;
-    std::vector<Resource> all_;
-    std::unordered_map<std::uint64_t, Floor> grants_;  ///< by resource and lock
+    PackedTable<Resource> all_;
+    PackedTable<Floor> grants_;  ///< by resource and lock
 };
 
 }  // namespace lockstep::history

@@ -98,9 +98,11 @@ Result<Terms> terms_of(const std::deque<RecordSource>& files, const Given& given
         agreed(files, given.served_within,
                {"served_within", "--served-within", &Header::served_within, span_text});
     if (!within) return within.error();
-    return Terms{clock_error.value(), ttl.value(),       drift.value(),
-                 exact.value(),       reentrant.value(), std::max<std::int64_t>(permits.value(), 1),
-                 renewing.value(),    within.value()};
+    return Terms{clock_error.value(), ttl.value(),
+                 drift.value(),       exact.value(),
+                 reentrant.value(),   std::max<std::int64_t>(permits.value(), 1),
+                 renewing.value(),    within.value(),
+                 given.units,         given.ttl.has_value()};
 }
 
 }  // namespace lockstep::history

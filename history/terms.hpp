@@ -29,6 +29,8 @@ struct Terms {
     bool self_renewing = false;
     /// A lock that is stuck for longer violates LIVE-5. Zero: a stuck lock is only a warning.
     std::int64_t served_within = 0;
+    Units units = {};
+    bool ttl_has_unit = false;  ///< `ttl` comes from the caller, not from a bare number in a file
 };
 
 /// Settings from the caller. They override the first lines of the files.
@@ -40,6 +42,7 @@ struct Given {
     std::optional<std::int64_t> permits = {};
     std::optional<bool> self_renewing = {};
     std::optional<std::int64_t> served_within = {};
+    Units units = {};
 };
 
 /// Returns the settings for a history that consists of these files. A setting in the first line of

@@ -147,8 +147,8 @@ Result<std::string> timeline_page(const std::vector<HistoryFile>& files,
                                                    : report.first_time;
     const Terms& terms = report.terms;
     MergedRecords records(files);
-    const Given given{terms.clock_error, terms.ttl,           terms.drift_ppm,    terms.reentrant,
-                      terms.permits,     terms.self_renewing, terms.served_within};
+    const Given given{terms.clock_error, terms.ttl,           terms.drift_ppm,     terms.reentrant,
+                      terms.permits,     terms.self_renewing, terms.served_within, terms.units};
     if (const auto read = records.begin(given); !read) return read.error();
     Checker checker(terms);
     Tracks tracks(checker, report.first_time);

@@ -9,6 +9,7 @@ namespace lockstep::history {
 void Leases::use_called(OpenCall& call) {
     const Past& own = past(call.process, call.lock);
     call.under = own.last;
+    call.after_release = own.ended && own.last.latest != INT64_MAX && find(call, {}, {}) == nullptr;
     call.mode = Mode::Exclusive;
     if (own.count == 0) call.permission = Permission::Never;
     if (own.count == 0 || (!own.refused && !at(call.lock).any_shared)) return;
@@ -28,7 +29,7 @@ void Leases::use_called(OpenCall& call) {
 bool Leases::wrote_without_grant(const OpenCall& call, const End& end) {
     if (end.kind == Kind::No) return false;
     if (call.lock == no_number) {
-        if (!locks_.empty() && !call.token && !call.read_version)
+        if (lock_count_ > 0 && !call.token && !call.read_version)
             findings_.warn("write-not-judged", 0, [&] {
                 return Evidence{call.time,
                                 "this write names no lock, token or read_version; add one of them",
@@ -37,6 +38,13 @@ bool Leases::wrote_without_grant(const OpenCall& call, const End& end) {
         return false;
     }
     if (call.permission == Permission::Granted && call.under.line != 0) {
+        if (call.after_release && !call.token && !call.read_version && end.kind == Kind::Ok)
+            findings_.warn("write-after-release", 0, [&] {
+                return Evidence{call.time,
+                                fmt::format("process {} wrote after it had released {}",
+                                            process_name(call.process), lock_name(call.lock)),
+                                {call.line}};
+            });
         if (!call.token && end.kind == Kind::Ok) findings_.checked(PropertyId::Grant1);
         return false;
     }

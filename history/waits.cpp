@@ -17,8 +17,8 @@ constexpr std::int64_t suspicious_wait = 10'000'000'000;
 
 }  // namespace
 
-Waits::Waits(const Terms& terms, Findings& findings, const Numbering& processes,
-             const Leases& leases, const Outages& outages)
+Waits::Waits(const Terms& terms, Findings& findings, const Numbering& processes, Leases& leases,
+             const Outages& outages)
     : terms_(terms),
       findings_(findings),
       processes_(processes),
@@ -29,7 +29,7 @@ Waits::Waits(const Terms& terms, Findings& findings, const Numbering& processes,
 
 void Waits::called(const OpenCall& call) {
     if (call.lock == no_number || call.op == Op::Renew) return;
-    if (locks_.size() <= call.lock) locks_.resize(call.lock + 1);
+    lock_count_ = std::max(lock_count_, call.lock + 1);
     Lock& lock = locks_[call.lock];
     if (call.op == Op::Acquire) {
         lock.open.push_back({call.process, call.time, call.time, call.line, 0});
@@ -55,13 +55,15 @@ void Waits::ended(const OpenCall& call, const End& end) {
 }
 
 void Waits::crashed(std::uint32_t process, std::int64_t time) {
-    for (std::uint32_t lock = 0; lock < locks_.size(); ++lock)
+    for (const auto& entry : locks_.unpacked()) {
+        const auto lock = static_cast<std::uint32_t>(entry.first);
         std::erase_if(locks_[lock].open, [&](Wait wait) {
             if (wait.process != process) return false;
             wait.to = time;
             failed(lock, wait, Kind::Unknown);
             return true;
         });
+    }
 }
 
 /// Joins a retry to the failures before it. The gap before a retry that was served does not count,
@@ -100,6 +102,9 @@ void Waits::failed(std::uint32_t number, const Wait& wait, Kind kind) {
                         wait.to_line};
     } else if (kind == Kind::Unknown) {
         lock.maybe_granted = wait.to;
+        if (!lock.timeouts) lock.timeouts = {0, std::max(wait.from, free_from), 0, wait.from_line};
+        lock.timeouts = {wait.process, lock.timeouts.from, wait.to, lock.timeouts.from_line,
+                         wait.to_line};
     } else if (!is_long(lock.refusal)) {
         lock.refusal = wait;
         lock.refusal.from = std::max({free_from, lock.first.from, lock.maybe_granted});
@@ -124,7 +129,8 @@ void Waits::served(std::uint32_t number, const Wait& wait) {
     if (!report(number, lock.unserved, Sign::NotServed) &&
         !report(number, lock.refusal, Sign::Refused) && terms_.served_within > 0)
         report_silent_holder(number, continued(lock.failures, wait, true));
-    lock.failures = lock.refusal = lock.blocked = lock.unserved = {};
+    report_timeouts(number);
+    lock.timeouts = lock.failures = lock.refusal = lock.blocked = lock.unserved = {};
     lock.used = wait.to;
     lock.granted = true;
 }
@@ -137,7 +143,7 @@ void Waits::follow_process(std::uint32_t lock, const Wait& wait, bool served) {
         longest_ = all;
         longest_lock_ = lock;
     }
-    if (served) all = {};
+    if (served) retries_.erase({lock, wait.process});
 }
 
 Evidence Waits::evidence_of(const Wait& wait, std::string text) {
@@ -180,8 +186,23 @@ void Waits::report_silent_holder(std::uint32_t lock, Wait wait) {
         report(lock, wait, Sign::NeverReleased);
 }
 
+/// Attempts that are far apart have timed out. The lock may have worked between them.
+void Waits::report_timeouts(std::uint32_t lock) {
+    const Wait& wait = locks_[lock].timeouts;
+    if (!is_long(wait) || is_long(locks_[lock].unserved)) return;
+    Evidence evidence = evidence_of(
+        wait, fmt::format("{} may have been stuck for {}: it was free, and no acquire succeeded",
+                          leases_.lock_name(lock), span_text(length(wait))));
+    if (terms_.served_within == 0)
+        return findings_.warn("stuck", length(wait), [&] { return evidence; });
+    findings_.undecided(PropertyId::Live5, wait.to, evidence.lines, 0,
+                        "attempts with shorter gaps between them", [&] { return evidence.text; });
+}
+
 void Waits::finish(std::int64_t now) {
-    for (std::uint32_t number = 0; number < locks_.size(); ++number) {
+    for (std::uint32_t number = 0; number < lock_count_; ++number) {
+        pack(most_unpacked);
+        leases_.pack(most_unpacked);
         Lock& lock = locks_[number];
         if (!lock.first) continue;
         for (Wait wait : lock.open) {
@@ -198,6 +219,7 @@ void Waits::finish(std::int64_t now) {
         if (report(number, lock.unserved, Sign::NotServed) ||
             report(number, lock.refusal, Sign::Refused))
             continue;
+        report_timeouts(number);
         // An elected leader renews its lease for ever, which deserves no warning.
         if (terms_.served_within > 0 || leases_.taken_until(number) == INT64_MAX)
             report_silent_holder(number, lock.failures);

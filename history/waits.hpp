@@ -3,6 +3,7 @@
 #include "history/findings.hpp"
 #include "history/numbering.hpp"
 #include "history/open_call.hpp"
+#include "history/packed_table.hpp"
 
 #include <cstdint>
 #include <map>
@@ -21,7 +22,7 @@ struct Terms;
 /// a warning, because the holder may be missing from the history.
 class Waits {
 public:
-    Waits(const Terms& terms, Findings& findings, const Numbering& processes, const Leases& leases,
+    Waits(const Terms& terms, Findings& findings, const Numbering& processes, Leases& leases,
           const Outages& outages);
 
     /// Takes every call, after Leases has seen it.
@@ -35,6 +36,10 @@ public:
     bool any_grant() const { return grants_ > 0; }
     bool any_failure() const { return any_failure_; }
     std::string not_exercised_because() const;
+    /// See PackedTable::pack.
+    void pack(std::size_t most) {
+        locks_.pack(most, [](const Lock& lock) { return !lock.open.empty(); });
+    }
 
 private:
     /// One acquire, or several in a row. `from_line` is zero if there is none.
@@ -55,9 +60,15 @@ private:
         Wait refusal;   ///< from when the lock became free to a refusal; a grant may yet explain it
         Wait blocked;   ///< failures behind a holder, since `used`
         Wait unserved;  ///< the longest wait for the free lock since the last grant
+        Wait timeouts;  ///< unknown outcomes while the lock was free, since the last grant
         std::int64_t used = 0;           ///< the last grant, release, write or read
         std::int64_t maybe_granted = 0;  ///< the last acquire with an unknown outcome
         bool granted = false;
+
+        void state(auto& visit) {
+            visit(open, first, failures, refusal, blocked, unserved, timeouts, used, maybe_granted,
+                  granted);
+        }
     };
 
     Wait continued(const Wait& before, Wait wait, bool served) const;
@@ -71,16 +82,18 @@ private:
     void follow_process(std::uint32_t lock, const Wait& wait, bool served);
     bool report(std::uint32_t lock, const Wait& wait, Sign sign);
     void report_silent_holder(std::uint32_t lock, Wait wait);
+    void report_timeouts(std::uint32_t lock);
     static Evidence evidence_of(const Wait& wait, std::string text);
 
     const Terms& terms_;
     Findings& findings_;
     const Numbering& processes_;
-    const Leases& leases_;
+    Leases& leases_;
     const Outages& outages_;
     const std::int64_t limit_;
     const std::int64_t error_;  ///< largest error of the difference between two timestamps
-    std::vector<Lock> locks_;
+    PackedTable<Lock> locks_;   ///< locks with open acquires stay unpacked
+    std::uint32_t lock_count_ = 0;
     std::map<std::pair<std::uint32_t, std::uint32_t>, Wait> retries_;  ///< by lock and process
     Wait longest_;  ///< of one process, whoever held the lock; only if above the limit
     std::uint32_t longest_lock_ = 0;

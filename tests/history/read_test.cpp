@@ -104,7 +104,8 @@ TEST_CASE("histories: calls and ends must go together") {
 
 TEST_CASE("histories: a cut off last line is said to be cut off") {
     const std::string good = line(1, "a", "acquire", "call") + line(2, "a", "acquire", "ok");
-    refused(good + R"({"time":3000000,"proc)", 3, "the last line is cut off");
+    CHECK(report_of(good + R"({"time":3000000,"proc)").warnings.at(0).kind == "cut-off");
+    refused(good + R"({"time":3000000,"proc":1})", 3, "no field is called");
     // One that merely has no line end is whole.
     CHECK(judged(good.substr(0, good.size() - 1)).ok());
 }
@@ -205,7 +206,7 @@ TEST_CASE("histories: bad EDN is refused with its line") {
     refused("[" + good + "{:process 0, :type :ok, :f :acquire, :time 2\n{:process 1}]", 2,
             "is a } missing");
     refused("[" + good + "{:process 0, :type :ok, :f :acquire, :time 2]", 2, "is a } missing");
-    refused("[" + good, 1, "the list has no end");
+    CHECK(report_of("[" + good).warnings.at(0).kind == "cut-off");
     refused(good + "]", 2, "without a matching opening bracket");
 }
 
