@@ -62,6 +62,11 @@ std::size_t after_string(std::string_view text, std::size_t i) {
 std::optional<Error> refuse_nesting(std::string_view text) {
     int depth = 0;
     int parts = 0;
+    // toml11 needs time in proportion to the square of these numbers.
+    constexpr int most_values = 16'384;
+    constexpr int most_in_line = 4'096;
+    int values = 0;
+    int before_line = 0;
     for (std::size_t i = 0; i < text.size();) {
         const char c = text[i];
         if (c == '"' || c == '\'') {
@@ -76,6 +81,14 @@ std::optional<Error> refuse_nesting(std::string_view text) {
         if ((c == ']' || c == '}') && depth > 0) --depth;
         if (c == '.') ++parts;
         if (c == '=' || c == ',' || c == '\n' || c == '[' || c == '{') parts = 0;
+        if (c == '=' || c == ',' || c == '[') ++values;
+        if (c == '\n') before_line = values;
+        if (values > most_values || values - before_line > most_in_line)
+            return Error{
+                fmt::format("too many keys and list items; expected at most {}, and {} in one line",
+                            most_values, most_in_line),
+                {},
+                line_of(text, i)};
         if (depth > deepest_nesting || parts > deepest_nesting)
             return Error{
                 fmt::format("nested deeper than {} levels", deepest_nesting), {}, line_of(text, i)};

@@ -3,13 +3,14 @@
 #include "core/base/joined.hpp"
 #include "scenarios/scenario_text.hpp"
 #include "scenarios/scenario_values.hpp"
+#include "scenarios/toml_hints.hpp"
 
+#include "input/document.hpp"
 #include <fmt/core.h>
 #include <toml.hpp>
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <limits>
 #include <map>
 #include <sstream>
@@ -203,12 +204,24 @@ std::string syntax_message(const toml::exception& error) {
     return "invalid TOML: " + text;
 }
 
+/// The parser's own words for a typing mistake are "bad format" or "invalid line format".
+Error syntax_error_in(std::string_view text, const std::string& file,
+                      const toml::exception& error) {
+    std::istringstream lines{std::string(text)};
+    std::string line;
+    for (int number = line_of(error); number > 0; --number) std::getline(lines, line);
+    const std::string message = syntax_message(error);
+    const auto hint = typing_mistake(line);
+    const bool twice = message.find("already") != std::string::npos;
+    return {hint && !twice ? "invalid TOML: " + *hint : message, file, line_of(error)};
+}
+
 Result<Value> parse_document(std::string_view text, const std::string& file) {
     std::istringstream stream{std::string(text)};
     try {
         return parse_toml(stream, file);
     } catch (const toml::exception& error) {
-        return Error{syntax_message(error), file, line_of(error)};
+        return syntax_error_in(text, file, error);
     } catch (const std::exception& error) {
         return Error{fmt::format("invalid TOML: {}", error.what()), file};
     }
@@ -330,17 +343,7 @@ Result<std::string> read_text(const std::string& path, std::string_view what) {
         return Error{fmt::format("found a directory; expected {} in TOML", what), path};
     if (std::filesystem::exists(status) && !std::filesystem::is_regular_file(status))
         return Error{fmt::format("not a regular file; expected {} in TOML", what), path};
-    std::ifstream in(path, std::ios::binary);
-    if (!in) return Error{"cannot be opened for reading", path};
-    std::string text(largest_file + 1, '\0');
-    in.read(text.data(), static_cast<std::streamsize>(text.size()));
-    if (in.bad()) return Error{"cannot be read", path};
-    const auto size = static_cast<std::size_t>(in.gcount());
-    if (size > largest_file)
-        return Error{fmt::format("the file is too large; expected at most {} bytes", largest_file),
-                     path};
-    text.resize(size);
-    return text;
+    return data::read_document(path, largest_file);
 }
 
 }  // namespace
@@ -376,6 +379,11 @@ Result<Scenario> parse_scenario(std::string_view text, const std::string& file,
 Result<Scenario> load_scenario(const std::string& path, const Surroundings& around) {
     const auto text = read_text(path, "a scenario");
     if (!text) return text.error();
+    if (text.value().find_first_not_of(" \t\n") == std::string::npos)
+        return Error{
+            "the file is empty; expected a scenario in TOML; `lockstep show calm` prints one to "
+            "start from",
+            path};
     return parse_scenario(text.value(), path, around);
 }
 
