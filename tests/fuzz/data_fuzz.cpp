@@ -8,15 +8,22 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace lockstep;
-    if (size == 0) return 0;
-    // The first byte says which format it is taken for; beyond them, it is recognised.
-    const auto formats = data::all_formats();
+    // The first line has the options: a format and a blank, and then letters. Without a format, it
+    // is recognised.
+    std::string_view text(reinterpret_cast<const char*>(data), size);
+    std::string_view flags = text.substr(0, text.find('\n'));
+    if (flags.size() == size) return 0;
+    text.remove_prefix(flags.size() + 1);
     data::ReadOptions options;
-    const std::size_t which = data[0] % (formats.size() + 1);
-    if (which < formats.size()) options.format = std::string(formats[which]->note.name);
-    options.unit = (data[0] & 0x80) != 0 ? "ms" : "";
-    options.column = which + 1 >= formats.size() ? "" : "1";
-    const std::string_view text(reinterpret_cast<const char*>(data) + 1, size - 1);
+    for (const data::FormatNote& format : data::formats())
+        if (data::take(flags, std::string(format.name) + " ")) options.format = format.name;
+    for (const char flag : flags) {
+        if (flag == 'u') options.unit = "ms";
+        if (flag == '1' || flag == '2') options.column = std::string(1, flag);
+        if (flag == '.' || flag == ',') options.decimal = flag == '.' ? "point" : "comma";
+        if (flag == 'd' || flag == 'm') options.dates = flag == 'd' ? "dmy" : "mdy";
+        if (flag == 'o') options.as = data::Measure::Outage;
+    }
     const auto all = data::read_text("log", text, options);
     const auto again = data::read_text("log", text, options);
     fuzz::demand(all.ok() == again.ok(), "the second reading ends otherwise");

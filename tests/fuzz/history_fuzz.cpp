@@ -1,8 +1,11 @@
 // Whatever the bytes, a history is judged, or its first bad line is named. The first byte chooses
-// what is said of its clocks.
+// what is said of its clocks and units.
+#include "scenarios/toml_hints.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 #include "history/judge_file.hpp"
+#include "history/report.hpp"
+#include "input/document.hpp"
 
 #include <sys/mman.h>
 #include <unistd.h>
@@ -35,8 +38,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     history::Given given;
     if (data[0] % 4 == 1) given.clock_error = milliseconds(5).ns;
     if (data[0] % 4 == 2) given.ttl = seconds(10).ns;
+    if ((data[0] & 0x40) != 0) given.units.time = (data[0] & 0x10) != 0 ? 1'000'000'000 : 1'000'000;
+    if ((data[0] & 0x80) != 0) given.units.ttl = 1'000'000;
     const MemoryFile file(data + 1, size - 1);
     const auto judged = history::judge_file(file.fd(), "fuzz.jsonl", given, {});
     if (!judged) fuzz::demand(!judged.error().message.empty(), "an error that says nothing");
+    if (judged) fuzz::demand(judged.value().operations > 0, "a verdict without operations");
+    if (judged) fuzz::demand(!history::report_text(judged.value(), {}).empty(), "an empty report");
+    // The same bytes as a file of settings.
+    const auto text = data::read_document("/proc/self/fd/" + std::to_string(file.fd()), 4'096);
+    if (!text) return 0;
+    fuzz::demand(text.value().size() <= 4'096, "a document is past its limit");
+    (void)scenario::typing_mistake(text.value().substr(0, text.value().find('\n')));
     return 0;
 }
