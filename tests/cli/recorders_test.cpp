@@ -1,4 +1,4 @@
-// The recorders that docs/record-*.md show. Here each records the same calls, so all must write the
+// The recorders of docs/record.md. Here each records the same calls, so all must write the
 // same history. A recorder is tested only if its language is installed.
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
