@@ -388,7 +388,8 @@ void Leases::release_called(OpenCall& call, std::int64_t now) {
     hint_at_renewals(call, *grant);
     judge_takeover(call.lock, *grant, call.time, call.line);
     call.grant = grant->hold;
-    call.deadline = deadline_of(*grant);
+    // If another process got the lock, LOCK-3 has judged the loss.
+    if (grant->overtaken < 0) call.deadline = deadline_of(*grant);
     // If the release names no token, the token of the grant counts.
     if (!call.token && grant->token) call.token = grant->token;
     lock.beliefs.end(grant->belief, call.time, call.line, Ending::Release, now,

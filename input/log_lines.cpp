@@ -38,11 +38,16 @@ std::string without_colours(std::string_view text) {
     }
 }
 
+/// True if a JSON text ends with a line end, also inside another JSON text.
+bool has_escaped_line_end(std::string_view text) {
+    return after(text, R"(\n")") || after(text, R"(\\n\)") || after(text, "u005cn");
+}
+
 }  // namespace
 
 LogLines::LogLines(LineSource& source)
     : source_(source),
-      docker_keeps_ends_(after(source.peek(docker_part).substr(0, docker_part), "\\n\"")) {}
+      docker_keeps_ends_(has_escaped_line_end(source.peek(docker_part).substr(0, docker_part))) {}
 
 bool LogLines::next(LogLine& line) {
     while (!failure_) {
@@ -65,8 +70,12 @@ bool LogLines::next_outer(LogLine& line) {
         return false;
     }
     // A runtime may have split a character between two partial lines. `remove` converts those.
-    if (!is_plain_ascii(raw_) && !after(raw_, " stdout ") && !after(raw_, " stderr "))
-        raw_ = cleaned_ = from_windows_1252(without_colours(raw_));
+    if (!is_plain_ascii(raw_)) {
+        cleaned_ = without_colours(raw_);
+        if (!after(raw_, " stdout ") && !after(raw_, " stderr "))
+            cleaned_ = from_windows_1252(cleaned_);
+        raw_ = cleaned_;
+    }
     line = {};
     line.text = raw_;
     line.number = source_.number();

@@ -74,7 +74,7 @@ TEST_CASE("failures: a repro that cannot be is refused") {
     refuses(text.substr(0, text.find("content = ")), "content");
     refuses(replaced(text, "version = \"", "version = \"99"), "newer");
     refuses(replaced(text, "FENCE-2/", "FENCE-9/"), "fingerprint");
-    refuses("", "no table [repro]");
+    refuses("", "the file is empty");
     CHECK(folder.lockstep_says("replay none.toml").code == 2);
     CHECK(folder.lockstep_says("replay calm").code == 2);
 }

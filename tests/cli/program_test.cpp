@@ -183,7 +183,7 @@ TEST_CASE("cli: no output is written over the scenario") {
 
 TEST_CASE("cli: a scenario's file may have any name") {
     const Folder folder;
-    folder.write("My Scenario (2).toml", "");
+    folder.write("My Scenario (2).toml", "[run]\n");
     const Answer run = folder.lockstep_says("run 'My Scenario (2).toml'");
     INFO(run.out);
     CHECK(run.code == 0);

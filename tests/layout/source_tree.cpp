@@ -24,8 +24,9 @@ std::vector<SourceFile> read_tree() {
     namespace fs = std::filesystem;
     const fs::path root = places::source_dir;
     std::vector<SourceFile> files;
-    for (const char* folder : {"text", "core", "sim", "properties", "scenarios", "harness", "gate",
-                               "repro", "lease", "history", "compare", "cli", "tests", "bench"}) {
+    for (const char* folder :
+         {"text", "input", "core", "sim", "properties", "scenarios", "harness", "gate", "repro",
+          "lease", "history", "compare", "cli", "tests", "bench"}) {
         if (!fs::exists(root / folder)) continue;
         for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
             const std::string extension = entry.path().extension().string();
