@@ -31,6 +31,10 @@ list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 find_package(xxhash MODULE REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(Threads REQUIRED)
+find_path(LOCKSTEP_FCCP libfccp/csv.h)
+if(NOT LOCKSTEP_FCCP)
+  message(FATAL_ERROR "libfccp/csv.h (Fast C++ CSV Parser) is missing; install libfccp-dev")
+endif()
 
 # Each folder is one target that links only what it may include (docs/architecture.md).
 # The installed fmt library is shared, and is built with libstdc++, which does not link with libc++.
@@ -47,7 +51,9 @@ lockstep_library(server core/server lockstep::raft lockstep::lock)
 lockstep_library(sim sim lockstep::base Boost::context)
 lockstep_library(properties properties lockstep::events lockstep::sim)
 lockstep_library(text text lockstep::base)
-lockstep_library(scenario scenarios lockstep::text lockstep::server lockstep::client lockstep::resource lockstep::sim)
+lockstep_library(input input lockstep::text ZLIB::ZLIB)
+target_link_libraries(lockstep_input PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+lockstep_library(scenario scenarios lockstep::input lockstep::server lockstep::client lockstep::resource lockstep::sim)
 target_link_libraries(lockstep_scenario PRIVATE $<BUILD_INTERFACE:toml11::toml11>)
 if(toml11_VERSION VERSION_GREATER_EQUAL 4)
   # g++ 14 warns about a std::optional in its parser, although that is a system header.
@@ -87,8 +93,10 @@ target_link_libraries(lockstep_timeline PRIVATE $<BUILD_INTERFACE:nlohmann_json:
 lockstep_library(gate gate lockstep::shrink lockstep::explain)
 lockstep_embed_text(lockstep_gate gate/catalogue.rates gate/minimums.hpp harness::catalogue_rates)
 target_link_libraries(lockstep_gate PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
-lockstep_library(logs lease/logs lockstep::harness ZLIB::ZLIB)
-lockstep_library(history history lockstep::logs lockstep::timeline)
+lockstep_library(logs lease/logs lockstep::harness)
+target_link_libraries(lockstep_logs PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+target_include_directories(lockstep_logs SYSTEM PRIVATE ${LOCKSTEP_FCCP})
+lockstep_library(history history lockstep::timeline)
 lockstep_library(live history/live lockstep::history Threads::Threads)
 target_link_libraries(lockstep_live PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(lease lease lockstep::logs)
@@ -133,6 +141,7 @@ lockstep_umbrella(scenarios lockstep::scenario lockstep::world lockstep::service
 # For programs of release d62095c, whose libraries had another name or contained more.
 lockstep_umbrella(data lockstep::logs)
 target_link_libraries(lockstep_harness INTERFACE $<INSTALL_INTERFACE:lockstep::repro>)
+target_link_libraries(lockstep_history INTERFACE $<INSTALL_INTERFACE:lockstep::logs>)
 target_link_libraries(lockstep_lease INTERFACE $<INSTALL_INTERFACE:lockstep::lease_known>)
 
 add_executable(lockstep cli/main.cpp)
