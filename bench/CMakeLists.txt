@@ -11,7 +11,9 @@ endforeach()
 target_link_libraries(bench_lease_model PRIVATE lockstep_lease_known)
 add_custom_target(benches DEPENDS ${programs})
 
-# Built for comparison if libsimgrid-dev is installed.
+# Built for comparison if libsimgrid-dev is installed. Debian has only a shared library, and the
+# preset `release` looks only for static ones.
+list(APPEND CMAKE_FIND_LIBRARY_SUFFIXES ${CMAKE_SHARED_LIBRARY_SUFFIX})
 find_path(SIMGRID_INCLUDE_DIR simgrid/s4u.hpp)
 find_library(SIMGRID_LIBRARY simgrid)
 mark_as_advanced(SIMGRID_INCLUDE_DIR SIMGRID_LIBRARY)
