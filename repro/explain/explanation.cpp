@@ -310,7 +310,9 @@ std::string cause_of(const Telling& t) {
         next = "The violation is excused: " + sentence(excuse(t));
     else if (!t.looks_like.empty())
         next = fmt::format("It looks like {}.", t.looks_like);
-    return text + (text.empty() || next.empty() ? "" : " ") + next;
+    else
+        next = "Lockstep does not know the cause.";
+    return text + (text.empty() ? "" : " ") + next;
 }
 
 /// If the story is too short, adds relevant records from the causal past, the latest first.
@@ -348,8 +350,14 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     out.harm = violation.evidence;
     out.cause = violation.evidence;
     if (log.size() == 0) return out;
-    tell_family(t);
-    if (t.by_event) blame_false_grant(t);
+    // All kinds of LIN-1 get the same explanation.
+    if (has_known_kind(violation) || violation.id == PropertyId::Lin1) {
+        tell_family(t);
+        if (t.by_event) blame_false_grant(t);
+    } else {
+        tell_facts(t);
+    }
+    show_relied_on(t);
     tell_excuse(t);
     const Causality causes(log);
     fill_up(t, causes);

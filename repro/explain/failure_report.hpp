@@ -34,6 +34,8 @@ struct FailureFacts {
     std::string again;
     std::string look;
     std::string keep;
+    /// If the run ends its process: the last value of --until that the shrunk run survives.
+    std::string until = {};
 };
 
 /// Returns the report for a terminal. Wraps lines at `width` columns; 0 means no wrapping. The text

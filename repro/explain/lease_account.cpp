@@ -17,7 +17,8 @@ public:
 
     LeaseAccount make() {
         tell_steps();
-        if (!unconfirmed() && !unbound() && !timers_kept() && !early()) undisturbed();
+        if (!unconfirmed() && !unbound() && !timers_kept() && !early() && !renewed_too_late())
+            undisturbed();
         if (account_.decisive != nowhere) t_.decide(account_.decisive);
         return account_;
     }
@@ -254,6 +255,23 @@ private:
                                              t_.name(anchor_->server), when(anchor_->answered))
                                : "",
             Phrases::span(promised() - passed), span_text(session_.ttl));
+        if (show_checkpoint(t_, session_.id) != nowhere)
+            account_.pivot += " The leader had taken the remaining time from a checkpoint.";
+        return true;
+    }
+
+    /// True if a renewal was answered between the proposal and the end, and its time was not over.
+    bool renewed_too_late() {
+        if (proposal_ == nullptr || last_answered_ == anchor_ || session_.ended > t_.at)
+            return false;
+        if (log_.time(session_.ended) - log_.time(last_answered_->sent) >= promised()) return false;
+        account_.flawed = true;
+        account_.decisive = last_answered_->answered;
+        account_.looks_like = "a renewal that was answered after the expiry had been proposed";
+        account_.pivot = fmt::format(
+            "{} proposed the end of {}'s session at {}. {} still answered a renewal at {}.",
+            t_.name(proposal_->server), client(), when(proposal_->at),
+            t_.name(last_answered_->server), when(last_answered_->answered));
         return true;
     }
 

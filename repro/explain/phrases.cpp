@@ -27,11 +27,17 @@ public:
         return fmt::format("votes for {} in term {}", words_.who(e.candidate), e.term.value);
     }
     std::string operator()(const events::Recovered& e) const {
-        return fmt::format("recovers from its disk: term {}, log up to index {}", e.term.value,
-                           e.last_index.value);
+        return fmt::format(
+            "recovers from its disk: term {}, {}log up to index {}", e.term.value,
+            e.base_index ? fmt::format("snapshot up to index {}, ", e.base_index.value) : "",
+            e.last_index.value);
     }
     std::string operator()(const events::StorageRefused&) const {
-        return "refuses to start: its log is damaged, and a crash cannot cause this damage";
+        return "refuses to start: recovery does not accept its log file";
+    }
+    std::string operator()(const events::WouldRecover& e) const {
+        return e.refused ? "would refuse to start if it lost power now"
+                         : describe(words_.names(), events::Event(e));
     }
     std::string operator()(const events::TornTailCut&) const {
         return "removes an incomplete write from the end of its log";
@@ -95,8 +101,8 @@ public:
     }
     std::string operator()(const events::RenewalSent&) const { return "sends a renewal"; }
     std::string operator()(const events::HoldEnded& e) const {
-        return fmt::format("ends {}'s hold of {}: it lasted too long", words_.client(e.session),
-                           words_.lock(e.lock));
+        return fmt::format("applies entry {}, which ends {}'s hold of {} because of hold_max",
+                           e.index.value, words_.client(e.session), words_.lock(e.lock));
     }
     std::string operator()(const events::DelayStarted& e) const {
         return fmt::format("starts the lock delay of {}: nobody gets the lock until it ends",
@@ -161,7 +167,11 @@ public:
         return fmt::format("replaces its log up to index {} by a snapshot", e.index.value);
     }
     std::string operator()(const events::LeasesCheckpointed&) const {
-        return "writes into its log how much time each lease has left";
+        return "applies a checkpoint, which says how much time each lease has left";
+    }
+    std::string operator()(const events::CheckpointCleared& e) const {
+        return fmt::format("removes {}'s lease from the checkpoint, because it was renewed",
+                           words_.client(e.session));
     }
     std::string operator()(const events::LimitMet& e) const {
         return fmt::format("refuses {}'s {}: the limit {} is reached", words_.who(e.client),

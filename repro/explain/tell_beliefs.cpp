@@ -91,11 +91,13 @@ private:
             return t_.decide(newer_.freed);
         }
         if (log_.event<events::HoldEnded>(older_.freed) != nullptr) {
+            const Duration lasted = log_.time(older_.freed) - log_.time(older_.granted);
             t_.pivot = fmt::format(
-                "The service ended {}'s hold at {}, because the hold had lasted too long. But {} "
-                "did not know this.",
-                older(), t_.words.when(older_.freed), older());
-            t_.looks_like = "a client that relies on a lock for longer than hold_max";
+                "The service ended {}'s hold at {}, after {}. But {} did not know this.", older(),
+                t_.words.when(older_.freed), Phrases::span(lasted), older());
+            t_.looks_like = lasted < shrink(t_.settings.hold_max, t_.settings.drift_bound)
+                                ? "a hold that the service ends too early"
+                                : "a client that relies on a lock for longer than hold_max";
             return t_.decide(older_.freed);
         }
         if (session != nullptr && older_.freed == session->ended) return lease_ended(*session);
@@ -134,6 +136,7 @@ private:
         if (since == nowhere) return;
         const Duration promised = shrink(session.ttl, t_.settings.drift_bound);
         const sim::SimTime over = log_.time(since) + promised;
+        if (log_.time(t_.at) < over) return;  // the client was still within its lease
         const std::string until =
             older_.belief_end == nowhere ? "longer" : "until " + t_.words.when(older_.belief_end);
         t_.pivot += fmt::format(

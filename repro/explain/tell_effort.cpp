@@ -7,20 +7,18 @@ using properties::PropertyId;
 
 struct Consequence {
     const char* harm;
-    const char* looks_like;
+    const char* looks_like;  ///< empty if several kinds of bugs leave the same events
 };
 
 Consequence consequence_of(PropertyId id) {
     switch (id) {
         case PropertyId::Avail2:
-            return {"clients wait for an election that was not necessary",
-                    "a healthy leader that other servers replace"};
+            return {"clients wait for an election that was not necessary", ""};
         case PropertyId::Avail3:
-            return {"nobody gets or renews a lock until there is a leader",
-                    "candidates that prevent each other from winning"};
+            return {"nobody gets or renews a lock until there is a leader", ""};
         case PropertyId::Avail4:
             return {"the next failure may stop the service, because a server lacks log entries",
-                    "a leader that does not send lost entries again"};
+                    ""};
         case PropertyId::Cost1:
             return {"a leader sends its whole state over the network again and again",
                     "a leader that repeats a snapshot before the follower can answer"};
@@ -28,13 +26,11 @@ Consequence consequence_of(PropertyId id) {
             return {
                 "with too few snapshots, the log fills the disk; with too many, the disk is always "
                 "busy",
-                "a server that miscounts the log entries since its last snapshot"};
+                ""};
         case PropertyId::Cost3:
-            return {"the log grows although nothing happens",
-                    "requests that write a log entry without need"};
+            return {"the log grows although nothing happens", ""};
         case PropertyId::Cost4:
-            return {"servers send messages although no client asks for anything",
-                    "servers that reply to replies"};
+            return {"servers send messages although no client asks for anything", ""};
         case PropertyId::Cost5:
             return {"clients send too many requests to a service that has no leader",
                     "a client that retries without a pause"};
@@ -48,8 +44,15 @@ Consequence consequence_of(PropertyId id) {
 void tell_effort(Telling& t) {
     const Consequence consequence = consequence_of(t.violation.id);
     t.harm = consequence.harm;
-    tell_evidence(t);
+    tell_facts(t);
     t.looks_like = consequence.looks_like;
+    if (t.violation.id == PropertyId::Cost2 && !t.focus.processes.empty())
+        t.step(t.last<events::Compacted>(t.at,
+                                         [&](const auto&, Place place) {
+                                             return place < t.at && t.log.process(place) ==
+                                                                        t.focus.processes.front();
+                                         }),
+               Rank::Needed);
     // The last two terms are enough to see how leadership changed.
     Place from = 0;
     std::size_t seen = 0;

@@ -30,20 +30,24 @@ bool blame_timers(Telling& t, const HoldTale& hold) {
     // The server that led when the lease expired should have ended the session.
     const LeaderTale* leader = t.log.leader_at(t.log.last_by(t.log.time(wanted) + least));
     if (leader == nullptr) leader = t.log.leader_at(t.at);
-    const bool changed = leader != nullptr && leader->from > session->opened;
+    // Without a leader that had the time to end the session, no timer is to blame.
+    if (leader == nullptr ||
+        t.log.time(std::min(leader->to, t.at)) - t.log.time(leader->from) < least)
+        return false;
+    if (show_checkpoint(t, hold.session) != nowhere) return false;
+    const bool changed = leader->from > wanted;
     t.about(hold);
     t.step(hold.granted != nowhere ? hold.granted : hold.told, Rank::Needed);
     t.step(wanted, Rank::Needed);
     t.troubles({hold.client}, wanted, t.at, Rank::Linked);
-    if (leader != nullptr) t.step(leader->from, Rank::Needed);
+    t.step(leader->from, Rank::Needed);
     t.pivot = fmt::format(
         "{} last renewed its session at {}, with a lease of {}. Until {}, no leader proposed to "
         "end the session.{}",
         t.name(hold.client), t.words.when(wanted), span_text(session->ttl),
         t.words.when(t.violation.at),
-        changed ? fmt::format(" {} was elected at {}, and did not start a timer for this older "
-                              "session.",
-                              t.name(leader->server), t.words.when(leader->from))
+        changed ? fmt::format(" {} was elected at {}, after that renewal.", t.name(leader->server),
+                              t.words.when(leader->from))
                 : "");
     t.looks_like = changed ? "a new leader that did not restart the lease timers"
                            : "a lease for which no leader runs a timer";
@@ -112,8 +116,7 @@ void tell_liveness(Telling& t) {
     if (const LeaderTale* leader = t.log.leader_at(t.at)) t.step(leader->from, Rank::Linked);
     bool blamed = false;
     for (const HoldTale& hold : t.log.holds()) {
-        const auto& locks = t.focus.locks;
-        const bool meant = locks.empty() || locks.contains(hold.lock);
+        const bool meant = t.focus.locks.contains(hold.lock);
         if (!meant || blamed || hold.granted > t.at || hold.freed <= t.at) continue;
         blamed = blame_timers(t, hold);
     }
@@ -121,7 +124,7 @@ void tell_liveness(Telling& t) {
     const bool reports_leaders = !t.log.leaders().empty();
     if (reports_leaders && t.log.leader_at(t.at) == nullptr) {
         t.pivot = fmt::format("There is no leader at {}.", t.words.when(t.at));
-        t.looks_like = "servers that cannot elect a leader";
+        if (t.violation.kind == "no-leader") t.looks_like = "servers that cannot elect a leader";
         if (!t.log.leaders().empty()) t.step(t.log.leaders().back().to, Rank::Linked);
     }
     using properties::PropertyId;
@@ -132,6 +135,11 @@ void tell_liveness(Telling& t) {
 }
 
 void tell_evidence(Telling& t) {
+    tell_facts(t);
+    if (t.at < t.log.size()) blame_leases(t);
+}
+
+void tell_facts(Telling& t) {
     if (t.broke.empty()) t.broke = t.violation.evidence;
     if (t.harm.empty()) t.harm = t.violation.evidence;
     if (t.at >= t.log.size()) return;
@@ -141,7 +149,8 @@ void tell_evidence(Telling& t) {
         t.focus.locks.insert(lock);
     if (t.by_event) t.about(t.log.process(t.at));
     t.step(t.at, Rank::Needed);
-    blame_leases(t);
+    t.focus.sessions.merge(sessions_in(t.violation.evidence));
+    t.troubles(t.focus.processes, t.at, t.at, Rank::Linked);
     if (t.focus.locks.empty()) return;
     // Show the last two holds of the locks in focus.
     std::size_t shown = 0;

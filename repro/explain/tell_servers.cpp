@@ -93,6 +93,55 @@ void server_history(Telling& t, const std::vector<sim::ProcessId>& servers, Plac
     }
 }
 
+/// Blames a restart in which one of the servers lost this entry, although it had counted as stored.
+bool blame_lost_entry(Telling& t, const std::vector<sim::ProcessId>& servers, LogIndex index) {
+    for (const sim::ProcessId server : servers) {
+        const Place stored = t.last<events::LogDurable>(t.at, [&](const auto& e, Place place) {
+            return t.log.process(place) == server && e.index >= index;
+        });
+        const Place lost = t.last<events::Recovered>(t.at, [&](const auto& e, Place place) {
+            return t.log.process(place) == server && place > stored && e.last_index < index;
+        });
+        const Place removed = t.last<events::Truncated>(lost, [&](const auto& e, Place place) {
+            return t.log.process(place) == server && place > stored && e.from <= index;
+        });
+        if (lost == nowhere || removed != nowhere) continue;
+        t.step(stored, Rank::Needed);
+        t.pivot = fmt::format(
+            "{} had reported entry {} as durable at {}, but restarted without it at {}.",
+            t.name(server), index.value, t.words.when(stored), t.words.when(lost));
+        t.looks_like = "a log entry that was counted as durable, but lost in a restart";
+        t.decide(lost);
+        return true;
+    }
+    return false;
+}
+
+/// Returns a sentence with a leading space if the server has loaded a snapshot since `from`.
+std::string about_snapshot(Telling& t, sim::ProcessId server, Place from) {
+    const Place loaded = last_snapshot_load(t, server);
+    if (loaded == nowhere || loaded < from) return "";
+    t.step(loaded, Rank::Needed);
+    return fmt::format(" {} had taken its state from a snapshot at {}.", t.name(server),
+                       t.words.when(loaded));
+}
+
+/// Either the file or the recovery is wrong. Events cannot tell which.
+void tell_refusal(Telling& t, sim::ProcessId server, bool restarted) {
+    t.broke = t.harm = fmt::format("{} {} start again: its recovery refuses its log file",
+                                   t.name(server), restarted ? "cannot" : "could not");
+    if (restarted) t.broke = t.violation.evidence;
+    const auto* note = t.at > 0 ? std::get_if<MessageLine>(&t.log.at(t.at - 1).what) : nullptr;
+    if (note != nullptr && note->is_note && t.log.process(t.at - 1) == server) {
+        t.step(t.at - 1, Rank::Needed);
+        t.pivot = fmt::format("{} {}. ", t.name(server), note->text);
+    }
+    if (!t.violation.excused_by)
+        t.pivot += "Either the file is wrong, or recovery refuses a good file.";
+    else if (!t.pivot.empty())
+        t.pivot.pop_back();
+}
+
 }  // namespace
 
 void tell_grants(Telling& t) {
@@ -110,19 +159,15 @@ void tell_grants(Telling& t) {
             older = &hold;
     }
     if (newer == nullptr || older == nullptr) return tell_evidence(t);
+    if (older->freed <= t.at || newer->granted == nowhere) return tell_evidence(t);
     t.about(*newer);
     t.about(*older);
     const bool failover = elected_between(t, std::min(older->granted, older->told), t.at);
     t.broke = t.violation.evidence;
     t.harm = fmt::format("{} was granted to {} at {} (token {})", t.words.lock(lock),
                          t.name(newer->client), t.words.when(newer->granted), newer->token.value);
-    if (newer->granted == nowhere)
-        t.harm = fmt::format(
-            "{} was told that it holds {} (token {}), but no server had granted the lock",
-            t.name(newer->client), t.words.lock(lock), newer->token.value);
-    if (older->freed > t.at)
-        t.harm += fmt::format(" while {} held it (token {}, since {})", t.name(older->client),
-                              older->token.value, t.words.when(older->granted));
+    t.harm += fmt::format(" while {} held it (token {}, since {})", t.name(older->client),
+                          older->token.value, t.words.when(older->granted));
     const Place from = std::min(older->granted, older->told);
     t.step(from, Rank::Needed);
     t.step(older->told, Rank::Helpful);
@@ -132,12 +177,13 @@ void tell_grants(Telling& t) {
         if (leader.from <= t.at && from <= leader.to) servers.push_back(leader.server);
     server_history(t, servers, from);
     t.pivot = fmt::format("No log entry in between had ended {}'s grant.", t.name(older->client));
+    t.pivot += about_snapshot(t, t.log.process(newer->granted), from);
     t.looks_like = failover ? "a grant lost in failover" : "a lock granted twice";
     if (failover)
         for (const LeaderTale& leader : t.log.leaders())
             if (from < leader.from && leader.from < t.at) t.decide(leader.from);
     if (!failover) t.decide(newer->granted);
-    if (older->freed > t.at) t.fencing = fencing_of(t, {older});
+    t.fencing = fencing_of(t, {older});
 }
 
 void tell_elections(Telling& t) {
@@ -158,7 +204,7 @@ void tell_elections(Telling& t) {
     for (Place place = 0; place <= t.at; ++place)
         if (const auto* vote = t.log.event<events::VoteCast>(place); vote && vote->term == term) {
             t.step(place, Rank::Linked);
-            votes += leaders.size() == 1 || vote->candidate == t.log.process(t.at) ? 1U : 0U;
+            votes += vote->candidate == t.log.process(t.at) ? 1U : 0U;
         }
     t.step(t.at, Rank::Needed);
     t.harm = leaders.size() > 1
@@ -170,7 +216,9 @@ void tell_elections(Telling& t) {
                                t.name(t.log.process(t.at)), term.value);
     if (blame_voter(t, term)) return;
     const std::size_t needed = t.settings.servers.size() / 2 + 1;
-    if (votes < needed) {
+    // Other services report their leaders, but no votes.
+    const bool reports_votes = votes > 0 || t.violation.id == properties::PropertyId::Raft8;
+    if (reports_votes && votes < needed && t.log.event<events::BecameLeader>(t.at) != nullptr) {
         t.pivot =
             fmt::format("{} had only {} of the {} votes that it needed when it became leader.",
                         t.name(t.log.process(t.at)), votes, needed);
@@ -202,7 +250,7 @@ void tell_logs(Telling& t) {
             t.harm = fmt::format("the logs of {} and {} differ at index {}",
                                  t.name(t.log.process(other)), t.name(process), index);
     } else if (const auto* leader = t.log.event<events::BecameLeader>(t.at)) {
-        index = leader->last_index.value;
+        index = leader->last_index.value + 1;
         t.harm =
             fmt::format("{} leads term {}, but its log lacks committed entries: grants may be lost",
                         t.name(process), leader->term.value);
@@ -217,59 +265,35 @@ void tell_logs(Telling& t) {
         servers.push_back(named);
     const Place from = other != nowhere ? std::min(other, t.at) : Place{0};
     server_history(t, servers, from);
-    // A power failure can lose entries that others had counted on.
-    Place lost = nowhere;
-    for (const SpanTale& down : t.log.downs()) {
-        if (down.from > t.at) continue;
-        const auto* stopped = t.log.world_event<sim::ProcessStopped>(down.from);
-        if (stopped == nullptr || stopped->how != sim::CrashKind::Power) continue;
-        if (std::find(servers.begin(), servers.end(), down.process) != servers.end())
-            lost = down.from;
-    }
     t.step(t.at, Rank::Needed);
-    if (lost != nowhere) {
-        t.step(lost, Rank::Needed);
-        t.pivot = fmt::format("{} lost power at {}, before the logs differed.",
-                              t.name(t.log.process(lost)), t.words.when(lost));
-        t.looks_like = "a log entry that was counted as durable, but lost in a restart";
-        return t.decide(lost);
-    }
-    t.looks_like = elected_between(t, from, t.at) ? "a log that a new leader did not repair"
-                                                  : "a log that was overwritten";
-    t.decide(t.at);
+    if (blame_lost_entry(t, servers, LogIndex(index))) return;
+    if (t.violation.id != properties::PropertyId::Raft5) return;
+    for (const sim::ProcessId server : std::set(servers.begin(), servers.end()))
+        t.pivot += about_snapshot(t, server, 0);
+    t.pivot.erase(0, 1);
 }
 
 void tell_storage(Telling& t) {
-    t.broke = t.violation.evidence;
     const sim::ProcessId server = t.log.process(t.at);
+    const auto own = [&](const auto&, Place place) { return t.log.process(place) == server; };
+    const auto* would = t.log.event<events::WouldRecover>(t.at);
     t.about(server);
     t.step(t.at, Rank::Needed);
-    const bool refused = t.log.event<events::StorageRefused>(t.at) != nullptr;
-    t.harm =
-        refused
-            ? fmt::format("{} cannot start again: its copy of the log is lost", t.name(server))
-            : fmt::format("the disk of {} lacks votes or log entries that other servers rely on",
-                          t.name(server));
-    // When the server stopped, and when it had last replaced its log file.
-    const Place stopped = stopped_between(t, server, 0, t.at);
-    Place compacted = nowhere;
-    for (Place place = 0; place < t.at && place <= stopped; ++place)
-        if (t.log.process(place) == server &&
-            (t.log.event<events::Compacted>(place) != nullptr ||
-             t.log.event<events::SnapshotInstalled>(place) != nullptr))
-            compacted = place;
-    if (stopped != nowhere) t.step(stopped, Rank::Needed);
-    if (compacted != nowhere) t.step(compacted, Rank::Linked);
+    if (would == nullptr) t.step(stopped_between(t, server, 0, t.at), Rank::Needed);
+    const Place compacted = t.last<events::Compacted>(t.at, own);
+    t.step(compacted, Rank::Linked);
+    t.step(t.last<events::Truncated>(t.at, own), Rank::Linked);
     t.troubles({server}, compacted == nowhere ? Place{0} : compacted, t.at, Rank::Linked);
-    if (stopped != nowhere)
-        t.pivot = fmt::format(
-            "{} stopped at {}{}.", t.name(server), t.words.when(stopped),
-            compacted == nowhere
-                ? ""
-                : fmt::format(", and had last replaced its log file after the snapshot at {}",
-                              t.words.when(compacted)));
-    t.looks_like = "a log file that was written wrongly";
-    t.decide(compacted != nowhere ? compacted : t.at);
+    if (t.log.event<events::StorageRefused>(t.at) != nullptr || (would && would->refused))
+        return tell_refusal(t, server, would == nullptr);
+    t.broke = t.violation.evidence;
+    t.harm = fmt::format("{} does not recover votes or log entries that other servers rely on",
+                         t.name(server));
+    t.step(t.violation.kind.starts_with("entries") ? t.last<events::LogDurable>(t.at, own)
+                                                   : t.last<events::VoteCast>(t.at, own),
+           Rank::Needed);
+    if (!t.violation.excused_by)
+        t.pivot = "Either the data is not on the disk, or recovery does not read it back.";
 }
 
 void tell_quorum(Telling& t) {

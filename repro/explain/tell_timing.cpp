@@ -24,8 +24,7 @@ Meaning meaning_of(PropertyId id) {
             return {
                 "the next holder may act while writes of the previous holder are still in flight",
                 "waiting clients get the lock later than configured",
-                "a lock delay that is too short or missing",
-                "a lock delay that does not end in time"};
+                "a lock delay that is too short", "a lock delay that does not end in time"};
         case PropertyId::Time3:
             return {"a holder loses its lock earlier than configured",
                     "a holder that hangs blocks the clients that wait for its lock",
@@ -71,12 +70,51 @@ void blame_leader(Telling& t) {
                     t.name(leader->server), t.words.when(leader->from));
 }
 
+/// The property counts a delay from the holder's expiry, whether or not the service began one.
+bool blame_missing_delay(Telling& t) {
+    const HoldTale* expired = nullptr;
+    for (const HoldTale& hold : t.log.holds())
+        if (t.focus.locks.contains(hold.lock) && hold.freed <= t.at) expired = &hold;
+    if (expired == nullptr || t.log.event<events::SessionEnded>(expired->freed) == nullptr)
+        return false;
+    t.step(expired->freed, Rank::Needed);
+    const Place began = t.last<events::DelayStarted>(t.at, [&](const auto& e, Place) {
+        return e.lock == expired->lock && e.token == expired->token;
+    });
+    t.step(began, Rank::Needed);
+    if (began != nowhere) return false;
+    t.harm = meaning_of(PropertyId::Time2).harm_if_early;
+    t.broke = t.harm;  // the evidence speaks of a delay that did not exist
+    t.pivot = fmt::format(
+        "{}'s lease expired at {} while it held {}, but no server began the lock delay of {}.",
+        t.name(expired->client), t.words.when(expired->freed), t.words.lock(expired->lock),
+        span_text(t.settings.lock_delay));
+    t.looks_like = "a lock delay that never began";
+    t.decide(expired->freed);
+    return true;
+}
+
 void tell_server_timer(Telling& t) {
+    if (t.violation.id == PropertyId::Time2 && blame_missing_delay(t)) return;
+    if (const auto* ended = t.log.event<events::HoldEnded>(t.at); ended && t.by_event) {
+        const Place proposed = t.last<events::Appended>(t.at, [&](const auto& e, Place place) {
+            const LeaderTale* leader = t.log.leader_at(place);
+            return e.index == ended->index && leader && leader->server == t.log.process(place);
+        });
+        t.step(proposed, Rank::Needed,
+               fmt::format("proposes entry {}, to end a hold of {}", ended->index.value,
+                           t.words.lock(ended->lock)));
+    }
+    if (t.violation.id == PropertyId::Time7)
+        t.step(t.last<events::LeasesCheckpointed>(
+                   t.at, [&](const auto&, Place place) { return place < t.at; }),
+               Rank::Needed);
     const Meaning meaning = meaning_of(t.violation.id);
     // What ends too early is found at the event that ended it. What ends too late is found when
     // time is up.
-    t.harm = t.by_event ? meaning.harm_if_early : meaning.harm_if_late;
-    t.looks_like = t.by_event ? meaning.bug_if_early : meaning.bug_if_late;
+    const bool early = t.by_event && !t.violation.kind.ends_with("-late");
+    t.harm = early ? meaning.harm_if_early : meaning.harm_if_late;
+    t.looks_like = early ? meaning.bug_if_early : meaning.bug_if_late;
     blame_leader(t);
 }
 
@@ -102,7 +140,7 @@ void tell_client_timer(Telling& t) {
 }  // namespace
 
 void tell_timing(Telling& t) {
-    tell_evidence(t);
+    tell_facts(t);
     for (const SessionId session : sessions_in(t.violation.evidence)) show_lease(t, session);
     switch (t.violation.id) {
         case PropertyId::Time4:

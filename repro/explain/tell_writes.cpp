@@ -30,7 +30,12 @@ bool fences(const Telling& t) {
 /// Names the kind of bug if the resource accepts late writes.
 const char* why_accepted(const Telling& t) {
     if (!t.settings.has_tokens) return "a lock without fencing tokens";
-    if (fences(t)) return "a resource that forgot the highest token that it had seen";
+    if (fences(t)) {
+        const bool restarted = std::ranges::any_of(t.log.downs(), [&](const SpanTale& down) {
+            return down.process == t.log.process(t.at) && down.from < t.at;
+        });
+        return restarted ? "a resource that forgot the highest token that it had seen" : "";
+    }
     if (t.settings.fencing == scenario::Fencing::WriteOnly &&
         t.settings.resource == scenario::ResourceKind::Store)
         return "a resource that does not check the tokens of reads";
@@ -80,6 +85,8 @@ public:
         say(*writer, rival);
         t_.step(t_.at, Rank::Needed);
         if (rival != nullptr && knew_only_old_data(*writer)) return true;
+        if (rival == nullptr && writer->freed > t_.at && writer->belief_end > t_.at)
+            return true;  // nothing shows that a write was late
         // Of the two writes, the one with the lower token is late.
         const bool other_is_late = rival != nullptr && rival->token < writer->token;
         const Place late_at = other_is_late ? rival_ : t_.at;

@@ -50,7 +50,8 @@ public:
     std::string harm;
     std::string broke;  ///< first sentence of the cause: what broke, and between whom
     std::string pivot;  ///< the sentence that says what should not have happened
-    /// The kind of bug, such as "a lock granted twice". Ignored if the violation is excused.
+    /// The kind of bug, such as "a lock granted twice". Empty unless events show it. Ignored if the
+    /// violation is excused.
     std::string looks_like;
     std::string fencing;
     std::map<Place, Step> steps;
@@ -68,7 +69,26 @@ public:
     /// Adds the elections between the two places.
     void elections(Place from, Place to, Rank rank);
     std::string name(sim::ProcessId process) const { return words.who(process); }
+    /// Returns the last event of type E up to `by` for which `fits(event, place)`, or `nowhere`.
+    template <class E, class Fits>
+    Place last(Place by, Fits fits) const {
+        for (Place place = by + 1; place-- > 0;)
+            if (const E* event = log.event<E>(place); event && fits(*event, place)) return place;
+        return nowhere;
+    }
 };
+
+/// False if no family's function was written for this kind. Only tell_facts() may then explain it.
+bool has_known_kind(const properties::Violation& violation);
+/// Tells the evidence, and what happened to the processes and locks in it. Blames nobody.
+void tell_facts(Telling& telling);
+/// Adds the events that the property relied on to the story.
+void show_relied_on(Telling& telling);
+/// If the leader took the session's lease from a checkpoint, adds this to the story and returns
+/// where it did so. Otherwise returns `nowhere`.
+Place show_checkpoint(Telling& telling, SessionId session);
+/// Returns where the server loaded the snapshot on which its state is built, or `nowhere`.
+Place last_snapshot_load(const Telling& telling, sim::ProcessId server);
 
 // One function for each family of properties. Each fills in what it can.
 

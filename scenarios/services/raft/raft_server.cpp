@@ -1,5 +1,6 @@
 #include "scenarios/services/raft/raft_server.hpp"
 
+#include "core/raft/wal.hpp"
 #include "scenarios/world/raft_payload.hpp"
 
 #include <functional>
@@ -9,6 +10,15 @@ namespace lockstep::services {
 namespace {
 
 constexpr sim::TimerId wake_timer = 0;
+
+/// If the event says that the log file is refused, returns the reason that recovery gives.
+std::string_view refusal_behind(const events::Event& event, const sim::Disk& disk) {
+    if (std::holds_alternative<events::StorageRefused>(event))
+        return raft::wal::recover(disk.read("log")).reason;
+    const auto* would = std::get_if<events::WouldRecover>(&event);
+    if (would == nullptr || !would->refused) return {};
+    return raft::wal::recover(disk.durable_content("log").value()).reason;
+}
 
 /// True for events that come from applying an entry. They are the same on every replica.
 bool made_by_applying(const events::Event& event) {
@@ -38,6 +48,9 @@ RaftServer::RaftServer(sim::Process& process, world::Recorder& recorder, FirstAp
            std::bind_front(&RaftServer::on_durable, this)) {}
 
 void RaftServer::emit(const events::Event& event) {
+    if (recorder_.keeps_notes())
+        if (const auto reason = refusal_behind(event, process_.disk()); !reason.empty())
+            recorder_.note(process_.id(), "cannot read its log file: {}", reason);
     recorder_.emit(process_.id(), event);
 }
 

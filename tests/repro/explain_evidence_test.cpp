@@ -1,0 +1,113 @@
+// An explanation shows what the property relied on, and names no cause that the events do not show.
+#include "tests/repro/explain_logs.hpp"
+#include "tests/support/catch.hpp"
+
+#include <algorithm>
+
+namespace lockstep::test::explain {
+namespace {
+
+bool shows_step(const harness::Explanation& why, std::string_view words) {
+    return std::ranges::any_of(why.story,
+                               [&](const auto& step) { return contains(step.text, words); });
+}
+
+bool admits_ignorance(const harness::Explanation& why) {
+    return why.looks_like.empty() && why.cause.ends_with("does not know the cause.");
+}
+
+TEST_CASE("explain: an unknown kind gets its evidence and no cause") {
+    FailureLog log;
+    log.begin(n1).at(900, n2, events::LogDurable{LogIndex(17), Term(1)});
+    log.renewal(1'000, n1, 1, 1).renewal(2'000, n1, 2, 1).renewal(3'000, n1, 3, 1);
+    log.expiry(4'000, n1, 20, 1, 1);
+    const std::string evidence = "session 2 was renewed at 1.000000 s, and n2 had index 17";
+    for (const PropertyId id : properties::all_properties()) {
+        if (id == PropertyId::Lin1) continue;
+        INFO(properties::code_of(id));
+        const auto why = log.why(id, 0, evidence, "a-new-kind");
+        CHECK(why.harm == evidence);
+        CHECK(admits_ignorance(why));
+        CHECK(why.story.at(0).text == "has its log on disk up to index 17");
+        CHECK(why.story.at(1).at == sim::SimTime{} + seconds(1));
+    }
+}
+
+TEST_CASE("explain: a lock delay that never began is not one that ends late") {
+    for (const bool began : {false, true}) {
+        FailureLog log;
+        log.begin(n1).expiry(11'000, n1, 20, 1, 1);
+        if (began)
+            log.at(11'003, n1, events::DelayStarted{job, of_a, FencingToken(4), LogIndex(20)});
+        log.at(15'000, n1, events::CommitAdvanced{});
+        const auto why = log.why(PropertyId::Time2, 0, "the delay of lock job", "ended-late");
+        CHECK(contains(why.looks_like, began ? "does not end in time" : "never began"));
+        CHECK(shows_step(why, "starts the lock delay") == began);
+    }
+}
+
+TEST_CASE("explain: a refused log file has the reason of recovery, and no culprit") {
+    FailureLog log;
+    log.at(100, n2, events::Truncated{LogIndex(7)});
+    log.outcome().log.push_back(
+        {sim::SimTime{} + seconds(1), n2, harness::MessageLine{"finds a gap", true}});
+    const auto why = log.at(1'000, n2, events::StorageRefused{64}).why(PropertyId::Raft7);
+    CHECK(contains(why.cause, "n2 finds a gap."));
+    CHECK(shows_step(why, "from index 7 on"));
+    CHECK(admits_ignorance(why));
+}
+
+TEST_CASE("explain: different states show the snapshot, and do not blame an unrelated power loss") {
+    FailureLog log;
+    log.at(100, n1, sim::ProcessStopped{sim::CrashKind::Power});
+    log.at(200, n2, events::SnapshotInstalled{LogIndex(8), Term(1), 0, 0});
+    log.begin(n1).at(800, n2, events::Applied{LogIndex(9), Term(1), 1});
+    const auto why =
+        log.at(900, n1, events::Applied{LogIndex(9), Term(1), 2}).why(PropertyId::Raft5);
+    CHECK(shows_step(why, "installs a snapshot"));
+    CHECK(admits_ignorance(why));
+}
+
+TEST_CASE("explain: a restart is blamed if it lost a durable entry") {
+    FailureLog log;
+    log.at(100, n2, events::LogDurable{LogIndex(2), Term(1)});
+    log.at(200, n2, events::Recovered{Term(1), {}, LogIndex(1), Term(1), 0, {}});
+    CHECK(
+        contains(log.election(300, n2, 2).why(PropertyId::Raft4).looks_like, "lost in a restart"));
+}
+
+TEST_CASE("explain: an early expiry shows the checkpoint that the leader used") {
+    FailureLog log;
+    log.begin(n1).at(5'000, n1, events::LeasesCheckpointed{LogIndex(9), Term(1), 2});
+    log.renewal(6'000, n1, 1, 1).election(7'000, n2, 2);
+    log.at(7'001, n2, events::LeaseInherited{of_a, seconds(5), Term(2)});
+    CHECK(shows_step(log.expiry(12'001, n2, 20, 2, 2).why(PropertyId::Lock3),
+                     "applies a checkpoint"));
+}
+
+TEST_CASE("explain: a client is not blamed for a hold that the service ended early") {
+    FailureLog log;
+    log.settings().hold_max = seconds(5);
+    log.begin(n1).at(800, n1, events::Appended{LogIndex(5), Term(1), 0});
+    log.at(900, n1, events::HoldEnded{job, of_a, {}, FencingToken(4), LogIndex(5), Term(1)});
+    CHECK(shows_step(log.why(PropertyId::Time3), "proposes entry 5"));
+    CHECK(log.grant(900, n1, worker_b, 5).why(PropertyId::Belief1).looks_like ==
+          "a hold that the service ends too early");
+}
+
+TEST_CASE("explain: a lease that was renewed after its proposed end did not expire as it should") {
+    FailureLog log;
+    log.begin(n1).at(11'000, n1, events::ExpiryProposed{of_a, Term(1), LogIndex(9)});
+    log.renewal(11'001, n1, 1, 1);
+    log.at(11'100, n1, events::SessionEnded{of_a, LogIndex(9), Term(1), {}});
+    CHECK(contains(log.why(PropertyId::Lock3).looks_like, "after the expiry had been proposed"));
+}
+
+TEST_CASE("explain: a low token after a release is not a lock that was granted twice") {
+    FailureLog log;
+    log.begin(n1).at(800, n1, events::Released{job, of_a, {}, FencingToken(4), LogIndex(6)});
+    CHECK(admits_ignorance(log.grant(900, n1, worker_b, 3).why(PropertyId::Lock2, 1)));
+}
+
+}  // namespace
+}  // namespace lockstep::test::explain
