@@ -32,7 +32,6 @@ constexpr std::size_t kinds_told = 5;
 /// Runs at most this many failures again to find out their causes, the same number of each
 /// scenario.
 constexpr std::size_t most_examined = 1'000;
-constexpr const char* by_signal = "the process that ran it";
 
 /// One kind of failure of one scenario.
 struct Kind {
@@ -41,11 +40,6 @@ struct Kind {
     Fingerprint why;
     std::uint64_t failed = 0;  ///< how many of the examined runs failed in this way
 };
-
-/// Returns false if a signal ended the run: the same signal would end this process, too.
-bool can_be_repeated(const Failure& failure) {
-    return failure.end != harness::End::Crashed || !failure.end_detail.starts_with(by_signal);
-}
 
 /// Returns how many failures of each scenario to examine.
 std::size_t examined_of_each(const harness::Batch& batch) {
@@ -69,7 +63,7 @@ Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario
     for (std::size_t i = 0; i < scenarios.size(); ++i) {
         std::size_t taken = 0;
         for (const Failure& failure : batch.tallies[i].failures()) {
-            if (!can_be_repeated(failure) || taken++ >= of_each) continue;
+            if (taken++ >= of_each) continue;
             runs.push_back({&scenarios[i], &failure});
             subjects.push_back(i);
         }

@@ -4,6 +4,7 @@
 #include "cli/input.hpp"
 #include "cli/output.hpp"
 #include "cli/progress.hpp"
+#include "harness/isolated.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 #include "harness/verdict.hpp"
@@ -85,6 +86,11 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
     options.keep_log = true;
     options.keep_messages = true;
     options.stop = harness::StopSignals::caught;
+    if (const Outcome tried = harness::run_isolated(scenario, seed, options);
+        harness::is_fatal(tried.end_detail))
+        return bad_input(error_of(fmt::format(
+            "seed {} crashed: {}; expected a violation. `{} shrink` finds the time of the crash",
+            seed, tried.end_detail, harness::program_name())));
     const Outcome outcome = harness::run(scenario, seed, options);
     if (outcome.end == harness::End::OutOfTime) return ExitCode::Undecided;
     const properties::Violation* violation = violation_of(outcome, property.value());

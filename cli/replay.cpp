@@ -2,6 +2,7 @@
 #include "cli/input.hpp"
 #include "cli/output.hpp"
 #include "harness/export_json.hpp"
+#include "harness/isolated.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
@@ -133,6 +134,12 @@ ExitCode replay(const ReplayArguments& arguments) {
     // Events of two builds can only be compared if both ran the same seed.
     const bool wants_events = !arguments.events.empty() || !arguments.against.empty();
     const Replay replay = harness::replay_any_seed(repro, options);
+    const bool fatal = harness::is_fatal(replay.outcome.end_detail);
+    if (fatal && wants_events)
+        return bad_input(
+            {"this run ends its process, so it leaves no events; use `run --until TIME --events "
+             "FILE`",
+             arguments.file});
     const Replay own = wants_events ? harness::replay(repro, options) : Replay();
     if (replay.outcome.end == harness::End::OutOfTime || own.outcome.end == harness::End::OutOfTime)
         return ExitCode::Undecided;
@@ -151,7 +158,7 @@ ExitCode replay(const ReplayArguments& arguments) {
     print_seeds(repro, replay);
     if (wants_events && replay.outcome.seed != repro.seed)
         fmt::print("  the events are those of the repro's own seed, {}\n", repro.seed);
-    if (replay.outcome.seed == repro.seed) print_digest(repro, replay, paint);
+    if (!fatal && replay.outcome.seed == repro.seed) print_digest(repro, replay, paint);
     if (const auto compared = compare(arguments, repro, own); !compared)
         return bad_input(compared.error());
     if (replay.untrustworthy) return ExitCode::Inconclusive;

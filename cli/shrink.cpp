@@ -3,11 +3,12 @@
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "cli/shrink_progress.hpp"
+#include "harness/isolated.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
 #include "gate/shrunk_failure.hpp"
-#include "repro/cause_finder.hpp"
+#include "repro/examine.hpp"
 #include <fmt/core.h>
 
 #include <cstdio>
@@ -21,6 +22,9 @@ namespace {
 
 namespace fs = std::filesystem;
 using properties::PropertyId;
+
+/// The first run may take this much longer than --for, because there is no repro without it.
+constexpr std::chrono::seconds first_run_grace{10};
 
 Result<std::optional<PropertyId>> property_of(const std::string& code) {
     if (code.empty()) return std::optional<PropertyId>();
@@ -64,9 +68,20 @@ ExitCode shrink(const ShrinkArguments& arguments) {
 
     const harness::StopSignals signals;
     harness::RunOptions bare;
-    bare.stop = harness::StopSignals::caught;
-    const harness::Outcome outcome = harness::run(scenario, arguments.seed, bare);
-    if (outcome.end == harness::End::OutOfTime) return ExitCode::Undecided;
+    const auto hangs_at = std::chrono::steady_clock::now() + span.value() + first_run_grace;
+    bare.stop = [&] {
+        return harness::StopSignals::caught() ||
+               (span.value().count() > 0 && std::chrono::steady_clock::now() > hangs_at);
+    };
+    const harness::Outcome outcome = harness::run_isolated(scenario, arguments.seed, bare);
+    if (outcome.end == harness::End::OutOfTime) {
+        if (!harness::StopSignals::caught())
+            fmt::print(stderr,
+                       "shrink: seed {} had no result in time; increase --for, or look for an "
+                       "endless loop with a debugger\n",
+                       arguments.seed);
+        return ExitCode::Undecided;
+    }
     auto why = harness::failure_in(outcome, property.value());
     if (!why)
         return bad_input(Error{
@@ -76,8 +91,13 @@ ExitCode shrink(const ShrinkArguments& arguments) {
                         harness::program_name(), harness::printable(arguments.scenario)),
             {}});
 
-    if (why->property)
-        why->cause = harness::CauseFinder(scenario, arguments.seed, bare).cause_of(*why);
+    if (why->property) {
+        const harness::Failure failure{arguments.seed, outcome.digest, outcome.end, "",
+                                       outcome.reports};
+        const auto examined = harness::examine({{&scenario, &failure}}, 1, {}, span.value());
+        for (const harness::Fingerprint& found : examined.front())
+            if (found.property == why->property) why = found;
+    }
 
     ShrinkProgress progress;
     harness::ShrinkOptions options;

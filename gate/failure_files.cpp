@@ -1,6 +1,7 @@
 #include "gate/failure_files.hpp"
 
 #include "harness/explore.hpp"
+#include "harness/isolated.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_toml.hpp"
 
@@ -17,8 +18,6 @@ namespace lockstep::harness {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::string_view by_signal = "the process that ran it";
 
 bool write_file(const fs::path& path, const std::string& text) {
     std::error_code code;
@@ -111,8 +110,7 @@ std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>
             one.result = GateRegression::Result::NoLongerExercises;
             one.missed.emplace_back(exploration.interrupted ? "a result (interrupted)"
                                                             : "a result (timed out)");
-        } else if (outcomes[i]->end == End::Crashed &&
-                   outcomes[i]->end_detail.starts_with(by_signal)) {
+        } else if (is_fatal(outcomes[i]->end_detail)) {
             one.found = fingerprints(*outcomes[i]);
             one.evidence = outcomes[i]->end_detail;
             const bool same = !one.found.empty() && one.found.front() == one.was;
@@ -134,10 +132,6 @@ std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>
 
 void write_failure(const scenario::Scenario& scenario, const std::string& name,
                    const ReproOptions& options, GateFailure& failure) {
-    if (!failure.why.property && failure.evidence.starts_with(by_signal)) {
-        failure.trouble = "a signal ended the run, and would also end the gate";
-        return;
-    }
     ShrinkOptions shrinking;
     // A repro needs fixed values even without shrinking. So run the shrinker with the smallest
     // budget.

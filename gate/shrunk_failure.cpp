@@ -1,6 +1,7 @@
 #include "gate/shrunk_failure.hpp"
 
 #include "core/base/joined.hpp"
+#include "harness/isolated.hpp"
 #include "harness/services.hpp"
 
 #include <fmt/core.h>
@@ -70,7 +71,11 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     RunOptions logged;
     logged.keep_log = true;
     logged.keep_messages = true;
-    told.outcome = run(told.shrunk.scenario, told.shrunk.seed, logged);
+    // A run that crashed has nothing to explain, and may damage this process.
+    told.outcome = told.shrunk.outcome.end == End::Crashed ||
+                           (told.shrunk.outcome.end == End::OutOfTime && !failure.why.property)
+                       ? told.shrunk.outcome
+                       : run(told.shrunk.scenario, told.shrunk.seed, logged);
     FailureFacts& facts = told.facts;
     facts.scenario = failure.scenario->name;
     facts.seed = failure.seed;
@@ -80,13 +85,17 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     facts.process_names = told.outcome.process_names;
     facts.reduction = reduction_text(told.shrunk);
     facts.again = repeat_command(failure.repeat, failure.seed);
+    if (is_fatal(told.outcome.end_detail))
+        facts.until = fmt::format("{}ms", told.shrunk.after.horizon.ns / 1'000'000);
     scenario::Scenario pinned = told.shrunk.scenario;
     if (const auto* violation = violation_of(told.outcome, failure.why)) {
         facts.explanation = explain(
             told.outcome, harness::resolve(told.shrunk.scenario, told.shrunk.seed), *violation);
         pinned.story = facts.explanation.harm + "\n\n" + facts.explanation.cause;
     } else {
-        facts.ended = told.outcome.end == End::Finished ? "" : told.outcome.end_detail;
+        facts.ended = told.outcome.end == End::Finished    ? "did not fail when it ran again"
+                      : told.outcome.end == End::OutOfTime ? "interrupted"
+                                                           : told.outcome.end_detail;
         pinned.story = told.outcome.end_detail;
     }
     told.repro = make_repro(pinned, told.outcome, failure.why);
@@ -126,7 +135,7 @@ void tell_where(FailureFacts& facts, const std::string& path, std::uint64_t seed
     // The repro already contains the settings of this file.
     std::error_code code;
     const bool without_config = fs::exists(settings_file, code);
-    facts.look = repeat_command({path, {}, without_config}, seed) + " --html why.html";
+    facts.look = repeat_command({path, {}, without_config, facts.until}, seed) + " --html why.html";
     facts.keep = fmt::format("{} accept {}", program_name(), shell_word(path));
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "harness/explore_store.hpp"
+#include "harness/isolated.hpp"
 #include "harness/stop_signals.hpp"
 #include "harness/worker.hpp"
 
@@ -334,11 +335,8 @@ private:
             order_.skip(rest.subject, rest.first);
             ++result_.done;
         } else {
-            Outcome crashed;
+            Outcome crashed = fatal_outcome(how);
             crashed.seed = rest.first;
-            crashed.end = End::Crashed;
-            // Fingerprints that users have stored contain these words. Do not reword them.
-            crashed.end_detail = "the process that ran it ended with " + how;
             finished(rest.subject, std::move(crashed));
         }
         ++rest.first;

@@ -103,6 +103,10 @@ void set_signals_of_worker() {
 
 }  // namespace
 
+std::string signal_text(int signal) {
+    return fmt::format("signal {} ({})", signal, ::strsignal(signal));
+}
+
 Worker::Worker(const RunSeed& run_seed, const std::vector<int>& siblings) {
     std::array<int, 2> commands{};
     std::array<int, 2> results{};
@@ -191,8 +195,7 @@ std::string Worker::end() {
     while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
     }
     pid_ = -1;
-    if (WIFSIGNALED(status))
-        return fmt::format("signal {} ({})", WTERMSIG(status), ::strsignal(WTERMSIG(status)));
+    if (WIFSIGNALED(status)) return signal_text(WTERMSIG(status));
     return fmt::format("exit status {}", WIFEXITED(status) ? WEXITSTATUS(status) : status);
 }
 

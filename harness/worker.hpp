@@ -25,6 +25,9 @@ public:
     using std::runtime_error::runtime_error;
 };
 
+/// Returns "signal 11 (Segmentation fault)".
+std::string signal_text(int signal);
+
 /// A child process that runs seeds one after the other. It sends each outcome before it starts the
 /// next seed, so the parent always knows which seed it is running.
 class Worker {

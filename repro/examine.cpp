@@ -22,6 +22,12 @@ Fingerprint of_bad_end(const Failure& failure) {
     return fingerprints(outcome).front();
 }
 
+std::vector<Fingerprint> without_causes(const Failure& failure) {
+    Outcome outcome;
+    outcome.reports = failure.violated;
+    return fingerprints(outcome);
+}
+
 /// A worker returns the fingerprints as text in the outcome's `end_detail`.
 std::string found_in(const FailedRun& run) {
     const std::uint64_t seed = run.failure->seed;
@@ -50,7 +56,8 @@ std::vector<Fingerprint> parse_all(std::string_view text) {
 
 std::vector<std::vector<Fingerprint>> examine(
     const std::vector<FailedRun>& runs, unsigned jobs,
-    const std::function<void(const ExploreProgress&)>& on_progress) {
+    const std::function<void(const ExploreProgress&)>& on_progress,
+    std::chrono::milliseconds budget) {
     std::vector<std::vector<Fingerprint>> all(runs.size());
     std::vector<std::size_t> again;
     for (std::size_t i = 0; i < runs.size(); ++i) {
@@ -64,7 +71,17 @@ std::vector<std::vector<Fingerprint>> examine(
     plan.subjects = again.size();
     plan.seeds = 1;
     plan.jobs = jobs;
-    explore(
+    plan.budget = budget;
+    if (budget.count() > 0)
+        plan.watchdog = std::min(plan.watchdog, budget + std::chrono::seconds(5));
+    // Scenarios take turns, so that a short budget reaches the first failure of each.
+    std::vector<std::size_t> turn(runs.size());
+    for (std::size_t i = 1; i < runs.size(); ++i)
+        if (runs[i].scenario == runs[i - 1].scenario) turn[i] = turn[i - 1] + 1;
+    std::stable_sort(again.begin(), again.end(),
+                     [&](std::size_t a, std::size_t b) { return turn[a] < turn[b]; });
+    std::vector<bool> answered(runs.size());
+    const Exploration exploration = explore(
         plan,
         [&](std::size_t subject, std::uint64_t seed) {
             Outcome outcome;
@@ -73,9 +90,13 @@ std::vector<std::vector<Fingerprint>> examine(
             return outcome;
         },
         [&](std::size_t subject, const Outcome& outcome) {
+            if (outcome.end == End::Crashed) return;
+            answered[again[subject]] = true;
             all[again[subject]] = parse_all(outcome.end_detail);
         },
         on_progress);
+    for (const std::size_t i : again)
+        if (!answered[i] && !exploration.interrupted) all[i] = without_causes(*runs[i].failure);
     return all;
 }
 

@@ -22,9 +22,11 @@ struct FailedRun {
 /// of that.
 ///
 /// Runs the other seeds again, in `jobs` worker processes. The list of a run is empty if it did not
-/// fail again, or if SIGINT or SIGTERM came first.
+/// fail again, or if SIGINT or SIGTERM came first. Its fingerprints have no causes if the
+/// `budget` of wall time (zero: no limit) was used up, or if the search crashed or hung.
 std::vector<std::vector<Fingerprint>> examine(
     const std::vector<FailedRun>& runs, unsigned jobs,
-    const std::function<void(const ExploreProgress&)>& on_progress = {});
+    const std::function<void(const ExploreProgress&)>& on_progress = {},
+    std::chrono::milliseconds budget = {});
 
 }  // namespace lockstep::harness

@@ -1,3 +1,5 @@
+#include "harness/isolated.hpp"
+
 #include "repro/repro.hpp"
 
 #include <algorithm>
@@ -32,11 +34,28 @@ bool needs_other_seeds(const Repro& repro, const Replay& own) {
     return !is_intended(repro) || std::ranges::none_of(own.found, unintended);
 }
 
+/// Tries the replay in a child process first, and repeats it here only if the child survives.
+Replay replay_and_survive(const Repro& repro, const RunOptions& options) {
+    Repro any_build = repro;
+    any_build.build.clear();  // comparing builds would read the whole program
+    IsolatedJobs child([&](std::size_t) { return replay(any_build, options).outcome; });
+    Replay result;
+    result.outcome = child.run(0, options.stop);
+    result.outcome.seed = repro.seed;
+    if (result.outcome.end == End::OutOfTime) return result;
+    if (!is_fatal(result.outcome.end_detail)) return replay(repro, options);
+    result.found = fingerprints(result.outcome);
+    result.result = covers(repro.fingerprint, result.found.front())
+                        ? Replay::Result::FailsAgain
+                        : Replay::Result::FailsOtherwise;
+    return result;
+}
+
 }  // namespace
 
 Replay replay_any_seed(const Repro& repro, const RunOptions& options) {
-    Replay result = replay(repro, options);
-    if (!needs_other_seeds(repro, result)) return result;
+    Replay result = replay_and_survive(repro, options);
+    if (is_fatal(result.outcome.end_detail) || !needs_other_seeds(repro, result)) return result;
     RunOptions without_log;
     without_log.stop = options.stop;
     Repro other = repro;

@@ -1,5 +1,6 @@
 #include "repro/shrink/shrink.hpp"
 
+#include "harness/isolated.hpp"
 #include "harness/services.hpp"
 
 #include "repro/cause_finder.hpp"
@@ -27,6 +28,11 @@ constexpr std::uint64_t other_seeds = 60;
 constexpr std::uint64_t most_longer = 4;
 constexpr std::uint64_t free_steps = 1'000'000;
 
+/// A candidate hangs if it needs `most_slower` times the wall time of the first run, plus
+/// `free_time`.
+constexpr int most_slower = 100;
+constexpr std::chrono::seconds free_time{5};
+
 constexpr std::array<Stage, 6> stages{without_faults,        without_members,
                                       with_shorter_horizon,  with_simpler_faults,
                                       with_plainer_settings, with_simpler_numbers};
@@ -48,6 +54,33 @@ Duration rounded_up(Duration d, Duration unit) {
     return unit * (d.ns / unit.ns + 1);
 }
 
+/// A run that ends its process cannot report its time. Returns the last millisecond that it
+/// survives.
+Duration time_survived(const Scenario& scenario, std::uint64_t seed,
+                       const std::function<bool()>& stop) {
+    RunOptions options;
+    options.stop = stop;
+    const auto survives = [&](std::int64_t ms) {
+        options.until = sim::SimTime{} + milliseconds(ms);
+        return run_isolated(scenario, seed, options).end == End::Cut;
+    };
+    std::int64_t alive = 0;
+    std::int64_t dead = 1'000;
+    for (; survives(dead); dead *= 2) alive = dead;
+    while (dead - alive > 1) {
+        const std::int64_t middle = alive + (dead - alive) / 2;
+        (survives(middle) ? alive : dead) = middle;
+    }
+    return milliseconds(alive);
+}
+
+struct Trial {
+    const Scenario* scenario;
+    std::uint64_t seed;
+};
+
+/// Runs all candidates in child processes: the tested code has a bug, and may crash or hang in any
+/// of them.
 class Shrinker {
 public:
     Shrinker(const Fingerprint& why, const ShrinkOptions& options)
@@ -63,10 +96,11 @@ private:
     std::chrono::milliseconds elapsed() const {
         return std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - begun_);
     }
-    RunOptions limits() const;
-    Outcome run(const Scenario& scenario, std::uint64_t seed, bool to_its_end);
-    bool has_same_cause(const Scenario& scenario, std::uint64_t seed) const;
-    bool take(const Scenario& scenario, std::uint64_t seed, bool to_its_end = false);
+    RunOptions limits(bool to_its_end) const;
+    Outcome run(bool to_its_end);
+    Outcome judge(const Trial& trial, bool to_its_end) const;
+    std::optional<std::size_t> take_first(const std::vector<Trial>& trials,
+                                          bool to_its_end = false);
     void tell();
     void cut_to_failure();
     void descend();
@@ -81,41 +115,63 @@ private:
     std::uint64_t seed_ = 0;
     sim::SimTime failed_;           ///< when `current_` failed with `seed_`
     bool seen_on_the_way_ = false;  ///< the failure shows before the run has ended
+    bool fatal_ = false;            ///< the failure ends the process
+    std::chrono::milliseconds hangs_after_{0};
     std::uint64_t step_limit_ = 0;
     std::uint64_t tried_ = 0;
     std::uint64_t taken_ = 0;
 };
 
-RunOptions Shrinker::limits() const {
+RunOptions Shrinker::limits(bool to_its_end) const {
     RunOptions run_options;
     run_options.step_limit = step_limit_;
-    run_options.stop = [this] { return over(); };
+    if (!to_its_end && seen_on_the_way_) run_options.until = failed_ + patience;
     return run_options;
 }
 
-Outcome Shrinker::run(const Scenario& scenario, std::uint64_t seed, bool to_its_end) {
+/// Runs the current scenario, even if the budget is used up.
+Outcome Shrinker::run(bool to_its_end) {
     ++tried_;
-    RunOptions run_options = limits();
-    if (!to_its_end && seen_on_the_way_) run_options.until = failed_ + patience;
-    return harness::run(scenario, seed, run_options);
+    RunOptions run_options = limits(to_its_end);
+    run_options.stop = options_.stop;
+    return run_isolated(current_, seed_, run_options);
 }
 
-bool Shrinker::has_same_cause(const Scenario& scenario, std::uint64_t seed) const {
-    return !why_.cause || CauseFinder(scenario, seed, limits()).cause_of(why_) == why_.cause;
+/// Runs in the child. If the trial fails for the same reason, `measured` has the time of that.
+Outcome Shrinker::judge(const Trial& trial, bool to_its_end) const {
+    const auto fails = [&](bool whole) {
+        return failed_at(harness::run(*trial.scenario, trial.seed, limits(whole)), why_,
+                         options_.with_excused);
+    };
+    Outcome answer;
+    const auto failed = fails(to_its_end);
+    if (!failed) return answer;
+    // Both run the trial to its end, where a crash could hide the failure.
+    if (why_.cause
+            ? CauseFinder(*trial.scenario, trial.seed, limits(true)).cause_of(why_) == why_.cause
+            : to_its_end || !why_.property || fails(true))
+        answer.measured = {failed->ns};
+    return answer;
 }
 
-/// Runs the candidate and continues from it if it fails for the same reason.
-bool Shrinker::take(const Scenario& scenario, std::uint64_t seed, bool to_its_end) {
-    auto failed = failed_at(run(scenario, seed, to_its_end), why_, options_.with_excused);
-    if (failed && !has_same_cause(scenario, seed)) failed.reset();
-    if (failed) {
-        ++taken_;
-        current_ = scenario;
-        seed_ = seed;
-        failed_ = *failed;
+/// Continues from the first trial that fails for the same reason, and returns its position.
+std::optional<std::size_t> Shrinker::take_first(const std::vector<Trial>& trials, bool to_its_end) {
+    IsolatedJobs child([&](std::size_t i) { return judge(trials[i], to_its_end); });
+    for (std::size_t i = 0; i < trials.size() && !over(); ++i) {
+        ++tried_;
+        const auto hangs_at = elapsed() + hangs_after_;
+        const Outcome answer = child.run(i, [&] { return over() || elapsed() > hangs_at; });
+        const bool fails = fatal_ ? failed_at(answer, why_).has_value() : !answer.measured.empty();
+        if (fails) {
+            ++taken_;
+            current_ = *trials[i].scenario;
+            seed_ = trials[i].seed;
+            if (!fatal_) failed_ = sim::SimTime{answer.measured.front()};
+        }
+        tell();
+        if (fails) return i;
     }
-    tell();
-    return failed.has_value();
+    return std::nullopt;
 }
 
 void Shrinker::tell() {
@@ -129,8 +185,7 @@ void Shrinker::tell() {
 void Shrinker::cut_to_failure() {
     seen_on_the_way_ = true;  // assumed; the next run checks it
     const Duration at = since_start(failed_);
-    seen_on_the_way_ =
-        failed_at(run(current_, seed_, false), why_, options_.with_excused).has_value();
+    seen_on_the_way_ = failed_at(run(false), why_, options_.with_excused).has_value();
     Scenario unlimited = current_;
     unlimited.run.budget = scenario::Budget::Unlimited;
     unlimited.run.quiet.reset();
@@ -142,11 +197,10 @@ void Shrinker::cut_to_failure() {
             cuts.push_back(with_horizon(scenario, rounded_up(at, unit)));
     // A failure that comes after all faults may need those that end last. So also try to keep them.
     for (const Scenario& scenario : {unlimited, recoverable}) cuts.push_back(scenario);
-    for (const Scenario& cut : cuts) {
-        if (over()) return;
-        if (cut == current_ || scenario::check(cut)) continue;
-        if (take(cut, seed_)) return;
-    }
+    std::vector<Trial> trials;
+    for (const Scenario& cut : cuts)
+        if (cut != current_ && !scenario::check(cut)) trials.push_back({&cut, seed_});
+    take_first(trials);
 }
 
 /// Makes the scenario simpler until no simpler one fails for the same reason.
@@ -163,10 +217,12 @@ void Shrinker::descend() {
                 Candidates candidates(from);
                 stage(candidates);
                 const auto list = candidates.take();
-                for (; next < list.size() && !over(); ++next) {
-                    if (!take(list[next].scenario, seed_)) continue;
+                std::vector<Trial> trials;
+                for (std::size_t i = next; i < list.size(); ++i)
+                    trials.push_back({&list[i].scenario, seed_});
+                if (const auto taken = take_first(trials)) {
+                    next += *taken;
                     any = again = true;
-                    break;
                 }
             }
         }
@@ -180,9 +236,12 @@ bool Shrinker::try_other_seeds() {
     for (const Stage stage : stages_for_other_seeds) {
         Candidates candidates(from);
         stage(candidates);
-        for (const Candidate& candidate : candidates.take())
-            for (std::uint64_t seed = 1; seed <= other_seeds && !over(); ++seed)
-                if (seed != seed_ && take(candidate.scenario, seed)) return true;
+        const auto list = candidates.take();
+        std::vector<Trial> trials;
+        for (const Candidate& candidate : list)
+            for (std::uint64_t seed = 1; seed <= other_seeds; ++seed)
+                if (seed != seed_) trials.push_back({&candidate.scenario, seed});
+        if (take_first(trials)) return true;
     }
     return false;
 }
@@ -190,25 +249,23 @@ bool Shrinker::try_other_seeds() {
 /// Tries once more to remove each single fault, member and session. Runs each of these scenarios to
 /// its end, however late it fails. If one still fails, continues from it and returns true.
 bool Shrinker::one_removal_still_fails() {
-    const Scenario from = current_;
-    for (const Candidate& candidate : simpler(from)) {
-        if (!candidate.removal) continue;
-        if (over()) return false;
-        if (take(candidate.scenario, seed_, true)) return true;
-    }
-    return false;
+    const auto list = simpler(current_);
+    std::vector<Trial> trials;
+    for (const Candidate& candidate : list)
+        if (candidate.removal) trials.push_back({&candidate.scenario, seed_});
+    return take_first(trials, true).has_value();
 }
 
 /// Removes violations from [[expect]] that no longer happen. Otherwise a replay would demand them.
 void Shrinker::forget_other_expectations() {
-    const Outcome outcome = run(current_, seed_, true);
+    const Outcome outcome = run(true);
     Scenario fewer = current_;
     std::erase_if(fewer.expect, [&](const scenario::Expectation& expected) {
         return std::none_of(outcome.reports.begin(), outcome.reports.end(), [&](const auto& r) {
             return properties::code_of(r.id) == expected.violated && r.verdict == Verdict::Violated;
         });
     });
-    if (fewer != current_) take(fewer, seed_, true);
+    if (fewer != current_) take_first({{&fewer, seed_}}, true);
 }
 
 Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
@@ -223,7 +280,10 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     for (const std::string& code : resolved.expected_violations)
         current_.expect.push_back({code, {}, {}});
     seed_ = seed;
-    Outcome outcome = run(current_, seed, true);
+    Outcome outcome = run(true);
+    hangs_after_ = elapsed() * most_slower + free_time;
+    fatal_ = is_fatal(outcome.end_detail);
+    if (fatal_) outcome.simulated = time_survived(current_, seed_, options_.stop);
     const auto failed = failed_at(outcome, why_, options_.with_excused);
     failed_ = failed.value_or(sim::SimTime{} + outcome.simulated);
     result.before = size_of(current_, current_.faults.size(), failed_);
@@ -235,8 +295,8 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
         } while (!over() && (try_other_seeds() || one_removal_still_fails()));
         result.minimal = !over();
         forget_other_expectations();
-        RunOptions plain;
-        outcome = harness::run(current_, seed_, plain);
+        outcome = why_.property ? harness::run(current_, seed_) : run_isolated(current_, seed_);
+        if (fatal_) failed_ = sim::SimTime{} + time_survived(current_, seed_, options_.stop);
     }
     result.scenario = current_;
     result.seed = seed_;

@@ -55,7 +55,8 @@ struct Shrunk {
 
 /// Finds the smallest scenario that still fails for the same reason (the fingerprint). The failing
 /// run is (scenario, seed). First writes out its fault plan and cuts the run after the violation.
-/// The same arguments give the same result, unless time runs out.
+/// The same arguments give the same result, unless time runs out. Candidates run in child
+/// processes. One that crashes in another way, or hangs, is refused.
 Shrunk shrink(const scenario::Scenario& scenario, std::uint64_t seed, const Fingerprint& why,
               const ShrinkOptions& options = {});
 

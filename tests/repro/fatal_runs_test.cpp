@@ -1,0 +1,111 @@
+// Tested code that ends or blocks its process must not take the tools with it.
+#include "harness/catalogue.hpp"
+#include "harness/isolated.hpp"
+#include "scenarios/services/raft/raft_service.hpp"
+#include "tests/support/scenario_text.hpp"
+
+#include "gate/shrunk_failure.hpp"
+#include "repro/examine.hpp"
+
+#include <csignal>
+#include <unistd.h>
+
+namespace lockstep::test::fatal {
+namespace {
+
+/// Raft, but the process dies at the first crash of a simulated process, or if there is only one
+/// server.
+class Fragile final : public world::Service {
+public:
+    Fragile(const scenario::Resolved& settings, world::Recorder& recorder)
+        : raft_(settings, recorder) {
+        if (settings.servers.size() == 1) ::_exit(7);
+    }
+    std::unique_ptr<sim::Program> make_server(sim::Process& process, std::size_t index) override {
+        return raft_.make_server(process, index);
+    }
+    std::unique_ptr<world::LockClient> make_client(sim::Process& process,
+                                                   world::ClientSlot slot) override {
+        return raft_.make_client(process, slot);
+    }
+    std::optional<sim::ProcessId> who_is(std::string_view role) const override {
+        return raft_.who_is(role);
+    }
+    void on_event(const world::Stamp& stamp, const events::Event& event) override {
+        raft_.on_event(stamp, event);
+    }
+    void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override {
+        // Catch2 would report any other signal.
+        if (std::holds_alternative<sim::ProcessStopped>(event)) std::raise(SIGKILL);
+        raft_.on_world_event(stamp, event);
+    }
+
+private:
+    services::RaftService raft_;
+};
+
+scenario::Scenario fragile(scenario::Scenario scenario) {
+    if (harness::find_service("fragile") == nullptr)
+        add_service(
+            "fragile",
+            [](const scenario::Resolved& settings,
+               world::Recorder& recorder) -> std::unique_ptr<world::Service> {
+                return std::make_unique<Fragile>(settings, recorder);
+            },
+            harness::find_service("raft")->face);
+    scenario.service = "fragile";
+    return scenario;
+}
+
+TEST_CASE("fatal: a run that ends its process is shrunk, and its repro replays") {
+    const auto scenario = fragile(scenario_from(R"(
+[cluster]
+servers = 3
+clients = 1
+[[fault]]
+kind = "pause"
+aim = "n2"
+at = "1s"
+for = "1s"
+[[fault]]
+kind = "crash-kill"
+aim = "n1"
+at = "2500ms"
+for = "1s"
+)"));
+    const harness::Outcome outcome = harness::run_isolated(scenario, 1);
+    REQUIRE(harness::is_fatal(outcome.end_detail));
+    const auto told =
+        harness::shrink_and_explain({&scenario, {}, 1, harness::fingerprints(outcome).front()}, {});
+    CHECK(told.facts.ended == outcome.end_detail);
+    CHECK(told.shrunk.before.horizon == milliseconds(2'499));
+    CHECK(told.shrunk.after.faults == 1);
+    CHECK(told.shrunk.after.servers > 1);  // with one server, the process ends in another way
+    CHECK(harness::replay_any_seed(told.repro).result == harness::Replay::Result::FailsAgain);
+}
+
+TEST_CASE("fatal: a violation stays a violation if other runs end their process") {
+    auto scenario = fragile(harness::load_scenario("fencing-none", {}).value());
+    const harness::Outcome outcome = harness::run(scenario, 1);
+    const auto found = harness::fingerprints(outcome);
+    REQUIRE_FALSE(found.empty());
+    const harness::Shrunk shrunk = harness::shrink(scenario, 1, found.front());
+    CHECK(shrunk.after.servers > 1);
+    CHECK(harness::failed_at(shrunk.outcome, found.front()).has_value());
+
+    scenario.cluster.servers = 1;
+    const harness::Failure failure{1, 0, outcome.end, "", outcome.reports};
+    CHECK(harness::examine({{&scenario, &failure}}, 1).front() == found);
+}
+
+TEST_CASE("fatal: a job that hangs is stopped, and the next job runs") {
+    harness::IsolatedJobs child([](std::size_t job) {
+        if (job == 0) ::pause();
+        return harness::Outcome();
+    });
+    CHECK(child.run(0, [] { return true; }).end == harness::End::OutOfTime);
+    CHECK(child.run(1, nullptr).end == harness::End::Finished);
+}
+
+}  // namespace
+}  // namespace lockstep::test::fatal
