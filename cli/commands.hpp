@@ -156,6 +156,8 @@ struct GateArguments {
     Origin scenarios_from = {};
     Origin sets_from = {};
     bool reproduce_without_config = false;  ///< the command that reproduces a run needs --no-config
+    std::string swarm_seeds = {};           ///< empty: the default, or none if `seeds` was chosen
+    bool seeds_given = false;
 };
 ExitCode gate(const GateArguments& arguments);
 

@@ -25,10 +25,12 @@ namespace lockstep::cli {
 namespace {
 
 namespace fs = std::filesystem;
+using GateTime = std::chrono::steady_clock::time_point;
 
 /// Shrinks at most this many failures, because a broken build can have hundreds. The baseline runs
 /// up to twice as many.
 constexpr std::size_t looked_into = 8;
+constexpr std::uint64_t default_swarm_seeds = 3'000;
 constexpr const char* default_regressions = "scenarios/regressions";
 constexpr const char* default_known = "known.toml";
 
@@ -91,6 +93,10 @@ Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
     plan.base = base_of(arguments);
     plan.corpus = arguments.corpus;
     plan.seeds = arguments.seeds;
+    if (!arguments.swarm_seeds.empty())
+        plan.swarm_seeds = std::strtoull(arguments.swarm_seeds.c_str(), nullptr, 10);
+    else if (!arguments.seeds_given && arguments.seeds == GateArguments().seeds)
+        plan.swarm_seeds = default_swarm_seeds;
     plan.min_seeds = arguments.min_seeds.empty()
                          ? (arguments.seeds + 9) / 10
                          : std::strtoull(arguments.min_seeds.c_str(), nullptr, 10);
@@ -98,7 +104,7 @@ Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
         return Error{fmt::format("--min-seeds: found {}; expected at most {}, as --seeds",
                                  plan.min_seeds, plan.seeds),
                      {}};
-    for (const std::uint64_t seeds : {plan.corpus, plan.seeds})
+    for (const std::uint64_t seeds : {plan.corpus, plan.seeds, plan.swarm_seeds})
         if (seeds > 0)
             if (const auto fits = check_seeds(1, seeds); !fits) return fits.error();
     if (plan.corpus + plan.seeds == 0)
@@ -166,12 +172,28 @@ void say(const std::string& what, const std::string& scenario,
                failure.seed, to_string(failure.why));
 }
 
-void ask_baseline(const GateArguments& arguments, const harness::GatePlan& plan,
+bool out_of_budget(const harness::GatePlan& plan, GateTime begin) {
+    return plan.budget.count() > 0 && std::chrono::steady_clock::now() >= begin + plan.budget;
+}
+
+/// Shortens a time limit to what is left of the budget. Zero means "no limit".
+std::chrono::milliseconds within_budget(std::chrono::milliseconds limit,
+                                        const harness::GatePlan& plan, GateTime begin) {
+    const auto left = harness::time_left(plan, begin);
+    return left.count() == 0 || limit.count() == 0 ? limit + left : std::min(limit, left);
+}
+
+void ask_baseline(const GateArguments& arguments, const harness::GatePlan& plan, GateTime begin,
                   harness::GateReport& report) {
     if (arguments.baseline.empty()) return;
     std::size_t asked = 0;
     for (auto& failure : report.failures) {
         if (asked++ == 2 * looked_into || harness::StopSignals::caught()) break;
+        if (out_of_budget(plan, begin)) {
+            failure.baseline = {harness::BaselineAnswer::Verdict::CouldNotTell,
+                                "no time was left; increase --budget"};
+            continue;
+        }
         const auto& scenario = plan.scenarios[failure.subject];
         harness::BaselineQuestion question;
         question.program = arguments.baseline;
@@ -180,16 +202,17 @@ void ask_baseline(const GateArguments& arguments, const harness::GatePlan& plan,
         question.seed = failure.seed;
         question.why = failure.why;
         question.also = failure.also;
+        question.patience = within_budget(question.patience, plan, begin);
         say("running the baseline with", question.name, failure);
         failure.baseline = harness::ask_baseline(question);
     }
 }
 
-void write_repros(const GateArguments& arguments, const Inputs& in, harness::GateReport& report) {
+void write_repros(const GateArguments& arguments, const Inputs& in, GateTime begin,
+                  harness::GateReport& report) {
     harness::ReproOptions options;
     options.directory = arguments.out;
     options.shrink = !arguments.no_shrink;
-    options.shrink_for = in.shrink_for;
     options.stop = harness::StopSignals::caught;
     options.version = version_number();
     std::size_t written = 0;
@@ -205,7 +228,13 @@ void write_repros(const GateArguments& arguments, const Inputs& in, harness::Gat
             failure.repro = same->repro;
             continue;
         }
+        // The first failure always gets a repro, if need be without shrinking.
+        if (written > 0 && out_of_budget(in.plan, begin)) {
+            failure.trouble = "no time was left; increase --budget";
+            continue;
+        }
         if (written++ == looked_into) break;
+        options.shrink_for = within_budget(in.shrink_for, in.plan, begin);
         const auto& name = in.plan.repeats[failure.subject].scenario;
         say(arguments.no_shrink ? "explaining" : "shrinking", name, failure);
         harness::write_failure(in.plan.scenarios[failure.subject], name, options, failure);
@@ -246,10 +275,10 @@ ExitCode gate(const GateArguments& arguments) {
     std::erase_if(known_still,
                   [](const harness::KnownFailure& known) { return known.expires < today(); });
     harness::find_reasons(in.plan, known_still, report);
-    ask_baseline(arguments, in.plan, report);
+    ask_baseline(arguments, in.plan, begin, report);
     harness::set_standings(report, in.known, today());
     report.minimums = harness::minimums(report.all, in.rates);
-    write_repros(arguments, in, report);
+    write_repros(arguments, in, begin, report);
     report.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(
         std::chrono::steady_clock::now() - begin);
     return files.value().write(report);

@@ -203,7 +203,10 @@ void add_gate(CLI::App& app, GateArguments& arguments) {
     const auto number = [&](const char* name, auto& value, const char* help) {
         return command->add_option(name, value, help)->type_name("N")->check(whole_number());
     };
-    number("--seeds", arguments.seeds, "New seeds of each scenario (default 50)");
+    number("--seeds", arguments.seeds, "New seeds of each scenario (default 50)")
+        ->each([&arguments](const std::string&) { arguments.seeds_given = true; });
+    number("--swarm-seeds", arguments.swarm_seeds,
+           "More for random faults (default 3000; with --seeds, 0)");
     number("--corpus", arguments.corpus, "Fixed seeds of each scenario (default 20)");
     number("--min-seeds", arguments.min_seeds,
            "New seeds that must finish in time (default: a tenth)");

@@ -1,5 +1,7 @@
 #include "gate/baseline.hpp"
 
+#include "harness/isolated.hpp"
+
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
@@ -87,6 +89,17 @@ BaselineAnswer no_answer(std::string why) {
     return {Verdict::CouldNotTell, std::move(why)};
 }
 
+/// Another assertion, exception or signal is another failure.
+BaselineAnswer compare_bad_end(const Outcome& theirs, const Fingerprint& why) {
+    const Fingerprint found = fingerprints(theirs).front();
+    return {covers(why, found) ? Verdict::FailsToo : Verdict::FailsOtherwise, to_string(found)};
+}
+
+std::string text_in(const nlohmann::json& object, const char* key, const char* otherwise = "") {
+    const auto found = object.find(key);
+    return found != object.end() && found->is_string() ? found->get<std::string>() : otherwise;
+}
+
 }  // namespace
 
 BaselineAnswer read_baseline(std::string_view text, const Fingerprint& why,
@@ -94,20 +107,24 @@ BaselineAnswer read_baseline(std::string_view text, const Fingerprint& why,
     const auto json = nlohmann::json::parse(text, nullptr, false);
     if (!json.is_object() || !json.contains("properties") || !json["properties"].is_array())
         return no_answer("its output is not that of `run --json`");
-    const std::string end = json.value("end", "finished");
+    const std::string end = text_in(json, "end", "finished");
     if (end == "stuck" || end == "crashed") {
-        const bool same = !why.property && why.kind.starts_with(end);
-        return {same ? Verdict::FailsToo : Verdict::FailsOtherwise, end};
+        Outcome theirs;
+        theirs.end = end == "stuck" ? End::Stuck : End::Crashed;
+        theirs.end_detail = text_in(json, "end_detail");
+        return compare_bad_end(theirs, why);
     }
     if (end != "finished") return no_answer(fmt::format("its run ended early ({})", end));
     std::string others;
     bool same = false;
     std::vector<std::string> violated;
     for (const auto& one : json["properties"]) {
-        if (!one.is_object() || one.value("verdict", "") != "violated") continue;
-        const std::string code = one.value("property", "");
+        if (!one.is_object() || text_in(one, "verdict") != "violated") continue;
+        const std::string code = text_in(one, "property");
         violated.push_back(code);
         if (why.property && code == properties::code_of(*why.property)) {
+            if (const std::string kind = text_in(one, "kind"); !kind.empty() && kind != why.kind)
+                return {Verdict::FailsOtherwise, fmt::format("{}/{}", code, kind)};
             same = true;
             continue;
         }
@@ -134,8 +151,7 @@ BaselineAnswer ask_baseline(const BaselineQuestion& question) {
             question.patience);
         if (!said.trouble.empty()) return no_answer(said.trouble);
         if (said.signal != 0)
-            return {question.why.property ? Verdict::FailsOtherwise : Verdict::FailsToo,
-                    fmt::format("signal {}", said.signal)};
+            return compare_bad_end(fatal_outcome(signal_text(said.signal)), question.why);
         if (said.exit_code != 2) return read_baseline(said.out, question.why, question.also);
         answer = no_answer("it cannot read the scenario");
     }

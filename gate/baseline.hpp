@@ -23,8 +23,8 @@ struct BaselineQuestion {
     std::chrono::milliseconds patience{120'000};
 };
 
-/// Runs the seed with the other build (`PROGRAM run FILE --seed N --json -`). Compares only the
-/// violated properties, because another version may word its evidence differently.
+/// Runs the seed with the other build (`PROGRAM run FILE --seed N --json -`). Compares the violated
+/// properties, and the kind if the baseline prints one. Compares crashes by their fingerprints.
 BaselineAnswer ask_baseline(const BaselineQuestion& question);
 
 /// Compares the output of `run --json` with the failure. Public for tests.

@@ -146,6 +146,11 @@ std::vector<std::string> too_little(const GateReport& report) {
                 "delete it",
                 regression.file, missed.empty() ? "a fault" : missed));
         }
+    if (report.without_cause > 0)
+        all.push_back(
+            fmt::format("{} failing runs may be known failures, but their causes were not found; "
+                        "increase --budget",
+                        report.without_cause));
     if (report.sampled > 0 && report.ran_twice == 0)
         all.emplace_back("no time was left to repeat a sample of the runs; increase --budget");
     return all;

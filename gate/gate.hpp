@@ -119,6 +119,12 @@ struct GateReport {
     bool interrupted = false;
     std::chrono::milliseconds elapsed{0};
     std::chrono::milliseconds budget{0};
+    /// More fresh seeds for each scenario with a swarm. Their runs are a part of `fresh`.
+    std::uint64_t swarm_seeds = 0;
+    std::vector<std::string> swarm_scenarios = {};
+    Exploration swarm = {};
+    /// Failing runs that are known failures only if they have a certain cause, which was not found.
+    std::uint64_t without_cause = 0;
 };
 
 /// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are

@@ -2,12 +2,15 @@
 
 #include "core/base/hash.hpp"
 #include "harness/determinism.hpp"
+#include "harness/isolated.hpp"
+#include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
 #include "repro/examine.hpp"
 
 #include <algorithm>
 #include <iterator>
+#include <numeric>
 #include <optional>
 #include <utility>
 
@@ -17,6 +20,23 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds watchdog{600'000};
+/// A run is never given up sooner, however little is left of the budget.
+constexpr std::chrono::milliseconds least_watchdog{10'000};
+/// Percentages of the budget after which no new seed starts. A failure needs time for its cause,
+/// the baseline and its repro.
+constexpr int seeds_until = 92;
+constexpr int seeds_until_after_failure = 60;
+
+/// Returns the scenarios with a swarm. If some of them test this program's own service, returns
+/// only those.
+std::vector<std::size_t> swarm_subjects(const GatePlan& plan) {
+    std::vector<std::size_t> own;
+    std::vector<std::size_t> others;
+    for (std::size_t i = 0; i < plan.scenarios.size(); ++i)
+        if (plan.scenarios[i].swarm)
+            (plan.scenarios[i].service == default_service() ? own : others).push_back(i);
+    return own.empty() ? others : own;
+}
 
 struct SampledRun {
     std::size_t subject = 0;
@@ -69,11 +89,19 @@ public:
         report_.budget = plan_.budget;
         for (Batch* batch : {&report_.corpus, &report_.fresh, &report_.all})
             if (const auto error = begin_batch(*batch)) return *error;
-        if (plan_.corpus > 0) explore_stage("corpus", report_.corpus, 1, plan_.corpus, share(92));
-        if (plan_.seeds > 0 && !report_.corpus.exploration.interrupted)
-            explore_stage("fresh seeds", report_.fresh, report_.fresh_from, plan_.seeds, share(92));
-        report_.interrupted =
-            report_.corpus.exploration.interrupted || report_.fresh.exploration.interrupted;
+        std::vector<std::size_t> all(plan_.scenarios.size());
+        std::iota(all.begin(), all.end(), 0);
+        explore_stage({"corpus", all, 1, plan_.corpus, plan_.corpus}, report_.corpus);
+        explore_stage({"fresh seeds", all, report_.fresh_from, plan_.seeds, plan_.min_seeds},
+                      report_.fresh);
+        const auto swarms = swarm_subjects(plan_);
+        report_.swarm_seeds = plan_.swarm_seeds;
+        for (const std::size_t i : swarms)
+            report_.swarm_scenarios.push_back(plan_.scenarios[i].name);
+        if (!report_.all.exploration.out_of_time)
+            report_.swarm = explore_stage({"swarm seeds", swarms, report_.fresh_from + plan_.seeds,
+                                           plan_.swarm_seeds, 0, true},
+                                          report_.fresh);
         if (!report_.interrupted) run_twice();
         report_.elapsed = elapsed();
         return std::move(report_);
@@ -83,11 +111,14 @@ private:
     std::chrono::milliseconds elapsed() const {
         return std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - begin_);
     }
-    /// Returns the time until this percentage of the whole budget is used up. Never returns zero,
-    /// because zero means "no limit".
-    std::chrono::milliseconds share(int percent) const {
-        if (plan_.budget.count() == 0) return std::chrono::milliseconds(0);
-        return std::max(plan_.budget * percent / 100 - elapsed(), std::chrono::milliseconds(1));
+    ExplorePlan plan_until(int percent) const {
+        ExplorePlan plan;
+        plan.jobs = plan_.jobs;
+        plan.budget = time_left(plan_, begin_, percent);
+        plan.watchdog = plan_.budget.count() == 0
+                            ? watchdog
+                            : std::clamp(time_left(plan_, begin_), least_watchdog, watchdog);
+        return plan;
     }
 
     std::optional<Error> begin_batch(Batch& batch) const {
@@ -101,34 +132,65 @@ private:
         return std::nullopt;
     }
 
-    void explore_stage(const std::string& name, Batch& batch, std::uint64_t first,
-                       std::uint64_t seeds, std::chrono::milliseconds budget) {
-        ExplorePlan plan;
-        plan.subjects = plan_.scenarios.size();
-        plan.first_seed = first;
-        plan.seeds = seeds;
-        plan.jobs = plan_.jobs;
-        plan.budget = budget;
-        plan.watchdog = watchdog;
-        batch.exploration = explore(
+    struct Stage {
+        std::string name;
+        std::vector<std::size_t> subjects;
+        std::uint64_t first_seed;
+        std::uint64_t seeds;
+        std::uint64_t needed;  ///< with fewer seeds of a subject, the gate is undecided
+        bool extra = false;
+    };
+
+    bool must_turn_to_failures(const Stage& stage) const {
+        // Further failures would not be examined, and could hide behind a known one.
+        const auto is_full = [&](std::size_t subject) {
+            return report_.fresh.tallies[subject].failed() >= Tally::failures_kept;
+        };
+        if (stage.extra && std::ranges::any_of(stage.subjects, is_full)) return true;
+        return plan_.budget.count() > 0 &&
+               elapsed() >= plan_.budget * seeds_until_after_failure / 100;
+    }
+
+    Exploration explore_stage(const Stage& stage, Batch& batch) {
+        if (stage.seeds == 0 || stage.subjects.empty() || report_.interrupted) return {};
+        ExplorePlan plan = plan_until(seeds_until);
+        plan.subjects = stage.subjects.size();
+        plan.first_seed = stage.first_seed;
+        plan.seeds = stage.seeds;
+        std::uint64_t done = 0;
+        if (stage.needed < stage.seeds)
+            plan.enough = [&] {
+                return failed_ && done >= stage.needed * plan.subjects &&
+                       must_turn_to_failures(stage);
+            };
+        Exploration ran = explore(
             plan,
-            [&](std::size_t subject, std::uint64_t seed) {
-                return run(plan_.scenarios[subject], seed);
+            [&](std::size_t i, std::uint64_t seed) {
+                return run(plan_.scenarios[stage.subjects[i]], seed);
             },
-            [&](std::size_t subject, const Outcome& outcome) {
+            [&](std::size_t i, const Outcome& outcome) {
+                const std::size_t subject = stage.subjects[i];
                 batch.tallies[subject].add(outcome);
                 report_.all.tallies[subject].add(outcome);
                 sampler_.offer(subject, outcome);
+                failed_ = failed_ || batch.tallies[subject].failed() > 0;
+                ++done;
             },
             [&](const ExploreProgress& progress) {
-                if (on_progress_) on_progress_(name, progress);
+                if (on_progress_) on_progress_(stage.name, progress);
             });
-        Exploration& all = report_.all.exploration;
-        all.done += batch.exploration.done;
-        all.total += batch.exploration.total;
-        for (const GivenUp& seed : batch.exploration.given_up) all.given_up.push_back(seed);
-        all.elapsed += batch.exploration.elapsed;
-        all.out_of_time = all.out_of_time || batch.exploration.out_of_time;
+        report_.interrupted = ran.interrupted;
+        for (GivenUp& seed : ran.given_up) seed.subject = stage.subjects[seed.subject];
+        for (Exploration* sum : {&batch.exploration, &report_.all.exploration}) {
+            sum->done += ran.done;
+            sum->total += ran.total;
+            sum->given_up.insert(sum->given_up.end(), ran.given_up.begin(), ran.given_up.end());
+            sum->elapsed += ran.elapsed;
+            sum->out_of_time =
+                sum->out_of_time || (!stage.extra && (ran.out_of_time || ran.ended_early));
+        }
+        batch.exploration.interrupted = ran.interrupted;
+        return ran;
     }
 
     /// Runs the sample again with other workers, in a different order, and with heap noise.
@@ -137,12 +199,9 @@ private:
         report_.sampled = sample.size();
         if (sample.empty()) return;
         std::reverse(sample.begin(), sample.end());
-        ExplorePlan plan;
+        ExplorePlan plan = plan_until(100);
         plan.subjects = sample.size();
         plan.seeds = 1;
-        plan.jobs = plan_.jobs;
-        plan.budget = share(100);
-        plan.watchdog = watchdog;
         explore(
             plan,
             [&](std::size_t subject, std::uint64_t seed) {
@@ -169,31 +228,42 @@ private:
     const GateProgress& on_progress_;
     Sampler sampler_;
     GateReport report_;
+    bool failed_ = false;
 };
 
 /// Groups the failing runs of one stage by their reasons.
 class Reasons {
 public:
     Reasons(const GatePlan& plan, const std::vector<KnownFailure>& known, GateReport& report)
-        : plan_(plan), known_(known), report_(report) {}
+        : plan_(plan), known_(known), report_(report), begin_(Clock::now() - report.elapsed) {}
 
     void sort(GateStage stage, const Batch& batch) {
         std::vector<FailedRun> runs;
         for (std::size_t subject = 0; subject < batch.tallies.size(); ++subject)
             for (const Failure& failure : batch.tallies[subject].failures())
                 runs.push_back({&plan_.scenarios[subject], &failure});
-        const auto found = examine(runs, plan_.jobs);
+        // Leave time for the baseline and the repros, unless the verdict may depend on causes.
+        auto budget = time_left(plan_, begin_);
+        if (std::ranges::none_of(known_, [](const KnownFailure& known) {
+                return known.fingerprint.cause.has_value();
+            }))
+            budget -= budget / 2;
+        const auto found = examine(runs, plan_.jobs, {}, budget);
         std::size_t next = 0;
         for (std::size_t subject = 0; subject < batch.tallies.size(); ++subject) {
             const Tally& tally = batch.tallies[subject];
             const std::size_t first = report_.failures.size();
             for (const Failure& failure : tally.failures()) {
-                const auto& reasons = found[next++];
+                auto reasons = found[next++];
                 if (reasons.empty() && StopSignals::caught()) {
                     // Nobody knows why this run failed. It may be a known failure.
                     ++report_.not_looked_at;
                     report_.interrupted = true;
                     continue;
+                }
+                if (std::erase_if(reasons, [&](const auto& why) { return needs_cause(why); }) > 0) {
+                    ++report_.without_cause;
+                    if (reasons.empty()) continue;
                 }
                 GateFailure one = described(subject, failure, reasons);
                 one.stage = stage;
@@ -208,6 +278,14 @@ public:
     }
 
 private:
+    /// True if only the missing cause could tell whether the failure is known.
+    bool needs_cause(const Fingerprint& why) const {
+        return !why.cause && find_known(known_, why) == nullptr &&
+               std::ranges::any_of(known_, [&](const KnownFailure& known) {
+                   return covers(why, known.fingerprint);
+               });
+    }
+
     GateFailure described(std::size_t subject, const Failure& failure,
                           const std::vector<Fingerprint>& found) const {
         GateFailure one;
@@ -238,7 +316,11 @@ private:
                              // a run violates.
                              return other.why == one.why && (!plan_.pr || other.also == one.also);
                          });
-        if (same == report_.failures.end()) {
+        // These fingerprints say too little, so the baseline must be asked about each seed.
+        const bool vague =
+            one.why.property ? !one.why.cause : is_fatal(one.evidence) || one.why.kind == "stuck";
+        if (same == report_.failures.end() ||
+            (plan_.pr && one.stage == GateStage::Fresh && vague)) {
             report_.failures.push_back(std::move(one));
             return;
         }
@@ -252,9 +334,17 @@ private:
     const GatePlan& plan_;
     const std::vector<KnownFailure>& known_;
     GateReport& report_;
+    const Clock::time_point begin_;
 };
 
 }  // namespace
+
+std::chrono::milliseconds time_left(const GatePlan& plan, Clock::time_point begin, int percent) {
+    if (plan.budget.count() == 0) return plan.budget;
+    const auto elapsed =
+        std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - begin);
+    return std::max(plan.budget * percent / 100 - elapsed, std::chrono::milliseconds(1));
+}
 
 std::optional<Reason> reason_of(const std::vector<Fingerprint>& found,
                                 const std::vector<KnownFailure>& known) {

@@ -25,9 +25,17 @@ struct GatePlan {
     /// Share of the runs that are run a second time, in millionths.
     std::uint64_t twice_ppm = 20'000;
     bool pr = false;
+    /// More fresh seeds for each scenario that draws random faults for the service under test, as
+    /// far as the budget allows. These scenarios find the bugs that nobody wrote a scenario for.
+    std::uint64_t swarm_seeds = 0;
 };
 
-/// Called a few times a second. `what` is "corpus", "fresh seeds" or "second runs".
+/// Returns the time until `percent` of the budget is used up, and at least a millisecond. Returns
+/// zero, which means "no limit", if the plan has no budget.
+std::chrono::milliseconds time_left(const GatePlan& plan,
+                                    std::chrono::steady_clock::time_point begin, int percent = 100);
+
+/// Called a few times a second. `what` is "corpus", "fresh seeds", "swarm seeds" or "second runs".
 using GateProgress = std::function<void(const std::string& what, const ExploreProgress&)>;
 
 /// Runs the corpus, then fresh seeds, then a sample of both a second time, within the budget. The
@@ -51,6 +59,7 @@ std::optional<Reason> reason_of(const std::vector<Fingerprint>& found,
 /// `known` becomes the reason only if the run has no other failure. `known` must not contain
 /// expired entries. Examines the first hundred failures of each scenario and stage
 /// (Tally::failures_kept). After SIGINT or SIGTERM, leaves out the runs that were not examined.
+/// Looks for causes only in what `report.elapsed` has left of the budget.
 void find_reasons(const GatePlan& plan, const std::vector<KnownFailure>& known, GateReport& report);
 
 }  // namespace lockstep::harness

@@ -1,3 +1,5 @@
+#include "core/base/joined.hpp"
+
 #include "gate/gate.hpp"
 #include <fmt/core.h>
 
@@ -122,6 +124,15 @@ std::string gate_text(const GateReport& report, const Paint& paint, std::size_t 
     out +=
         stage_line("fresh seeds", report.fresh, report.fresh_seeds,
                    fmt::format(" from {}, base '{}'", report.fresh_from, printable(report.base)));
+    if (report.swarm.total > 0)
+        out += fmt::format(
+            "  swarm seeds   {}\n",
+            wrapped(
+                fmt::format("{} of the fresh runs, in {} (up to {} more seeds each of {})",
+                            grouped(report.swarm.done),
+                            span_text(milliseconds(report.swarm.elapsed.count())),
+                            grouped(report.swarm_seeds), printable(joined(report.swarm_scenarios))),
+                16, width));
     if (report.sampled > 0)
         out += fmt::format(
             "  second runs   {} of {} sampled runs repeated, {} had another result\n",

@@ -117,6 +117,7 @@ Json violation_json(const properties::Report& report) {
     if (!report.first) return json;
     json["at_ns"] = report.first->at.ns;
     json["evidence"] = report.first->evidence;
+    if (!report.first->kind.empty()) json["kind"] = report.first->kind;
     if (report.first->excused_by) json["excused_by"] = need_text(*report.first->excused_by);
     return json;
 }

@@ -1,0 +1,89 @@
+// Where the gate spends its time, and which failures of the baseline are the same.
+#include "harness/catalogue.hpp"
+#include "harness/isolated.hpp"
+#include "tests/cli/program.hpp"
+
+#include "gate/baseline.hpp"
+#include "gate/gate_runs.hpp"
+
+#include <csignal>
+
+namespace lockstep::test::gate_budget {
+namespace {
+
+using Said = harness::BaselineAnswer::Verdict;
+
+TEST_CASE("gate: only the same crash or kind of violation is pre-existing") {
+    const auto crashed = [](const std::string& detail) {
+        return harness::read_baseline(
+                   R"({"properties":[],"end":"crashed","end_detail":)" + detail + "}",
+                   {std::nullopt, "crashed-log-cpp-ready"})
+            .verdict;
+    };
+    CHECK(crashed(R"("core/log.cpp:12: assertion failed: ready: n=1")") == Said::FailsToo);
+    for (const char* other :
+         {R"("core/log.cpp:12: assertion failed: done: n=1")", R"("bad_alloc")", "7"})
+        CHECK(crashed(other) == Said::FailsOtherwise);
+    const char* late =
+        R"({"properties":[{"property":"TIME-2","verdict":"violated","kind":"ended-late"}]})";
+    CHECK(harness::read_baseline(late, {properties::PropertyId::Time2, "ended-late"}).verdict ==
+          Said::FailsToo);
+    CHECK(harness::read_baseline(late, {properties::PropertyId::Time2, "ended-early"}).verdict ==
+          Said::FailsOtherwise);
+    CHECK(says(program::lockstep_says("run fencing-none --json -"), R"("kind": "lost-update")"));
+
+    const program::Folder folder;
+    harness::BaselineQuestion question;
+    question.program = folder.write("baseline", "#!/bin/sh\nkill -KILL $$\n");
+    question.name = "calm";
+    std::filesystem::permissions(question.program, std::filesystem::perms::owner_all);
+    for (const int signal : {SIGKILL, SIGSEGV}) {
+        question.why = fingerprints(harness::fatal_outcome(harness::signal_text(signal))).front();
+        CHECK(ask_baseline(question).verdict ==
+              (signal == SIGKILL ? Said::FailsToo : Said::FailsOtherwise));
+    }
+}
+
+TEST_CASE("gate: without time for causes, failures block, or are undecided if they may be known") {
+    harness::GatePlan plan;
+    plan.scenarios = {harness::load_scenario("fencing-none", {}).value()};
+    plan.scenarios.front().expect.clear();
+    plan.repeats = {{"fencing-none", {}}};
+    plan.seeds = plan.min_seeds = plan.twice_ppm = 0;
+    auto ran = run_corpus_and_fresh(plan, std::chrono::steady_clock::now(), {}).value();
+    ran.elapsed = plan.budget;
+    const auto code_with = [&](const std::string& kind, std::optional<harness::Cause> cause) {
+        const std::vector<harness::KnownFailure> known{
+            {{properties::PropertyId::Fence2, kind, cause}, "", "", 1}};
+        harness::GateReport report = ran;
+        find_reasons(plan, known, report);
+        set_standings(report, known, 1);
+        return exit_code(report);
+    };
+    const harness::Cause delay{harness::Cause::Trouble::Delay};
+    CHECK(code_with("copy-refused", delay) == harness::ExitCode::Violated);
+    CHECK(code_with("lost-update", {}) == harness::ExitCode::AsExpected);
+    CHECK(code_with("lost-update", delay) == harness::ExitCode::Undecided);
+    ran.elapsed = {};
+    CHECK(code_with("lost-update", delay) == harness::ExitCode::AsExpected);
+}
+
+TEST_CASE("gate: swarms of the service under test get more seeds, unless --seeds says how many") {
+    const program::Folder folder;
+    const auto more = folder.lockstep_says(
+        "gate calm redis-trouble storm --corpus 0 --seeds 1 --swarm-seeds 2 --twice 0");
+    INFO(more.out);
+    CHECK(says(more, "2 more seeds each of storm)"));
+    CHECK(says(more, "after 5 runs"));
+    const auto has_default = [&](const std::string& options) {
+        return says(folder.lockstep_says("gate storm --budget 1ms --json - " + options),
+                    "\"seeds\": 3000");
+    };
+    CHECK(has_default(""));
+    CHECK_FALSE(has_default("--seeds 50"));
+    folder.write("lockstep.toml", "seeds = 50\n");
+    CHECK_FALSE(has_default(""));
+}
+
+}  // namespace
+}  // namespace lockstep::test::gate_budget
