@@ -42,6 +42,37 @@ TEST_CASE("mutants: a file that no longer fits the source is refused") {
     refused("A bug\n\nfile: " + file + "\n", "expected a title");
 }
 
+TEST_CASE("mutants: generated changes spare assertions and printers, and harmless needs a reason") {
+    if (shell("command -v python3").code != 0) {
+        WARN("skipped: needs python3");
+        return;
+    }
+    const Folder tree;
+    std::filesystem::create_directories(tree.path() + "/core/lock");
+    tree.write("core/lock/a.cpp", R"(int f(std::vector<int>&& v) {
+    LOCKSTEP_ASSERT(a < b, "");  // c < d
+    Id<Tag> id = last().next();
+    if (ready && v.size() >= n + 1) g("x < y");
+    return n;
+}
+auto to_string(int n) { return n < 0; }
+)");
+    const auto list = [&](const std::string& harmless) {
+        return mutants("--generate 99 --list --tree " + tree.path() + " --harmless " +
+                       tree.write("harmless.md", harmless));
+    };
+    const Answer all = list("");
+    INFO(all.out);
+    CHECK(lines_in(all.out) == 6);
+    for (const char* change :
+         {"`last().next()` becomes `last()`", "`ready` becomes `true`", "+ 1` becomes `true`",
+          "becomes `v.size() > n + 1`", "`1` becomes `0`", ");` is dropped"})
+        CHECK(says(all, change));
+    const std::string section = "## " + all.out.substr(0, all.out.find('\n') + 1);
+    CHECK(list(section).code == 2);
+    CHECK(list(section + "Nobody calls f.\n").out == all.out);
+}
+
 // One for each part of the core. Each is found in a fraction of a second.
 TEST_CASE("mutants: an exploration finds five planted bugs") {
     if (std::getenv("LOCKSTEP_LONG_TESTS") == nullptr) {

@@ -1,0 +1,71 @@
+"""Finds the functions and brackets of a C++ file. Relies on the layout that clang-format gives."""
+
+import re
+
+TOKEN = re.compile(r"""
+    (?P<skipped> //[^\n]* | /\*.*?\*/ | ^\#(?:\\\n|[^\n])* )
+    | "(?:\\.|[^"\\])*" | '(?:\\.|[^'\\])*' | \d[\w'.]* | \w+
+    | <=> | <<=? | >>=? | -> | :: | && | \|\| | \+\+ | -- | [-+*/%&|^<>=!]= | \S
+""", re.VERBOSE | re.DOTALL | re.MULTILINE)
+OPENING = ("(", "[", "{")
+CLOSING = (")", "]", "}")
+PRINTER = re.compile(r"to_string|kind_name|text|print\w*")
+
+
+class Source:
+    """A file as a list of words. All positions are indexes into `words`."""
+
+    def __init__(self, tree, path):
+        self.path = path
+        self.text = (tree / path).read_text(encoding="utf-8")
+        tokens = [token for token in TOKEN.finditer(self.text) if not token["skipped"]]
+        self.words = [token[0] for token in tokens]
+        self.begins = [token.start() for token in tokens]
+        self.ends = [token.end() for token in tokens]
+        self.partner = {}  # of each bracket
+        self.parent = []  # of each word: the bracket that is open there, or None
+        opened = [None]
+        for at, word in enumerate(self.words):
+            if word in CLOSING:
+                self.partner[at] = opened.pop()
+                self.partner[self.partner[at]] = at
+            self.parent.append(opened[-1])
+            if word in OPENING:
+                opened.append(at)
+
+    def line(self, at):
+        return self.text.count("\n", 0, self.begins[at]) + 1
+
+    def quote(self, first, last):
+        return self.text[self.begins[first]:self.ends[last]]
+
+    def is_binary(self, at):
+        """Tells `a < b` from `vector<T>`, and `a && b` from `T&& x`."""
+        return self.text[self.begins[at] - 1].isspace() and self.text[self.ends[at]].isspace()
+
+    def functions(self):
+        """Yields the name and the opening brace of each function. Lambdas are parts of them."""
+        name, at = None, 0
+        while at < len(self.words):
+            word = self.words[at]
+            if word == "(":
+                name = name or self.words[at - 1]
+                at = self.partner[at]
+            elif word == "{" and name:
+                if self.text[self.begins[at] - 1].isspace():  # otherwise it initialises a member
+                    yield name, at
+                    name = None
+                at = self.partner[at]
+            elif word in (";", "}"):
+                name = None
+            at += 1
+
+    def is_printer(self, name, brace):
+        scope = self.parent[brace]
+        return bool(PRINTER.fullmatch(name) or scope and self.words[scope - 1].endswith("Printer"))
+
+    def assertions(self):
+        """Yields the first and last word of each assertion."""
+        for at, word in enumerate(self.words):
+            if word in ("LOCKSTEP_ASSERT", "static_assert"):
+                yield at, self.partner[at + 1]
