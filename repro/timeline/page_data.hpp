@@ -9,7 +9,7 @@
 namespace lockstep::harness::timeline {
 
 /// Returns the run as the page's script reads it: JSON, compressed by zlib, in base64. If that
-/// needs more than `room` bytes, leaves out what is far from the violation. docs/timeline.md
+/// needs more than `room` bytes, leaves out what is far from the violation. docs/repro.md
 /// describes the order.
 std::string page_data(const Outcome& outcome, const scenario::Resolved& settings,
                       const TimelineOptions& options, const Model& model, std::size_t room);
