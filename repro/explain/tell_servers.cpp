@@ -176,6 +176,18 @@ void tell_grants(Telling& t) {
     for (const LeaderTale& leader : t.log.leaders())
         if (leader.from <= t.at && from <= leader.to) servers.push_back(leader.server);
     server_history(t, servers, from);
+    t.fencing = fencing_of(t, {older});
+    const Place stray = t.last<events::HoldEnded>(t.at, [&](const auto& e, Place place) {
+        return place > from && e.lock == lock && e.session == older->session &&
+               e.token != older->token;
+    });
+    if (const auto* ended = t.log.event<events::HoldEnded>(stray)) {
+        t.pivot = fmt::format(
+            "Entry {} was meant for the hold with token {}, but token {} held the lock.",
+            ended->index.value, ended->token.value, older->token.value);
+        t.looks_like = "an end of a hold that hit another grant";
+        return t.decide(stray);
+    }
     t.pivot = fmt::format("No log entry in between had ended {}'s grant.", t.name(older->client));
     t.pivot += about_snapshot(t, t.log.process(newer->granted), from);
     t.looks_like = failover ? "a grant lost in failover" : "a lock granted twice";
@@ -183,7 +195,6 @@ void tell_grants(Telling& t) {
         for (const LeaderTale& leader : t.log.leaders())
             if (from < leader.from && leader.from < t.at) t.decide(leader.from);
     if (!failover) t.decide(newer->granted);
-    t.fencing = fencing_of(t, {older});
 }
 
 void tell_elections(Telling& t) {

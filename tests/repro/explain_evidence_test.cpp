@@ -103,6 +103,13 @@ TEST_CASE("explain: a lease that was renewed after its proposed end did not expi
     CHECK(contains(log.why(PropertyId::Lock3).looks_like, "after the expiry had been proposed"));
 }
 
+TEST_CASE("explain: an end of an earlier hold is blamed for the grant that it ended") {
+    FailureLog log;
+    log.begin(n1).at(800, n1, events::HoldEnded{job, of_a, {}, FencingToken(3), LogIndex(5), {}});
+    const auto why = log.grant(900, n1, worker_b, 6).why(PropertyId::Lock1, 1);
+    CHECK(why.looks_like == "an end of a hold that hit another grant");
+}
+
 TEST_CASE("explain: a low token after a release is not a lock that was granted twice") {
     FailureLog log;
     log.begin(n1).at(800, n1, events::Released{job, of_a, {}, FencingToken(4), LogIndex(6)});
