@@ -127,7 +127,7 @@ TEST_CASE("cli: a signal ends a run and digests with a word, and exports tell wh
     for (const std::string signal : {"INT", "TERM"}) {
         const Answer run =
             shell("cd " + folder.path() + " && timeout -s " + signal + " 1 " + program +
-                  " run calm --set run.faults_for=160h --json j --history h | "
+                  " run calm --set run.faults_for=160h --budget 1m --json j --history h | "
                   "tail -3; echo code ${PIPESTATUS[0]}");
         INFO(run.out);
         CHECK(says(run, "interrupted, without a verdict"));
