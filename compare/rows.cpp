@@ -52,7 +52,7 @@ const std::vector<ServiceRows>& table() {
          "node-redlock 5.0.0-beta.2",
          seconds(10)},
         {"zookeeper", {}, {{}, {"watches=lock"}}, &systems::zookeeper},
-        {"etcd", {}, {{}}, &systems::etcd},
+        {"etcd", {}, {{}, {"old_leader_revokes=true"}}, &systems::etcd},
         {"consul", {}, {{}, {"agent_fails_too=true"}}, &systems::consul},
         {"kubernetes", {}, {{}, {"release_on_cancel=true"}}, &systems::kubernetes},
         {"dynamodb", {}, {{}}, &systems::dynamodb},
