@@ -7,6 +7,8 @@ import collections
 import dataclasses
 import hashlib
 import re
+from collections.abc import Iterator
+from pathlib import Path
 
 from cpp_source import CLOSING, OPENING, Source
 
@@ -31,21 +33,21 @@ class Change:
     # How to plant it: texts around these words, and new texts for single words. @ is its number.
     before: str
     after: str = ""
-    replaced: dict = dataclasses.field(default_factory=dict)
-    source: Source = None
+    replaced: dict[int, str] = dataclasses.field(default_factory=dict)
+    source: Source = dataclasses.field(init=False)  # set by changes_in
     function: str = ""
     name: str = ""
 
-    def lines(self):
+    def lines(self) -> range:
         return range(self.source.line(self.first), self.source.line(self.last) + 1)
 
-    def summary(self):
+    def summary(self) -> str:
         right = self.source.quote(self.first, self.last)
         result = f"becomes `{self.wrong}`" if self.wrong else "is dropped"
         return " ".join(f"{self.function}: `{right}` {result}".split())
 
 
-def operand(source, at, step, stops):
+def operand(source: Source, at: int, step: int, stops: set[str]) -> int:
     """Returns the far end of the operand to the left (step -1) or right (1) of an operator."""
     inward, outward = (OPENING, CLOSING) if step > 0 else (CLOSING, OPENING)
     while (word := source.words[at + step]) not in outward and word not in stops:
@@ -53,7 +55,7 @@ def operand(source, at, step, stops):
     return at
 
 
-def changed_comparisons(source, at):
+def changed_comparisons(source: Source, at: int) -> Iterator[Change]:
     right = source.words[at]
     if right not in COMPARISONS or not source.is_binary(at):
         return
@@ -66,9 +68,9 @@ def changed_comparisons(source, at):
                  ")", {at: ","})
 
 
-def dropped_conditions(source, at):
+def dropped_conditions(source: Source, at: int) -> Iterator[Change]:
     """The condition is still evaluated, but its result is ignored."""
-    def always(value, first, last):
+    def always(value: str, first: int, last: int) -> Change:
         return Change("condition", first, last, value, PICK + "static_cast<bool>(", f"), {value})")
 
     word = source.words[at]
@@ -86,13 +88,14 @@ def dropped_conditions(source, at):
             yield always("true", first, end - 1)
 
 
-def follows(source, at, keywords):
+def follows(source: Source, at: int, keywords: tuple[str, ...]) -> bool:
     """True if the word comes right after `KEYWORD (...)`."""
     return source.words[at - 1] == ")" and source.words[source.partner[at - 1] - 1] in keywords
 
 
-def dropped_statements(source, at):
+def dropped_statements(source: Source, at: int) -> Iterator[Change]:
     words, block = source.words, source.parent[at]
+    assert block is not None  # the word is in a function
     after_label = words[at - 1] == ":" and not source.is_binary(at - 1)
     begins = (words[at - 1] in (";", "{", "}", "else") or after_label
               or follows(source, at, ("if", "for", "while")))
@@ -112,7 +115,7 @@ def dropped_statements(source, at):
     yield Change("statement", at, last, "", f"if ({PICK}false, true)) {{}} else ")
 
 
-def off_by_ones(source, at):
+def off_by_ones(source: Source, at: int) -> Iterator[Change]:
     words = source.words
     if words[at].isdecimal() and source.is_binary(at - 1) and words[at - 1] not in OPENING:
         wrong = "0" if words[at] == "1" else str(int(words[at]) + 1)
@@ -128,15 +131,15 @@ def off_by_ones(source, at):
                      dict.fromkeys(range(at - 1, at + 3), ""))
 
 
-def digest(text):
+def digest(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()
 
 
-def changes_in(source):
+def changes_in(source: Source) -> Iterator[Change]:
     """A change keeps its name as long as its file, its function's name and its lines stay."""
     asserted = {at for first, last in source.assertions() for at in range(first, last + 1)}
     lines = source.text.split("\n")
-    seen = collections.Counter()
+    seen: collections.Counter[str] = collections.Counter()
     for function, brace in source.functions():
         if source.is_printer(function, brace):
             continue
@@ -153,7 +156,7 @@ def changes_in(source):
                     yield change
 
 
-def shuffled_changes(tree, seed):
+def shuffled_changes(tree: Path, seed: int) -> list[Change]:
     """Returns all changes. An edit of the core does not change the order of the others."""
     paths = [path.relative_to(tree) for path in tree.glob("core/**/*.[ch]pp")]
     changes = [change for path in paths if path.parts[1] not in SHARED
@@ -161,7 +164,7 @@ def shuffled_changes(tree, seed):
     return sorted(changes, key=lambda change: digest(f"{seed} {change.name}"))
 
 
-def planted(source, numbered):
+def planted(source: Source, numbered: list[tuple[int, Change]]) -> str:
     """Returns the text with all (number, change) of this file. Each line keeps its number."""
     words = list(source.words)
     for _, change in numbered:

@@ -20,8 +20,10 @@ import re
 import shutil
 import subprocess
 import sys
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import TypedDict
 
 import changes
 from checkout import ROOT, Checkout, add_options, output_of, positive, refuse, tree_of
@@ -32,8 +34,18 @@ FAILURE = re.compile(r"^(?:FAIL|GAVE UP)  (\S+) seed (\d+):? +(.*)", re.MULTILIN
 BAD_ENDS = {"no result": "hang", "stuck": "stuck", "assertion failed": "assertion",
             "crashed": "crash"}
 
+Bugs = dict[int, changes.Change]  # by their numbers
 
-def parse_options():
+
+class Result(TypedDict):
+    """The outcome of an exploration. `by` and `run` are None if no run failed."""
+    seconds: float
+    by: str | None
+    run: Sequence[str] | None  # scenario and seed
+    reached: list[int]
+
+
+def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="script/mutants", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--generate", type=positive, required=True, metavar="N",
@@ -51,7 +63,7 @@ def parse_options():
     return parser.parse_intermixed_args()
 
 
-def harmless_names(path, all_changes):
+def harmless_names(path: Path, all_changes: list[changes.Change]) -> set[str]:
     """Each section is `## NAME`, the change as --list prints it, and the argument."""
     if not path.is_file():
         refuse(f"--harmless {path}: there is no such file")
@@ -68,7 +80,8 @@ def harmless_names(path, all_changes):
     return names
 
 
-def compile_bugs(checkout, bugs, pool):
+def compile_bugs(checkout: Checkout, bugs: Bugs,
+                 pool: ThreadPoolExecutor) -> tuple[list[Path], str]:
     """Returns the objects, and the messages of the compilers that failed."""
     copies = checkout.work / "sources"
     shutil.rmtree(copies, ignore_errors=True)
@@ -80,7 +93,7 @@ def compile_bugs(checkout, bugs, pool):
         (copies / source.path).write_text(changes.planted(source, numbered), encoding="utf-8")
     changed = {checkout.tree / source.path: copies / source.path for source in by_source}
 
-    def compile_unit(unit):
+    def compile_unit(unit: str) -> str:
         compiler, source = checkout.units[unit]
         done = subprocess.run(
             [*compiler, "-w", "-g0", "-iquote", copies, "-include",
@@ -95,7 +108,8 @@ def compile_bugs(checkout, bugs, pool):
     return [checkout.object_for(unit) for unit in units], "".join(pool.map(compile_unit, units))
 
 
-def build_program(checkout, all_changes, count, pool):
+def build_program(checkout: Checkout, all_changes: list[changes.Change], count: int,
+                  pool: ThreadPoolExecutor) -> tuple[Path, Bugs]:
     """Returns the program, and the first `count` changes that compile, by their numbers."""
     left = dict(enumerate(all_changes, 1))
     while True:
@@ -121,13 +135,13 @@ def build_program(checkout, all_changes, count, pool):
 class Search:
     """Explores with one bug at a time. Keeps each result until the program changes."""
 
-    def __init__(self, checkout, program, seconds):
+    def __init__(self, checkout: Checkout, program: Path, seconds: int) -> None:
         self.program, self.scenarios, self.seconds = program, checkout.scenarios, seconds
         build = hashlib.sha256(program.read_bytes()).hexdigest()[:12]
         self.results = checkout.work / f"results-{build}-{seconds}s"
         self.results.mkdir(exist_ok=True)
 
-    def explore(self, number, scenarios, first_seed, seeds):
+    def explore(self, number: int, scenarios: list[str], first_seed: str, seeds: str) -> Result:
         # A bug may eat all memory.
         limits = f'ulimit -S -t {self.seconds}; ulimit -v 4000000; ulimit -c 0; exec "$@"'
         with subprocess.Popen(
@@ -136,38 +150,43 @@ class Search:
                  "--watchdog", "20s", "--first-seed", first_seed, "--seeds", seeds],
                 env={**os.environ, "LOCKSTEP_BUG": str(number)}, text=True, errors="replace",
                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
+            assert process.stdout is not None
             text = process.stdout.read()
             _, status, usage = os.wait4(process.pid, 0)
-        result = {"seconds": usage.ru_utime + usage.ru_stime, "by": None, "run": None,
-                  "reached": [int(found) for found in re.findall(r"reached bug (\d+)", text)]}
+        result: Result = {
+            "seconds": usage.ru_utime + usage.ru_stime, "by": None, "run": None,
+            "reached": [int(found) for found in re.findall(r"reached bug (\d+)", text)]}
         code, failure = os.waitstatus_to_exitcode(status), FAILURE.search(text)
         if failure and "CPU time limit" not in failure[3]:
             ends = (name for words, name in BAD_ENDS.items() if words in failure[3])
-            result.update(by=next(ends, failure[3].split()[0]), run=failure.group(1, 2))
+            result["by"], result["run"] = next(ends, failure[3].split()[0]), failure.group(1, 2)
         elif not failure and code not in (0, 4):
             refuse(f"{text[-2000:]}the exploration of bug {number} ended early, with code {code}")
         return result
 
-    def result(self, number):
+    def result(self, number: int) -> Result:
         """Number 0 is the program without a bug."""
         path = self.results / f"{number}.json"
         if not path.exists():
             result = self.explore(number, self.scenarios, "1", "1000000")
             if result["by"]:
+                assert result["run"] is not None
                 scenario, seed = result["run"]
                 if number == 0 or self.explore(0, [scenario], seed, "1")["by"]:
                     refuse(f"{result['by']} without a bug; fix this first: "
                            f"{self.program} run {scenario} --seed {seed}")
             path.with_suffix(".part").write_text(json.dumps(result))
             path.with_suffix(".part").rename(path)
-        return json.loads(path.read_text())
+        kept: Result = json.loads(path.read_text())
+        return kept
 
 
-def described(change):
+def described(change: changes.Change) -> str:
     return f"{change.source.path}:{change.lines()[0]} {change.summary()}"
 
 
-def measure(search, bugs, harmless, pool):
+def measure(search: Search, bugs: Bugs, harmless: set[str],
+            pool: ThreadPoolExecutor) -> collections.defaultdict[str, list[str]]:
     """Prints a row for each bug. Returns the names by their state."""
     # Until a bug is reached, its runs are those without a bug. So one exploration stands for all
     # bugs that it does not reach.
@@ -176,6 +195,7 @@ def measure(search, bugs, harmless, pool):
     states = collections.defaultdict(list)
     for (number, change), result in zip(bugs.items(), results):
         if result["by"]:
+            assert result["run"] is not None
             state = "NOT HARMLESS" if change.name in harmless else "found"
             how = "{:.2f} s, {} in {} seed {}".format(result["seconds"], result["by"], *result["run"])
         else:
@@ -187,7 +207,7 @@ def measure(search, bugs, harmless, pool):
     return states
 
 
-def main():
+def main() -> int:
     options = parse_options()
     all_changes = changes.shuffled_changes(tree_of(options), options.seed)
     harmless = harmless_names(options.harmless, all_changes)
