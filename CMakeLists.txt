@@ -128,6 +128,19 @@ if(LOCKSTEP_LTO)
   endforeach()
 endif()
 
+# Optimising instrumented code takes minutes, and these builds hardly run the libraries below.
+if(LOCKSTEP_SANITIZE)
+  set(cold cli compare gate shrink explain timeline repro live lease lease_known)
+  if(LOCKSTEP_FUZZ)
+    list(APPEND cold harness world workloads services_kv services_raft services_redis sim)
+  else()
+    list(APPEND cold history logs input)
+  endif()
+  foreach(name IN LISTS cold)
+    target_compile_options(lockstep_${name} PRIVATE -O0)
+  endforeach()
+endif()
+
 # The libraries are installed under these names (cmake/install.cmake).
 lockstep_umbrella(core lockstep::base lockstep::events lockstep::wire lockstep::raft lockstep::lock
   lockstep::client lockstep::resource lockstep::server)

@@ -68,14 +68,19 @@ std::optional<UnitDoubt> UnitCheck::about_times() const {
 std::optional<UnitDoubt> UnitCheck::about_ttls() const {
     if (terms_.units.ttl != 0 || shortest_.ttl == 0) return std::nullopt;
     const auto doubt = [&](const Lease& lease, const char* sign, UnitDoubt::Spoils spoils) {
-        const std::string text = fmt::format(
-            "the ttl {} was read as {}, {}. If it counts milliseconds, add --ttl-unit ms; the "
-            "other units are ns, us and s",
-            lease.ttl / terms_.units.of_ttl(), span_text(lease.ttl), sign);
+        const std::string text =
+            fmt::format("the ttl {} was read as {}, {}. If it counts {}",
+                        lease.ttl / terms_.units.of_ttl(), span_text(lease.ttl), sign,
+                        terms_.units.of_ttl() == data::ns_per_ms
+                            ? "seconds, add --ttl-unit s; the other units are ns, us and ms"
+                            : "milliseconds, add --ttl-unit ms; the other units are ns, us and s");
         return UnitDoubt{{"ttl-unit", {lease.time, text, {lease.line}}}, spoils};
     };
     if (terms_.units.of_ttl() > 1 && longest_.ttl > endless_lease)
         return doubt(longest_, "in the unit of the times", UnitDoubt::Spoils::HeldAndViolated);
+    if (terms_.units.of_ttl() == data::ns_per_ms && shortest_.ttl < data::ns_per_s &&
+        span_ > shortest_.ttl && !terms_.lost_is_exact)
+        return doubt(shortest_, "in the unit of the times", UnitDoubt::Spoils::Held);
     if (shortest_.ttl >= short_lease || terms_.lost_is_exact) return std::nullopt;
     if (late_answers_.every())
         return doubt(shortest_, "so the lease had expired before its answer came",
@@ -83,9 +88,12 @@ std::optional<UnitDoubt> UnitCheck::about_ttls() const {
     if (late_releases_.most() && !terms_.self_renewing)
         return doubt(shortest_, "but the holders kept the lock more than ten times as long",
                      UnitDoubt::Spoils::Held);
+    if (shortest_.ttl < 1'000 && span_ > shortest_.ttl && counts_from_1970(first_.time, 1'000))
+        return doubt(shortest_, "but may count seconds beside times in milliseconds",
+                     UnitDoubt::Spoils::Held);
     if (span_ < 20 * shortest_.ttl) return std::nullopt;
     if (shortest_.ttl >= data::ns_per_ms)
-        return doubt(shortest_, "which is unusually short", UnitDoubt::Spoils::Nothing);
+        return doubt(shortest_, "which is unusually short", UnitDoubt::Spoils::Held);
     // If calls take no time either, times and TTLs have the same unit, and the verdicts are right.
     if (instant_calls_.most() && span_ < 1'000 * shortest_.ttl) return std::nullopt;
     return doubt(shortest_, "which is too short for a lease", UnitDoubt::Spoils::Held);

@@ -168,6 +168,12 @@ private:
         } else {
             return false;
         }
+        if (shape == shape_ && record.stamp.up) {
+            if (started_line_ > 0 && started_full_ && *record.stamp.up < last_up_ - seconds(1))
+                sink.unreadable_at("pauses during which the process ended",
+                                   std::exchange(started_line_, 0));
+            last_up_ = *record.stamp.up;
+        }
         if (shape == shape_) stamp_line(record.stamp, sink);
         message(record, sink);
         return true;
@@ -248,6 +254,7 @@ private:
     /// The JVM's last line: how many decorations it had, and whether an uptime and a wall time.
     std::tuple<int, bool, bool> shape_;
     std::uint64_t started_line_ = 0;  ///< where a pause began that has not ended yet
+    Duration last_up_{};
     bool started_full_ = false;
     std::optional<std::int64_t> last_full_;  ///< the number of the last collection, if it was full
     std::string_view concurrent_;  ///< name of the collector, if it hardly stops the program

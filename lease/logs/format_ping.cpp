@@ -33,7 +33,7 @@ bool is_unanswered(std::string_view text) {
          {"Request timeout for icmp_seq", "no answer yet for icmp_seq", "Request timed out.",
           "Destination Host Unreachable", "Destination host unreachable",
           "Destination Net Unreachable", "Destination net unreachable", "Time to live exceeded",
-          "General failure", "ping: sendmsg: ", "ping: sendto: "})
+          "General failure", "ping: sendmsg: ", "ping: sendto: ", "ping: connect: "})
         if (text.find(mark) != std::string_view::npos) return true;
     return text.starts_with("From ") && sequence_of(text);
 }
@@ -93,6 +93,7 @@ private:
             sink.skip("answers that came twice");
             return Line::Ours;
         }
+        last_answer_ = sink.line();
         const bool below = text.find("time<1ms") != std::string_view::npos;
         auto rest = after(text, below ? "time<" : "time=");
         const auto length = rest ? take_span(*rest) : std::nullopt;
@@ -163,7 +164,15 @@ private:
         run_ = PingRun();
         for (PingGap& gap : outcome.gaps) {
             if (!gap.after && !gap.before) gap.at = sink.now();
-            gaps_.push_back(gap);
+            // In a loop around ping, one outage spans several runs.
+            if (!gaps_.empty() && gaps_.back().line > last_answer_) {
+                PingGap& open = gaps_.back();
+                open.packets += gap.packets;
+                open.length = std::min(std::max(open.length, gap.at - open.at) + gap.length,
+                                       TimeAxis::longest);
+            } else {
+                gaps_.push_back(gap);
+            }
             assumed_interval_ = assumed_interval_ || outcome.assumed_interval;
         }
         estimated_ = std::min(estimated_ + outcome.took, TimeAxis::longest);
@@ -174,6 +183,7 @@ private:
     PingRun run_;
     std::vector<PingGap> gaps_;  ///< of runs that have ended
     bool assumed_interval_ = false;
+    std::uint64_t last_answer_ = 0;  ///< its line
     std::uint64_t below_ = 0;
     Duration duration_;   ///< according to the summaries
     Duration estimated_;  ///< from the number of packets

@@ -41,6 +41,8 @@ bool Body::skips(const Row& row, Sink& sink) const {
     if (columns_.start && is_time(columns_.start->text(row))) return false;
     std::string label = folded(*first);
     if (label.ends_with(':')) label.pop_back();
+    if (label == "max" && !columns_.start)
+        return false;  // may be a name, and is a real value anyway
     if (label == "grand total" ||
         is_one_of(label,
                   "total totals subtotal sum average avg mean median count min max summe gesamt")) {
@@ -87,6 +89,15 @@ void Body::take(const Row& row, Sink& sink) {
     for (std::size_t i = 0; i < units_.size(); ++i) {
         entry.value = folded(row[columns_.lengths[i]]);
         entry.unit = units_[i];
+        const std::size_t next = columns_.lengths[i] + 1;
+        if (!row[next].empty() && !is_blank(entry.value) &&
+            is_one_of(folded(header_[next]), "unit units einheit"))
+            entry.value += " " + folded(row[next]);
+        if (padded_width_ == next && next < width_ && row[next].size() == 3 &&
+            std::ranges::all_of(row[next], is_digit) && entry.value.size() <= 3) {
+            sink.unreadable("numbers that a separator of thousands may have split");
+            continue;
+        }
         // A row with an end time describes an event, even if nobody has filled in its length.
         if (columns_.unused_end && is_blank(entry.value) && is_time(columns_.unused_end->text(row)))
             sink.unreadable("rows with an end, but without a length");
@@ -136,8 +147,9 @@ bool Body::read_end(const Entry& entry, WallTime start, bool start_waits, Sink& 
         return true;
     }
     Duration length = *end - start;
-    const bool one_date = columns_.start && columns_.end && columns_.end->date &&
-                          columns_.end->date == columns_.start->date;
+    const bool one_date =
+        columns_.start && columns_.end && columns_.end->date &&
+        columns_.end->date == columns_.start->date.value_or(columns_.start->column);
     if (length.ns < 0 && one_date) length += seconds(86'400);  // it ended after midnight
     if (length.ns < 0)
         sink.unreadable("rows that end before they start");

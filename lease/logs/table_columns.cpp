@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace lockstep::data::table {
@@ -144,14 +145,18 @@ private:
         const Positions dates = where([](const Profile& p) { return p.kind == Holds::Time; });
         if (dates.empty()) return;
         Positions times = where([](const Profile& p) { return p.kind == Holds::TimeOfDay; });
-        if (layout_.rows.front()[dates.front()].find(':') != std::string_view::npos) times.clear();
+        if (layout_.rows.front()[dates.front()].find(':') != std::string_view::npos)
+            std::erase_if(times, [this](std::size_t i) { return !all_[i].name.end; });
         times.insert(times.end(), dates.begin(), dates.end());
         const auto first = [&](bool Name::* says) {
             const auto it = std::ranges::find_if(times, [&](auto i) { return all_[i].name.*says; });
             return it == times.end() ? std::nullopt : std::optional(*it);
         };
         const std::size_t start =
-            first(&Name::start).value_or(first(&Name::time).value_or(times.front()));
+            first(&Name::start)
+                .value_or(
+                    first(&Name::time)
+                        .value_or(all_[times.front()].name.end ? dates.front() : times.front()));
         if (!end) end = first(&Name::end);
         if (!end && dates.size() == 2 && times == dates && numeric().empty()) end = dates.back();
         made_.start = with_date(start, dates);
@@ -172,13 +177,25 @@ private:
         return std::ranges::all_of(columns, alike) || std::ranges::all_of(columns, formatted);
     }
 
+    /// Beside a start and an end, a column such as "latency" measures something else.
+    bool is_whole_length(std::size_t column) const {
+        const std::string name = folded(layout_.header[column]);
+        return unit_of_word(name) != 0 ||
+               std::ranges::any_of(
+                   std::array{"dur", "length", "dauer", "outage", "down", "pause", "elapsed"},
+                   [&](const char* word) { return name.find(word) != std::string::npos; });
+    }
+
     /// Returns no column if the choice is unclear, or if start and end give the lengths.
     Positions likely_lengths() const {
         Positions named =
             where([](const Profile& p) { return p.kind == Holds::Length && p.name.length; });
         Positions with_unit =
             where([](const Profile& p) { return p.kind == Holds::Length && p.has_unit(); });
-        if (made_.end) return named.size() == 1 && all_[named[0]].has_unit() ? named : Positions{};
+        if (made_.end)
+            return named.size() == 1 && all_[named[0]].has_unit() && is_whole_length(named[0])
+                       ? named
+                       : Positions{};
         if (are_series(possible_series())) return possible_series();
         if (with_unit.size() == 1 && (named.empty() || all_[with_unit[0]].name.length))
             return with_unit;
@@ -208,6 +225,10 @@ private:
                 fmt::format("the {} series count together, as if one process had them all; "
                             "--column selects one",
                             made_.lengths.size()));
+        else if (guessed && made_.unused_end)
+            notes.push_back(fmt::format(
+                "the lengths come from {}; for the time from start to end, add --column {}",
+                called(made_.lengths.front()), made_.unused_end->column + 1));
         else if (guessed && !made_.end && possible_series().size() > 1)
             notes.push_back(fmt::format("the lengths come from {}; --column selects another",
                                         called(made_.lengths.front())));
@@ -233,7 +254,11 @@ private:
 std::string TimeColumn::text(const Row& row) const {
     if (const auto ms = day_numbers ? day_number_in_ms(row[column]) : std::nullopt)
         return std::to_string(*ms);
-    return date ? fmt::format("{} {}", row[*date], row[column]) : std::string(row[column]);
+    if (!date) return std::string(row[column]);
+    std::string_view day = row[*date];
+    if (const auto colon = day.find(':'); colon != std::string_view::npos)
+        day = day.substr(0, day.find_last_of(" T", colon));
+    return fmt::format("{} {}", day, row[column]);
 }
 
 Result<Columns> choose_columns(const Layout& layout, const std::string& wanted) {

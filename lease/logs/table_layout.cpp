@@ -109,7 +109,15 @@ Attempt best_attempt(const std::vector<NumberedLine>& lines) {
     Attempt best;
     for (const char separator : {'\t', ';', '|', ','}) {
         Attempt next = attempt_with(separator, lines);
-        if (next.with_values >= 2 * best.with_values) best = std::move(next);
+        // Line ends within quotes count as more rows if the separator is wrong.
+        const bool explains_all = best.with_values > 0 && header_in(best) &&
+                                  std::ranges::count_if(
+                                      best.shapes,
+                                      [&](const Shape& shape) {
+                                          return shape.size() == best.usual.size();
+                                      }) + 3 >=
+                                      std::ssize(best.shapes);
+        if (!explains_all && next.with_values >= 2 * best.with_values) best = std::move(next);
     }
     Attempt single = attempt_with(no_separator, lines);
     if (best.with_values == 0) return single;

@@ -74,7 +74,13 @@ bool is_comment(std::string_view line) {
     if (line.starts_with("```")) return true;
     if (!take(line, "#")) return false;
     const std::string_view field = line.substr(0, line.find_first_of(",;\t|"));
-    if (is_one_of(field, "VALUE! N/A REF! DIV/0! NUM! NAME?")) return false;
+    if (is_one_of(field, "VALUE! N/A REF! DIV/0! NUM! NAME? WERT! NV BEZUG!")) return false;
+    // "#ops,2026-03-01 10:00:00,90s" is a row whose label begins with the mark.
+    if (!field.empty() && field.front() != ' ' && field.size() < line.size()) {
+        std::string_view first = field;
+        std::string_view second = trimmed(line.substr(field.size() + 1));
+        if (!take_wall_time(first) && take_wall_time(second)) return false;
+    }
     constexpr std::size_t longest_id = 7;  // a longer number is the time of a disabled row
     return field.size() == line.size() || field.size() > longest_id ||
            !std::ranges::all_of(field, is_digit);

@@ -89,7 +89,7 @@ const std::vector<Guest>& guests() {
         {"zookeeper/", {"history/live/zookeeper"}},
         {"linux/", {"history/live/network"}},
         {"net/", {"history/live/network"}},
-        {"netinet/", {"history/live/cluster", "history/live/network"}},
+        {"netinet/", {"history/live/cluster", "history/live/network", "tests/history/live"}},
         {"sched.h", {"history/live/network"}},
         // Worker processes, terminals and clocks are the business of what runs the runs.
         {"unistd.h",

@@ -187,6 +187,8 @@ void ClientWorld::answer_request(const client::SendRequest& sent, std::uint32_t 
     if (how % 2 == 1) reply.status = static_cast<AnswerStatus>(how / 2 % 11);
     if (reply.status == AnswerStatus::Granted) reply.token = FencingToken(next_token_++);
     if (how % 32 == 31) reply.session = SessionId(3);
+    if (reply.operation == Operation::Acquire && reply.status == AnswerStatus::Queued)
+        queued_.insert({reply.session, reply.seq});
     // The final answer of an acquire that was cancelled: nobody else is told.
     if (reply.operation == Operation::Cancel && reply.status != AnswerStatus::Stale)
         open_.erase({reply.session, reply.seq});
@@ -293,7 +295,7 @@ void ClientWorld::see_seq(SessionId session, RequestSeq seq, RequestSeq mark) {
     RC_ASSERT(session == session_);
     RC_ASSERT(open_.contains({session, seq}));
     for (const auto& [of, open] : open_)
-        if (of == session) RC_ASSERT(mark <= open);
+        if (of == session && !queued_.contains({of, open})) RC_ASSERT(mark <= open);
 }
 
 void ClientWorld::see(const events::Event& event) {

@@ -76,6 +76,7 @@ private:
     std::map<Request, Wanted> acquires_;
     /// Whose final answer the client does not know.
     std::set<Request> open_;
+    std::set<Request> queued_;  ///< the mark may pass these
     std::uint64_t next_token_ = 1'000;
 };
 

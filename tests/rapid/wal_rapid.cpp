@@ -37,7 +37,7 @@ Persist any_persist(Stored& stored) {
     return persist;
 }
 
-/// A file as a replica leaves it: perhaps rewritten at the start, then appended to. `synced`: each
+/// A file as a replica leaves it: created or rewritten whole, then appended to. `synced`: each
 /// write was durable before the next.
 struct History {
     std::vector<std::byte> file;
@@ -53,16 +53,14 @@ History any_history(int least, bool synced) {
         history.ends.push_back(writer.size());
         history.states.push_back(stored);
     };
-    note();
     if (*rc::gen::arbitrary<bool>()) {
         stored.hard = {Term(3), NodeId(1)};
         stored.snapshot = {LogIndex(*rc::gen::inRange<std::uint64_t>(1, 9)), Term(2), 5, 6, Blob()};
         stored.entries = {{stored.snapshot.index.next(), Term(3), Blob()}};
-        raft::wal::encode_file(stored.hard, stored.snapshot, stored.entries, writer);
-        // Renamed into place whole: no crash leaves a part of it.
-        history = {};
-        note();
     }
+    raft::wal::encode_file(stored.hard, stored.snapshot, stored.entries, writer);
+    // Renamed into place whole: no crash leaves a part of it.
+    note();
     for (int count = *rc::gen::inRange(least, 8); count > 0; --count) {
         const Persist persist = any_persist(stored);
         raft::wal::encode_append(persist, writer, synced ? writer.size() : 0);
