@@ -127,7 +127,7 @@ std::optional<WallTime> counted_from_1970(std::string_view field) {
     // For the years 1973 to 2200, the numbers of different units have separate ranges.
     for (const std::int64_t unit : {ns_per_s, ns_per_ms, ns_per_us, std::int64_t{1}}) {
         const auto from = static_cast<std::uint64_t>(100'000'000 * (ns_per_s / unit));
-        if (since >= from && since / from < 73) return WallTime{scaled(*number, unit).ns};
+        if (since >= from && since < 73 * from) return WallTime{scaled(*number, unit).ns};
     }
     return std::nullopt;
 }
