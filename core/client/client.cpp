@@ -243,9 +243,7 @@ void Client::send_renewal(LocalTime now, Effects& effects) {
 }
 
 void Client::send_pending(Pending& pending, LocalTime now, Effects& effects) {
-    // A queued acquire is not repeated: the server will send the grant. If that message is lost,
-    // the answer to the next renewal contains the grant.
-    pending.send_at = pending.queued ? LocalTime::never() : retry_at(now);
+    pending.send_at = retry_at(now);
     pending.sent = true;
     const SessionId id = session_->id;
     switch (pending.kind) {

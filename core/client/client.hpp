@@ -245,6 +245,7 @@ private:
     void finish_acquire(const Pending& pending, events::AcquireOutcome outcome, FencingToken token,
                         Effects& effects);
     void notice_ended_holds(const wire::KeepAliveReply& reply, LocalTime now, Effects& effects);
+    void keep_wait_fresh(const Pending& acquire);
     LocalTime* send_at_of(const wire::Busy& reply);
     void session_over(Effects& effects);
     void lose_grant(LockId lock, FencingToken token, events::LossReason reason, Effects& effects);

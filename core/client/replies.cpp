@@ -135,7 +135,9 @@ void Client::on(NodeId from, const wire::KeepAliveReply& reply, LocalTime now, E
     if (newest) session_->renew_at = renewal_after(at, session_->ttl);
     for (const RequestSeq seq : reply.waits) {
         Pending* open = pending(seq);
-        if (open != nullptr) open->waited_at = std::max(open->waited_at, at);
+        if (open == nullptr) continue;
+        open->waited_at = std::max(open->waited_at, at);
+        keep_wait_fresh(*open);
     }
     for (const wire::HeldGrant& grant : reply.grants) {
         Pending* open = pending(grant.seq);
@@ -143,12 +145,12 @@ void Client::on(NodeId from, const wire::KeepAliveReply& reply, LocalTime now, E
         if (open != nullptr && open->kind == Pending::Kind::Acquire)
             granted(*open, grant.lock, grant.token, now, effects);
     }
-    if (session_->hold_max_stated && session_->hold_max.ns > 0)
-        notice_ended_holds(reply, now, effects);
+    if (session_->hold_max_stated) notice_ended_holds(reply, now, effects);
 }
 
-/// The answer to a renewal lists all grants and waits. If one is missing that the client knew of
-/// before it sent the renewal, the service has ended that hold.
+/// The answer to a renewal lists all grants, and with hold_max all waits. If one is missing that
+/// the client knew of before it sent the renewal, the service has ended that hold, or has lost
+/// data.
 void Client::notice_ended_holds(const wire::KeepAliveReply& reply, LocalTime now,
                                 Effects& effects) {
     session_->grants.erase_if([&](const auto& item) {
@@ -159,6 +161,7 @@ void Client::notice_ended_holds(const wire::KeepAliveReply& reply, LocalTime now
         lose_grant(lock, grant.token, LossReason::HoldEnded, effects);
         return true;
     });
+    if (session_->hold_max.ns == 0) return;
     for (Pending& open : session_->pending)
         if (open.queued && reply.sending > open.queued_after &&
             std::ranges::count(reply.waits, open.seq) == 0)
@@ -215,9 +218,12 @@ void Client::on_acquire(Pending& open, const wire::RequestReply& reply, LocalTim
             granted(open, reply.lock, reply.token, now, effects);
             return;
         case AnswerStatus::Queued:
+            // A queued acquire is not repeated: the server will send the grant. If that message is
+            // lost, the answer to the next renewal contains the grant.
             open.queued = true;
             open.queued_after = sendings_;
             open.send_at = LocalTime::never();
+            keep_wait_fresh(open);
             return;
         case AnswerStatus::Held:
             refused(AcquireOutcome::Held);
@@ -243,6 +249,14 @@ void Client::on_acquire(Pending& open, const wire::RequestReply& reply, LocalTim
     }
 }
 
+/// A hold counts from the last renewal that found its acquire waiting. If renewals were rarer than
+/// hold_max, most grants would be over when they arrive.
+void Client::keep_wait_fresh(const Pending& acquire) {
+    if (!session_->hold_max_stated || session_->hold_max.ns == 0 || !session_->renewals.empty())
+        return;
+    session_->renew_at = std::min(session_->renew_at, acquire.waited_at + session_->hold_max / 3);
+}
+
 void Client::granted(Pending& open, LockId lock, FencingToken token, LocalTime now,
                      Effects& effects) {
     LOCKSTEP_ASSERT(open.kind == Pending::Kind::Acquire, "seq={}", open.seq.value);
@@ -255,7 +269,7 @@ void Client::granted(Pending& open, LockId lock, FencingToken token, LocalTime n
     // The service has already ended this client's previous hold of the lock, and the client had not
     // noticed.
     const Grant* last = session_->grants.find(open.lock);
-    if (session_->hold_max.ns > 0 && last != nullptr && last->token != token)
+    if (last != nullptr && last->token != token)
         lose_grant(lock, last->token, LossReason::HoldEnded, effects);
     session_->grants[open.lock] = Grant{open.seq, token, until, sendings_};
     effects.events.emplace_back(events::GrantTold{open.lock, session_->id, open.seq, token,

@@ -227,6 +227,8 @@ private:
 
     // The steps that these functions use (transitions.cpp).
     Session* session_asked(SessionId id, RequestSeq seq, RequestSeq mark, Outcome& out);
+    static std::uint64_t kept_releases(const Session& session);
+    bool too_many_releases(const Session& session) const;
     bool room_for_acquire(const Session& session, RequestSeq seq, Outcome& out) const;
     void raise_mark(SessionId id, Session& session, RequestSeq mark);
     void set_kept(SessionId id, Session& session, RequestSeq seq, const Kept& kept);

@@ -46,20 +46,25 @@ void Table::cancel_below_mark(const Cancel& c, Session& session, Outcome& out) {
     answer_kept({Operation::Acquire, AnswerStatus::Cancelled, c.lock}, out);
 }
 
-/// True if the table has an answer for `seq`, or room for one. Releases are never refused. Each
-/// needs a grant, so refusing acquires also bounds the kept answers to releases.
+std::uint64_t Table::kept_releases(const Session& session) {
+    return static_cast<std::uint64_t>(std::ranges::count_if(session.kept, [](const auto& item) {
+        return item.second.operation == Operation::Release;
+    }));
+}
+
+/// Releases are never refused. Each needs a grant, so refusing acquires bounds their kept answers.
+bool Table::too_many_releases(const Session& session) const {
+    const std::uint64_t most = std::max(limits_.requests_per_session, limits_.locks_per_session);
+    return session.kept.size() / 3 >= most && kept_releases(session) / 3 >= most;
+}
+
+/// True if the table has an answer for `seq`, or room for one.
 bool Table::room_for_acquire(const Session& session, RequestSeq seq, Outcome& out) const {
-    const auto is_acquire = [](const auto& item) {
-        return item.second.operation == Operation::Acquire;
-    };
     const std::uint64_t most = limits_.requests_per_session;
-    if (session.kept.size() < most || session.kept.contains(seq)) return true;
-    const auto acquires =
-        static_cast<std::uint64_t>(std::ranges::count_if(session.kept, is_acquire));
-    const std::uint64_t releases = session.kept.size() - acquires;
-    // The client cannot raise its mark before its oldest request is answered.
-    const bool oldest = seq == session.mark;
-    if ((acquires < most || oldest) && releases / 3 < std::max(most, limits_.locks_per_session))
+    // The client cannot raise its mark before its oldest request has a final answer.
+    if (seq == session.mark || session.kept.size() < most || session.kept.contains(seq))
+        return true;
+    if (session.kept.size() - kept_releases(session) < most && !too_many_releases(session))
         return true;
     out.answer.status = AnswerStatus::LimitReached;
     out.limit = events::Limit::RequestsPerSession;
@@ -107,7 +112,8 @@ void Table::acquire_new(const Acquire& c, Session& session, Outcome& out) {
         refuse(AnswerStatus::AlreadyHeld, RefusalReason::AlreadyHeld, *held);
     } else if (const Wait* wait = session.waits.find(c.lock)) {
         refuse(AnswerStatus::AlreadyWaiting, RefusalReason::AlreadyWaiting, {wait->seq, {}});
-    } else if (session.grants.size() + session.waits.size() >= limits_.locks_per_session) {
+    } else if (session.grants.size() + session.waits.size() >= limits_.locks_per_session ||
+               too_many_releases(session)) {
         beyond(events::Limit::LocksPerSession);
     } else if (lock == nullptr) {
         grant(c.lock, c.session, c.seq, out);

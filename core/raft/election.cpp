@@ -47,7 +47,7 @@ void Replica::ask_for_votes(bool pre, Step& s) {
 
 void Replica::count_own_vote(Step& s) {
     auto& candidate = std::get<Candidate>(role_);
-    if (!disk_.done(hard_persist_)) return;
+    if (!disk_.done(hard_persist_) || candidate.granted.size() > 0) return;
     // The requests for votes leave only now, and each voter needs a sync of its own.
     candidate.deadline = s.now + candidate.timeout;
     candidate.granted.add(self_);

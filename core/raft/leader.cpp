@@ -225,8 +225,9 @@ void Replica::answer_asked(Leader& leader, Step& s) {
 }
 
 /// Steps down and returns false if no quorum has answered for an election timeout (§6.2), or if
-/// this leader's own disk hangs, or if the peers that answer store nothing. Servers that this
-/// leader does not reach may then form a majority with some of these peers.
+/// this leader's own disk hangs. It also steps down if it can commit nothing, but only if the peers
+/// that store entries and those that it does not reach could form a majority. Otherwise nobody
+/// could do better, and this leader can at least renew leases.
 bool Replica::still_leads(Leader& leader, Step& s) {
     using events::StepDownReason;
     QuorumValues<LocalTime> heard;
@@ -234,8 +235,13 @@ bool Replica::still_leads(Leader& leader, Step& s) {
     for (const Peer& peer : leader.peers) heard.add(peer.heard_at());
     const bool alone = s.now - heard.reached() >= config_.election_max;
     const bool hangs = disk_hangs(s.now);
-    const bool stuck =
-        commit_ < log_.last_index() && s.now - leader.advanced_at >= config_.election_max * 3;
+    const auto may_store = [&](const Peer& peer) {
+        return peer.match() > commit_ || !answers(peer, s.now);
+    };
+    const bool stuck = commit_ < log_.last_index() &&
+                       s.now - leader.advanced_at >= config_.election_max * 3 &&
+                       std::cmp_greater_equal(std::ranges::count_if(leader.peers, may_store),
+                                              quorum_of(config_.members.size()));
     if (!alone && !hangs && !stuck) return true;
     become_follower(term(), NodeId(),
                     hangs   ? StepDownReason::DiskHangs

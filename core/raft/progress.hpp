@@ -151,7 +151,7 @@ public:
     /// would cause an endless loop, because a peer that is down resets each connection.
     void link_was_reset() {
         listens_ = false;
-        probe_from(match_.next());
+        probe_from(mode_ == Mode::Probe ? next_ : match_.next());
         probing_ = true;
     }
 

@@ -111,7 +111,8 @@ struct Send {
 /// Without `rewrite`, the driver appends term, vote, truncation and entries to the log file, as one
 /// record. With `rewrite`, it replaces the whole file atomically by `hard`, `snapshot` and
 /// `entries`. These then contain everything that is stored (`Replica::stored()` at the time when
-/// the step returned). wal.hpp encodes both forms.
+/// the step returned). wal.hpp encodes both forms. The driver should drop requests that still wait
+/// when a rewrite comes, or a slow disk falls ever further behind.
 struct Persist {
     PersistId id;
     bool rewrite = false;

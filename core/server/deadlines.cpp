@@ -16,6 +16,7 @@ LocalTime Server::Leadership::next_due() const {
 void Server::become_ready(LocalTime now, Effects& effects) {
     Leadership& lead = *leading_;
     lead.ready = true;
+    lead.renewing.clear();  // some of these sessions may have ended meanwhile
     table_.for_each_session([&](SessionId id, Duration ttl, const auto& checkpoint) {
         if (!checkpoint) {
             lead.leases.start(id, ttl, now);

@@ -293,8 +293,7 @@ void Server::not_leader(NodeId to, const wire::Request& request, Effects& effect
     const NodeId leader = replica_.leader();
     const Naming name = naming(request);
     effects.replies.push_back(
-        {to, wire::NotLeader{leader == config_.raft.self ? NodeId() : leader, name.operation,
-                             name.session, name.seq, outcome_unknown}});
+        {to, wire::NotLeader{leader, name.operation, name.session, name.seq, outcome_unknown}});
 }
 
 void Server::forget_routes(SessionId session) {

@@ -59,10 +59,6 @@ Server::Server(Config config, raft::Stored stored, Prng prng, LocalTime now, Eff
 }
 
 void Server::step(Input&& input, LocalTime now, Effects& effects) {
-    const auto peer = [&](NodeId id) {
-        const auto& members = config_.raft.members;
-        return id != config_.raft.self && std::binary_search(members.begin(), members.end(), id);
-    };
     std::visit(Overloaded{
                    [&](Tick&&) { replica_.step(raft::Tick{}, now, raft_); },
                    [&](PeerMessage&& m) {
@@ -71,11 +67,8 @@ void Server::step(Input&& input, LocalTime now, Effects& effects) {
                    },
                    [&](ClientRequest&& m) { on_request(m.from, m.request, now, effects); },
                    [&](Persisted&& m) { replica_.step(raft::Persisted{m.id}, now, raft_); },
-                   // Only resets of connections to other servers matter. Clients repeat their
-                   // requests by themselves.
-                   [&](LinkReset&& m) {
-                       if (peer(m.peer)) replica_.step(raft::LinkReset{m.peer}, now, raft_);
-                   },
+                   // The replica ignores those of clients, which repeat their requests.
+                   [&](LinkReset&& m) { replica_.step(raft::LinkReset{m.peer}, now, raft_); },
                },
                std::move(input));
     end_step(now, effects);
@@ -160,7 +153,6 @@ void Server::take_raft_effects(LocalTime now, Effects& effects) {
 }
 
 void Server::restore(const raft::Snapshot& snapshot) {
-    if (snapshot.index == table_.applied()) return;
     LOCKSTEP_ASSERT(snapshot.index > table_.applied(), "index={} applied={}", snapshot.index.value,
                     table_.applied().value);
     LOCKSTEP_ASSERT(!leading_, "term={}", leading_->term.value);

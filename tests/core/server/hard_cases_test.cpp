@@ -30,12 +30,16 @@ TEST_CASE("server: other settings after a restart change nothing that was decide
     }
 }
 
-TEST_CASE("client: the service's hold_max counts, and so does a grant that it no longer lists") {
-    clients::ClientDriver d;
+void open_with_hold_max(clients::ClientDriver& d, Duration hold_max) {
     d.open();
     const auto open = d.sent<wire::Open>().at(0);
     d.receive(d.target(), wire::OpenReply{open.nonce, open.sending, AnswerStatus::Ok, SessionId(9),
-                                          open.ttl, seconds(8)});
+                                          open.ttl, hold_max});
+}
+
+TEST_CASE("client: the service's hold_max counts, and so does a grant that it no longer lists") {
+    clients::ClientDriver d;
+    open_with_hold_max(d, seconds(8));
     d.tick_at(seconds(3));
     const SendingNo before_grant = d.sent<wire::KeepAlive>().at(0).sending;
     d.with_grant(LockId(1), FencingToken(12));
@@ -45,6 +49,41 @@ TEST_CASE("client: the service's hold_max counts, and so does a grant that it no
     d.tick_at(seconds(6));
     d.renewed(d.sent<wire::KeepAlive>().at(0).sending);
     CHECK(d.told<client::Lost>().size() == 1);
+}
+
+TEST_CASE("client: a grant that the service has lost ends at the next renewal") {
+    clients::ClientDriver d;
+    open_with_hold_max(d, Duration::max());
+    d.with_grant(LockId(1), FencingToken(12));
+    d.tick_at(seconds(4));
+    d.renewed(d.sent<wire::KeepAlive>().at(0).sending);
+    CHECK(d.told<client::Lost>().size() == 1);
+}
+
+TEST_CASE("client: a waiter renews often enough for a short hold_max") {
+    clients::ClientDriver d;
+    open_with_hold_max(d, milliseconds(900));
+    const RequestSeq seq = d.acquire(LockId(1), Duration::max());
+    d.receive(d.target(),
+              wire::RequestReply{
+                  Operation::Acquire, AnswerStatus::Queued, SessionId(9), seq, LockId(1), {}, {}});
+    CHECK(d.client.wake_at() == LocalTime() + milliseconds(300));
+}
+
+TEST_CASE("raft: a reset link does not send the probe of a new leader back to the first entry") {
+    raft::Peer peer(NodeId(2), LogIndex(50), LocalTime(), 4);
+    peer.link_was_reset();
+    CHECK(peer.next() == LogIndex(50));
+}
+
+TEST_CASE("table: the oldest request gets a final answer after the limits were lowered") {
+    TableDriver d;
+    const SessionId session = d.session(1);
+    for (std::uint64_t i = 1; i <= 9; ++i)
+        d.release(session, 100 + i, 1, d.acquire(session, i, 1, true, i).answer.token, i);
+    d.table.configure({{10, 2, 2, 10}}, d.table.applied().next());
+    CHECK(d.acquire(session, 10, 1, true, 10).limit == events::Limit::LocksPerSession);
+    CHECK(d.acquire(session, 110, 1, true, 110).answer.status == AnswerStatus::Granted);
 }
 
 TEST_CASE("server: a repeated Open renews, also for the next leader, and a stranger does not") {
@@ -66,12 +105,16 @@ TEST_CASE("server: a repeated Open renews, also for the next leader, and a stran
 }
 
 TEST_CASE("server: a leader that can commit nothing steps down, and says what is unknown") {
-    Cluster c(2);
+    Cluster c(5);
     const NodeId leader = c.elect();
     const SessionId session = c.open(leader, 10, seconds(60));
-    c.hold_disk(c.other_than(leader));
+    const auto peer = [&](std::uint32_t n) { return NodeId((leader.value + n - 1) % 5 + 1); };
+    for (const std::uint32_t n : {1, 2, 3}) c.hold_disk(peer(n));
     c.acquire(leader, 10, session, 1);
-    c.run(seconds(7));
+    c.run(seconds(20));
+    CHECK(c.at(leader).serves());  // no other majority can exist
+    for (const std::uint32_t n : {2, 3}) c.cut(peer(n));
+    c.run(seconds(3));
     CHECK(c.reported<events::SteppedDown>().at(0).second.reason ==
           events::StepDownReason::CannotCommit);
     CHECK(c.last<wire::NotLeader>().outcome_unknown);
