@@ -113,15 +113,18 @@ public:
     /// A disk loses the last things that it has confirmed.
     void amnesia() {
         if (!in_.break_disks) return;
-        Fault fault;
-        fault.kind = FaultKind::DiskLies;
-        fault.aim = server();
-        fault.start = up_to(in_.to / 2);
-        const Duration lies = up_to(rhythm_.election * 2);
-        add(fault, lies + milliseconds(1));
-        fault.kind = FaultKind::CrashPower;
-        fault.start += lies;
-        add(fault, up_to(rhythm_.election));
+        const Aim aim = server();
+        for (std::uint64_t left = 1 + rng_.below(6); left > 0; --left) {
+            Fault fault;
+            fault.kind = FaultKind::DiskLies;
+            fault.aim = aim;
+            fault.start = up_to(in_.to * 3 / 4);
+            const Duration lies = up_to(rhythm_.election * 2);
+            add(fault, lies + milliseconds(1));
+            fault.kind = FaultKind::CrashPower;
+            fault.start += lies;
+            add(fault, up_to(rhythm_.election));
+        }
     }
 
 private:

@@ -25,7 +25,7 @@ function(lockstep_tests name sources)
   # Optimising the tests takes more time than it saves. The code that they test stays optimised.
   target_compile_options(${name} PRIVATE -O0)
   # The linker keeps the first copy of an inline function, so the optimised libraries come first.
-  set(first base events wire raft lock client resource server sim properties scenario world
+  set(first base events wire raft lock client resource server sim properties scenario audit world
     services_raft services_kv workloads harness)
   if(name STREQUAL "tests_runs")
     list(APPEND first repro explain timeline input logs lease history)

@@ -35,6 +35,7 @@ public:
         if (state->last_clear <= index) sessions_.erase(session);
     }
     void end(SessionId session) { sessions_.erase(session); }
+    std::size_t size() const { return sessions_.size(); }
 
 private:
     struct State {

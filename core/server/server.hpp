@@ -115,6 +115,8 @@ public:
     const lock::Table& table() const { return table_; }
     /// True if this server leads and has applied an entry of its own term.
     bool serves() const { return leading_ && leading_->ready; }
+    /// Asserts that a leader's timers and routes fit its table. Reads the whole table.
+    void check_invariants() const;
 
 private:
     /// A request that this leader has proposed as a log entry. It is answered when the entry is

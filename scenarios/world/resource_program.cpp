@@ -39,13 +39,19 @@ void ResourceProgram::start(sim::Process&) {
 void ResourceProgram::begin(resource::Recovered&& recovered) {
     for (const events::Event& event : recovered.found) recorder_.emit(process_.id(), event);
     machine_.emplace(std::move(recovered.machine));
+    if (settings_.audited) audit_.emplace(settings_.kind, settings_.fencing, *machine_);
 }
 
 void ResourceProgram::on_message(sim::Process&, sim::Envelope& message) {
     if (!machine_ || !message.payload.holds<wire::ResourceRequest>()) return;
-    resource::step(*machine_,
-                   resource::Request{message.from, message.payload.get<wire::ResourceRequest>()},
-                   effects_);
+    step(resource::Request{message.from, message.payload.get<wire::ResourceRequest>()});
+}
+
+void ResourceProgram::step(resource::Input&& input) {
+    if (audit_)
+        audit_->step(*machine_, input, effects_);
+    else
+        resource::step(*machine_, std::move(input), effects_);
     pump();
 }
 
@@ -77,8 +83,7 @@ void ResourceProgram::sync() {
 
 void ResourceProgram::synced(std::uint64_t covers) {
     if (!machine_) return;
-    resource::step(*machine_, resource::Persisted{covers}, effects_);
-    pump();
+    step(resource::Persisted{covers});
     look_at_disk();
     if (written_ > covers) return sync();
     if (machine_ && too_long()) rewrite();

@@ -2,6 +2,7 @@
 
 #include "core/base/codec.hpp"
 #include "core/resource/machine.hpp"
+#include "scenarios/audit/resource_audit.hpp"
 #include "scenarios/world/recorder.hpp"
 #include "sim/process.hpp"
 
@@ -25,6 +26,7 @@ public:
         /// The file is rewritten when it is longer than this, and twice as long as after the last
         /// rewrite.
         std::uint64_t file_bytes = 64 * 1024;
+        bool audited = false;
     };
 
     ResourceProgram(sim::Process& process, Recorder& recorder, const Settings& settings);
@@ -35,6 +37,7 @@ public:
 
 private:
     void begin(resource::Recovered&& recovered);
+    void step(resource::Input&& input);
     void pump();
     void sync();
     void look_at_disk();
@@ -51,6 +54,7 @@ private:
     const Settings settings_;
     std::optional<resource::Machine> machine_;  ///< none while the file is read, or after a failure
     resource::Effects effects_;
+    std::optional<audit::ResourceAudit> audit_;
     Writer encoded_;
     Writer held_;                 ///< entries that wait for the end of a rewrite
     std::uint64_t written_ = 0;   ///< number of the last Persist that was appended or is held

@@ -1,6 +1,6 @@
 #include "core/base/prng.hpp"
 #include "core/lock/table.hpp"
-#include "tests/rapid/lock_model.hpp"
+#include "scenarios/audit/table_audit.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/rapid.hpp"
 
@@ -9,6 +9,10 @@
 
 namespace lockstep::test {
 namespace {
+
+using audit::LockModel;
+using events::AnswerStatus;
+using events::Operation;
 
 /// One entry, as numbers that are given their meaning by what there is when its turn comes.
 struct Step {
@@ -111,52 +115,6 @@ std::vector<std::byte> bytes_of(const lock::Table& table) {
     return {out.bytes().begin(), out.bytes().end()};
 }
 
-void compare_states(const lock::Table& table, const LockModel& model) {
-    std::size_t live = 0;
-    for (const auto& session : model.sessions) {
-        RC_ASSERT(table.live(session.id) == session.live);
-        live += session.live ? 1 : 0;
-        std::vector<wire::HeldGrant> expected, grants;
-        for (const auto& h : model.holds)
-            if (h.by.session == session.id) expected.push_back({h.lock, h.by.seq, h.token});
-        std::sort(expected.begin(), expected.end(),
-                  [](const auto& a, const auto& b) { return a.lock < b.lock; });
-        table.grants(session.id, grants);
-        RC_ASSERT((grants == expected));
-        std::vector<RequestSeq> waiting;
-        table.waits(session.id, waiting);
-        const auto waits = std::count_if(model.waits.begin(), model.waits.end(),
-                                         [&](const auto& w) { return w.by.session == session.id; });
-        RC_ASSERT(static_cast<std::ptrdiff_t>(waiting.size()) == waits);
-    }
-    RC_ASSERT(table.session_count() == live);
-    table.for_each_session([&](SessionId id, Duration, const std::optional<Duration>& left) {
-        RC_ASSERT((left == model.checkpoint_of(id)));
-    });
-    for (std::uint32_t id = 1; id <= 3; ++id) {
-        const auto* hold = model.hold_of(LockId(id));
-        RC_ASSERT(table.holder(LockId(id)).value == (hold == nullptr ? 0 : hold->by.session.value));
-        RC_ASSERT(table.delayed(LockId(id)) == (model.delay_of(LockId(id)) != nullptr));
-        RC_ASSERT(table.waiters(LockId(id)) == model.queue(LockId(id)).size());
-    }
-}
-
-void compare_answers(const lock::Outcome& out, const LockModel::Told& told,
-                     const LockModel& model) {
-    RC_ASSERT(out.answer.status == told.status);
-    RC_ASSERT(out.answer.token.value == told.token.value);
-    RC_ASSERT(out.answer.other_seq.value == told.other.value);
-    if (out.answer.operation == Operation::Open)
-        RC_ASSERT(out.answer.session.value == told.session.value);
-    RC_ASSERT(out.notices.size() == model.granted.size());
-    for (std::size_t i = 0; i < out.notices.size(); ++i) {
-        const auto& expected = model.granted[i];
-        RC_ASSERT(out.notices[i].session.value == expected.by.session.value);
-        RC_ASSERT((out.notices[i].grant ==
-                   wire::HeldGrant{expected.lock, expected.by.seq, expected.token}));
-    }
-}
-
 /// None that is met, or so low that most are.
 lock::Limits limits_of(bool low) {
     lock::Limits limits;
@@ -212,7 +170,7 @@ TEST_CASE("lock: the table does what the model does") {
                 const lock::Table before = table;
                 const auto told = model.apply(*command, index, term);
                 table.apply(*command, index, term, out);
-                compare_answers(out, told, model);
+                compare_answers(*command, out, told, model);
                 compare_timers(before, table, out);
             } else if (step.kind == 10) {
                 const auto bytes = bytes_of(table);

@@ -1,5 +1,8 @@
 #include "scenarios/services/raft/client_driver.hpp"
 
+#include "scenarios/audit/call_audit.hpp"
+#include "scenarios/audit/retry_audit.hpp"
+#include "scenarios/audit/strays.hpp"
 #include "scenarios/world/payloads.hpp"
 
 #include <algorithm>
@@ -7,17 +10,44 @@
 
 namespace lockstep::services {
 
+struct ClientDriver::Audits {
+    audit::CallAudit calls;
+    audit::RetryAudit retries;
+    std::optional<wire::Reply> reply{};  ///< of this step
+};
+
 ClientDriver::ClientDriver(sim::Process& process, world::Recorder& recorder, sim::TimerId timer,
-                           client::Config config)
-    : client(std::move(config), Prng(process.prng().next())),
+                           client::Config config, bool audited)
+    : client(config, Prng(process.prng().next())),
       process_(process),
       recorder_(recorder),
-      timer_(timer) {}
+      timer_(timer) {
+    if (audited)
+        audits_ =
+            std::make_shared<Audits>(Audits{audit::CallAudit(client), {client, std::move(config)}});
+}
+
+void ClientDriver::step(client::Input&& input) {
+    if (audits_) {
+        if (const auto* received = std::get_if<client::Receive>(&input)) {
+            audits_->reply = received->reply;
+            if (const auto* answer = std::get_if<wire::RequestReply>(&received->reply))
+                audit::deliver_stray(client, received->from, *answer, now());
+        }
+        audits_->retries.before(input, now());
+    }
+    client.step(std::move(input), now(), effects);
+}
 
 void ClientDriver::carry_out() {
     for (const auto& event : effects.events) {
         recorder_.emit(process_.id(), event);
         watch(event);
+    }
+    if (audits_) {
+        audits_->calls.after(effects, audits_->reply ? &*audits_->reply : nullptr);
+        audits_->retries.after(effects, now());
+        audits_->reply.reset();
     }
     for (auto& send : effects.send)
         process_.send(send.to, sim::Payload::make(std::move(send.request)));

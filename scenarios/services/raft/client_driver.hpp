@@ -4,6 +4,7 @@
 #include "scenarios/world/recorder.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 namespace lockstep::services {
@@ -14,9 +15,11 @@ namespace lockstep::services {
 class ClientDriver {
 public:
     ClientDriver(sim::Process& process, world::Recorder& recorder, sim::TimerId timer,
-                 client::Config config);
+                 client::Config config, bool audited = false);
 
     LocalTime now() const { return process_.now(); }
+    /// Passes the input to `client`.
+    void step(client::Input&& input);
     /// Carries out everything that the last call of `client` put into `effects`, except the
     /// notices.
     void carry_out();
@@ -26,6 +29,8 @@ public:
     client::Effects effects;
 
 private:
+    struct Audits;
+
     void watch(const events::Event& event);
     void forget_hold(std::uint64_t key);
 
@@ -33,6 +38,7 @@ private:
     world::Recorder& recorder_;
     const sim::TimerId timer_;
     std::vector<std::uint64_t> holds_;  ///< keys of the grants whose deadlines the world watches
+    std::shared_ptr<Audits> audits_;    ///< null without run.audits
 };
 
 }  // namespace lockstep::services

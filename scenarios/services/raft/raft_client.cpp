@@ -7,8 +7,9 @@
 namespace lockstep::services {
 
 RaftClient::RaftClient(sim::Process& process, world::Recorder& recorder, world::ClientSlot slot,
-                       client::Config config)
-    : process_(process), driver_(process, recorder, slot.first_timer(), std::move(config)) {}
+                       client::Config config, bool audited)
+    : process_(process),
+      driver_(process, recorder, slot.first_timer(), std::move(config), audited) {}
 
 void RaftClient::open() {
     while (!session_) {
@@ -86,7 +87,7 @@ void RaftClient::on_reset(sim::ProcessId peer) {
 }
 
 void RaftClient::step(client::Input&& input) {
-    driver_.client.step(std::move(input), process_.now(), driver_.effects);
+    driver_.step(std::move(input));
     pump();
 }
 

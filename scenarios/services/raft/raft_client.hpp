@@ -14,7 +14,7 @@ namespace lockstep::services {
 class RaftClient final : public world::LockClient {
 public:
     RaftClient(sim::Process& process, world::Recorder& recorder, world::ClientSlot slot,
-               client::Config config);
+               client::Config config, bool audited = false);
 
     void open() override;
     bool has_session() const override;

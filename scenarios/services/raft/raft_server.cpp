@@ -1,6 +1,7 @@
 #include "scenarios/services/raft/raft_server.hpp"
 
 #include "core/raft/wal.hpp"
+#include "scenarios/audit/server_audit.hpp"
 #include "scenarios/world/raft_payload.hpp"
 
 #include <functional>
@@ -39,13 +40,14 @@ bool made_by_applying(const events::Event& event) {
 }  // namespace
 
 RaftServer::RaftServer(sim::Process& process, world::Recorder& recorder, FirstApplier& applier,
-                       server::Config config)
+                       server::Config config, audit::TableAudit* audited)
     : process_(process),
       recorder_(recorder),
       applier_(applier),
       config_(std::move(config)),
       log_(process, std::bind_front(&RaftServer::emit, this),
-           std::bind_front(&RaftServer::on_durable, this)) {}
+           std::bind_front(&RaftServer::on_durable, this)),
+      table_audit_(audited) {}
 
 void RaftServer::emit(const events::Event& event) {
     if (recorder_.keeps_notes())
@@ -66,11 +68,16 @@ void RaftServer::begin(raft::Stored stored) {
     server_.emplace(config_, std::move(stored), Prng(process_.prng().next()), process_.now(),
                     effects_);
     pump();
+    if (table_audit_ != nullptr)
+        audit_ = std::make_shared<audit::ServerAudit>(*server_, config_, *table_audit_);
 }
 
 void RaftServer::on_message(sim::Process&, sim::Envelope& message) {
     if (message.payload.holds<raft::Message>()) {
         if (!server_ || log_.failed()) return;
+        if (audit_)
+            return step(
+                server::PeerMessage{message.from, std::move(message.payload.get<raft::Message>())});
         server_->step(message.from, std::move(message.payload.get<raft::Message>()), process_.now(),
                       effects_);
         pump();
@@ -90,12 +97,14 @@ void RaftServer::on_reset(sim::Process&, sim::ProcessId peer) {
 
 void RaftServer::step(server::Input&& input) {
     if (!server_ || log_.failed()) return;
+    if (audit_) audit_->before(input, process_.now());
     server_->step(std::move(input), process_.now(), effects_);
     pump();
 }
 
 void RaftServer::pump() {
     report();
+    if (audit_) audit_->after(effects_, process_.now());
     for (auto& send : effects_.to_peers)
         process_.send(send.to, sim::Payload::make(std::move(send.message)));
     for (auto& reply : effects_.replies)

@@ -12,7 +12,7 @@ namespace lockstep::services {
 class RaftServer final : public sim::Program {
 public:
     RaftServer(sim::Process& process, world::Recorder& recorder, FirstApplier& applier,
-               server::Config config);
+               server::Config config, audit::TableAudit* audited = nullptr);
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
@@ -35,6 +35,8 @@ private:
     std::optional<server::Server> server_;
     server::Effects effects_;
     world::RaftLog log_;
+    audit::TableAudit* table_audit_;  ///< null without run.audits
+    std::shared_ptr<audit::ServerAudit> audit_;
 };
 
 }  // namespace lockstep::services

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/hash.hpp"
+#include "scenarios/audit/table_audit.hpp"
 #include "scenarios/services/raft/raft_client.hpp"
 #include "scenarios/services/raft/raft_server.hpp"
 #include "scenarios/services/raft/rude_client.hpp"
@@ -61,13 +62,15 @@ RaftService::RaftService(const scenario::Resolved& settings, world::Recorder& re
     server_.limits.idle_clients = settings.limits.idle_clients;
     server_.raft.max_inflight_appends = settings.inflight_appends;
     server_.raft.max_tail_entries = settings.tail_entries;
+    if (settings.mixed_settings) table_audit_ = std::make_shared<audit::TableAudit>();
 }
 
 std::unique_ptr<sim::Program> RaftService::make_server(sim::Process& process, std::size_t) {
     server::Config config = server_;
     config.raft.self = process.id();
     if (settings_.mixed_settings) mix_settings(config, settings_.ttl, own_luck(settings_, process));
-    return std::make_unique<RaftServer>(process, recorder_, applier_, std::move(config));
+    return std::make_unique<RaftServer>(process, recorder_, applier_, std::move(config),
+                                        table_audit_.get());
 }
 
 client::Config RaftService::client_config(const sim::Process& process, std::uint32_t slot) const {
@@ -89,15 +92,16 @@ client::Config RaftService::client_config(const sim::Process& process, std::uint
 
 std::unique_ptr<world::LockClient> RaftService::make_client(sim::Process& process,
                                                             world::ClientSlot slot) {
-    return std::make_unique<RaftClient>(process, recorder_, slot,
-                                        client_config(process, slot.index));
+    return std::make_unique<RaftClient>(
+        process, recorder_, slot, client_config(process, slot.index), table_audit_ != nullptr);
 }
 
 std::unique_ptr<sim::Program> RaftService::make_rude_client(sim::Process& process,
                                                             const bool& stopping) {
     return std::make_unique<RudeClient>(process, recorder_, client_config(process, 0),
                                         static_cast<std::uint32_t>(settings_.locks.size()),
-                                        stopping, settings_.mixed_settings);
+                                        stopping, settings_.mixed_settings,
+                                        table_audit_ != nullptr);
 }
 
 std::optional<sim::ProcessId> RaftService::who_is(std::string_view role) const {

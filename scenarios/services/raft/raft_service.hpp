@@ -10,6 +10,11 @@
 #include <utility>
 #include <vector>
 
+namespace lockstep::audit {
+class ServerAudit;
+class TableAudit;
+}  // namespace lockstep::audit
+
 namespace lockstep::services {
 
 /// Decides which replica's lock events are recorded. Every replica produces the same events when it
@@ -84,6 +89,7 @@ private:
     server::Config server_;
     std::vector<NodeId> members_;
     FirstApplier applier_;
+    std::shared_ptr<audit::TableAudit> table_audit_;  ///< null without run.audits
     Term leader_term_;
     sim::ProcessId leader_;
     FlatMap<sim::ProcessId, bool> down_;  ///< true for servers that are not running

@@ -27,12 +27,12 @@ std::uint64_t draw_left_out(Prng& luck) {
 }  // namespace
 
 RudeClient::RudeClient(sim::Process& process, world::Recorder& recorder, client::Config config,
-                       std::uint32_t locks, const bool& stopping, bool has_habits)
+                       std::uint32_t locks, const bool& stopping, bool has_habits, bool audited)
     : process_(process),
       servers_(config.servers),
       locks_(locks),
       stopping_(stopping),
-      driver_(process, recorder, client_timer, std::move(config)),
+      driver_(process, recorder, client_timer, std::move(config), audited),
       luck_(process.prng().next()),
       left_out_(has_habits ? draw_left_out(luck_) : 0) {}
 
@@ -42,19 +42,17 @@ void RudeClient::start(sim::Process&) {
 
 void RudeClient::on_message(sim::Process&, sim::Envelope& message) {
     if (!message.payload.holds<wire::Reply>()) return;
-    driver_.client.step(
-        client::Receive{message.from, std::move(message.payload.get<wire::Reply>())}, driver_.now(),
-        driver_.effects);
+    driver_.step(client::Receive{message.from, std::move(message.payload.get<wire::Reply>())});
     pump();
 }
 
 void RudeClient::on_reset(sim::Process&, sim::ProcessId peer) {
-    driver_.client.step(client::LinkReset{peer}, driver_.now(), driver_.effects);
+    driver_.step(client::LinkReset{peer});
     pump();
 }
 
 void RudeClient::on_timer(sim::Process&, sim::TimerId timer) {
-    driver_.client.step(client::Tick{}, driver_.now(), driver_.effects);
+    driver_.step(client::Tick{});
     pump();
     if (timer != act_timer) return;
     if (stopping_) {

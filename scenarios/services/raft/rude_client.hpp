@@ -20,7 +20,8 @@ public:
     /// `stopping` is set when the run asks clients to finish. A client that `has_habits` leaves out
     /// some kinds of actions, so that its sessions, waits or holds can grow old.
     RudeClient(sim::Process& process, world::Recorder& recorder, client::Config config,
-               std::uint32_t locks, const bool& stopping, bool has_habits = false);
+               std::uint32_t locks, const bool& stopping, bool has_habits = false,
+               bool audited = false);
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::test {
+namespace lockstep::audit {
 
 using events::AnswerStatus;
 using events::Operation;
@@ -51,6 +51,7 @@ public:
     };
 
     explicit LockModel(lock::Limits limits = {}) : limits_(limits) {}
+    void configure(const lock::Limits& limits) { limits_ = limits; }
 
     struct Told {
         AnswerStatus status{};
@@ -104,7 +105,7 @@ public:
     }
 
     std::vector<Session> sessions;
-    std::vector<Session> ended;  ///< in the order in which they ended
+    std::vector<Session> ended;  ///< those that are remembered, oldest first
     std::vector<Answer> answers;
     std::vector<Hold> holds;
     std::vector<Wait> waits;    ///< of all locks, in the order of the log
@@ -118,12 +119,8 @@ private:
             if (s.live && s.client == c.client && s.nonce == c.nonce)
                 return {AnswerStatus::Ok, {}, {}, s.id};
         }
-        std::vector<Nonce> over;
         for (const Session& s : ended)
-            if (s.client == c.client) over.push_back(s.nonce);
-        const auto kept = std::min(over.size(), lock::Table::ended_nonces_kept);
-        if (std::count(over.end() - static_cast<std::ptrdiff_t>(kept), over.end(), c.nonce) > 0)
-            return {AnswerStatus::SessionOver};
+            if (s.client == c.client && s.nonce == c.nonce) return {AnswerStatus::SessionOver};
         const auto alive = std::count_if(sessions.begin(), sessions.end(),
                                          [](const Session& s) { return s.live; });
         if (static_cast<std::uint64_t>(alive) >= limits_.sessions)
@@ -152,7 +149,8 @@ private:
         const auto his = [&](const auto& what) { return what.by.session == c.session; };
         const auto has = std::count_if(holds.begin(), holds.end(), his) +
                          std::count_if(waits.begin(), waits.end(), his);
-        if (static_cast<std::uint64_t>(has) >= limits_.locks_per_session)
+        if (static_cast<std::uint64_t>(has) >= limits_.locks_per_session ||
+            hoards_releases(c.session))
             return {me, false, AnswerStatus::LimitReached, c.lock};
         if (hold == nullptr && delay_of(c.lock) == nullptr) {
             holds.push_back({c.lock, me, FencingToken(index_.value)});
@@ -248,12 +246,15 @@ private:
         if (c.seq < s->mark) return below_mark(c);
         constexpr bool is_release = requires { c.token; };
         const std::uint64_t acquires = kept_of(s->id, false);
-        const bool full = (acquires >= limits_.requests_per_session && c.seq != s->mark) ||
-                          kept_of(s->id, true) - acquires >=
-                              3 * std::max(limits_.requests_per_session, limits_.locks_per_session);
+        const bool full = c.seq != s->mark &&
+                          (acquires >= limits_.requests_per_session || hoards_releases(s->id));
         if (!is_release && full && answer_to({c.session, c.seq}) == nullptr)
             return Told{AnswerStatus::LimitReached};
         return std::nullopt;
+    }
+    bool hoards_releases(SessionId session) const {
+        return kept_of(session, true) - kept_of(session, false) >=
+               3 * std::max(limits_.requests_per_session, limits_.locks_per_session);
     }
     /// Answers to acquires, and to releases as well if `releases`.
     std::uint64_t kept_of(SessionId session, bool releases) const {
@@ -265,11 +266,28 @@ private:
     void end(SessionId id) {
         Session* s = live(id);
         s->live = false;
-        ended.push_back(*s);
+        remember(*s);
         std::erase_if(waits, [&](const Wait& w) { return w.by.session == id; });
         std::erase_if(holds, [&](const Hold& h) { return h.by.session == id; });
         std::erase_if(answers, [&](const Answer& a) { return a.to.session == id; });
         std::erase_if(checkpoints, [&](const Checkpoint& c) { return c.session == id; });
+    }
+    void remember(const Session& over) {
+        const auto most =
+            static_cast<std::ptrdiff_t>(std::max<std::uint64_t>(limits_.ended_nonces, 1));
+        ended.push_back(over);
+        while (std::ranges::count(ended, over.client, &Session::client) > most)
+            ended.erase(std::ranges::find(ended, over.client, &Session::client));
+        std::vector<NodeId> idle;
+        for (const Session& s : ended) {
+            std::erase(idle, s.client);
+            idle.push_back(s.client);
+        }
+        for (const Session& s : sessions)
+            if (s.live) std::erase(idle, s.client);
+        if (idle.empty() || idle.back() != over.client) return;
+        for (; idle.size() > limits_.idle_clients; idle.erase(idle.begin()))
+            std::erase_if(ended, [&](const Session& s) { return s.client == idle.front(); });
     }
     void serve_waiters() {
         std::map<LockId, Wait> first;
@@ -297,4 +315,4 @@ private:
     LogIndex index_;
 };
 
-}  // namespace lockstep::test
+}  // namespace lockstep::audit

@@ -1,0 +1,100 @@
+#include "scenarios/audit/call_audit.hpp"
+
+#include "core/base/assert.hpp"
+#include "core/wire/codec.hpp"
+
+namespace lockstep::audit {
+
+using events::AcquireOutcome;
+using events::AnswerStatus;
+using events::Operation;
+
+void CallAudit::after(const client::Effects& effects, const wire::Reply* reply) {
+    const auto* answer = std::get_if<wire::RequestReply>(reply);
+    if (answer != nullptr && answer->session != session_) answer = nullptr;
+    for (const events::Event& event : effects.events) take(event);
+    for (const client::Notice& notice : effects.notices) take(notice, answer);
+    if (answer != nullptr) check_heeded(*answer);
+    LOCKSTEP_ASSERT(session_ == client_.session(),
+                    "the client has session {}, but its application knows of {}",
+                    client_.session().value, session_.value);
+    LOCKSTEP_ASSERT(session_ || calls_.empty(), "{} calls never get a result", calls_.size());
+    LocalTime due = client_.deadline();
+    for (const auto& [lock, token] : held_) {
+        LOCKSTEP_ASSERT(client_.holds(lock, token),
+                        "the application does not learn that it lost token {}", token.value);
+        LOCKSTEP_ASSERT(!client_.holds(lock, token.prev()), "the client confirms a token before {}",
+                        token.value);
+        due = std::min(due, client_.hold_deadline(lock, token));
+    }
+    LOCKSTEP_ASSERT(client_.wake_at() <= due, "the client sleeps past a deadline of session {}",
+                    session_.value);
+    for (const client::SendRequest& send : effects.send) {
+        const RequestKey key = key_of(send.request);
+        if (key.operation == Operation::Acquire || key.operation == Operation::Release)
+            LOCKSTEP_ASSERT(calls_.contains(key.seq), "the client sends a finished call: {}",
+                            to_string(key));
+    }
+}
+
+void CallAudit::take(const events::Event& event) {
+    if (const auto* acquire = std::get_if<events::AcquireCalled>(&event)) {
+        LOCKSTEP_ASSERT(acquire->seq > last_seq_, "two calls have number {}", acquire->seq.value);
+        last_seq_ = acquire->seq;
+        calls_[last_seq_] = Operation::Acquire;
+    } else if (const auto* release = std::get_if<events::ReleaseCalled>(&event)) {
+        last_seq_ = last_seq_.next();
+        calls_[last_seq_] = Operation::Release;
+        held_.erase(release->lock);
+        LOCKSTEP_ASSERT(!client_.holds(release->lock, release->token),
+                        "the client keeps the released token {}", release->token.value);
+    } else if (std::holds_alternative<events::CloseCalled>(event)) {
+        session_ = SessionId();
+        held_.clear();
+    }
+}
+
+void CallAudit::take(const client::Notice& notice, const wire::RequestReply* answer) {
+    if (const auto* acquired = std::get_if<client::AcquireDone>(&notice)) {
+        LOCKSTEP_ASSERT(calls_.erase(acquired->seq) == 1, "acquire {} gets a second result",
+                        acquired->seq.value);
+        if (acquired->outcome == AcquireOutcome::Granted)
+            LOCKSTEP_ASSERT(held_.emplace(acquired->lock, acquired->token).second,
+                            "the application gets lock {}, which it still holds",
+                            acquired->lock.value);
+        const bool by_time = acquired->outcome == AcquireOutcome::TimedOut ||
+                             acquired->outcome == AcquireOutcome::SessionOver;
+        if (answer != nullptr && !by_time)
+            LOCKSTEP_ASSERT(
+                events::to_string(acquired->outcome) == events::to_string(answer->status),
+                "the service says {}, and the application learns {}",
+                events::to_string(answer->status), events::to_string(acquired->outcome));
+    } else if (const auto* released = std::get_if<client::ReleaseDone>(&notice)) {
+        LOCKSTEP_ASSERT(calls_.erase(released->seq) == 1, "release {} gets a second result",
+                        released->seq.value);
+    } else if (const auto* lost = std::get_if<client::Lost>(&notice)) {
+        const bool ends = held_.erase(lost->lock) == 1 &&
+                          client_.hold_deadline(lost->lock, lost->token) == LocalTime::never();
+        LOCKSTEP_ASSERT(ends, "the application loses token {} twice, or the client keeps it",
+                        lost->token.value);
+    } else if (const auto* ready = std::get_if<client::SessionReady>(&notice)) {
+        LOCKSTEP_ASSERT(!session_ && !client_.opening(), "session {} is not the only one",
+                        ready->session.value);
+        session_ = ready->session;
+        last_seq_ = RequestSeq();
+    } else {
+        session_ = SessionId();
+    }
+}
+
+void CallAudit::check_heeded(const wire::RequestReply& answer) const {
+    if (answer.operation == Operation::Close || answer.status == AnswerStatus::Queued) return;
+    const auto call = calls_.find(answer.seq);
+    const bool heeded = answer.status == AnswerStatus::SessionOver
+                            ? !session_
+                            : call == calls_.end() || call->second != answer.operation;
+    LOCKSTEP_ASSERT(heeded, "the application does not learn of: {}",
+                    wire::to_string(wire::Reply(answer)));
+}
+
+}  // namespace lockstep::audit

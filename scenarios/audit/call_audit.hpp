@@ -1,0 +1,31 @@
+#pragma once
+
+#include "core/client/client.hpp"
+#include "scenarios/audit/request_key.hpp"
+
+#include <map>
+
+namespace lockstep::audit {
+
+/// Asserts what a client promises to its application: each call gets one result, as soon as the
+/// service has answered, and the notices tell exactly which session and locks it has.
+class CallAudit {
+public:
+    explicit CallAudit(const client::Client& client) : client_(client) {}
+
+    /// Call this after each call of the client. `reply` is its input, or null.
+    void after(const client::Effects& effects, const wire::Reply* reply);
+
+private:
+    void take(const events::Event& event);
+    void take(const client::Notice& notice, const wire::RequestReply* answer);
+    void check_heeded(const wire::RequestReply& answer) const;
+
+    const client::Client& client_;
+    SessionId session_;
+    RequestSeq last_seq_;
+    std::map<RequestSeq, events::Operation> calls_;  ///< without a result
+    std::map<LockId, FencingToken> held_;
+};
+
+}  // namespace lockstep::audit

@@ -1,0 +1,180 @@
+#include "scenarios/audit/replica_audit.hpp"
+
+#include "core/base/assert.hpp"
+
+#include <bit>
+
+namespace lockstep::audit {
+namespace {
+
+std::uint64_t bit_of(NodeId id) {
+    return std::uint64_t{1} << id.value % 64;
+}
+
+template <class Reply>
+std::size_t kind_of_reply() {
+    return raft::Message(Reply{}).index();
+}
+
+}  // namespace
+
+ReplicaAudit::ReplicaAudit(const raft::Replica& replica, const raft::Config& config)
+    : replica_(replica),
+      config_(config),
+      hard_(replica.stored().hard),
+      last_(replica.last_index()),
+      base_(replica.log().base_index()) {}
+
+void ReplicaAudit::before(const server::Input& input) {
+    expected_ = {};
+    expected_.nothing_due = std::holds_alternative<server::Tick>(input);
+    commit_ = replica_.commit_index();
+    if (const auto* done = std::get_if<server::Persisted>(&input)) durable_ = done->id;
+    if (const auto* received = std::get_if<server::PeerMessage>(&input))
+        std::visit([&](const auto& message) { expect(received->from, message); },
+                   received->message);
+}
+
+/// False for a past term, and for a second leader of this term, as after a loss of data.
+bool ReplicaAudit::follows(NodeId from, Term term) const {
+    return term > replica_.term() || (term == replica_.term() && replica_.leader() == from);
+}
+
+void ReplicaAudit::expect(NodeId from, const raft::VoteRequest& request) {
+    owed_[kind_of_reply<raft::VoteReply>()] |= bit_of(from);
+    if (!request.pre && !replica_.leader()) expected_.term = request.term;
+}
+
+void ReplicaAudit::expect(NodeId, const raft::VoteReply& reply) {
+    if (!reply.granted) expected_.term = reply.term;
+}
+
+void ReplicaAudit::expect(NodeId from, const raft::AppendRequest& request) {
+    expected_.term = request.term;
+    const bool follower = follows(from, request.term);
+    const bool fits = follower && replica_.log().has(request.prev_index, request.prev_term) &&
+                      (request.entries.empty() || request.prev_index >= commit_);
+    if (fits)
+        expected_.commit =
+            std::min(request.commit, LogIndex(request.prev_index.value + request.entries.size()));
+    if (fits || request.term < replica_.term() || (follower && request.prev_index > commit_))
+        owed_[kind_of_reply<raft::AppendReply>()] |= bit_of(from);
+}
+
+void ReplicaAudit::expect(NodeId from, const raft::SnapshotRequest& request) {
+    expected_.term = request.term;
+    if (follows(from, request.term)) expected_.commit = request.snapshot.index;
+    if (follows(from, request.term) || request.term < replica_.term())
+        owed_[kind_of_reply<raft::SnapshotReply>()] |= bit_of(from);
+}
+
+void ReplicaAudit::expect(NodeId from, const raft::AppendReply& reply) {
+    expect(from,
+           raft::SnapshotReply{reply.term, reply.success ? reply.index : LogIndex(), reply.round});
+}
+
+void ReplicaAudit::expect(NodeId from, const raft::SnapshotReply& reply) {
+    expected_.term = reply.term;
+    if (reply.term != replica_.term() || reply.round != round_ || reply.index > last_) return;
+    expected_.peer = from;
+    expected_.match = reply.index;
+    expected_.round = reply.round;
+}
+
+void ReplicaAudit::after(const server::Effects& effects, LocalTime now) {
+    LOCKSTEP_ASSERT(replica_.term() >= expected_.term, "the replica ignores term {}",
+                    expected_.term.value);
+    LOCKSTEP_ASSERT(replica_.commit_index() >= expected_.commit,
+                    "the follower ignores that entry {} is committed", expected_.commit.value);
+    expected_.full_timeout =
+        replica_.stored().hard != hard_ &&
+        (replica_.term() > hard_.term || std::holds_alternative<raft::Follower>(replica_.role()));
+    for (const raft::Send& send : effects.to_peers) owed_[send.message.index()] &= ~bit_of(send.to);
+    check_disk(effects);
+    check_timer(now);
+    const auto* leader = std::get_if<raft::Leader>(&replica_.role());
+    if (leader != nullptr) check_leader(*leader, effects);
+    if (leader != nullptr && !leader->asked.empty()) {
+        const raft::Leader::Asked& newest = leader->asked.back();
+        LOCKSTEP_ASSERT(newest.context == context_ || newest.round > round_,
+                        "round {} began before the request that it should confirm", newest.round);
+        context_ = newest.context;
+    }
+    round_ = leader != nullptr ? leader->round : 0;
+}
+
+void ReplicaAudit::check_disk(const server::Effects& effects) {
+    for (const raft::Persist& persist : effects.persist) {
+        written_ = persist.id;
+        if (persist.has_hard || persist.rewrite) hard_ = persist.hard;
+        if (persist.rewrite) last_ = base_ = persist.snapshot.index;
+        if (persist.truncate_from) last_ = persist.truncate_from.prev();
+        last_ = LogIndex(last_.value + persist.entries.size());
+    }
+    const bool stored = hard_ == replica_.stored().hard && last_ == replica_.last_index() &&
+                        base_ == replica_.log().base_index();
+    LOCKSTEP_ASSERT(
+        stored, "the disk got term {}, vote {} and entries {} to {}, but the replica has others",
+        hard_.term.value, hard_.vote.value, base_.value + 1, last_.value);
+    if (durable_ < written_) return;
+    LOCKSTEP_ASSERT(replica_.durable_index() == last_,
+                    "the disk has {} entries, but only {} count as durable", last_.value,
+                    replica_.durable_index().value);
+    for (const std::uint64_t peers : owed_)
+        LOCKSTEP_ASSERT(peers == 0, "the replica will never answer server {}",
+                        std::countr_zero(peers));
+}
+
+void ReplicaAudit::check_timer(LocalTime now) const {
+    const Duration left = replica_.wake_at() - now;
+    LOCKSTEP_ASSERT(left <= (replica_.leads() ? config_.heartbeat : config_.election_max),
+                    "the replica sleeps for {} ns", left.ns);
+    LOCKSTEP_ASSERT(!expected_.nothing_due || left.ns > 0,
+                    "the replica ignores a timer that is {} ns overdue", -left.ns);
+    LOCKSTEP_ASSERT(!expected_.full_timeout || left >= config_.election_min,
+                    "the replica would campaign {} ns after a new term or vote", left.ns);
+}
+
+void ReplicaAudit::check_leader(const raft::Leader& leader, const server::Effects& effects) const {
+    const LogIndex next = std::max(replica_.commit_index().next(), leader.opening);
+    std::size_t have = replica_.durable_index() >= next ? 1 : 0;
+    std::size_t confirm = leader.round > leader.round_acked ? 1 : 0;
+    for (const raft::Peer& peer : leader.peers) {
+        have += peer.match() >= next ? 1 : 0;
+        confirm += peer.round_acked() > leader.round_acked ? 1 : 0;
+        check_peer(peer, round_ != 0 && leader.round > round_, effects);
+    }
+    LOCKSTEP_ASSERT(2 * have <= config_.members.size(),
+                    "a majority has entry {}, but the leader does not commit it", next.value);
+    LOCKSTEP_ASSERT(2 * confirm <= config_.members.size(),
+                    "a majority has answered round {}, but the leader does not count it",
+                    leader.round_acked + 1);
+    LOCKSTEP_ASSERT(replica_.commit_index() == commit_ || replica_.committed_in_own_term(),
+                    "the leader commits entry {} of an earlier term by counting copies",
+                    replica_.commit_index().value);
+    if (leader.asked.empty()) return;
+    LOCKSTEP_ASSERT(
+        leader.round > leader.round_acked && leader.asked.front().round > leader.round_acked,
+        "a request waits for round {} without need", leader.asked.front().round);
+}
+
+void ReplicaAudit::check_peer(const raft::Peer& peer, bool new_round,
+                              const server::Effects& effects) const {
+    const std::uint32_t id = peer.id().value;
+    LOCKSTEP_ASSERT(peer.id() != expected_.peer ||
+                        (peer.match() >= expected_.match && peer.round_acked() >= expected_.round),
+                    "the leader ignores an answer of server {}", id);
+    if (peer.mode() == raft::Peer::Mode::Replicate && peer.next() > replica_.log().oldest_index()) {
+        const std::uint64_t in_flight = peer.next().value - peer.match().value - 1;
+        LOCKSTEP_ASSERT(in_flight <= config_.max_inflight_appends * config_.max_entries_per_append,
+                        "{} entries are in flight to server {}", in_flight, id);
+        LOCKSTEP_ASSERT(peer.next() > last_ || in_flight >= config_.max_inflight_appends,
+                        "the leader keeps entry {} from server {}", peer.next().value, id);
+    }
+    const LogIndex commit = replica_.commit_index();
+    if (new_round || (config_.announce_commits && commit > commit_ && peer.match() >= commit))
+        LOCKSTEP_ASSERT(std::ranges::count(effects.to_peers, peer.id(), &raft::Send::to) > 0,
+                        "server {} does not hear of a new {}", id, new_round ? "round" : "commit");
+}
+
+}  // namespace lockstep::audit

@@ -1,0 +1,164 @@
+#include "scenarios/audit/retry_audit.hpp"
+
+#include "core/base/assert.hpp"
+#include "core/wire/codec.hpp"
+#include "scenarios/audit/round_trip.hpp"
+
+namespace lockstep::audit {
+
+using events::AnswerStatus;
+using events::Operation;
+
+void RetryAudit::before(const client::Input& input, LocalTime now) {
+    if (const auto* reset = std::get_if<client::LinkReset>(&input))
+        if (!target_ || reset->peer == target_ || client_.opening()) may_switch(now);
+    const auto* received = std::get_if<client::Receive>(&input);
+    if (received == nullptr) return;
+    const RequestKey key = key_of(received->reply);
+    if (key.operation != Operation::Open) {
+        const auto closing = open_.lower_bound({Operation::Close, key.session});
+        const bool mine = key.session == session_ ||
+                          (closing != open_.end() && closing->first.session == key.session);
+        LOCKSTEP_ASSERT(client_.concerns(received->from, received->reply) == mine,
+                        "the client mistakes whose reply this is: {}",
+                        wire::to_string(received->reply));
+    }
+    if (received->from == target_) silent_since_ = std::max(silent_since_, now);
+    std::visit([&](const auto& reply) { take(received->from, reply, now); }, received->reply);
+}
+
+void RetryAudit::may_switch(LocalTime now) {
+    target_ = NodeId();
+    silent_since_ = std::max(silent_since_, now + config_.retry_every / 5);
+    for (auto& [key, request] : open_) {
+        request.earliest = now;
+        request.latest = std::max(request.latest, now + config_.retry_every / 5);
+    }
+}
+
+void RetryAudit::take(NodeId from, const wire::NotLeader& reply, LocalTime now) {
+    const bool certain = target_ && !client_.opening();
+    if (certain && from != target_) return;
+    may_switch(now);
+    if (std::exchange(redirected_, true) || !certain || !reply.leader) return;
+    hint_ = reply.leader;
+    for (auto& [key, request] : open_) request.latest = now;
+}
+
+void RetryAudit::take(NodeId from, const wire::Busy& reply, LocalTime now) {
+    const Duration wait = std::clamp(reply.retry_after, config_.retry_every / 10, config_.ttl);
+    const LocalTime latest = now + wait + wait / 4;
+    silent_since_ = std::max(silent_since_, latest);
+    const auto open = open_.find(key_of(reply));
+    if (open == open_.end() || (reply.operation == Operation::Open && reply.nonce != nonce_))
+        return;
+    Unanswered& request = open->second;
+    if (!target_ || client_.wake_at() <= now) {
+        request.earliest = now;
+        request.latest = std::max(request.latest, latest);
+    } else if (from == target_) {
+        request.earliest = now + wait;
+        request.latest = latest;
+    }
+}
+
+void RetryAudit::take(NodeId, const wire::OpenReply& reply, LocalTime) {
+    if (reply.nonce != nonce_ || reply.status == AnswerStatus::LimitReached) return;
+    offered_ = reply.session;
+    open_.erase({Operation::Open});
+}
+
+void RetryAudit::take(NodeId from, const wire::KeepAliveReply& reply, LocalTime now) {
+    if (reply.sending != sending_ || open_.erase({Operation::KeepAlive, reply.session}) == 0)
+        return;
+    if (from == target_ && now < client_.deadline()) stay_until_ = now + config_.retry_every;
+}
+
+void RetryAudit::take(NodeId from, const wire::RequestReply& reply, LocalTime now) {
+    if (reply.status == AnswerStatus::SessionOver && reply.operation != Operation::Close)
+        over_ = reply.session;
+    open_.erase(key_of(reply));
+    if (reply.session != session_ || reply.operation == Operation::Close ||
+        now >= client_.deadline())
+        return;
+    redirected_ = false;
+    if (from == target_) stay_until_ = now + config_.retry_every;
+}
+
+void RetryAudit::after(const client::Effects& effects, LocalTime now) {
+    follow_calls(effects, now);
+    for (const client::SendRequest& send : effects.send) {
+        check_round_trip(send.request);
+        check_target(send, now);
+        check_sending(send.request, now);
+    }
+    hint_ = NodeId();
+    offered_ = SessionId();
+    const LocalTime wake_at = client_.wake_at();
+    for (const auto& [key, request] : open_)
+        LOCKSTEP_ASSERT(wake_at <= request.latest, "the client does not send in time: {}",
+                        to_string(key));
+}
+
+/// Adds the requests that the client now owes, and removes those that it no longer needs.
+void RetryAudit::follow_calls(const client::Effects& effects, LocalTime now) {
+    const Unanswered soon{now, now + config_.retry_every / 2};
+    bool told_over = false;
+    for (const events::Event& event : effects.events) {
+        if (const auto* cancel = std::get_if<events::CancelSent>(&event))
+            open_[{Operation::Cancel, session_, cancel->seq}] = soon;
+        if (const auto* returned = std::get_if<events::AcquireReturned>(&event))
+            open_.erase({Operation::Acquire, session_, returned->seq});
+        told_over |= std::holds_alternative<events::SessionOverTold>(event);
+    }
+    if (session_ && !client_.session() && !told_over)
+        open_[{Operation::Close, session_}] = {now, soon.latest, now + config_.ttl};
+    session_ = client_.session();
+    std::erase_if(open_, [&](const auto& item) {
+        const auto& [key, request] = item;
+        if (key.operation == Operation::Close)
+            return now >= request.give_up || key.session == over_;
+        return key.operation == Operation::Open ? !client_.opening() : key.session != session_;
+    });
+    over_ = SessionId();
+}
+
+void RetryAudit::check_target(const client::SendRequest& send, LocalTime now) {
+    LOCKSTEP_ASSERT(!hint_ || send.to == hint_, "the client ignores that server {} leads",
+                    hint_.value);
+    if (send.to == target_ && config_.servers.size() > 1) return;
+    LOCKSTEP_ASSERT(!target_ || send.to == target_ || client_.opening() || now >= stay_until_,
+                    "the client leaves server {}, which answers", target_.value);
+    target_ = send.to;
+    stay_until_ = now;
+    silent_since_ = std::max(silent_since_, now);
+    for (auto& [key, request] : open_) request.earliest = now;
+}
+
+void RetryAudit::check_sending(const wire::Request& sent, LocalTime now) {
+    const RequestKey key = key_of(sent);
+    if (const auto* open = std::get_if<wire::Open>(&sent))
+        if (std::exchange(nonce_, open->nonce) != open->nonce) open_.erase(key);
+    if (const auto* renewal = std::get_if<wire::KeepAlive>(&sent)) sending_ = renewal->sending;
+    if (key.operation == Operation::Close) {
+        // Only now is the number of this request known.
+        if (auto owed = open_.extract({key.operation, key.session})) open_[key] = owed.mapped();
+        if (key.session == offered_)
+            open_.try_emplace(key, Unanswered{now, now, now + config_.ttl});
+    }
+    const bool needs_cause =
+        key.operation == Operation::Close || key.operation == Operation::Cancel;
+    LOCKSTEP_ASSERT(!needs_cause || open_.contains(key), "the client sends without need: {}",
+                    to_string(key));
+    Unanswered& request = open_[key];
+    if (std::exchange(request.sent, true)) {
+        LOCKSTEP_ASSERT(now >= request.earliest, "the client repeats too early: {}",
+                        to_string(key));
+        LOCKSTEP_ASSERT(now - silent_since_ < config_.retry_every,
+                        "the client stays with the silent server {}", target_.value);
+    }
+    request.earliest = now + config_.retry_every * (100 - config_.jitter_percent) / 100;
+    request.latest = now + config_.retry_every;
+}
+
+}  // namespace lockstep::audit

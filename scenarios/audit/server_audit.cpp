@@ -1,0 +1,143 @@
+#include "scenarios/audit/server_audit.hpp"
+
+#include "core/base/assert.hpp"
+#include "core/wire/codec.hpp"
+#include "scenarios/audit/round_trip.hpp"
+#include "scenarios/audit/strays.hpp"
+#include "scenarios/audit/table_audit.hpp"
+
+#include <cstring>
+
+namespace lockstep::audit {
+
+ServerAudit::ServerAudit(server::Server& server, const server::Config& config, TableAudit& table)
+    : server_(server),
+      config_(config),
+      table_(table),
+      replica_(server.replica(), config.raft),
+      applied_(server.table().applied()),
+      hash_(server.table().state_hash()) {}
+
+void ServerAudit::before(const server::Input& input, LocalTime now) {
+    // Elections are short, so they get more than their share.
+    if (steps_ % (server_.replica().leader() ? 32 : 4) == 0)
+        deliver_stray(server_, config_.raft, now);
+    replica_.before(input);
+    if (const auto* asked = std::get_if<server::ClientRequest>(&input))
+        arrived_ = Asked(asked->from, key_of(asked->request));
+}
+
+void ServerAudit::after(const server::Effects& effects, LocalTime now) {
+    replica_.after(effects, now);
+    if (!effects.events.empty()) follow_log(effects);
+    if (arrived_) {
+        const Asked asked = *arrived_;
+        arrived_.reset();
+        check_admission(asked, effects);
+        open_.insert(asked);
+    }
+    for (const server::Reply& reply : effects.replies) check_reply(reply);
+    check_all_answered();
+    applied_ = server_.table().applied();
+    LOCKSTEP_ASSERT(applied_ == server_.replica().commit_index(),
+                    "the server has applied {} of {} committed entries", applied_.value,
+                    server_.replica().commit_index().value);
+    if (++steps_ % 16 == 0) server_.check_invariants();
+}
+
+void ServerAudit::follow_log(const server::Effects& effects) {
+    const raft::Replica& replica = server_.replica();
+    if (!replica.leads() && !std::holds_alternative<events::CommitAdvanced>(effects.events.front()))
+        unapplied_.clear();
+    for (const events::Event& event : effects.events) {
+        if (const auto* expiry = std::get_if<events::ExpiryProposed>(&event))
+            expiring_.insert(expiry->session);
+        if (const auto* elected = std::get_if<events::BecameLeader>(&event)) {
+            const auto settings =
+                lock::decode_settings(replica.log().entry_at(replica.last_index()).command.bytes());
+            LOCKSTEP_ASSERT(settings && std::memcmp(&settings->limits, &config_.limits,
+                                                    sizeof(lock::Limits)) == 0,
+                            "term {} does not begin with its leader's limits", elected->term.value);
+        }
+        const auto* applied = std::get_if<events::Applied>(&event);
+        if (applied == nullptr || unapplied_.empty()) continue;
+        table_.applied(unapplied_.front(), hash_, applied->state_hash);
+        hash_ = applied->state_hash;
+        unapplied_.pop_front();
+    }
+    if (!replica.leads()) return unapplied_.clear();
+    hash_ = server_.table().state_hash();
+    const LogIndex next(replica.commit_index().value + unapplied_.size() + 1);
+    for (const raft::Entry& entry : replica.log().entries_from(next, SIZE_MAX))
+        unapplied_.push_back(entry);
+}
+
+void ServerAudit::check_admission(const Asked& asked, const server::Effects& effects) const {
+    if (!server_.replica().leads()) return;
+    const auto& [client, key] = asked;
+    const bool renews =
+        key.operation == Operation::KeepAlive && server_.table().belongs(key.session, client);
+    if (!effects.replies.empty() &&
+        std::holds_alternative<wire::Busy>(effects.replies.front().reply)) {
+        LOCKSTEP_ASSERT(open_.size() >= config_.pending,
+                        "the leader is busy with {} of {} requests", open_.size(), config_.pending);
+        LOCKSTEP_ASSERT(
+            !renews || open_.contains(asked) || open_.contains({client, {Operation::Open}}),
+            "the leader is too busy for the only renewal of session {}", key.session.value);
+    } else if (!renews && key.operation != Operation::Open && expiring_.empty()) {
+        LOCKSTEP_ASSERT(open_.size() < config_.pending, "the leader takes more than {} requests",
+                        config_.pending);
+    }
+}
+
+void ServerAudit::check_reply(const server::Reply& reply) {
+    if (steps_ % 4 == 0) check_round_trip(reply.reply);
+    const Asked asked(reply.to, key_of(reply.reply));
+    if (const auto* answer = std::get_if<wire::RequestReply>(&reply.reply)) {
+        if (answer->status == AnswerStatus::Granted && queued_.erase(asked) > 0) return;
+        if (answer->status == AnswerStatus::Queued) queued_.insert(asked);
+    } else if (const auto* hint = std::get_if<wire::NotLeader>(&reply.reply)) {
+        LOCKSTEP_ASSERT(!server_.replica().leads() && hint->leader == server_.replica().leader(),
+                        "the server names leader {}, but knows of {}", hint->leader.value,
+                        server_.replica().leader().value);
+    } else if (const auto* renewed = std::get_if<wire::KeepAliveReply>(&reply.reply)) {
+        if (applied_ == server_.table().applied()) check_renewal(reply.to, *renewed);
+    }
+    const auto copy = open_.find(asked);
+    LOCKSTEP_ASSERT(copy != open_.end(), "no request waits for this reply: {}",
+                    wire::to_string(reply.reply));
+    open_.erase(copy);
+}
+
+void ServerAudit::check_renewal(NodeId to, const wire::KeepAliveReply& reply) const {
+    const lock::Table& table = server_.table();
+    const bool live = table.belongs(reply.session, to);
+    std::vector<wire::HeldGrant> grants;
+    std::vector<RequestSeq> waits;
+    if (live) table.grants(reply.session, grants);
+    if (live && table.hold_max_of(reply.session).ns > 0) table.waits(reply.session, waits);
+    const bool truthful = (reply.status == AnswerStatus::Ok) == live && reply.grants == grants &&
+                          reply.waits == waits;
+    LOCKSTEP_ASSERT(truthful, "the table contradicts this reply: {}",
+                    wire::to_string(wire::Reply(reply)));
+}
+
+/// A request can only wait for a commit or for a confirmation.
+void ServerAudit::check_all_answered() {
+    const raft::Replica& replica = server_.replica();
+    const auto* leader = std::get_if<raft::Leader>(&replica.role());
+    if (leader != nullptr &&
+        (replica.commit_index() < replica.last_index() || !leader->asked.empty()))
+        return;
+    for (const auto& [client, key] : open_) {
+        const bool expires =
+            (key.operation == Operation::Open && !expiring_.empty()) ||
+            (key.operation == Operation::KeepAlive && expiring_.contains(key.session));
+        LOCKSTEP_ASSERT(expires, "the server will never answer: {}", to_string(key));
+    }
+    open_.clear();
+    expiring_.clear();
+    if (leader == nullptr) queued_.clear();
+}
+
+}  // namespace lockstep::audit

@@ -1,0 +1,200 @@
+#include "scenarios/audit/strays.hpp"
+
+#include "core/base/assert.hpp"
+#include "core/raft/codec.hpp"
+#include "core/wire/codec.hpp"
+
+#include <array>
+
+namespace lockstep::audit {
+namespace {
+
+using events::AnswerStatus;
+using events::Operation;
+using server::PeerMessage;
+
+constexpr Term last_term(UINT64_MAX);
+
+/// Uses no stream of the run, which is therefore the same with and without strays.
+Prng luck_at(LocalTime now) {
+    return Prng(static_cast<std::uint64_t>(now.ns));
+}
+
+Blob nonsense() {
+    const std::array bytes{std::byte{0xee}, std::byte{0xee}};
+    return Blob::copy_of(bytes);
+}
+
+raft::SnapshotRequest snapshot_from(const lock::Table& table, Term term) {
+    Writer state;
+    table.encode(state);
+    return {term, 0, {table.applied(), term, 0, table.state_hash(), Blob::copy_of(state.bytes())}};
+}
+
+/// Without its flaw, the message would begin a new term.
+raft::Message flawed_append(const raft::Replica& replica, Prng& luck) {
+    const Term term = replica.term().next();
+    const LogIndex last = replica.last_index();
+    raft::AppendRequest request{term, last, replica.log().last_term(),
+                                last, 1,    {{last.next(), term, Blob()}}};
+    raft::Entry& entry = request.entries.front();
+    switch (luck.below(6)) {
+        case 0:
+            entry.index = entry.index.next();
+            break;
+        case 1:
+            entry.term = Term();
+            break;
+        case 2:
+            entry.term = term.next();
+            break;
+        case 3:
+            entry.command = nonsense();
+            break;
+        case 4:
+            request.term = last_term;
+            break;
+        default:
+            return raft::AppendReply{last_term, last, Term(), 1, true};
+    }
+    return request;
+}
+
+raft::Message flawed_snapshot(const server::Server& server, Prng& luck) {
+    raft::SnapshotRequest request = snapshot_from(server.table(), server.replica().term().next());
+    raft::Snapshot& snapshot = request.snapshot;
+    switch (luck.below(6)) {
+        case 0:
+            snapshot.index = snapshot.index.next();
+            break;
+        case 1:
+            snapshot.term = Term();
+            break;
+        case 2:
+            snapshot.term = request.term.next();
+            break;
+        case 3:
+            snapshot.state =
+                Blob::copy_of(snapshot.state.bytes().first(luck.below(snapshot.state.size())));
+            break;
+        case 4:
+            request.term = last_term;
+            break;
+        default:
+            ++snapshot.state_hash;
+    }
+    return request;
+}
+
+/// The leader contradicts a committed entry, as if a majority had lost its data.
+server::Input against_commit(const raft::Replica& replica) {
+    const raft::Log& log = replica.log();
+    const LogIndex commit = replica.commit_index();
+    if (!commit) return server::Tick{};
+    raft::AppendRequest request{replica.term(), commit, Term(), commit, 0, {}};
+    if (commit > log.base_index() && log.term_at(commit) < replica.term()) {
+        request.prev_index = commit.prev();
+        request.prev_term = log.term_at(commit.prev());
+        request.entries = {{commit, replica.term(), Blob()}};
+    } else if (commit == log.base_index() && log.term_at(commit) > Term(1)) {
+        request.prev_index = commit.prev();
+        request.entries = {{commit, Term(1), Blob()}, {commit.next(), Term(1), Blob()}};
+    }
+    return PeerMessage{replica.leader(), request};
+}
+
+/// An answer to something that the replica has not sent.
+server::Input unasked(const raft::Replica& replica, NodeId from, Prng& luck) {
+    const Term term = replica.term();
+    const LogIndex last = replica.last_index();
+    if (const auto* leader = std::get_if<raft::Leader>(&replica.role())) {
+        if (luck.below(2) == 0)
+            return PeerMessage{from, raft::SnapshotReply{term, last, leader->round + 1}};
+        return PeerMessage{from, raft::AppendReply{term, last.next(), Term(), 0, true}};
+    }
+    const auto* candidate = std::get_if<raft::Candidate>(&replica.role());
+    const bool asked = candidate != nullptr && candidate->granted.size() > 0;
+    return PeerMessage{from, raft::VoteReply{asked ? term.prev() : term, luck.below(2) == 0, true}};
+}
+
+server::Input draw_stray(const server::Server& server, const raft::Config& config, Prng& luck) {
+    const raft::Replica& replica = server.replica();
+    const NodeId member = config.members[luck.below(config.members.size())];
+    const NodeId no_peer = luck.below(2) == 0 ? config.self : config.members.back().next();
+    const bool second_leader = replica.leader() && replica.leader() != member;
+    switch (luck.below(10)) {
+        case 0:
+            return PeerMessage{member, flawed_append(replica, luck)};
+        case 1:
+            return PeerMessage{member, flawed_snapshot(server, luck)};
+        case 2:
+            return PeerMessage{no_peer, raft::VoteReply{replica.term().next(), false, false}};
+        case 3:
+            return against_commit(replica);
+        case 4:
+            return unasked(replica, member, luck);
+        case 5:
+            return server::LinkReset{no_peer};
+        case 6:
+            return server::Persisted{PersistId()};
+        case 7:
+            if (!second_leader) break;
+            return PeerMessage{member, raft::AppendRequest{replica.term(), {}, {}, {}, 1, {}}};
+        case 8:
+            if (!second_leader) break;
+            return PeerMessage{member, snapshot_from(lock::Table(), replica.term())};
+        default:
+            break;
+    }
+    return server::Tick{};
+}
+
+}  // namespace
+
+void deliver_stray(server::Server& server, const raft::Config& config, LocalTime now) {
+    const LocalTime wake_at = server.wake_at();
+    if (wake_at <= now) return;
+    Prng luck = luck_at(now);
+    const server::Input stray = draw_stray(server, config, luck);
+    server::Effects effects;
+    server.step(server::Input(stray), now, effects);
+    const bool ignored = effects.to_peers.empty() && effects.replies.empty() &&
+                         effects.persist.empty() && effects.events.empty() &&
+                         server.wake_at() == wake_at;
+    const auto* sent = std::get_if<PeerMessage>(&stray);
+    LOCKSTEP_ASSERT(
+        ignored, "the server acts on a stray input: {}",
+        sent != nullptr ? raft::to_string(sent->message) : "an early tick, an old sync or a reset");
+}
+
+void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply, LocalTime now) {
+    if (client.wake_at() <= now || reply.status == AnswerStatus::SessionOver) return;
+    constexpr std::array not_for_acquires{AnswerStatus::Ok, AnswerStatus::Cancelled,
+                                          AnswerStatus::NotHeld};
+    const bool granted = reply.status == AnswerStatus::Granted;
+    Prng luck = luck_at(now);
+    const std::uint64_t flaw = luck.below(6);
+    if (flaw == 0 && granted)
+        reply.lock = reply.lock.next();
+    else if (flaw == 1 && granted)
+        reply.token = FencingToken();
+    else if (flaw == 2 && reply.operation == Operation::Acquire)
+        reply.status = not_for_acquires[luck.below(not_for_acquires.size())];
+    else if (flaw == 2 && reply.operation != Operation::Cancel)
+        reply.status = AnswerStatus::Stale;
+    else if (flaw == 3)
+        reply.operation = Operation::KeepAlive;
+    else if (flaw == 4)
+        reply.seq = RequestSeq();
+    else
+        reply.session = SessionId();
+    const LocalTime wake_at = client.wake_at();
+    client::Effects effects;
+    client.step(client::Receive{from, reply}, now, effects);
+    const bool ignored =
+        effects.send.empty() && effects.notices.empty() && client.wake_at() == wake_at;
+    LOCKSTEP_ASSERT(ignored, "the client acts on a stray reply: {}",
+                    wire::to_string(wire::Reply(reply)));
+}
+
+}  // namespace lockstep::audit

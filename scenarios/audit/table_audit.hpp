@@ -1,0 +1,29 @@
+#pragma once
+
+#include "core/raft/types.hpp"
+#include "scenarios/audit/lock_model.hpp"
+
+namespace lockstep::audit {
+
+/// Each asserts that the table agrees with the model, after both have applied the same commands.
+void compare_states(const lock::Table& table, const LockModel& model);
+void compare_answers(const lock::Command& command, const lock::Outcome& out,
+                     const LockModel::Told& told, const LockModel& model);
+
+/// Applies the committed log of a cluster to a lock table and to the model, and compares them.
+class TableAudit {
+public:
+    /// A server has applied the entry. `before` and `after` are the hashes of its table. Ignores
+    /// entries that were audited already, and those of another history, as after a loss of data.
+    void applied(const raft::Entry& entry, std::uint64_t before, std::uint64_t after);
+
+private:
+    void apply_command(const raft::Entry& entry);
+    void restore();
+
+    lock::Table table_;
+    lock::Outcome outcome_;
+    LockModel model_;
+};
+
+}  // namespace lockstep::audit
