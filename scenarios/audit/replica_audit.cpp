@@ -31,8 +31,12 @@ void ReplicaAudit::before(const server::Input& input) {
     commit_ = replica_.commit_index();
     if (const auto* done = std::get_if<server::Persisted>(&input)) durable_ = done->id;
     if (const auto* received = std::get_if<server::PeerMessage>(&input))
-        std::visit([&](const auto& message) { expect(received->from, message); },
-                   received->message);
+        std::visit(
+            [&](const auto& message) {
+                if (message.term < replica_.term()) expected_.wake_at = replica_.wake_at();
+                expect(received->from, message);
+            },
+            received->message);
 }
 
 /// False for a past term, and for a second leader of this term, as after a loss of data.
@@ -43,6 +47,9 @@ bool ReplicaAudit::follows(NodeId from, Term term) const {
 void ReplicaAudit::expect(NodeId from, const raft::VoteRequest& request) {
     owed_[kind_of_reply<raft::VoteReply>()] |= bit_of(from);
     if (!request.pre && !replica_.leader()) expected_.term = request.term;
+    const bool taken = hard_.vote && hard_.vote != from;
+    if (request.term == hard_.term && (request.pre || taken))
+        expected_.wake_at = replica_.wake_at();
 }
 
 void ReplicaAudit::expect(NodeId, const raft::VoteReply& reply) {
@@ -71,6 +78,13 @@ void ReplicaAudit::expect(NodeId from, const raft::SnapshotRequest& request) {
 void ReplicaAudit::expect(NodeId from, const raft::AppendReply& reply) {
     expect(from,
            raft::SnapshotReply{reply.term, reply.success ? reply.index : LogIndex(), reply.round});
+    if (reply.success || !expected_.peer || !replica_.leads() ||
+        !replica_.log().has(reply.index, reply.hint_term))
+        return;
+    for (const raft::Peer& peer : std::get<raft::Leader>(replica_.role()).peers)
+        if (peer.id() == from && peer.mode() != raft::Peer::Mode::Snapshot &&
+            reply.index >= peer.match() && reply.index.next() < peer.next())
+            expected_.next = reply.index.next();
 }
 
 void ReplicaAudit::expect(NodeId from, const raft::SnapshotReply& reply) {
@@ -89,7 +103,7 @@ void ReplicaAudit::after(const server::Effects& effects, LocalTime now) {
     expected_.full_timeout =
         replica_.stored().hard != hard_ &&
         (replica_.term() > hard_.term || std::holds_alternative<raft::Follower>(replica_.role()));
-    for (const raft::Send& send : effects.to_peers) owed_[send.message.index()] &= ~bit_of(send.to);
+    for (const raft::Send& send : effects.to_peers) check_sent(send);
     check_disk(effects);
     check_timer(now);
     const auto* leader = std::get_if<raft::Leader>(&replica_.role());
@@ -101,6 +115,17 @@ void ReplicaAudit::after(const server::Effects& effects, LocalTime now) {
         context_ = newest.context;
     }
     round_ = leader != nullptr ? leader->round : 0;
+}
+
+void ReplicaAudit::check_sent(const raft::Send& send) {
+    owed_[send.message.index()] &= ~bit_of(send.to);
+    LOCKSTEP_ASSERT(send.to != config_.self, "server {} sends to itself", send.to.value);
+    if (const auto* request = std::get_if<raft::VoteRequest>(&send.message);
+        request != nullptr && !request->pre)
+        LOCKSTEP_ASSERT(request->term == replica_.term() &&
+                            std::holds_alternative<raft::Candidate>(replica_.role()),
+                        "the replica asks for votes in term {}, which it has given up",
+                        request->term.value);
 }
 
 void ReplicaAudit::check_disk(const server::Effects& effects) {
@@ -127,6 +152,8 @@ void ReplicaAudit::check_disk(const server::Effects& effects) {
 
 void ReplicaAudit::check_timer(LocalTime now) const {
     const Duration left = replica_.wake_at() - now;
+    LOCKSTEP_ASSERT(!expected_.wake_at || expected_.wake_at == replica_.wake_at(),
+                    "a refused message moves the timer of term {}", hard_.term.value);
     LOCKSTEP_ASSERT(left <= (replica_.leads() ? config_.heartbeat : config_.election_max),
                     "the replica sleeps for {} ns", left.ns);
     LOCKSTEP_ASSERT(!expected_.nothing_due || left.ns > 0,
@@ -164,6 +191,13 @@ void ReplicaAudit::check_peer(const raft::Peer& peer, bool new_round,
     LOCKSTEP_ASSERT(peer.id() != expected_.peer ||
                         (peer.match() >= expected_.match && peer.round_acked() >= expected_.round),
                     "the leader ignores an answer of server {}", id);
+    const auto is_told = [&] {
+        return std::ranges::count(effects.to_peers, peer.id(), &raft::Send::to) > 0;
+    };
+    if (peer.id() == expected_.peer && expected_.next)
+        LOCKSTEP_ASSERT(peer.next() == expected_.next && is_told(),
+                        "server {} needs entry {} next, and does not get it", id,
+                        expected_.next.value);
     if (peer.mode() == raft::Peer::Mode::Replicate && peer.next() > replica_.log().oldest_index()) {
         const std::uint64_t in_flight = peer.next().value - peer.match().value - 1;
         LOCKSTEP_ASSERT(in_flight <= config_.max_inflight_appends * config_.max_entries_per_append,
@@ -173,8 +207,8 @@ void ReplicaAudit::check_peer(const raft::Peer& peer, bool new_round,
     }
     const LogIndex commit = replica_.commit_index();
     if (new_round || (config_.announce_commits && commit > commit_ && peer.match() >= commit))
-        LOCKSTEP_ASSERT(std::ranges::count(effects.to_peers, peer.id(), &raft::Send::to) > 0,
-                        "server {} does not hear of a new {}", id, new_round ? "round" : "commit");
+        LOCKSTEP_ASSERT(is_told(), "server {} does not hear of a new {}", id,
+                        new_round ? "round" : "commit");
 }
 
 }  // namespace lockstep::audit

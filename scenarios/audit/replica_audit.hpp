@@ -22,8 +22,10 @@ private:
         Term term;
         LogIndex commit;
         NodeId peer;
-        LogIndex match;           ///< of `peer`
-        std::uint64_t round = 0;  ///< that `peer` has acknowledged
+        LogIndex match;                    ///< of `peer`
+        std::uint64_t round = 0;           ///< that `peer` has acknowledged
+        LogIndex next;                     ///< of `peer`, exactly; zero: any
+        std::optional<LocalTime> wake_at;  ///< if the input must not move the timer
         bool full_timeout = false;
         bool nothing_due = false;
     };
@@ -35,6 +37,7 @@ private:
     void expect(NodeId from, const raft::SnapshotRequest& request);
     void expect(NodeId from, const raft::SnapshotReply& reply);
     bool follows(NodeId from, Term term) const;
+    void check_sent(const raft::Send& send);
     void check_disk(const server::Effects& effects);
     void check_timer(LocalTime now) const;
     void check_leader(const raft::Leader& leader, const server::Effects& effects) const;

@@ -37,11 +37,13 @@ void ServerAudit::after(const server::Effects& effects, LocalTime now) {
         open_.insert(asked);
     }
     for (const server::Reply& reply : effects.replies) check_reply(reply);
+    check_waiters_told(effects);
     check_all_answered();
     applied_ = server_.table().applied();
     LOCKSTEP_ASSERT(applied_ == server_.replica().commit_index(),
                     "the server has applied {} of {} committed entries", applied_.value,
                     server_.replica().commit_index().value);
+    if (steps_ % 512 == 64) damage_file(server_.replica().stored(), now);
     if (++steps_ % 16 == 0) server_.check_invariants();
 }
 
@@ -94,8 +96,8 @@ void ServerAudit::check_reply(const server::Reply& reply) {
     if (steps_ % 4 == 0) check_round_trip(reply.reply);
     const Asked asked(reply.to, key_of(reply.reply));
     if (const auto* answer = std::get_if<wire::RequestReply>(&reply.reply)) {
-        if (answer->status == AnswerStatus::Granted && queued_.erase(asked) > 0) return;
-        if (answer->status == AnswerStatus::Queued) queued_.insert(asked);
+        if (answer->status == AnswerStatus::Granted && queued_.erase(asked.second) > 0) return;
+        if (answer->status == AnswerStatus::Queued) queued_.insert(asked.second);
     } else if (const auto* hint = std::get_if<wire::NotLeader>(&reply.reply)) {
         LOCKSTEP_ASSERT(!server_.replica().leads() && hint->leader == server_.replica().leader(),
                         "the server names leader {}, but knows of {}", hint->leader.value,
@@ -120,6 +122,18 @@ void ServerAudit::check_renewal(NodeId to, const wire::KeepAliveReply& reply) co
                           reply.waits == waits;
     LOCKSTEP_ASSERT(truthful, "the table contradicts this reply: {}",
                     wire::to_string(wire::Reply(reply)));
+}
+
+void ServerAudit::check_waiters_told(const server::Effects& effects) {
+    if (queued_.empty() || !server_.serves()) return;
+    for (const events::Event& event : effects.events) {
+        if (const auto* granted = std::get_if<events::Granted>(&event))
+            LOCKSTEP_ASSERT(!queued_.contains({Operation::Acquire, granted->session, granted->seq}),
+                            "the leader does not send token {} to its waiter",
+                            granted->token.value);
+        if (const auto* cancelled = std::get_if<events::Cancelled>(&event))
+            queued_.erase({Operation::Acquire, cancelled->session, cancelled->seq});
+    }
 }
 
 /// A request can only wait for a commit or for a confirmation.

@@ -29,6 +29,7 @@ private:
     void check_admission(const Asked& asked, const server::Effects& effects) const;
     void check_reply(const server::Reply& reply);
     void check_renewal(NodeId to, const wire::KeepAliveReply& reply) const;
+    void check_waiters_told(const server::Effects& effects);
     void check_all_answered();
 
     server::Server& server_;
@@ -37,7 +38,7 @@ private:
     ReplicaAudit replica_;
     std::optional<Asked> arrived_;       ///< in this step
     std::multiset<Asked> open_;          ///< one for each unanswered copy of a request
-    std::set<Asked> queued_;             ///< acquires that may get their grant as a second answer
+    std::set<RequestKey> queued_;        ///< acquires that may get their grant as a second answer
     std::set<SessionId> expiring_;       ///< their renewals may stay unanswered
     std::deque<raft::Entry> unapplied_;  ///< of a leader, whose step may apply and compact them
     LogIndex applied_;                   ///< before this step

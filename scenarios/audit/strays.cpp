@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/raft/codec.hpp"
+#include "core/raft/wal.hpp"
 #include "core/wire/codec.hpp"
 
 #include <array>
@@ -195,6 +196,28 @@ void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply
         effects.send.empty() && effects.notices.empty() && client.wake_at() == wake_at;
     LOCKSTEP_ASSERT(ignored, "the client acts on a stray reply: {}",
                     wire::to_string(wire::Reply(reply)));
+}
+
+void damage_file(const raft::Stored& stored, LocalTime now) {
+    Prng luck = luck_at(now);
+    Writer out;
+    const std::size_t entries = std::min<std::size_t>(stored.entries.size(), 8);
+    raft::wal::encode_file(stored.hard, stored.snapshot, std::span(stored.entries).first(entries),
+                           out);
+    const std::size_t created = out.size();
+    raft::wal::encode_append({}, out, created);
+    const std::size_t witnessed = out.size();
+    raft::wal::encode_append({}, out, witnessed);
+    std::vector file(out.bytes().begin(), out.bytes().end());
+    const bool cut = luck.below(2) == 0;
+    const std::size_t at = luck.below(cut ? created : witnessed);
+    if (cut)
+        file.resize(at);
+    else
+        file[at] ^= std::byte{1} << luck.below(8);
+    LOCKSTEP_ASSERT(raft::wal::recover_created(file).refused,
+                    "recovery would accept a log that is {} at byte {} of {}",
+                    cut ? "cut" : "damaged", at, out.size());
 }
 
 }  // namespace lockstep::audit

@@ -11,4 +11,7 @@ void deliver_stray(server::Server& server, const raft::Config& config, LocalTime
 /// The stray is a garbled copy of `reply`, which the client is about to get.
 void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply, LocalTime now);
 
+/// Writes a log file of this state, and asserts that recovery refuses a damaged copy of it.
+void damage_file(const raft::Stored& stored, LocalTime now);
+
 }  // namespace lockstep::audit

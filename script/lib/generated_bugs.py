@@ -147,7 +147,7 @@ class Search:
         with subprocess.Popen(
                 ["bash", "-c", limits, "-", self.program, "explore", *scenarios, "--fail-fast",
                  "--jobs", "1", "--shard", "1/1", "--no-out", "--no-shrink", "--no-config",
-                 "--watchdog", "20s", "--first-seed", first_seed, "--seeds", seeds],
+                 "--watchdog", f"{max(self.seconds // 3, 1)}s", "--first-seed", first_seed, "--seeds", seeds],
                 env={**os.environ, "LOCKSTEP_BUG": str(number)}, text=True, errors="replace",
                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
             assert process.stdout is not None
