@@ -4,6 +4,7 @@
 
 #include <stdexcept>
 #include <string>
+#include <type_traits>
 
 namespace lockstep {
 
@@ -22,10 +23,21 @@ public:
 
 /// Keeps the formatting out of the asserting function, which then needs no stack for it.
 template <class... Values>
-[[noreturn, gnu::cold, gnu::noinline]] void assertion_failed_with(
+[[noreturn, gnu::cold, gnu::noinline]] void format_failed_assertion(const char* condition,
+                                                                    const char* file, int line,
+                                                                    fmt::string_view format,
+                                                                    Values... values) {
+    assertion_failed(condition, file, line, format, fmt::make_format_args(values...));
+}
+
+/// Passes numbers by value. A reference would keep them out of registers even if all is well.
+template <class... Values>
+[[noreturn, gnu::always_inline]] inline void assertion_failed_with(
     const char* condition, const char* file, int line, fmt::format_string<Values...> format,
     Values&&... values) {
-    assertion_failed(condition, file, line, format, fmt::make_format_args(values...));
+    format_failed_assertion<std::conditional_t<std::is_scalar_v<std::remove_cvref_t<Values>>,
+                                               std::remove_cvref_t<Values>, Values&>...>(
+        condition, file, line, format, values...);
 }
 
 }  // namespace lockstep

@@ -10,6 +10,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,7 +22,7 @@ namespace lockstep {
 /// memory, so a Writer can be reused.
 class Writer {
 public:
-    void u8(std::uint8_t v) {
+    [[gnu::always_inline]] void u8(std::uint8_t v) {
         if (used_ == room_.size()) [[unlikely]]
             grow(1);
         room_[used_++] = static_cast<std::byte>(v);
@@ -31,14 +32,10 @@ public:
     void i64(std::int64_t v) { u64(static_cast<std::uint64_t>(v)); }
     /// Variable-length integer: seven bits per byte, low bits first. Most numbers are small and
     /// take one byte.
-    void varint(std::uint64_t v) {
-        static constexpr std::size_t longest = 10;  // bytes
-        if (longest > room_.size() - used_) [[unlikely]]
-            grow(longest);
-        std::byte* next = room_.data() + used_;
-        for (; v >= 0x80; v >>= 7) *next++ = static_cast<std::byte>(v | 0x80);
-        *next++ = static_cast<std::byte>(v);
-        used_ = static_cast<std::size_t>(next - room_.data());
+    [[gnu::always_inline]] void varint(std::uint64_t v) {
+        if (v < 0x80) [[likely]]
+            return u8(static_cast<std::uint8_t>(v));
+        long_varint(v);
     }
     void raw(std::span<const std::byte> bytes) {
         if (bytes.size() > room_.size() - used_) [[unlikely]]
@@ -71,6 +68,15 @@ public:
     void u64_at(std::size_t at, std::uint64_t v) { overwrite(at, little_endian(v)); }
 
 private:
+    [[gnu::noinline]] void long_varint(std::uint64_t v) {
+        static constexpr std::size_t longest = 10;  // bytes
+        if (longest > room_.size() - used_) [[unlikely]]
+            grow(longest);
+        std::byte* next = room_.data() + used_;
+        for (; v >= 0x80; v >>= 7) *next++ = static_cast<std::byte>(v | 0x80);
+        *next++ = static_cast<std::byte>(v);
+        used_ = static_cast<std::size_t>(next - room_.data());
+    }
     template <class Word>
     static std::array<std::byte, sizeof(Word)> little_endian(Word v) {
         auto bytes = std::bit_cast<std::array<std::byte, sizeof(Word)>>(v);
@@ -78,11 +84,12 @@ private:
         return bytes;
     }
     template <class Word>
-    void word(Word v) {
+    [[gnu::always_inline]] void word(Word v) {
         if (sizeof(Word) > room_.size() - used_) [[unlikely]]
             grow(sizeof(Word));
-        std::ranges::copy(little_endian(v), room_.data() + used_);
+        std::byte* const at = room_.data() + used_;
         used_ += sizeof(Word);
+        std::memcpy(at, little_endian(v).data(), sizeof(Word));
     }
     void overwrite(std::size_t at, std::span<const std::byte> bytes) {
         LOCKSTEP_ASSERT(at + bytes.size() <= used_, "at={} more={} size={}", at, bytes.size(),
@@ -109,7 +116,7 @@ class Reader {
 public:
     explicit Reader(std::span<const std::byte> bytes) : rest_(bytes) {}
 
-    std::uint8_t u8() {
+    [[gnu::always_inline]] std::uint8_t u8() {
         if (rest_.empty()) {
             fail();
             return 0;
@@ -121,10 +128,13 @@ public:
     std::uint32_t u32() { return word<std::uint32_t>(); }
     std::uint64_t u64() { return word<std::uint64_t>(); }
     std::int64_t i64() { return static_cast<std::int64_t>(u64()); }
-    std::uint64_t varint() {
+    [[gnu::always_inline]] std::uint64_t varint() {
         if (!rest_.empty() && static_cast<std::uint8_t>(rest_.front()) < 0x80) [[likely]]
             return u8();
-        return long_varint();
+        const Varint read = long_varint(rest_);
+        if (read.size == 0) fail();
+        rest_ = rest_.subspan(read.size);
+        return read.value;
     }
     std::span<const std::byte> raw(std::size_t n) {
         if (n > rest_.size()) {
@@ -188,20 +198,26 @@ public:
     }
 
 private:
-    [[gnu::noinline]] std::uint64_t long_varint() {
-        std::uint64_t v = 0;
-        const std::size_t most = std::min<std::size_t>(rest_.size(), 10);
-        for (std::size_t i = 0; i < most; ++i) {
-            const auto b = static_cast<std::uint64_t>(rest_[i]);
+    struct Varint {
+        std::uint64_t value = 0;
+        std::size_t size = 0;  ///< in bytes; zero if they are not a number
+    };
+    /// The first byte, if any, must not end the number. Static, so that a Reader can stay in
+    /// registers.
+    [[gnu::noinline]] static Varint long_varint(std::span<const std::byte> bytes) {
+        if (bytes.empty()) return {};
+        std::uint64_t v = static_cast<std::uint64_t>(bytes[0]) & 0x7f;
+#pragma GCC unroll 9
+        for (std::size_t i = 1; i < 10; ++i) {
+            if (i == bytes.size()) break;
+            const auto b = static_cast<std::uint64_t>(bytes[i]);
             v |= (b & 0x7f) << (7 * i);
             if (b >= 0x80) continue;
             // Refuse a last byte of zero, so that each number has exactly one encoding.
             if (b == 0 || (i == 9 && b > 1)) break;
-            rest_ = rest_.subspan(i + 1);
-            return v;
+            return {v, i + 1};
         }
-        fail();
-        return 0;
+        return {};
     }
     template <class Word>
     Word word() {

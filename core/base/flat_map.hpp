@@ -33,11 +33,8 @@ public:
 
     /// Returns the value of the key. Inserts a default value if the key is absent.
     Value& operator[](const Key& key) {
-        if (!items_.empty() && items_.back().first < key)
-            return items_.emplace_back(key, Value()).second;
-        auto it = lower(key);
-        if (it == items_.end() || it->first != key) it = items_.emplace(it, key, Value());
-        return it->second;
+        const auto it = lower(key);
+        return it != items_.end() && it->first == key ? it->second : insert(it, key);
     }
     bool erase(const Key& key) {
         const auto it = lower(key);
@@ -53,10 +50,25 @@ public:
     iterator lower_bound(const Key& key) { return lower(key); }
 
 private:
+    /// Up to this size, a linear search is faster than a binary one.
+    static constexpr std::size_t few = 16;
+
     iterator lower(const Key& key) {
+        if (items_.empty() || items_.back().first < key) return items_.end();
+        if (items_.size() > few) return bisect(key);
+        auto it = items_.begin();
+        while (it->first < key) ++it;  // stops at the last item at the latest
+        return it;
+    }
+    [[gnu::noinline]] iterator bisect(Key key) {
         return std::lower_bound(items_.begin(), items_.end(), key,
                                 [](const Item& item, const Key& k) { return item.first < k; });
     }
+    [[gnu::noinline]] Value& insert(iterator at, const Key& key) {
+        if (at == items_.end()) return items_.emplace_back(key, Value()).second;
+        return items_.emplace(at, key, Value())->second;
+    }
+
     std::vector<Item> items_;
 };
 

@@ -15,6 +15,11 @@ struct Strong {
     constexpr Strong() = default;
     constexpr explicit Strong(Rep v) : value(v) {}
     constexpr auto operator<=>(const Strong&) const = default;
+    // g++ needs two jumps for a comparison that goes through <=>.
+    constexpr bool operator<(const Strong& o) const { return value < o.value; }
+    constexpr bool operator<=(const Strong& o) const { return value <= o.value; }
+    constexpr bool operator>(const Strong& o) const { return value > o.value; }
+    constexpr bool operator>=(const Strong& o) const { return value >= o.value; }
     constexpr Strong next() const { return Strong(static_cast<Rep>(value + 1)); }
     constexpr Strong prev() const { return Strong(static_cast<Rep>(value - 1)); }
     /// False for zero, which means "none" in all these types.

@@ -10,6 +10,11 @@ struct Duration {
     std::int64_t ns = 0;
 
     constexpr auto operator<=>(const Duration&) const = default;
+    // g++ needs two jumps for a comparison that goes through <=>.
+    constexpr bool operator<(const Duration& o) const { return ns < o.ns; }
+    constexpr bool operator<=(const Duration& o) const { return ns <= o.ns; }
+    constexpr bool operator>(const Duration& o) const { return ns > o.ns; }
+    constexpr bool operator>=(const Duration& o) const { return ns >= o.ns; }
     constexpr Duration operator-() const { return {-ns}; }
     constexpr Duration& operator+=(Duration o) {
         ns += o.ns;
@@ -45,6 +50,10 @@ struct Instant {
     std::int64_t ns = 0;
 
     constexpr auto operator<=>(const Instant&) const = default;
+    constexpr bool operator<(const Instant& o) const { return ns < o.ns; }
+    constexpr bool operator<=(const Instant& o) const { return ns <= o.ns; }
+    constexpr bool operator>(const Instant& o) const { return ns > o.ns; }
+    constexpr bool operator>=(const Instant& o) const { return ns >= o.ns; }
     friend constexpr Instant operator+(Instant a, Duration d) { return {a.ns + d.ns}; }
     friend constexpr Instant operator-(Instant a, Duration d) { return {a.ns - d.ns}; }
     friend constexpr Duration operator-(Instant a, Instant b) { return {a.ns - b.ns}; }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <utility>
 
 namespace lockstep {
 
@@ -10,16 +11,43 @@ class TreeMap : private std::map<Key, Value> {
     using Map = std::map<Key, Value>;
 
 public:
-    using Map::begin, Map::end, Map::size, Map::empty, Map::contains, Map::erase, Map::operator[];
+    using Map::begin, Map::end, Map::size, Map::empty, Map::contains;
 
-    Value* find(const Key& key) {
+    /// Returns the value of the key. Inserts a default value if the key is absent.
+    Value& operator[](const Key& key) {
+        const auto it = Map::lower_bound(key);
+        if (it != end() && !(key < it->first)) return it->second;
+        if (spare_.node.empty()) return Map::try_emplace(it, key)->second;
+        spare_.node.key() = key;
+        return Map::insert(it, std::move(spare_.node))->second;
+    }
+    bool erase(const Key& key) {
+        const auto it = Map::find(key);
+        if (it == end()) return false;
+        spare_.node = Map::extract(it);
+        spare_.node.mapped() = Value();
+        return true;
+    }
+    auto erase(typename Map::iterator it) { return Map::erase(it); }
+
+    [[gnu::flatten]] Value* find(const Key& key) {
         const auto it = Map::find(key);
         return it == end() ? nullptr : &it->second;
     }
-    const Value* find(const Key& key) const {
+    [[gnu::flatten]] const Value* find(const Key& key) const {
         const auto it = Map::find(key);
         return it == end() ? nullptr : &it->second;
     }
+
+private:
+    /// The node that was erased last, with a default value. It saves the next insertion an
+    /// allocation. Copies of the map do not share it.
+    struct Spare {
+        Spare() = default;
+        Spare(const Spare&) noexcept {}
+        Spare& operator=(const Spare&) noexcept { return *this; }
+        typename Map::node_type node;
+    } spare_;
 };
 
 }  // namespace lockstep

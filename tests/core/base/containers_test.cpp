@@ -3,6 +3,7 @@
 #include "core/base/flat_map.hpp"
 #include "core/base/prng.hpp"
 #include "core/base/result.hpp"
+#include "core/base/tree_map.hpp"
 #include "tests/support/catch.hpp"
 
 #include <map>
@@ -67,6 +68,18 @@ TEST_CASE("base: a flat map makes values by default, and erases while iterated")
     CHECK(fixed.size() == 2);
     map.clear();
     CHECK(map.empty());
+}
+
+TEST_CASE("base: a tree map gives a new key no erased value") {
+    TreeMap<int, std::string> map;
+    map[1] = "one";
+    map[3] = "three";
+    map.erase(1);
+    auto copy = map;
+    CHECK(map[2].empty());
+    CHECK(copy[4].empty());
+    CHECK(map.begin()->first == 2);
+    CHECK(copy.begin()->second == "three");
 }
 
 TEST_CASE("base: blobs share their bytes and compare by them") {
