@@ -24,15 +24,23 @@ std::uint64_t hash_of(std::string_view name) {
 
 /// Returns zero if the file does not exist. There are only a few names, so a linear search is
 /// fastest.
-Disk::Inode Disk::named(std::string_view file) const {
+[[gnu::always_inline]] inline Disk::Inode Disk::named(std::string_view file) const {
     for (const auto& [name, inode] : names_)
-        if (name == file) return inode;
+        // The predicate avoids memcmp, whose call costs more than comparing a short name.
+        if (std::ranges::equal(name, file, [](char a, char b) { return a == b; })) return inode;
     return 0;
+}
+
+[[gnu::always_inline]] inline Disk::File& Disk::file_of(Inode number) {
+    if (recent_.first != number) [[unlikely]]
+        recent_ = {number, &inodes_.at(number)};
+    return *recent_.second;
 }
 
 const Disk::File* Disk::find(std::string_view file) const {
     const Inode inode = named(file);
-    return inode == 0 ? nullptr : &inodes_.at(inode);
+    if (inode == 0) return nullptr;
+    return inode == recent_.first ? recent_.second : &inodes_.at(inode);
 }
 
 std::vector<std::byte> Disk::read(std::string_view file) const {
@@ -68,7 +76,11 @@ std::uint64_t Disk::durable_size(const File& file) {
 }
 
 Disk::Inode Disk::inode(std::string_view file) {
-    if (const Inode known = named(file)) return known;
+    const Inode known = named(file);
+    return known != 0 ? known : create(file);
+}
+
+[[gnu::noinline]] Disk::Inode Disk::create(std::string_view file) {
     const Inode made = next_inode_++;
     names_[std::string(file)] = made;
     inodes_[made].name_hash = hash_of(file);
@@ -78,9 +90,9 @@ Disk::Inode Disk::inode(std::string_view file) {
 
 bool Disk::append(std::string_view file, std::span<const std::byte> bytes) {
     if (full_ > 0) return false;
-    File& to = inodes_.at(inode(file));
+    File& to = file_of(inode(file));
     if (!bytes.empty()) {
-        to.pending.push_back({to.bytes.size(), {}});
+        to.pending.emplace_back().before = to.bytes.size();
         to.bytes.insert(to.bytes.end(), bytes.begin(), bytes.end());
     }
     if (world_.disks_traced()) done_with(DiskOperation::Append);
@@ -89,12 +101,12 @@ bool Disk::append(std::string_view file, std::span<const std::byte> bytes) {
 
 void Disk::install(std::string_view file, std::span<const std::byte> bytes) {
     LOCKSTEP_ASSERT(!exists(file), "installation of {}, which exists", file);
-    inodes_.at(inode(file)).bytes.assign(bytes.begin(), bytes.end());
+    file_of(inode(file)).bytes.assign(bytes.begin(), bytes.end());
 }
 
 void Disk::truncate(std::string_view file, std::uint64_t size) {
     LOCKSTEP_ASSERT(exists(file), "truncation of {}, which does not exist", file);
-    File& cut = inodes_.at(inode(file));
+    File& cut = file_of(inode(file));
     const std::uint64_t before = cut.bytes.size();
     LOCKSTEP_ASSERT(size <= before, "truncation of {} from {} to {}", file, before, size);
     if (size < before) {
@@ -125,7 +137,7 @@ void Disk::remove(std::string_view file) {
 // Syncs.
 
 Disk::Syncs& Disk::syncs_of(Inode file) {
-    return file == directory ? directory_ : inodes_.at(file).syncs;
+    return file == directory ? directory_ : file_of(file).syncs;
 }
 
 void Disk::sync(std::string_view file, Done done) {
@@ -149,7 +161,7 @@ void Disk::begin_sync(Inode file) {
     if (file == directory) {
         syncs.covers = first_change_ + changes_.size();
     } else {
-        const File& synced = inodes_.at(file);
+        const File& synced = file_of(file);
         syncs.covers = synced.next_write();
         name = synced.name_hash;
         if (model_.per_kib.ns > 0)
@@ -193,7 +205,7 @@ void Disk::unstall() {
         Syncs& syncs = syncs_of(file);
         syncs.due = false;
         syncs.ends = world_.now();
-        const std::uint64_t order = file == directory ? 0 : inodes_.at(file).name_hash;
+        const std::uint64_t order = file == directory ? 0 : file_of(file).name_hash;
         world_.schedule_io(owner_, Duration{}, order, [this, file] { due(file); });
     }
 }
@@ -235,15 +247,17 @@ void Disk::make_durable(Inode file, std::uint64_t covers) {
         commit_changes(covers);
         return;
     }
-    File& synced = inodes_.at(file);
+    File& synced = file_of(file);
     if (synced.forsaken) return;
-    while (synced.first_pending < covers) {
-        LOCKSTEP_ASSERT(!synced.pending.empty(),
+    if (synced.first_pending < covers) {
+        LOCKSTEP_ASSERT(covers <= synced.next_write(),
                         "inode {}: a sync covers {} writes, but there were only {}", file, covers,
-                        synced.first_pending);
-        synced.pending.pop_front();
-        ++synced.first_pending;
+                        synced.next_write());
+        const auto count = static_cast<std::ptrdiff_t>(covers - synced.first_pending);
+        synced.pending.erase(synced.pending.begin(), synced.pending.begin() + count);
+        synced.first_pending = covers;
     }
+    if (changes_.empty()) return;
     for (std::size_t i = 0; i < changes_.size(); ++i) {
         if (changes_[i].what != Change::What::Create || changes_[i].file != file) continue;
         commit_changes(first_change_ + i + 1);
@@ -263,6 +277,7 @@ void Disk::commit_changes(std::uint64_t covers) {
 
 /// Deletes files that have no name and cannot get their name back through a power loss.
 void Disk::drop_unreachable() {
+    recent_ = {};
     std::erase_if(inodes_, [this](const auto& item) {
         const auto& [number, file] = item;
         if (file.syncs.in_flight) return false;

@@ -146,7 +146,7 @@ private:
     };
     struct File {
         std::vector<std::byte> bytes;
-        std::deque<Write> pending;        ///< writes that are not durable yet
+        std::vector<Write> pending;       ///< writes that are not durable yet
         std::uint64_t first_pending = 0;  ///< number of the first pending write
         std::uint64_t name_hash = 0;      ///< hash of its first name, for random draws
         bool forsaken = false;  ///< a sync failed: nothing more becomes durable in this life
@@ -167,6 +167,8 @@ private:
     Inode named(std::string_view file) const;
     const File* find(std::string_view file) const;
     Inode inode(std::string_view file);  ///< creates the file if needed
+    Inode create(std::string_view file);
+    File& file_of(Inode number);
     Syncs& syncs_of(Inode file);
     void begin_sync(Inode file);
     void due(Inode file);
@@ -204,6 +206,7 @@ private:
     std::vector<Watch> watches_;  ///< see watch_syncs
     Names names_;
     std::map<Inode, File> inodes_;
+    std::pair<Inode, File*> recent_;  ///< the last result of file_of; zero if there is none
     Inode next_inode_ = 1;
     std::deque<Change> changes_;      ///< not durable yet
     std::uint64_t first_change_ = 0;  ///< number of the first entry in `changes_`

@@ -59,6 +59,8 @@ public:
     template <class T>
     static Payload make(T&& value);
     template <class T>
+    void assign(T&& value);  ///< `value` must not be a part of this payload
+    template <class T>
     T& get();  ///< asserts that the payload holds a T
     template <class T>
     const T& get() const;
@@ -168,12 +170,18 @@ inline constexpr PayloadOps Payload::ops_of = {
 
 template <class T>
 Payload Payload::make(T&& value) {
-    using Value = std::remove_cvref_t<T>;
     Payload made;
-    made.kind_ = Store<Value>::kind_of(value);
-    Store<Value>::make(made.storage_, std::forward<T>(value));
-    made.ops_ = &ops_of<Value>;
+    made.assign(std::forward<T>(value));
     return made;
+}
+
+template <class T>
+void Payload::assign(T&& value) {
+    using Value = std::remove_cvref_t<T>;
+    reset();
+    kind_ = Store<Value>::kind_of(value);
+    Store<Value>::make(storage_, std::forward<T>(value));
+    ops_ = &ops_of<Value>;
 }
 
 template <class T>

@@ -2,6 +2,7 @@
 
 #include "sim/types.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -31,7 +32,7 @@ struct QueueEntry {
     StepKind kind{};
     std::uint32_t slot = 0;
 
-    bool before(const QueueEntry& o) const {
+    [[gnu::always_inline]] bool before(const QueueEntry& o) const {
         if (time != o.time) return time < o.time;
         if (tie != o.tie) return tie < o.tie;
         return sequence < o.sequence;
@@ -43,38 +44,36 @@ static_assert(sizeof(QueueEntry) == 32);
 /// pushes from 1, so no two entries are equal. Entries are never removed early. An owner remembers
 /// the sequence number of its entry and ignores all others.
 ///
-/// The queue may keep its first entry outside the heap. Most fibers are woken at the current
-/// instant, so their entries never enter the heap, which saves time.
+/// Most steps are messages, disk operations and woken fibers. They are few at a time and come soon,
+/// while the many timers come late. So a short sorted list keeps them out of the heap.
 class EventQueue {
 public:
-    bool empty() const { return !has_first_ && heap_.empty(); }
-    std::size_t size() const { return heap_.size() + (has_first_ ? 1 : 0); }
+    bool empty() const { return size() == 0; }
+    std::size_t size() const { return heap_.size() + listed_; }
     /// Returns the sequence number of the new entry.
-    std::uint64_t push(SimTime time, std::uint64_t tie, StepKind kind, std::uint32_t slot) {
-        const QueueEntry entry{time, tie, ++sequence_, kind, slot};
-        if (has_first_) {
-            if (entry.before(first_)) {
-                rise(first_);
-                first_ = entry;
-            } else {
-                rise(entry);
-            }
-        } else if (heap_.empty() || entry.before(heap_.front())) {
-            first_ = entry;
-            has_first_ = true;
+    [[gnu::always_inline]] std::uint64_t push(SimTime time, std::uint64_t tie, StepKind kind,
+                                              std::uint32_t slot) {
+        const std::uint64_t sequence = ++sequence_;
+        const bool soon =
+            kind == StepKind::Message || kind == StepKind::Io || kind == StepKind::Fiber;
+        if (soon && listed_ < list_.size()) {
+            QueueEntry* at = list_.data() + listed_++;
+            for (; at != list_.data() && at[-1].time < time; --at) *at = at[-1];
+            for (; at != list_.data() && at[-1].time == time && at[-1].tie <= tie; --at)
+                *at = at[-1];
+            *at = {time, tie, sequence, kind, slot};
         } else {
-            rise(entry);
+            rise({time, tie, sequence, kind, slot});
         }
-        return sequence_;
+        return sequence;
     }
 
     /// Removes the first entry and stores it in `taken`. Returns false if the queue is empty or if
     /// the entry's time is after `end`.
-    bool take(SimTime end, QueueEntry& taken) {
-        if (has_first_) {
-            if (first_.time > end) return false;
-            taken = first_;
-            has_first_ = false;
+    [[gnu::always_inline]] bool take(SimTime end, QueueEntry& taken) {
+        if (listed_ > 0 && (heap_.empty() || list_[listed_ - 1].before(heap_.front()))) {
+            if (list_[listed_ - 1].time > end) return false;
+            taken = list_[--listed_];
             return true;
         }
         if (heap_.empty() || heap_.front().time > end) return false;
@@ -86,7 +85,7 @@ public:
     }
 
 private:
-    void rise(const QueueEntry& entry) {
+    [[gnu::noinline]] void rise(const QueueEntry& entry) {
         heap_.push_back(entry);
         QueueEntry* const heap = heap_.data();
         std::size_t at = heap_.size() - 1;
@@ -123,8 +122,8 @@ private:
         *at = entry;
     }
 
-    QueueEntry first_;
-    bool has_first_ = false;
+    std::array<QueueEntry, 16> list_;  ///< the first `listed_` are valid; the earliest comes last
+    std::size_t listed_ = 0;
     std::vector<QueueEntry> heap_;
     std::uint64_t sequence_ = 0;
 };

@@ -170,7 +170,7 @@ void Network::send_datagram(Link& link, std::uint32_t slot, std::uint64_t luck) 
 
 /// Returns how long retransmissions delay a message. If they would take longer than the
 /// connection's timeout, nothing gets through any more.
-Duration Network::retransmissions(Link& link, std::uint64_t luck) {
+[[gnu::noinline]] Duration Network::retransmissions(Link& link, std::uint64_t luck) {
     Duration takes;
     Duration again = first_retransmission;
     Prng retries(spread(luck));
@@ -232,7 +232,7 @@ Duration Network::retransmissions(Link& link, std::uint64_t luck) {
     add(link, worse, -1);
 }
 
-void Network::send(ProcessId from, ProcessId to, Payload&& payload) {
+void Network::send_draft(ProcessId from, ProcessId to) {
     ++sent_;
     const std::size_t place = index(from, to);
     Link& on = links_[place];
@@ -246,7 +246,6 @@ void Network::send(ProcessId from, ProcessId to, Payload&& payload) {
     message.envelope.from = from;
     message.envelope.to = to;
     message.envelope.sent = now;
-    message.envelope.payload = std::move(payload);
     if (recode_) recode(message.envelope.payload);
     message.link = static_cast<std::uint32_t>(place);
     message.ordered = on.model.mode == LinkMode::Ordered;

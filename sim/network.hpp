@@ -210,7 +210,9 @@ private:
 
     // For the world.
     void add_process();
-    void send(ProcessId from, ProcessId to, Payload&& payload);
+    /// The payload of the next message. Fill it, and call send_draft at once.
+    Payload& draft() { return messages_[messages_.next()].envelope.payload; }
+    void send_draft(ProcessId from, ProcessId to);
     void arrive(const QueueEntry& entry);
     void meet_cut(QueueEntry entry, std::uint32_t detail);
     void timeout(const QueueEntry& entry);
@@ -241,7 +243,7 @@ private:
 
     const Link& link(ProcessId from, ProcessId to) const { return links_[index(from, to)]; }
     Link& link(ProcessId from, ProcessId to) { return links_[index(from, to)]; }
-    std::size_t index(ProcessId from, ProcessId to) const {
+    [[gnu::always_inline]] std::size_t index(ProcessId from, ProcessId to) const {
         LOCKSTEP_ASSERT(from && to && from.value <= count_ && to.value <= count_,
                         "link from {} to {}, but there are {} processes", from.value, to.value,
                         count_);

@@ -103,20 +103,30 @@ SimTime Process::true_now() const {
 
 void Process::send(ProcessId to, Payload&& payload) {
     if (dying_) return;
+    draft() = std::move(payload);
+    send_draft(to);
+}
+
+Payload& Process::draft() {
+    return world_.network_.draft();
+}
+
+void Process::send_draft(ProcessId to) {
     LOCKSTEP_ASSERT(alive_, "process {} sends a message, but is down", name_);
-    world_.network_.send(id_, to, std::move(payload));
+    world_.network_.send_draft(id_, to);
 }
 
 void Process::set_timer(TimerId timer, LocalTime at) {
     if (dying_) return;
-    if (alarms_.size() <= timer) add_alarms(timer);
+    if (alarms_.size() <= timer) return set_new_timer(timer, at);
     alarms_[timer].waiting = LocalTime::never();
     arm(alarms_[timer].timer, at, StepKind::Timer, timer);
 }
 
-[[gnu::noinline]] void Process::add_alarms(TimerId timer) {
+[[gnu::noinline]] void Process::set_new_timer(TimerId timer, LocalTime at) {
     LOCKSTEP_ASSERT(timer <= max_number, "timer={}", timer);
     alarms_.resize(timer + 1);
+    set_timer(timer, at);
 }
 
 void Process::cancel_timer(TimerId timer) {

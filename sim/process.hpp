@@ -92,6 +92,13 @@ public:
     Prng& prng() { return prng_; }  ///< seeded by seed, process and life
 
     void send(ProcessId to, Payload&& payload);
+    /// The same as `send` with Payload::make(value), but moves the value only once.
+    template <class T>
+    void send_value(ProcessId to, T&& value) {
+        if (dying_) return;
+        draft().assign(std::forward<T>(value));
+        send_draft(to);
+    }
     /// Sets or moves the timer. Moving it to a later time needs no heap operation. Number timers
     /// from 0 without gaps, below 65'536.
     void set_timer(TimerId timer, LocalTime at);
@@ -148,6 +155,9 @@ private:
         LocalTime waiting = LocalTime::never();
     };
 
+    Payload& draft();
+    void send_draft(ProcessId to);
+
     // Lives.
     void boot(SimTime at);
     void begin(std::unique_ptr<Program> program);
@@ -201,7 +211,7 @@ private:
     }
     std::optional<LocalTime> take_due(ClockTimer& timer, const QueueEntry& entry);
     void clock_changed();
-    void add_alarms(TimerId timer);
+    void set_new_timer(TimerId timer, LocalTime at);
 
     // Fibers (process_fibers.cpp).
     Strand& current();

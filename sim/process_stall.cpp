@@ -72,7 +72,7 @@ void Process::do_or_wait(const Item& item) {
     put_off(item);
 }
 
-void Process::put_off(const Item& item) {
+[[gnu::noinline]] void Process::put_off(const Item& item) {
     backlog_.push_back(item);
 }
 

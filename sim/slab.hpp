@@ -18,23 +18,30 @@ public:
         if (free_count_ == 0) grow();
         return free_[--free_count_];
     }
+    /// The slot that `take` will return next.
+    std::uint32_t next() {
+        if (free_count_ == 0) grow();
+        return free_[free_count_ - 1];
+    }
     void give_back(std::uint32_t slot) { free_[free_count_++] = slot; }
 
-    T& operator[](std::uint32_t slot) { return (*chunks_[slot / chunk])[slot % chunk]; }
-    const T& operator[](std::uint32_t slot) const { return (*chunks_[slot / chunk])[slot % chunk]; }
-    std::size_t in_use() const { return chunks_.size() * chunk - free_count_; }
+    T& operator[](std::uint32_t slot) { return *objects_[slot]; }
+    const T& operator[](std::uint32_t slot) const { return *objects_[slot]; }
+    std::size_t in_use() const { return objects_.size() - free_count_; }
 
 private:
     static constexpr std::uint32_t chunk = 64;
 
-    void grow() {
+    [[gnu::noinline]] void grow() {
         const auto first = static_cast<std::uint32_t>(chunks_.size()) * chunk;
         chunks_.push_back(std::make_unique<std::array<T, chunk>>());
+        for (T& object : *chunks_.back()) objects_.push_back(&object);
         free_.resize(chunks_.size() * chunk);  // give_back needs room for every slot
         for (std::uint32_t i = chunk; i > 0; --i) give_back(first + i - 1);
     }
 
     std::vector<std::unique_ptr<std::array<T, chunk>>> chunks_;
+    std::vector<T*> objects_;  ///< by slot
     /// Stack of free slots; only the first free_count_ are valid.
     std::vector<std::uint32_t> free_;
     std::size_t free_count_ = 0;

@@ -107,7 +107,7 @@ RunEnd World::run_until(SimTime end) {
     return RunEnd::ReachedEnd;
 }
 
-void World::keep_checkpoint() {
+[[gnu::noinline]] void World::keep_checkpoint() {
     if (steps_ % checkpoint_every == 0) checkpoints_.push_back(digest_);
 }
 
@@ -129,7 +129,10 @@ void World::schedule_io(ProcessId p, Duration takes, std::uint64_t order,
     const Process& owner = process(p);
     if (!owner.up()) return;
     const std::uint32_t slot = ios_.take();
-    ios_[slot] = {p, owner.life_, std::move(done)};
+    Io& io = ios_[slot];
+    io.process = p;
+    io.life = owner.life_;
+    io.done.swap(done);
     push(now_ + takes, StepKind::Io, slot, p.value, order);
 }
 
@@ -240,7 +243,7 @@ void World::reseed_from(SimTime when, std::uint64_t salt) {
     apply_reseeds(now_);
 }
 
-void World::apply_reseeds(SimTime until) {
+[[gnu::noinline]] void World::apply_reseeds(SimTime until) {
     while (!reseeds_.empty() && reseeds_.front().when <= until) {
         luck_seed_ = hash_words(luck_seed_, purpose("reseed"), reseeds_.front().salt);
         reseeds_.erase(reseeds_.begin());

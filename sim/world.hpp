@@ -130,8 +130,8 @@ public:
 
     /// Returns a random number: a hash of the seed, the purpose and the words. After `reseed_from`,
     /// the same arguments give other numbers.
-    std::uint64_t luck(std::uint64_t purpose, std::uint64_t a, std::uint64_t b,
-                       std::uint64_t c) const {
+    [[gnu::always_inline]] std::uint64_t luck(std::uint64_t purpose, std::uint64_t a,
+                                              std::uint64_t b, std::uint64_t c) const {
         const std::uint64_t place = lockstep::fold(luck_seed_ ^ purpose, a);
         return lockstep::fold(place, b + c * 0x9fb21c651e98df25ULL);
     }
@@ -189,7 +189,8 @@ private:
     void step(const QueueEntry& entry);
     /// Call this at the beginning of each step, but not for obsolete entries. Advances time and
     /// adds the step to the digest.
-    void begin_step(const QueueEntry& entry, ProcessId process, std::uint32_t detail) {
+    [[gnu::always_inline]] void begin_step(const QueueEntry& entry, ProcessId process,
+                                           std::uint32_t detail) {
         if (entry.time != now_) advance(entry.time);
         ++steps_;
         const std::uint64_t what = (std::uint64_t{detail} << 32) |
@@ -201,7 +202,7 @@ private:
     void keep_checkpoint();
     void failed(const Process& process);
     void tell_broken_promise(Process& process);
-    void advance(SimTime to) {
+    [[gnu::always_inline]] void advance(SimTime to) {
         LOCKSTEP_ASSERT(to > now_, "time goes from {} to {}", now_.ns, to.ns);
         now_ = to;
         steps_before_ = steps_;
@@ -209,14 +210,15 @@ private:
     }
     void apply_reseeds(SimTime until);
     /// Returns a random key that decides the order of entries at the same instant.
-    std::uint64_t tie(SimTime t, StepKind kind, std::uint64_t source, std::uint64_t ordinal) const {
+    [[gnu::always_inline]] std::uint64_t tie(SimTime t, StepKind kind, std::uint64_t source,
+                                             std::uint64_t ordinal) const {
         const std::uint64_t place =
             source ^ (static_cast<std::uint64_t>(kind) << 56) ^ (ordinal * 0xff51afd7ed558ccdULL);
         return lockstep::fold(luck_seed_ + static_cast<std::uint64_t>(t.ns) * 0x9fb21c651e98df25ULL,
                               place);
     }
-    std::uint64_t push(SimTime t, StepKind kind, std::uint32_t slot, std::uint64_t source,
-                       std::uint64_t ordinal) {
+    [[gnu::always_inline]] std::uint64_t push(SimTime t, StepKind kind, std::uint32_t slot,
+                                              std::uint64_t source, std::uint64_t ordinal) {
         return queue_.push(t, tie(t, kind, source, ordinal), kind, slot);
     }
     void require_main_stack(const char* what) const;

@@ -30,10 +30,11 @@ TEST_CASE("sim: the queue agrees with sorting under interleaved pushes and pops"
     EventQueue queue;
     std::vector<std::tuple<std::int64_t, std::uint64_t, std::uint64_t>> expected;
     for (int round = 0; round < 20'000; ++round) {
-        if (expected.empty() || draw.below(5) < 3) {
+        if (expected.empty() || draw.below(6) < (round < 10'000 ? 3U : 4U)) {
             const auto time = static_cast<std::int64_t>(draw.below(50));
             const std::uint64_t tie = draw.below(3);
-            const std::uint64_t sequence = queue.push({time}, tie, StepKind::Message, 0);
+            const StepKind kind = draw.below(4) == 0 ? StepKind::Timer : StepKind::Message;
+            const std::uint64_t sequence = queue.push({time}, tie, kind, 0);
             expected.emplace_back(time, tie, sequence);
             continue;
         }
