@@ -62,6 +62,7 @@ public:
     void end(const events::SessionEnded& e) { open_.erase(e.session); }
 
     const Session* find(SessionId id) const { return open_.find(id); }
+    std::size_t size() const { return open_.size(); }
     bool open(SessionId id) const { return open_.contains(id); }
     /// True if the session was opened and has ended, judged by its number alone. Session numbers
     /// rise, because each is the index of the log entry that opened the session.

@@ -27,7 +27,7 @@ std::uint64_t rounds_for_sessions(const Context& context, std::uint64_t clients)
 
 }  // namespace
 
-Effort::Effort(Context& context) : context_(context) {
+Effort::Effort(Context& context) : context_(context), longest_log_(context.setup.snapshot_every) {
     for (const Setup::Process& process : context.setup.roster) {
         if (process.kind == sim::ProcessKind::Server) ++servers_;
         if (process.kind == sim::ProcessKind::Client) ++clients_;
@@ -77,8 +77,7 @@ void Effort::log_was_short(const Stamp& stamp, const Server& server) {
             return fmt::format(
                 "the log of server {} has had more than {} entries since {}, and no snapshot has "
                 "replaced them by {}",
-                context_.name(stamp.process), context_.setup.snapshot_every, say(server.long_since),
-                say(due));
+                context_.name(stamp.process), longest_log_, say(server.long_since), say(due));
         });
 }
 
@@ -109,10 +108,21 @@ void Effort::on(const Stamp& stamp, const events::Recovered& e) {
     known_[stamp.process].base = e.base_index;
 }
 
+/// With a large table, a server may wait for one entry for each session and lock.
+void Effort::on(const Stamp& stamp, const events::SessionOpened&) {
+    idle_ = false;
+    constexpr std::uint64_t large_table = 4'096;
+    const std::uint64_t table = context_.sessions.size() + context_.setup.locks.size();
+    if (longest_log_ == 0 || table <= std::max(large_table, longest_log_)) return;
+    longest_log_ = table;
+    // The server decides after it has applied all entries of this step.
+    sim::SimTime& long_since = known_[stamp.process].long_since;
+    if (long_since == stamp.at) long_since = sim::SimTime::never();
+}
+
 void Effort::on(const Stamp& stamp, const events::Applied& e) {
     Server& server = known_[stamp.process];
-    const std::uint64_t every = context_.setup.snapshot_every;
-    if (every > 0 && e.index.value > server.base.value + every + 1)
+    if (longest_log_ > 0 && e.index.value > server.base.value + longest_log_ + 1)
         server.long_since = std::min(server.long_since, stamp.at);
 
     if (stamp.process != context_.leadership.leader() || e.term != context_.leadership.term())

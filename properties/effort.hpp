@@ -33,7 +33,7 @@ public:
 
     void on(const Stamp&, const events::BecameLeader&);
     // Each of these events shows that the leader's last entry was useful.
-    void on(const Stamp&, const events::SessionOpened&) { idle_ = false; }
+    void on(const Stamp&, const events::SessionOpened&);
     void on(const Stamp&, const events::SessionEnded&) { idle_ = false; }
     void on(const Stamp&, const events::HoldEnded&) { idle_ = false; }
     void on(const Stamp&, const events::DelayEnded&) { idle_ = false; }
@@ -77,6 +77,7 @@ private:
     Context& context_;
     std::size_t servers_ = 0;
     std::size_t clients_ = 0;
+    std::uint64_t longest_log_;  ///< entries after which a snapshot is due; zero if unknown
     NodeMap<sim::ProcessId, Server> known_;
     FlatMap<std::pair<sim::ProcessId, std::uint64_t>, Attempts> attempts_;
     /// The first entry of the leader's term, which the leader writes for itself.

@@ -14,12 +14,10 @@ template <class Id, class Value>
 class NodeMap {
 public:
     /// Returns the value of the id. Creates a default value if there was none.
-    Value& operator[](Id id) {
+    [[gnu::always_inline]] Value& operator[](Id id) {
         if (id.value < dense_.size()) [[likely]]
             return dense_[id.value];
-        if (id.value >= dense_limit) return sparse_[id];
-        dense_.resize(id.value + 1);
-        return dense_[id.value];
+        return beyond(id);
     }
 
     /// Calls f(value) for each value, in the order of ids. This may include default values of ids
@@ -39,6 +37,12 @@ public:
     }
 
 private:
+    [[gnu::noinline]] Value& beyond(Id id) {
+        if (id.value >= dense_limit) return sparse_[id];
+        dense_.resize(id.value + 1);
+        return dense_[id.value];
+    }
+
     static constexpr typename Id::rep dense_limit = 4096;
     std::vector<Value> dense_;
     FlatMap<Id, Value> sparse_;

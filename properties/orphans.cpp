@@ -68,7 +68,8 @@ void Orphans::kept_in_queue(const Stamp& stamp, LockId lock, const Request& requ
 }
 
 bool Orphans::cancelled(const Request& request) const {
-    return std::find(cancelled_.begin(), cancelled_.end(), request) != cancelled_.end();
+    const auto end = cancelled_.begin() + std::min<std::size_t>(cancelled_count_, cancelled_kept);
+    return std::find(cancelled_.begin(), end, request) != end;
 }
 
 void Orphans::on(const Stamp& stamp, const events::Cancelled& e) {

@@ -2,6 +2,9 @@
 
 #include "core/wire/fields.hpp"
 
+#include <array>
+#include <type_traits>
+
 namespace lockstep::lock {
 namespace {
 
@@ -79,6 +82,18 @@ void print(const auto& m, std::string& text) {
     fields(m, wire::FieldPrinter(text));
 }
 
+template <class Kind>
+[[gnu::flatten]] bool decode_as(std::span<const std::byte> bytes, Command& command) {
+    Reader in(bytes);
+    read(in, command.emplace<Kind>());
+    return in.done();
+}
+template <class... Kinds>
+constexpr auto decoders_of(std::type_identity<std::variant<Kinds...>>) {
+    return std::array{&decode_as<Kinds>...};
+}
+constexpr auto decoders = decoders_of(std::type_identity<Command>());
+
 struct Name {
     std::string_view operator()(const Open&) const { return "open"; }
     std::string_view operator()(const Close&) const { return "close"; }
@@ -122,19 +137,21 @@ std::optional<Configure> decode_settings(std::span<const std::byte> bytes) {
 }
 
 Blob encode(const Command& command) {
-    Writer out;
-    out.u8(static_cast<std::uint8_t>(command.index()));
-    std::visit([&](const auto& m) { write(m, out); }, command);
-    return Blob::copy_of(out.bytes());
+    Writer scratch;
+    return encode(command, scratch);
+}
+
+Blob encode(const Command& command, Writer& scratch) {
+    scratch.clear();
+    scratch.u8(static_cast<std::uint8_t>(command.index()));
+    std::visit([&](const auto& m) { write(m, scratch); }, command);
+    return Blob::copy_of(scratch.bytes());
 }
 
 bool decode(std::span<const std::byte> bytes, Command& command) {
-    Reader in(bytes);
-    const std::size_t index = in.u8();
-    if (index >= std::variant_size_v<Command>) return false;
-    wire::emplace_alternative(index, command);
-    std::visit([&](auto& m) { read(in, m); }, command);
-    return in.done();
+    if (bytes.empty()) return false;
+    const auto kind = static_cast<std::size_t>(bytes.front());
+    return kind < decoders.size() && decoders[kind](bytes.subspan(1), command);
 }
 
 std::string to_string(const Command& command) {

@@ -99,6 +99,8 @@ using Command = std::variant<Open, Close, Acquire, Cancel, Release, Expire, EndH
 /// Call it once for each entry, when the entry is proposed. The log, the messages and the disk
 /// share the bytes.
 Blob encode(const Command& command);
+/// The same, but reuses the memory of `scratch`.
+Blob encode(const Command& command, Writer& scratch);
 
 /// Accepts any bytes. Returns false if they are not a command.
 bool decode(std::span<const std::byte> bytes, Command& command);

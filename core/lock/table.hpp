@@ -134,6 +134,8 @@ public:
     Duration ttl_of(SessionId session) const;
     Duration hold_max_of(SessionId session) const;
     std::size_t session_count() const { return sessions_.size(); }
+    /// The number of sessions, and of locks that are held or delayed.
+    std::size_t size() const { return sessions_.size() + locks_.size(); }
     /// Appends the grants that the session holds, in the order of the locks. Appends nothing if the
     /// session is over.
     void grants(SessionId session, std::vector<wire::HeldGrant>& out) const;
@@ -234,7 +236,7 @@ private:
     void acquire_new(const Acquire& c, Session& session, Outcome& out);
     void release_new(const Release& c, Session& session, Outcome& out);
     void cancel_kept(const Cancel& c, Session& session, const Kept& kept, Outcome& out);
-    void grant(LockId id, SessionId holder, RequestSeq seq, Outcome& out);
+    void grant(LockId id, SessionId holder, Session& session, RequestSeq seq, Outcome& out);
     void enqueue(LockId id, SessionId waiter, RequestSeq seq, Outcome& out);
     void leave_queue(LockId id, Session& session);
     void pass_on(LockId id, Outcome& out);

@@ -13,7 +13,8 @@ using events::Operation;
 using events::RefusalReason;
 
 /// Returns the session if it is live. Otherwise answers SessionOver and returns nullptr.
-Table::Session* Table::session_asked(SessionId id, RequestSeq seq, RequestSeq mark, Outcome& out) {
+[[gnu::flatten]] Table::Session* Table::session_asked(SessionId id, RequestSeq seq, RequestSeq mark,
+                                                      Outcome& out) {
     out.answer.session = id;
     out.answer.seq = seq;
     Session* session = sessions_.find(id);
@@ -85,7 +86,8 @@ void Table::answer_kept(const Kept& kept, Outcome& out) {
     out.answer.other_seq = kept.other_seq;
 }
 
-void Table::set_kept(SessionId id, Session& session, RequestSeq seq, const Kept& kept) {
+[[gnu::flatten]] void Table::set_kept(SessionId id, Session& session, RequestSeq seq,
+                                      const Kept& kept) {
     if (seq < session.mark) return;
     if (const Kept* before = session.kept.find(seq)) sum_ -= hash_of(id, seq, *before);
     session.kept[seq] = kept;
@@ -110,7 +112,7 @@ void Table::acquire_new(const Acquire& c, Session& session, Outcome& out) {
     } else if (session.grants.size() + session.waits.size() >= limits_.locks_per_session) {
         beyond(events::Limit::LocksPerSession);
     } else if (lock == nullptr) {
-        grant(c.lock, c.session, c.seq, out);
+        grant(c.lock, c.session, session, c.seq, out);
     } else if (c.try_only) {
         refuse(AnswerStatus::Held, RefusalReason::Held);
     } else if (lock->queue.size() >= limits_.waiters) {
@@ -170,8 +172,7 @@ void Table::cancel_kept(const Cancel& c, Session& session, const Kept& kept, Out
 }
 
 /// Grants the lock to the session. Nobody may hold the lock or wait for it ahead of this session.
-void Table::grant(LockId id, SessionId holder, RequestSeq seq, Outcome& out) {
-    Session& session = *sessions_.find(holder);
+void Table::grant(LockId id, SessionId holder, Session& session, RequestSeq seq, Outcome& out) {
     const FencingToken token(applied_.value);
     Lock& lock = locks_[id];
     LOCKSTEP_ASSERT(!lock.holder && lock.delay.ns == 0 && lock.token < token,
@@ -231,8 +232,9 @@ void Table::serve(LockId id, Lock& lock, Outcome& out) {
     const Waiter next = lock.queue.front();
     sum_ -= hash_of(id, next);
     lock.queue.pop_front();
-    sessions_.find(next.session)->waits.erase(id);
-    grant(id, next.session, next.seq, out);
+    Session& session = *sessions_.find(next.session);
+    session.waits.erase(id);
+    grant(id, next.session, session, next.seq, out);
     out.notices.push_back({next.session, {id, next.seq, lock.token}});
 }
 

@@ -10,7 +10,8 @@ namespace lockstep::raft {
 /// Accepts the sender as the leader of `leaders_term`, which must not be earlier than this
 /// replica's term. Returns false if the term has another leader. Only a new round shows that the
 /// leader is alive: a copy of an old message may come seconds late, when the leader is gone.
-bool Replica::accept_leader(NodeId from, Term leaders_term, std::uint64_t round, Step& s) {
+[[gnu::always_inline]] inline bool Replica::accept_leader(NodeId from, Term leaders_term,
+                                                          std::uint64_t round, Step& s) {
     LOCKSTEP_ASSERT(leaders_term >= term(), "theirs={} ours={}", leaders_term.value, term().value);
     auto* follower = std::get_if<Follower>(&role_);
     const bool follows = leaders_term == term() && follower != nullptr && follower->leader;
@@ -39,16 +40,17 @@ void Replica::handle(NodeId from, AppendRequest& request, Step& s) {
         if (prev > commit_) reply_conflict(from, request, s);
         return;
     }
-    if (!reconcile(request.entries, s)) return;
+    const std::size_t count = request.entries.size();
+    if (!reconcile(std::move(request.entries), s)) return;
 
     // The request says nothing about entries after `last`. They may come from another leader.
-    const LogIndex last(prev.value + request.entries.size());
+    const LogIndex last(prev.value + count);
     const LogIndex committed = std::min(request.commit, last);
     if (committed > commit_) advance_commit(committed, false, s);
 
     // Answer a heartbeat at once, even if the disk is behind: the answer confirms that the leader
     // still leads.
-    const bool heartbeat = request.entries.empty();
+    const bool heartbeat = count == 0;
     const LogIndex index = heartbeat ? std::min(last, disk_.durable_index()) : last;
     send_when_durable(from, AppendReply{term(), index, Term(), request.round, true},
                       disk_.needed_for(index), s);
@@ -57,7 +59,7 @@ void Replica::handle(NodeId from, AppendRequest& request, Step& s) {
 /// Puts the entries into the log. They follow an entry that agrees with the leader's log. Existing
 /// entries are removed only if there is a conflict: an old request that comes late must not remove
 /// the entries of a newer one. Returns false if the entries contradict committed ones.
-bool Replica::reconcile(std::span<Entry> entries, Step& s) {
+[[gnu::always_inline]] inline bool Replica::reconcile(std::vector<Entry>&& entries, Step& s) {
     std::size_t i = 0;
     while (i < entries.size() &&
            (entries[i].index <= log_.base_index() || log_.has(entries[i].index, entries[i].term)))
@@ -73,7 +75,8 @@ bool Replica::reconcile(std::span<Entry> entries, Step& s) {
         disk_.cut(from.prev());
         s.out.events.emplace_back(events::Truncated{from});
     }
-    for (; i < entries.size(); ++i) append(std::move(entries[i]), s);
+    entries.erase(entries.begin(), entries.begin() + static_cast<std::ptrdiff_t>(i));
+    append(std::move(entries), s);
     return true;
 }
 

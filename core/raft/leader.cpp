@@ -11,7 +11,8 @@ namespace lockstep::raft {
 /// Returns the peer if its answer belongs to this leader's term, and nullptr otherwise. Records
 /// that the peer is alive, but only if it answers this round for the first time: a copy of an old
 /// answer may come seconds late.
-Peer* Replica::answering_peer(NodeId from, Term reply_term, std::uint64_t round, Step& s) {
+[[gnu::always_inline]] inline Peer* Replica::answering_peer(NodeId from, Term reply_term,
+                                                            std::uint64_t round, Step& s) {
     if (reply_term > term()) {
         become_follower(reply_term, NodeId(), events::StepDownReason::HigherTerm, s);
         return nullptr;
@@ -47,7 +48,8 @@ void Replica::handle(NodeId from, const SnapshotReply& reply, Step& s) {
 
 /// The peer's log agrees with this one up to `index`, and is durable up to there. This stays true
 /// for the whole term, however old the reply is, unless its disk loses data.
-void Replica::agree(Leader& leader, Peer& peer, LogIndex index, Step& s) {
+[[gnu::always_inline]] inline void Replica::agree(Leader& leader, Peer& peer, LogIndex index,
+                                                  Step& s) {
     if (index > log_.last_index()) return;
     const LogIndex committed = commit_;
     const bool caught_up = peer.match() < commit_;
@@ -56,7 +58,7 @@ void Replica::agree(Leader& leader, Peer& peer, LogIndex index, Step& s) {
     if (moved) {
         peer.matched_in(leader.round);
         if (awaited) leader.advanced_at = s.now;
-        commit_by_quorum(leader, s);
+        if (index > commit_) commit_by_quorum(leader, s);
     }
     if (moved && caught_up && commit_ == committed) announce_commit(leader, peer, s);
     if (peer.mode() != Peer::Mode::Snapshot && peer.next() <= log_.last_index())
@@ -101,13 +103,13 @@ void Replica::send_append(const Leader& leader, const Peer& peer, LogIndex prev,
                           std::span<const Entry> entries, Step& s) {
     // Send entries before they are on this leader's own disk. The leader counts itself for a commit
     // only when they are (§10.2.1).
-    s.out.send.push_back(
-        Send{peer.id(), AppendRequest{term(),
-                                      prev,
-                                      prev >= log_.oldest_index() ? log_.term_at(prev) : Term(),
-                                      commit_,
-                                      leader.round,
-                                      {entries.begin(), entries.end()}}});
+    s.out.send.emplace_back(peer.id(),
+                            AppendRequest{term(),
+                                          prev,
+                                          prev >= log_.oldest_index() ? log_.term_at(prev) : Term(),
+                                          commit_,
+                                          leader.round,
+                                          {entries.begin(), entries.end()}});
 }
 
 bool Replica::answers(const Peer& peer, LocalTime now) const {
@@ -158,7 +160,7 @@ void Replica::start_round(Leader& leader, Step& s) {
     ++leader.round;
     leader.heartbeat_due = s.now + config_.heartbeat;
     for (Peer& peer : leader.peers) send_heartbeat(leader, peer, s);
-    count_round(leader, s);
+    if (leader.peers.empty()) count_round(leader, s);
 }
 
 void Replica::count_round(Leader& leader, Step& s) {

@@ -15,7 +15,7 @@ std::uint64_t prefix_hash(std::uint64_t before, const Entry& entry) {
 
 }  // namespace
 
-Log::Log(Stored& stored) : stored_(stored) {
+Log::Log(Stored& stored) : stored_(stored), last_(base_index().value + stored.entries.size()) {
     hashes_.reserve(stored.entries.size());
     std::uint64_t hash = stored.snapshot.prefix_hash;
     LogIndex index = stored.snapshot.index;
@@ -30,18 +30,18 @@ Log::Log(Stored& stored) : stored_(stored) {
     }
 }
 
-std::size_t Log::offset_of(LogIndex index) const {
+[[gnu::always_inline]] inline std::size_t Log::offset_of(LogIndex index) const {
     LOCKSTEP_ASSERT(index > base_index() && index <= last_index(), "index={} base={} last={}",
                     index.value, base_index().value, last_index().value);
     return static_cast<std::size_t>(index.value - base_index().value - 1);
 }
 
-Term Log::term_at(LogIndex index) const {
+[[gnu::flatten]] Term Log::term_at(LogIndex index) const {
     if (index < base_index()) return tail_.at(index.value - oldest_index().value).term;
     return index == base_index() ? stored_.snapshot.term : entry_at(index).term;
 }
 
-std::uint64_t Log::prefix_hash_at(LogIndex index) const {
+[[gnu::flatten]] std::uint64_t Log::prefix_hash_at(LogIndex index) const {
     return index == base_index() ? stored_.snapshot.prefix_hash : hashes_[offset_of(index)];
 }
 
@@ -76,6 +76,7 @@ void Log::append(Entry entry) {
                     "term={} last_term={} current={}", entry.term.value, last_term().value,
                     stored_.hard.term.value);
     hashes_.push_back(prefix_hash(prefix_hash_at(last_index()), entry));
+    last_ = entry.index;
     stored_.entries.push_back(std::move(entry));
 }
 
@@ -84,6 +85,7 @@ void Log::truncate(LogIndex from, LogIndex commit) {
     const std::size_t kept = offset_of(from);
     stored_.entries.resize(kept);
     hashes_.resize(kept);
+    last_ = from.prev();
 }
 
 void Log::compact(Snapshot snapshot) {
@@ -111,6 +113,7 @@ void Log::reset(Snapshot snapshot) {
     stored_.entries.clear();
     hashes_.clear();
     tail_.clear();
+    last_ = snapshot.index;
     stored_.snapshot = std::move(snapshot);
 }
 

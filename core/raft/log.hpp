@@ -22,8 +22,10 @@ public:
     /// term_at(), last_at_or_below() and entries_from() reach into the tail.
     LogIndex oldest_index() const { return tail_.empty() ? base_index() : tail_.front().index; }
     LogIndex first_index() const { return base_index().next(); }
-    LogIndex last_index() const { return LogIndex(base_index().value + stored_.entries.size()); }
-    Term last_term() const { return term_at(last_index()); }
+    LogIndex last_index() const { return last_; }
+    Term last_term() const {
+        return stored_.entries.empty() ? stored_.snapshot.term : stored_.entries.back().term;
+    }
     /// True if `index` is in [base, last].
     bool covers(LogIndex index) const { return index >= base_index() && index <= last_index(); }
     /// `index` must be covered.
@@ -58,6 +60,7 @@ private:
     std::size_t offset_of(LogIndex index) const;
 
     Stored& stored_;
+    LogIndex last_;  ///< the base plus the number of stored entries
     /// Entries up to the base, without a gap. The first may lack its command.
     std::vector<Entry> tail_;
     std::vector<std::uint64_t> hashes_;  ///< the prefix hash at each entry

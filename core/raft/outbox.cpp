@@ -41,7 +41,7 @@ void Outbox::hold(PersistId needed, Send send) {
         if (held.needed == needed && held.send.to == send.to &&
             supersede(held.send.message, send.message))
             return;
-    held_.push_back(Held{needed, std::move(send)});
+    held_.emplace_back(needed, std::move(send));
 }
 
 void Outbox::release(PersistId durable, std::vector<Send>& out) {

@@ -84,7 +84,10 @@ void Replica::finish(Step& s) {
     if (!persist_open_) return;
     persist_open_ = false;
     Persist& persist = s.out.persist.back();
-    if (!persist.rewrite) return;
+    if (persist.rewrite) fill_rewrite(persist);
+}
+
+[[gnu::noinline]] void Replica::fill_rewrite(Persist& persist) const {
     persist.has_hard = true;
     persist.hard = stored_.hard;
     persist.truncate_from = LogIndex();
@@ -110,7 +113,7 @@ void Replica::step(NodeId from, Message&& message, LocalTime now, Effects& effec
     finish(s);
 }
 
-void Replica::receive(NodeId from, Message& received, Step& s) {
+[[gnu::always_inline]] inline void Replica::receive(NodeId from, Message& received, Step& s) {
     if (from == config_.self || !place_of(from)) return;  // a message from another group
     std::visit(
         [&](auto& message) {
@@ -163,7 +166,7 @@ void Replica::compact(LogIndex index, std::uint64_t state_hash, Blob state, Loca
     finish(s);
 }
 
-void Replica::persisted(PersistId id, Step& s) {
+[[gnu::always_inline]] inline void Replica::persisted(PersistId id, Step& s) {
     const LogIndex durable_before = disk_.durable_index();
     disk_.acknowledge(id, s.now, [&](const HardState& hard) {
         s.out.events.emplace_back(events::VoteCast{hard.term, hard.vote});
@@ -208,34 +211,30 @@ void Replica::rewrite_file(Step& s) {
 }
 
 void Replica::append(Entry entry, Step& s) {
-    const LogIndex index = entry.index;
-    const Term entry_term = entry.term;
-    open_record(s).entries.push_back(entry);
-    log_.append(std::move(entry));
-    disk_.covers(index);
-    s.out.events.emplace_back(events::Appended{index, entry_term, log_.prefix_hash_at(index)});
+    append(std::vector{std::move(entry)}, s);
+}
+
+/// The record takes over the memory of `entries`. So a step can append only once.
+void Replica::append(std::vector<Entry>&& entries, Step& s) {
+    Persist& persist = open_record(s);
+    LOCKSTEP_ASSERT(persist.entries.empty(), "entries={}", persist.entries.size());
+    persist.entries.swap(entries);
+    for (const Entry& entry : persist.entries) {
+        log_.append(entry);
+        s.out.events.emplace_back(
+            events::Appended{entry.index, entry.term, log_.prefix_hash_at(entry.index)});
+    }
+    disk_.covers(log_.last_index());
 }
 
 void Replica::advance_commit(LogIndex index, bool as_leader, Step& s) {
     LOCKSTEP_ASSERT(index > commit_ && index <= log_.last_index(), "index={} commit={} last={}",
                     index.value, commit_.value, log_.last_index().value);
-    const auto count = static_cast<std::size_t>(index.value - commit_.value);
-    const auto entries = log_.entries_from(commit_.next(), count);
-    s.out.committed.insert(s.out.committed.end(), entries.begin(), entries.end());
+    for (LogIndex next = commit_.next(); next <= index; next = next.next())
+        s.out.committed.push_back(log_.entry_at(next));
     commit_ = index;
     s.out.events.emplace_back(
         events::CommitAdvanced{index, term(), log_.prefix_hash_at(index), as_leader});
-}
-
-/// Sends the message when `needed` and the current term are durable. So a peer that learns of a
-/// term from this replica can rely on it: even after a crash, the replica never acts in an earlier
-/// term again.
-void Replica::send_when_durable(NodeId to, Message message, PersistId needed, Step& s) {
-    needed = std::max(needed, hard_persist_);
-    if (disk_.done(needed))
-        s.out.send.push_back(Send{to, std::move(message)});
-    else
-        outbox_.hold(needed, Send{to, std::move(message)});
 }
 
 void Replica::become_follower(Term next, NodeId leader, events::StepDownReason reason, Step& s) {

@@ -7,6 +7,7 @@
 #include "core/raft/roles.hpp"
 #include "core/raft/types.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -86,6 +87,7 @@ private:
     // replica.cpp: calls from outside, term and vote, time, disk
     void begin(LocalTime now);
     void finish(Step& s);
+    void fill_rewrite(Persist& persist) const;
     void tick(Step& s);
     void receive(NodeId from, Message& message, Step& s);
     void persisted(PersistId id, Step& s);
@@ -93,8 +95,18 @@ private:
     void set_hard(HardState hard, Step& s);
     void rewrite_file(Step& s);
     void append(Entry entry, Step& s);
+    void append(std::vector<Entry>&& entries, Step& s);
     void advance_commit(LogIndex index, bool as_leader, Step& s);
-    void send_when_durable(NodeId to, Message message, PersistId needed, Step& s);
+    /// Sends the message when `needed` and the current term are durable. So a peer that learns of a
+    /// term from this replica can rely on it: even after a crash, the replica never acts in an
+    /// earlier term again.
+    void send_when_durable(NodeId to, const auto& message, PersistId needed, Step& s) {
+        needed = std::max(needed, hard_persist_);
+        if (disk_.done(needed))
+            s.out.send.emplace_back(to, message);
+        else
+            outbox_.hold(needed, Send{to, message});
+    }
     void become_follower(Term term, NodeId leader, events::StepDownReason reason, Step& s);
     bool disk_hangs(LocalTime now) const;
     Duration draw_timeout();
@@ -113,7 +125,7 @@ private:
 
     // follower.cpp
     bool accept_leader(NodeId from, Term term, std::uint64_t round, Step& s);
-    bool reconcile(std::span<Entry> entries, Step& s);
+    bool reconcile(std::vector<Entry>&& entries, Step& s);
     void reply_conflict(NodeId to, const AppendRequest& request, Step& s);
     void handle(NodeId from, AppendRequest& request, Step& s);
     void handle(NodeId from, SnapshotRequest& request, Step& s);

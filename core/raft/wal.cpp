@@ -28,8 +28,7 @@ std::uint64_t checksum(std::uint32_t length, Type type, std::span<const std::byt
 /// completed afterwards. So no second buffer is needed.
 void put_record(Type type, Writer& out, auto&& put_payload) {
     const std::size_t start = out.size();
-    out.u32(magic);
-    out.u32(0);
+    out.u64(magic);  // and room for the length
     out.u64(0);
     out.u8(static_cast<std::uint8_t>(type));
     put_payload();

@@ -6,7 +6,8 @@
 namespace lockstep::server {
 
 LocalTime Server::Leadership::next_due() const {
-    return std::min({leases.next_due(), holds.next_due(), delays.next_due(), checkpoint_due});
+    return std::min(std::min(leases.next_due(), holds.next_due()),
+                    std::min(delays.next_due(), checkpoint_due));
 }
 
 /// Starts all timers. A new leader does not know when earlier leaders renewed a lease, so it gives

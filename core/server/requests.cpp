@@ -117,7 +117,7 @@ void Server::take_held(LocalTime now, Effects& effects) {
 std::optional<LogIndex> Server::propose(NodeId from, const wire::Request& request,
                                         LocalTime received, const lock::Command& command,
                                         LocalTime now, Effects& effects) {
-    const auto index = replica_.propose(lock::encode(command), now, raft_);
+    const auto index = replica_.propose(lock::encode(command, encoded_), now, raft_);
     if (index)
         leading_->proposals.push_back({*index, from, received, request,
                                        std::holds_alternative<lock::ClearCheckpoint>(command)});
@@ -276,7 +276,7 @@ void Server::answer(NodeId to, const wire::RequestReply& reply, Effects& effects
     effects.events.push_back(events::Answered{reply.session, reply.seq, reply.token,
                                               table_.applied(), reply.lock, to, reply.operation,
                                               reply.status});
-    effects.replies.push_back({to, reply});
+    effects.replies.emplace_back(to, reply);
 }
 
 void Server::busy(NodeId to, const wire::Request& request, events::Limit limit, Effects& effects) {

@@ -4,27 +4,34 @@
 #include "core/base/overloaded.hpp"
 
 #include <algorithm>
-#include <iterator>
 
 namespace lockstep::server {
 namespace {
 
-/// Moves all elements of `from` to the end of `to`. In most steps `to` is empty, and a swap is
-/// enough.
+/// Sessions and locks. Their snapshot has about 80 KB.
+constexpr std::size_t large_table = 4'096;
+
 template <class T>
-void move_to_end(std::vector<T>& from, std::vector<T>& to) {
-    if (from.empty()) return;
-    if (to.empty()) {
-        to.swap(from);
-        return;
-    }
-    to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
+[[gnu::noinline]] void move_each(std::vector<T>& from, std::vector<T>& to) {
+    for (T& element : from) to.push_back(std::move(element));
     from.clear();
 }
 
-bool empty(const raft::Effects& e) {
-    return e.send.empty() && e.persist.empty() && e.committed.empty() && e.confirmed.empty() &&
-           e.events.empty() && !e.install.index;
+/// Moves all elements of `from` to the end of `to`. In most steps `to` is empty, and a swap is
+/// enough.
+template <class T>
+[[gnu::always_inline]] inline void move_to_end(std::vector<T>& from, std::vector<T>& to) {
+    if (from.empty()) return;
+    if (to.empty())
+        to.swap(from);
+    else
+        move_each(from, to);
+}
+
+[[gnu::noinline]] bool is_table(const raft::Snapshot& snapshot) {
+    const auto table = lock::Table::decode(snapshot.state.bytes());
+    return table && table->applied() == snapshot.index &&
+           table->state_hash() == snapshot.state_hash;
 }
 
 lock::Table table_of(const raft::Snapshot& snapshot, const lock::Limits& limits) {
@@ -86,7 +93,7 @@ void Server::step(NodeId from, raft::Message&& message, LocalTime now, Effects& 
     end_step(now, effects);
 }
 
-void Server::end_step(LocalTime now, Effects& effects) {
+[[gnu::always_inline]] inline void Server::end_step(LocalTime now, Effects& effects) {
     settle(now, effects);
     if (serves() && leading_->next_due() <= now) {
         end_due(now, effects);
@@ -96,21 +103,19 @@ void Server::end_step(LocalTime now, Effects& effects) {
 
 /// False if the message has a command or snapshot that this server does not understand. Once that
 /// was stored, the server could neither go on nor restart.
-bool Server::can_apply(const raft::Message& message) {
+[[gnu::always_inline]] inline bool Server::can_apply(const raft::Message& message) {
     if (const auto* append = std::get_if<raft::AppendRequest>(&message)) {
         for (const raft::Entry& entry : append->entries)
-            if (!entry.command.empty() && !lock::decode(entry.command.bytes(), command_) &&
+            if (!entry.command.empty() && commands_.decode(entry) == nullptr &&
                 !lock::decode_settings(entry.command.bytes()))
                 return false;
     } else if (const auto* sent = std::get_if<raft::SnapshotRequest>(&message)) {
-        const auto table = lock::Table::decode(sent->snapshot.state.bytes());
-        return table && table->applied() == sent->snapshot.index &&
-               table->state_hash() == sent->snapshot.state_hash;
+        return is_table(sent->snapshot);
     }
     return true;
 }
 
-LocalTime Server::wake_at() const {
+[[gnu::flatten]] LocalTime Server::wake_at() const {
     const LocalTime replica = replica_.wake_at();
     return serves() ? std::min(replica, leading_->next_due()) : replica;
 }
@@ -118,35 +123,37 @@ LocalTime Server::wake_at() const {
 /// Handles the effects of the replica, and the effects that follow from them, until there are none
 /// left.
 void Server::settle(LocalTime now, Effects& effects) {
-    follow_leadership(effects);
-    while (!empty(raft_)) {
-        take_raft_effects(now, effects);
+    while (true) {
         follow_leadership(effects);
+        move_to_end(raft_.send, effects.to_peers);
+        move_to_end(raft_.persist, effects.persist);
+        move_to_end(raft_.events, effects.events);
+        if (raft_.install.index) restore();
+        if (raft_.committed.empty() && raft_.confirmed.empty()) return;
+        take_decisions(now, effects);
     }
 }
 
 /// Creates the state of a leader after an election, and deletes it when this server stops leading.
 /// All waiting requests are then answered with NotLeader. Another leader may still commit their
 /// entries. The client repeats its request there, and the request takes effect only once.
-void Server::follow_leadership(Effects& effects) {
+[[gnu::always_inline]] inline void Server::follow_leadership(Effects& effects) {
     const bool leads = replica_.leads();
-    if (!leading_ && !leads) return;
-    if (leading_ && (!leads || replica_.term() != leading_->term)) {
+    if (leading_ ? !leads || replica_.term() != leading_->term : leads) change_leadership(effects);
+}
+
+[[gnu::noinline]] void Server::change_leadership(Effects& effects) {
+    if (leading_) {
         for (const Proposal& p : leading_->proposals) not_leader(p.from, p.request, effects, true);
         for (const Unconfirmed& u : leading_->unconfirmed) not_leader(u.from, u.request, effects);
         for (const Held& h : leading_->held) not_leader(h.from, h.request, effects);
         leading_.reset();
     }
-    if (!leading_ && leads) leading_.emplace(replica_.term());
+    if (replica_.leads()) leading_.emplace(replica_.term());
 }
 
-void Server::take_raft_effects(LocalTime now, Effects& effects) {
-    move_to_end(raft_.send, effects.to_peers);
-    move_to_end(raft_.persist, effects.persist);
-    move_to_end(raft_.events, effects.events);
-    if (raft_.install.index) restore(std::exchange(raft_.install, {}));
-    if (raft_.committed.empty() && raft_.confirmed.empty()) return;
-    // Handling these may cause new effects of the replica. The next call handles those.
+/// Handles committed entries and confirmations. This may cause new effects of the replica.
+[[gnu::noinline]] void Server::take_decisions(LocalTime now, Effects& effects) {
     committed_.swap(raft_.committed);
     confirmed_.swap(raft_.confirmed);
     for (const raft::Entry& entry : committed_) apply(entry, now, effects);
@@ -159,7 +166,8 @@ void Server::take_raft_effects(LocalTime now, Effects& effects) {
     confirmed_.clear();
 }
 
-void Server::restore(const raft::Snapshot& snapshot) {
+[[gnu::noinline]] void Server::restore() {
+    const raft::Snapshot snapshot = std::exchange(raft_.install, {});
     if (snapshot.index == table_.applied()) return;
     LOCKSTEP_ASSERT(snapshot.index > table_.applied(), "index={} applied={}", snapshot.index.value,
                     table_.applied().value);
@@ -167,20 +175,21 @@ void Server::restore(const raft::Snapshot& snapshot) {
     table_ = table_of(snapshot, config_.limits);
 }
 
-void Server::apply(const raft::Entry& entry, LocalTime now, Effects& effects) {
+[[gnu::always_inline]] inline void Server::apply(const raft::Entry& entry, LocalTime now,
+                                                 Effects& effects) {
     if (entry.command.empty()) {
         table_.skip(entry.index);
         outcome_.clear();
-    } else if (const auto settings = lock::decode_settings(entry.command.bytes())) {
+    } else if (const lock::Command* command = commands_.decode(entry)) {
+        table_.apply(*command, entry.index, entry.term, outcome_);
+    } else {
+        const auto settings = lock::decode_settings(entry.command.bytes());
+        LOCKSTEP_ASSERT(settings, "index={} bytes={}", entry.index.value, entry.command.size());
         table_.configure(*settings, entry.index);
         outcome_.clear();
-    } else {
-        const bool understood = lock::decode(entry.command.bytes(), command_);
-        LOCKSTEP_ASSERT(understood, "index={} bytes={}", entry.index.value, entry.command.size());
-        table_.apply(command_, entry.index, entry.term, outcome_);
     }
-    effects.events.push_back(events::Applied{entry.index, entry.term, table_.state_hash()});
-    effects.events.insert(effects.events.end(), outcome_.events.begin(), outcome_.events.end());
+    effects.events.emplace_back(events::Applied{entry.index, entry.term, table_.state_hash()});
+    for (const events::Event& event : outcome_.events) effects.events.push_back(event);
     if (!leading_) return;
 
     if (leading_->ready) {
@@ -196,9 +205,16 @@ void Server::compact_if_due(LocalTime now) {
     const LogIndex applied = table_.applied();
     const LogIndex first = replica_.first_index();
     if (applied <= first || applied.value - first.value <= config_.snapshot_every) return;
+    // A snapshot costs as much as the table is large. Spread that cost over as many entries.
+    if (table_.size() > large_table && applied.value - first.value <= table_.size()) return;
+    compact(now);
+}
+
+[[gnu::noinline]] void Server::compact(LocalTime now) {
     Writer state;
     table_.encode(state);
-    replica_.compact(applied, table_.state_hash(), Blob::copy_of(state.bytes()), now, raft_);
+    replica_.compact(table_.applied(), table_.state_hash(), Blob::copy_of(state.bytes()), now,
+                     raft_);
 }
 
 }  // namespace lockstep::server

@@ -2,6 +2,7 @@
 
 #include "core/lock/table.hpp"
 #include "core/raft/replica.hpp"
+#include "core/server/command_cache.hpp"
 #include "core/server/coverage.hpp"
 #include "core/server/timers.hpp"
 #include "core/wire/messages.hpp"
@@ -20,7 +21,9 @@ struct Config {
     raft::Config raft;
     Duration ttl_min = milliseconds(100);  ///< lower limit for the TTL that a client asks for
     Duration ttl_max = seconds(3600);      ///< upper limit
-    std::uint64_t snapshot_every = 2'000;  ///< applied entries between two snapshots
+    /// Applied entries between two snapshots. A table with more than 4,096 sessions and locks waits
+    /// for at least one entry for each of them.
+    std::uint64_t snapshot_every = 2'000;
     /// The longest time for which one grant may be held. Zero means no limit. A session keeps the
     /// value of the leader that opened it, because its client relies on that value.
     Duration hold_max{};
@@ -166,10 +169,12 @@ private:
     void end_step(LocalTime now, Effects& effects);
     void settle(LocalTime now, Effects& effects);
     void follow_leadership(Effects& effects);
-    void take_raft_effects(LocalTime now, Effects& effects);
-    void restore(const raft::Snapshot& snapshot);
+    void change_leadership(Effects& effects);
+    void take_decisions(LocalTime now, Effects& effects);
+    void restore();
     void apply(const raft::Entry& entry, LocalTime now, Effects& effects);
     void compact_if_due(LocalTime now);
+    void compact(LocalTime now);
     bool can_apply(const raft::Message& message);
 
     // deadlines.cpp
@@ -213,7 +218,8 @@ private:
     raft::Replica replica_;
     std::optional<Leadership> leading_;
     lock::Outcome outcome_;
-    lock::Command command_;
+    CommandCache commands_;
+    Writer encoded_;  ///< keeps its memory between proposals
     std::uint64_t last_context_ = 0;
 };
 

@@ -102,6 +102,22 @@ TEST_CASE("properties: COST-2 objects to a log that grows on") {
     }
 }
 
+TEST_CASE("properties: COST-2 allows a large table one entry for each session and lock") {
+    const auto verdict = [](std::size_t locks, std::uint64_t entries) {
+        Setup setup = cast();
+        setup.snapshot_every = 10;
+        setup.locks.resize(locks);
+        Story story(setup);
+        story.by(n1, applies(12, 12));
+        story.by(n1, SessionOpened{SessionId(12), Nonce(1), seconds(10), NodeId(9)});
+        story.by(n1, applies(entries, entries)).at(seconds(1));
+        return story.by(n1, Compacted{LogIndex(entries)}).end(Cost2).verdict;
+    };
+    CHECK(verdict(4'095, 13) == Verdict::Violated);
+    CHECK(verdict(4'096, 4'098) == Verdict::Held);
+    CHECK(verdict(4'096, 4'099) == Verdict::Violated);
+}
+
 TEST_CASE("properties: COST-1 lets a leader send a snapshot again when the connection was reset") {
     const SnapshotSent snapshot{n2, LogIndex(5), Term(1)};
     Story story;

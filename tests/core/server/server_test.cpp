@@ -242,6 +242,35 @@ TEST_CASE("server: snapshots bound the log, and a life starts from one") {
     CHECK(c.at(follower).table().state_hash() == c.at(leader).table().state_hash());
 }
 
+TEST_CASE("server: a large table waits with a snapshot for one entry for each session and lock") {
+    server::Config config;
+    config.snapshot_every = 100;
+    config.limits.locks_per_session = 5'000;
+    Cluster c(1, config);
+    const NodeId self = c.elect();
+    const SessionId s = c.open(self, 9, seconds(600));
+    const server::Server& server = c.at(self);
+    std::uint64_t longest = 0;
+    for (std::uint32_t i = 1; i <= 9'000; ++i) {
+        c.ask(self, 9, wire::Acquire{s, RequestSeq(i), RequestSeq(i), LockId(1 + i % 4'200), true});
+        longest = std::max(
+            longest, server.table().applied().value - server.replica().log().base_index().value);
+        if (i == 4'095) CHECK(longest == 101);
+    }
+    CHECK(longest == 4'202);
+}
+
+TEST_CASE("server: a replaced entry does not keep its decoded command") {
+    server::CommandCache cache;
+    for (const SessionId session : {SessionId(1), SessionId(2)}) {
+        const auto* command =
+            cache.decode({LogIndex(7), Term(1), lock::encode(lock::ClearCheckpoint{session})});
+        CHECK(std::get<lock::ClearCheckpoint>(*command).session == session);
+    }
+    CHECK(cache.decode({LogIndex(7), Term(2), lock::encode_settings({})}) == nullptr);
+    CHECK(cache.decode({LogIndex(8), Term(2), Blob()}) == nullptr);
+}
+
 TEST_CASE("server: one that missed more than the log holds takes the leader's snapshot") {
     Cluster c(3, 20);
     const NodeId leader = c.elect();
