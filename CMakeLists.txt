@@ -120,13 +120,6 @@ target_link_libraries(lockstep_cli PRIVATE $<BUILD_INTERFACE:CLI11::CLI11>)
 lockstep_embed_text(lockstep_cli docs/properties.md cli/commands.hpp cli::properties_page)
 
 lockstep_link_time_optimised(lockstep_base lockstep_sim)
-if(LOCKSTEP_LTO)
-  # A run spends its time in many small functions of these libraries.
-  foreach(name IN ITEMS raft lock server client sim world services_raft)
-    target_compile_options(lockstep_${name} PRIVATE
-      "$<$<CXX_COMPILER_ID:GNU>:--param=max-inline-insns-auto=80;--param=max-inline-insns-single=300>")
-  endforeach()
-endif()
 
 # Optimising instrumented code takes minutes, and these builds hardly run the libraries below.
 if(LOCKSTEP_SANITIZE)

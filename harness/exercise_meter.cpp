@@ -137,6 +137,10 @@ Exercise ExerciseMeter::exercise() const {
     return exercise;
 }
 
+bool ExerciseMeter::ignores_kind(std::size_t kind) const {
+    return world::is_replication(kind) && (next_ == nullptr || next_->ignores_kind(kind));
+}
+
 void ExerciseMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
     work_.on(stamp, event);
     contention_.on(stamp, event);

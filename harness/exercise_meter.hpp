@@ -62,6 +62,7 @@ public:
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
+    bool ignores_kind(std::size_t kind) const override;
     void on_message(sim::SimTime at, const sim::Envelope& message, sim::SimTime arrives,
                     const char* dropped) override;
     void on_message_taken(sim::SimTime at, const sim::Envelope& message) override;

@@ -113,12 +113,26 @@ std::optional<Mark> mark_of(std::string_view name) {
     return static_cast<Mark>(text - texts.begin());
 }
 
+bool Marks::ignores_kind(std::size_t kind) const {
+    return [kind]<class... E>(const std::variant<E...>&) {
+        return !std::array{counts<E>...}[kind];
+    }(events::Event());
+}
+
 void Marks::on_event(const world::Stamp& stamp, const events::Event& event) {
-    std::visit([&](const auto& e) { on(stamp, e); }, event);
+    std::visit(
+        [&](const auto& e) {
+            if constexpr (counts<decltype(e)>) on(stamp, e);
+        },
+        event);
 }
 
 void Marks::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
-    std::visit([&](const auto& e) { on(stamp, e); }, event);
+    std::visit(
+        [&](const auto& e) {
+            if constexpr (counts<decltype(e)>) on(stamp, e);
+        },
+        event);
 }
 
 void Marks::on(const world::Stamp& stamp, const events::WriteAccepted& e) {
@@ -245,10 +259,12 @@ void Marks::on(const world::Stamp&, const events::Answered& e) {
     // A client that waits gets two answers by design: "queued", then "granted".
     if (e.status == events::AnswerStatus::Queued) return;
     const std::pair request(e.session, e.seq);
-    if (e.seq && std::ranges::find(answered_, request) != answered_.end())
+    RequestSeq& highest = highest_answered_[e.session.value % highest_answered_.size()];
+    if (e.seq && e.seq <= highest && std::ranges::find(answered_, request) != answered_.end())
         hit(Mark::AnswerRepeated);
     else
         answered_[answers_++ % answered_kept] = request;
+    highest = std::max(highest, e.seq);
 }
 
 void Marks::on(const world::Stamp&, const events::StorageFailed& e) {

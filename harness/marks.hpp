@@ -100,6 +100,7 @@ public:
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
+    bool ignores_kind(std::size_t kind) const override;
 
     /// Returns true if the probe client has acquired this many locks.
     bool probed_all(std::size_t locks) const { return count(Mark::LockProbed) >= locks; }
@@ -140,7 +141,6 @@ private:
     void session_gone(sim::ProcessId client, SessionId session);
     void hit(Mark mark) { ++counts_[static_cast<std::size_t>(mark)]; }
 
-    void on(const world::Stamp&, const auto&) {}  // this kind of event reaches no mark
     void on(const world::Stamp& stamp, const events::WriteAccepted& e);
     void on(const world::Stamp& stamp, const events::WriteRecovered& e);
     void on(const world::Stamp& stamp, const events::WriteRejected& e);
@@ -185,6 +185,9 @@ private:
     void on(const world::Stamp& stamp, const sim::DeadlinePassed& e);
     void on(const world::Stamp& stamp, const sim::LinkWasReset& e);
     void on(const world::Stamp& stamp, const sim::AssumptionBroken& e);
+    /// True if this kind of event can reach a mark.
+    template <class E>
+    static constexpr bool counts = requires(Marks& marks, E e) { marks.on({}, e); };
 
     const std::size_t servers_;
     const sim::ProcessId probe_;
@@ -194,6 +197,8 @@ private:
     static constexpr std::size_t answered_kept = 64;
     std::array<std::pair<SessionId, RequestSeq>, answered_kept> answered_{};
     std::size_t answers_ = 0;
+    /// By session, modulo the size. A higher seq is not in `answered_`.
+    std::array<RequestSeq, 64> highest_answered_{};
     std::array<std::uint64_t, mark_count> counts_{};
     FlatMap<sim::ProcessId, LogIndex> log_ends_;  ///< last log index of each server, in memory
     FlatMap<sim::ProcessId, Resource> resources_;

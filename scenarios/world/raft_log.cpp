@@ -88,7 +88,7 @@ void RaftLog::write(std::span<const raft::Persist> requests) {
             return storage_failed(true);
         }
     }
-    if (!rewriting_) write_rewrite();
+    if (!rewriting_ && !held_.empty()) write_rewrite();
     sync();
 }
 
@@ -127,12 +127,13 @@ void RaftLog::on_rewritten() {
 void RaftLog::sync() {
     if (syncing_ || rewriting_ || failed_ || !written_) return;
     syncing_ = true;
-    const std::uint64_t size = process_.disk().size(log_file);
-    process_.disk().sync(log_file, [this, covers = written_, size](bool ok) {
+    syncing_bytes_ = process_.disk().size(log_file);
+    // With a third capture, std::function would allocate.
+    process_.disk().sync(log_file, [this, covers = written_](bool ok) {
         if (!ok) return storage_failed(false);
         syncing_ = false;
         // The condition is false if a rewrite has replaced the file meanwhile.
-        if (covers > durable_) durable_bytes_ = size;
+        if (covers > durable_) durable_bytes_ = syncing_bytes_;
         // If a rewrite began meanwhile, it holds back the rest and calls `sync` when it is done.
         if (written_ > covers) sync();
         durable(covers, false);
@@ -146,7 +147,7 @@ void RaftLog::durable(PersistId id, bool rewritten) {
     durable_ = id;
     on_durable_(id);
     syncs_ = rewritten ? 0 : syncs_ + 1;
-    const bool due = std::has_single_bit(syncs_) && syncs_ >= first_look && syncs_ <= last_look;
+    const bool due = syncs_ >= first_look && syncs_ <= last_look && std::has_single_bit(syncs_);
     const bool replaced = rewriting_ && process_.disk().durable_size(log_file) <= short_log;
     if (rewritten || replaced || due) look_at_disk();
 }

@@ -66,6 +66,7 @@ private:
     PersistId written_;
     PersistId durable_;
     std::uint64_t durable_bytes_ = 0;  ///< in the log file
+    std::uint64_t syncing_bytes_ = 0;  ///< its size when the current sync began
     std::uint32_t syncs_ = 0;          ///< of the current file
     bool syncing_ = false;
     bool rewriting_ = false;

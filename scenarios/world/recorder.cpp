@@ -9,19 +9,32 @@ namespace {
 constexpr std::uint64_t world_kinds_from = 0x100;
 
 template <class Variant>
-std::uint64_t fold_fields(std::uint64_t kind, sim::ProcessId process, const Variant& event) {
-    std::uint64_t hash = lockstep::fold(kind, process.value);
-    std::visit(
-        [&hash](const auto& e) {
+[[gnu::always_inline]] inline std::uint64_t fold_fields(std::uint64_t kind, sim::ProcessId process,
+                                                        const Variant& event) {
+    return std::visit(
+        [kind, process](const auto& e) {
+            std::uint64_t hash = lockstep::fold(kind, process.value);
             e.visit([&hash](const char*, const auto& field) {
                 hash = lockstep::fold(hash, events::word_of(field));
             });
+            return hash;
         },
         event);
-    return hash;
 }
 
 }  // namespace
+
+bool is_replication(std::size_t kind) {
+    const auto is = [kind](const events::Event& event) { return event.index() == kind; };
+    return is(events::Appended{}) || is(events::LogDurable{}) || is(events::CommitAdvanced{}) ||
+           is(events::Applied{});
+}
+
+void Recorder::add(Observer& observer) {
+    observers_.push_back(&observer);
+    for (std::size_t kind = 0; kind < by_kind_.size(); ++kind)
+        if (!observer.ignores_kind(kind)) by_kind_[kind].push_back(&observer);
+}
 
 void Recorder::emit(sim::ProcessId process, const events::Event& event) {
     LOCKSTEP_ASSERT(world_ != nullptr,
@@ -30,7 +43,7 @@ void Recorder::emit(sim::ProcessId process, const events::Event& event) {
     world_->fold(fold_fields(event.index(), process, event));
     const Stamp at = stamp(world_->now(), process);
     count(at.at);
-    for (Observer* observer : observers_) observer->on_event(at, event);
+    for (Observer* observer : by_kind_[event.index()]) observer->on_event(at, event);
 }
 
 /// Stops a program that loops without ever waiting. Such a program takes no steps, so the limit on

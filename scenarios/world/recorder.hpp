@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include <array>
 #include <concepts>
 #include <cstdint>
 #include <string>
@@ -38,7 +39,12 @@ public:
     /// A service has written a note for people (see Reporter::note). Called only if notes are kept.
     virtual void on_note(sim::SimTime /*at*/, sim::ProcessId /*process*/,
                          const std::string& /*text*/) {}
+    /// True if on_event need not be called for this kind of event. Recorder::add asks once.
+    virtual bool ignores_kind(std::size_t /*kind*/) const { return false; }
 };
+
+/// True for the kinds that every replica reports for every log entry. Most events are of these.
+bool is_replication(std::size_t kind);
 
 /// The single stream of events of a run. Stamps each event with simulated time and process, adds
 /// the event to the digest as 64-bit words, and passes it to the observers. Stores no events.
@@ -51,7 +57,7 @@ public:
     /// Call this before the first event. The world must outlive the use of the recorder.
     void attach(sim::World& world) { world_ = &world; }
     /// Observers receive each event in the order in which they were added.
-    void add(Observer& observer) { observers_.push_back(&observer); }
+    void add(Observer& observer);
 
     void emit(sim::ProcessId process, const events::Event& event);
 
@@ -93,6 +99,7 @@ private:
     sim::SimTime instant_;
     std::uint64_t before_ = 0;  ///< events before the current instant
     bool keeps_notes_ = false;
+    std::array<std::vector<Observer*>, events::event_kinds> by_kind_;
 };
 
 }  // namespace lockstep::world

@@ -51,8 +51,7 @@ void ResourceProgram::on_message(sim::Process&, sim::Envelope& message) {
 
 void ResourceProgram::pump() {
     for (const auto& event : effects_.events) recorder_.emit(process_.id(), event);
-    for (auto& reply : effects_.replies)
-        process_.send(reply.to, sim::Payload::make(std::move(reply.reply)));
+    for (auto& reply : effects_.replies) process_.send_value(reply.to, std::move(reply.reply));
     encoded_.clear();
     for (const auto& persist : effects_.persist) {
         resource::encode(persist.entry, rewriting_ ? held_ : encoded_);

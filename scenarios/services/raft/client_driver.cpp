@@ -19,8 +19,7 @@ void ClientDriver::carry_out() {
         recorder_.emit(process_.id(), event);
         watch(event);
     }
-    for (auto& send : effects.send)
-        process_.send(send.to, sim::Payload::make(std::move(send.request)));
+    for (auto& send : effects.send) process_.send_value(send.to, std::move(send.request));
     process_.set_timer(timer_, client.wake_at());
 }
 

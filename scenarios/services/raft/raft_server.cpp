@@ -96,21 +96,19 @@ void RaftServer::step(server::Input&& input) {
 
 void RaftServer::pump() {
     report();
-    for (auto& send : effects_.to_peers)
-        process_.send(send.to, sim::Payload::make(std::move(send.message)));
-    for (auto& reply : effects_.replies)
-        process_.send(reply.to, sim::Payload::make(std::move(reply.reply)));
+    for (auto& send : effects_.to_peers) process_.send_value(send.to, std::move(send.message));
+    for (auto& reply : effects_.replies) process_.send_value(reply.to, std::move(reply.reply));
     if (!effects_.persist.empty()) log_.write(effects_.persist);
     effects_.clear();
     process_.set_timer(wake_timer, server_->wake_at());
 }
 
-void RaftServer::report() {
+[[gnu::always_inline]] inline void RaftServer::report() {
     bool first = false;
     for (const auto& event : effects_.events) {
         if (const auto* applied = std::get_if<events::Applied>(&event))
             first = applier_.first(*applied);
-        if (first || !made_by_applying(event)) emit(event);
+        if (first || !made_by_applying(event)) recorder_.emit(process_.id(), event);
     }
 }
 

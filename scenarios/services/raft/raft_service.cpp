@@ -41,7 +41,11 @@ void mix_settings(client::Config& config, Prng luck) {
 }  // namespace
 
 RaftService::RaftService(const scenario::Resolved& settings, world::Recorder& recorder)
-    : settings_(settings), recorder_(recorder), applier_(settings.snapshot_every) {
+    : settings_(settings),
+      recorder_(recorder),
+      applier_(std::max<std::uint64_t>(
+          settings.snapshot_every,
+          settings.locks.size() + settings.clients.size() * settings.sessions)) {
     for (std::uint32_t i = 1; i <= settings.servers.size(); ++i) members_.push_back(NodeId(i));
     server_.raft.members = members_;
     server_.raft.election_min = settings.election_min;
