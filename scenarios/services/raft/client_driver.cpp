@@ -49,8 +49,7 @@ void ClientDriver::carry_out() {
         audits_->retries.after(effects, now());
         audits_->reply.reset();
     }
-    for (auto& send : effects.send)
-        process_.send(send.to, sim::Payload::make(std::move(send.request)));
+    for (auto& send : effects.send) process_.send_value(send.to, std::move(send.request));
     process_.set_timer(timer_, client.wake_at());
 }
 
