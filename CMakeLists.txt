@@ -96,7 +96,11 @@ target_link_libraries(lockstep_gate PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlo
 lockstep_library(logs lease/logs lockstep::harness)
 target_link_libraries(lockstep_logs PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 target_include_directories(lockstep_logs SYSTEM PRIVATE ${LOCKSTEP_FCCP})
+# simdjson's header is large, so only these files are compiled with it.
+set_source_files_properties(history/json_lines.cpp history/json_members.cpp
+  PROPERTIES UNITY_GROUP json)
 lockstep_library(history history lockstep::timeline)
+include(cmake/simdjson.cmake)
 lockstep_library(live history/live lockstep::history Threads::Threads)
 target_link_libraries(lockstep_live PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(lease lease lockstep::logs)

@@ -24,8 +24,10 @@ install(FILES script/completion/lockstep.bash RENAME lockstep
 install(FILES script/completion/_lockstep
   DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
 install(FILES README.md CHANGELOG.md TYPE DOC)
-# The CSV library is compiled into the program, and its licence asks for this notice.
-install(FILES /usr/share/doc/libfccp-dev/copyright RENAME libfccp.copyright TYPE DOC OPTIONAL)
+# These libraries are compiled into the program, and their licences ask for a notice.
+foreach(library libfccp libsimdjson)
+  install(FILES /usr/share/doc/${library}-dev/copyright RENAME ${library}.copyright TYPE DOC OPTIONAL)
+endforeach()
 install(DIRECTORY docs TYPE DOC)
 # The manual links to the examples, but many containers leave out the folder of documents.
 foreach(folder ${CMAKE_INSTALL_DATADIR}/lockstep ${CMAKE_INSTALL_DOCDIR})

@@ -26,6 +26,9 @@ set(dev_depends "libfmt-dev (>= ${fmt_VERSION_MAJOR})" "libfmt-dev (<< ${next_fm
 if(NOT LOCKSTEP_STATIC)
   list(APPEND dev_depends libcurl4-openssl-dev libhiredis-dev libzookeeper-mt-dev)
 endif()
+if(simdjson_linked)
+  list(APPEND dev_depends libsimdjson-dev)
+endif()
 list(JOIN dev_depends ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS)
 
 include(CPack)

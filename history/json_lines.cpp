@@ -1,12 +1,12 @@
 #include "history/json_lines.hpp"
 
-#include "input/encoding.hpp"
-#include "input/limits.hpp"
+#include "history/json_members.hpp"
 #include "input/words.hpp"
-#include "text/utf8.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <charconv>
+#include <cstring>
 #include <limits>
 
 namespace lockstep::history {
@@ -74,23 +74,22 @@ constexpr std::string_view allowed_fields =
 constexpr std::string_view header_fields =
     "clock_error, ttl, drift_ppm, lost, reentrant, permits, self_renewing, served_within and note";
 
-template <std::size_t N>
-int position_of(std::string_view text, const std::array<std::string_view, N>& names) {
-    for (std::size_t i = 0; i < N; ++i)
-        if (names[i].size() == text.size() && names[i] == text) return static_cast<int>(i);
-    return -1;
+/// Unrolled, so that each comparison is with a constant and needs no call of memcmp.
+template <const auto& Names, std::size_t At = 0>
+int position_of(std::string_view text) {
+    if constexpr (At == Names.size()) {
+        return -1;
+    } else {
+        constexpr std::string_view name = Names[At];
+        if (text.size() == name.size() && std::memcmp(text.data(), name.data(), name.size()) == 0)
+            return At;
+        return position_of<Names, At + 1>(text);
+    }
 }
 
 constexpr std::array<std::string_view, 7> op_names{"acquire", "renew", "release", "write",
                                                    "read",    "lost",  "fault"};
 constexpr std::array<std::string_view, 4> kind_names{"call", "ok", "no", "unknown"};
-
-bool is_space(char c) {
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-bool is_digit(char c) {
-    return c >= '0' && c <= '9';
-}
 
 }  // namespace
 
@@ -102,66 +101,38 @@ std::string_view to_string(Kind kind) {
 }
 
 Got JsonLines::read(std::string_view text, Record& record, Header& header) {
-    start_ = at_ = text.data();
-    end_ = start_ + text.size();
+    if (!text.starts_with('{') && text.find_first_not_of(" \t\r\n") == std::string_view::npos)
+        return Got::Nothing;
+    text_ = text;
     seen_ = 0;
     unescaped_count_ = 0;
-    skip_space();
-    if (at_ == end_) return Got::Nothing;
     const std::uint64_t line = record.line;
     record = {};
     record.line = line;
-    if (!object(record, header)) return Got::Bad;
+    const auto visit = [&](const JsonMember& one) { return member(one, record, header); };
+    if (!visit_members(text, std::cref(visit), problem_)) return Got::Bad;
+    at_ = text.size();
     if ((seen_ >> static_cast<int>(Field::Format) & 1) != 0)
         return judge_header(record, header) ? Got::Header : Got::Bad;
     return complete(record) ? Got::Record : Got::Bad;
 }
 
-bool JsonLines::object(Record& record, Header& header) {
-    if (!take('{', "a JSON object, {...}")) return false;
-    skip_space();
-    if (at_ != end_ && *at_ == '}') {
-        ++at_;
-    } else {
-        for (;;) {
-            if (!member(record, header)) return false;
-            skip_space();
-            if (at_ != end_ && *at_ == ',') {
-                ++at_;
-                skip_space();
-                continue;
-            }
-            if (!take('}', "',' or '}'")) return false;
-            break;
-        }
-    }
-    skip_space();
-    return at_ == end_ ||
-           fail_here("after the object", "the end of the line; write one object per line");
-}
-
-bool JsonLines::member(Record& record, Header& header) {
-    const char* const from = at_;
-    std::string_view key;
-    if (!string(key, "a field's name")) return false;
-    const int position = position_of(key, field_names);
+bool JsonLines::member(const JsonMember& one, Record& record, Header& header) {
+    const std::string_view key = one.key;
+    at_ = one.key_at;
+    const int position = position_of<field_names>(key);
     const auto field = position < 0 ? Field::None : static_cast<Field>(position);
     if (field == Field::None && !key.starts_with('_')) {
-        at_ = from;
         const bool in_header = (seen_ >> static_cast<int>(Field::Format) & 1) != 0;
         return fail(fmt::format("no field is called '{}'; expected {}", key,
                                 in_header ? header_fields : allowed_fields));
     }
-    skip_space();
-    if (!take(':', "':'")) return false;
-    skip_space();
-    if (field == Field::None || field == Field::Note) return skip_value(0);
+    if (field == Field::None || field == Field::Note) return true;
     const std::uint32_t bit = std::uint32_t{1} << position;
-    if ((seen_ & bit) != 0) {
-        at_ = from;
-        return fail(fmt::format("'{}' is given twice in one line", key));
-    }
-    if (null()) return true;
+    if ((seen_ & bit) != 0) return fail(fmt::format("'{}' is given twice in one line", key));
+    if (!one.quoted && one.value == "null") return true;
+    member_ = &one;
+    at_ = one.value_at;
     seen_ |= bit;
     return value_of(field, record, header);
 }
@@ -212,11 +183,9 @@ bool JsonLines::value_of(Field field, Record& record, Header& header) {
         case Field::DriftPpm:
             return number(header.drift_ppm, "drift_ppm");
         case Field::Lost: {
-            const char* const from = at_;
             if (!string(text, "lost")) return false;
             header.lost_is_exact = text == "exact";
             if (header.lost_is_exact || text == "told") return true;
-            at_ = from;
             return fail(fmt::format("lost: found '{}'; expected exact or told", text));
         }
         default:
@@ -231,9 +200,7 @@ bool JsonLines::kind_of_lock(Field field, Header& header) {
         return duration(header.served_within, "served_within", units_.of_time()) &&
                (header.served_within.value > 0 ||
                 fail("served_within: found 0; expected a longer time, in nanoseconds"));
-    const char* const from = at_;
     if (number(header.permits, "permits") && header.permits.value > 0) return true;
-    at_ = from;
     return fail_here("permits", "a whole number, 1 or more");
 }
 
@@ -283,101 +250,43 @@ bool JsonLines::complete_fault(const Record& record) {
            fail("'fault' is missing; expected the kind of the fault, such as \"pause\"");
 }
 
-void JsonLines::skip_space() {
-    while (at_ != end_ && is_space(*at_)) ++at_;
-}
-
 bool JsonLines::fail(std::string message) {
-    problem_.message = std::move(message);
-    problem_.column = static_cast<int>(at_ - start_) + 1;
+    problem_ = {std::move(message), static_cast<int>(at_) + 1};
     return false;
 }
 
-/// Describes the text at the current position, for error messages.
-std::string JsonLines::found() const {
-    if (at_ == end_) return "the end of the line";
-    const auto size = std::min<std::ptrdiff_t>(end_ - at_, 12);
-    std::string text;
-    for (const char c : std::string_view(at_, static_cast<std::size_t>(size))) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (byte < 0x20 || byte > 0x7e) {
-            if (text.empty()) return fmt::format("the byte 0x{:02x}", byte);
-            break;
-        }
-        text += c;
-    }
-    return fmt::format("'{}{}'", text, end_ - at_ > size ? "..." : "");
-}
-
 bool JsonLines::fail_here(std::string_view what, std::string_view allowed) {
-    return fail(
-        fmt::format("{}{}found {}; expected {}", what, what.empty() ? "" : ": ", found(), allowed));
-}
-
-bool JsonLines::take(char c, std::string_view allowed) {
-    if (at_ == end_ || *at_ != c) return fail_here("", allowed);
-    ++at_;
-    return true;
+    problem_ = unexpected_at(text_, at_, what, allowed);
+    return false;
 }
 
 bool JsonLines::string(std::string_view& out, std::string_view what) {
-    if (at_ == end_ || *at_ != '"') return fail_here(what, "a text in double quotes");
-    const char* const from = ++at_;
-    bool ascii = true;
-    for (; at_ != end_; ++at_) {
-        const auto c = static_cast<unsigned char>(*at_);
-        if (c == '"') {
-            out = std::string_view(from, static_cast<std::size_t>(at_ - from));
-            ++at_;
-            return ascii || is_utf8(out) || fail(fmt::format("{}: the text is not UTF-8", what));
-        }
-        if (c == '\\') return escaped(out, from, what);
-        if (c < 0x20) return fail_here(what, "no control character in a text");
-        ascii &= c < 0x80;
-    }
-    return fail(fmt::format("{}: the text has no closing quote", what));
+    out = member_->value;
+    return member_->quoted || fail_here(what, "a text in double quotes");
 }
 
 bool JsonLines::name(std::string_view& out, std::string_view what) {
-    const char* const from = at_;
-    if (at_ != end_ && *at_ == '"') {
-        if (!string(out, what)) return false;
-        if (!out.empty()) return true;
-        at_ = from;
+    out = member_->value;
+    if (member_->escaped) out = unescaped_.at(unescaped_count_++).assign(out);
+    if (out.empty())
         return fail(fmt::format("{}: found an empty text; leave the field out instead", what));
-    }
-    while (at_ != end_ && is_digit(*at_)) ++at_;
-    out = std::string_view(from, static_cast<std::size_t>(at_ - from));
-    const bool ends = at_ == end_ || *at_ == ',' || *at_ == '}' || is_space(*at_);
-    if (!out.empty() && ends) return true;
-    at_ = from;
-    return fail_here(what, "a text in double quotes or a whole number");
+    return member_->quoted || std::ranges::all_of(out, data::is_digit) ||
+           fail_here(what, "a text in double quotes or a whole number");
 }
 
 template <class T>
 bool JsonLines::number(Maybe<T>& out, std::string_view what) {
     constexpr auto most = static_cast<std::uint64_t>(std::numeric_limits<T>::max());
-    const char* const from = at_;
+    const std::string_view digits = member_->value;
     std::uint64_t value = 0;
-    bool fits = true;
-    for (; at_ != end_ && is_digit(*at_); ++at_) {
-        const auto digit = static_cast<std::uint64_t>(*at_ - '0');
-        fits = fits && value <= (most - digit) / 10;
-        value = value * 10 + digit;
-    }
-    const bool ends = at_ == end_ || *at_ == ',' || *at_ == '}' || is_space(*at_);
-    const bool padded = at_ - from > 1 && *from == '0';
-    if (at_ == from || !ends || padded) {
-        at_ = from;
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
+    const bool padded = digits.size() > 1 && digits.front() == '0';
+    if (member_->quoted || end != digits.data() + digits.size() || padded)
         return fail_here(what, std::numeric_limits<T>::is_signed
                                    ? "a whole number of nanoseconds, such as 1500000000"
                                    : "a whole number");
-    }
-    if (!fits) {
-        const std::string digits(from, at_);
-        at_ = from;
+    if (error != std::errc() || value > most)
         return fail(fmt::format("{}: found {}; expected at most {}", what, digits, most));
-    }
     out = static_cast<T>(value);
     return true;
 }
@@ -392,24 +301,22 @@ bool JsonLines::duration(Maybe<std::int64_t>& out, std::string_view what, std::i
         return false;
     }
     if (unit == 1 && number(out, what)) return true;  // a Decimal has only 18 digits
-    std::string_view rest(at_, static_cast<std::size_t>(end_ - at_));
+    std::string_view rest = member_->value;
     const auto decimal = data::take_decimal(rest, false);
-    if (!decimal || !is_digit(*at_)) return fail_here(what, "a number, such as 1.5");
+    if (!decimal || !rest.empty() || !data::is_digit(text_[at_]))
+        return fail_here(what, "a number, such as 1.5");
     const Duration length = data::scaled(*decimal, unit);
     if (length == Duration::max())
         return fail_here(what, fmt::format("less than 292 years; is {} right?", option));
     out = length.ns;
-    at_ = rest.data();
     return true;
 }
 
 bool JsonLines::op(Record& record) {
-    const char* const from = at_;
     std::string_view text;
     if (!string(text, "op")) return false;
-    const int position = position_of(text, op_names);
+    const int position = position_of<op_names>(text);
     if (position < 0) {
-        at_ = from;
         return fail(fmt::format(
             "op: found '{}'; expected acquire, renew, release, write, read, lost or fault", text));
     }
@@ -418,12 +325,10 @@ bool JsonLines::op(Record& record) {
 }
 
 bool JsonLines::kind(Record& record) {
-    const char* const from = at_;
     std::string_view text;
     if (!string(text, "type")) return false;
-    const int position = position_of(text, kind_names);
+    const int position = position_of<kind_names>(text);
     if (position < 0) {
-        at_ = from;
         return fail(fmt::format("type: found '{}'; expected call, ok, no or unknown", text));
     }
     record.kind = static_cast<Kind>(position);
@@ -431,152 +336,17 @@ bool JsonLines::kind(Record& record) {
 }
 
 bool JsonLines::mode(Record& record) {
-    const char* const from = at_;
     std::string_view text;
     if (!string(text, "mode")) return false;
     record.mode = text == "shared" ? Mode::Shared : Mode::Exclusive;
     if (text == "shared" || text == "exclusive") return true;
-    at_ = from;
     return fail(fmt::format("mode: found '{}'; expected shared or exclusive", text));
 }
 
 bool JsonLines::boolean(Maybe<bool>& out, std::string_view what) {
-    const std::string_view rest(at_, static_cast<std::size_t>(end_ - at_));
-    out = rest.starts_with("true");
-    const std::string_view word = out.value ? "true" : "false";
-    if (!rest.starts_with(word)) return fail_here(what, "true or false");
-    at_ += word.size();
-    return true;
-}
-
-bool JsonLines::null() {
-    if (!std::string_view(at_, static_cast<std::size_t>(end_ - at_)).starts_with("null"))
-        return false;
-    at_ += 4;
-    return true;
-}
-
-namespace {
-
-int hex_of(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
-
-}  // namespace
-
-bool JsonLines::escaped(std::string_view& out, const char* from, std::string_view what) {
-    if (unescaped_count_ == unescaped_.size())
-        return fail("too many texts with escapes in one line");
-    std::string& text = unescaped_[unescaped_count_++];
-    text.assign(from, at_);
-    while (at_ != end_ && *at_ != '"') {
-        if (static_cast<unsigned char>(*at_) < 0x20)
-            return fail_here(what, "no control character in a text");
-        if (*at_ != '\\') {
-            text += *at_++;
-            continue;
-        }
-        ++at_;
-        if (!escape(text)) return false;
-    }
-    if (at_ == end_) return fail(fmt::format("{}: the text has no closing quote", what));
-    ++at_;
-    out = text;
-    return is_utf8(out) || fail(fmt::format("{}: the text is not UTF-8", what));
-}
-
-/// Reads the part of an escape that follows the backslash.
-bool JsonLines::escape(std::string& out) {
-    constexpr std::string_view from = "\"\\/bfnrt";
-    constexpr std::string_view to = "\"\\/\b\f\n\r\t";
-    const auto unit = [&](std::uint32_t& code) {
-        code = 0;
-        for (int i = 0; i < 4; ++i) {
-            const int digit = at_ == end_ ? -1 : hex_of(*at_);
-            if (digit < 0) return fail_here("\\u", "four hexadecimal digits");
-            code = code << 4 | static_cast<std::uint32_t>(digit);
-            ++at_;
-        }
-        return true;
-    };
-    if (at_ == end_) return fail("the text has no closing quote");
-    if (*at_ != 'u') {
-        const auto position = from.find(*at_);
-        if (position == std::string_view::npos)
-            return fail_here("after a backslash", "one of \" \\ / b f n r t u");
-        out += to[position];
-        ++at_;
-        return true;
-    }
-    ++at_;
-    std::uint32_t code = 0;
-    if (!unit(code)) return false;
-    if (code >= 0xd800 && code <= 0xdbff) {
-        std::uint32_t low = 0;
-        if (end_ - at_ < 6 || at_[0] != '\\' || at_[1] != 'u')
-            return fail_here("\\u", "the second half of a surrogate pair");
-        at_ += 2;
-        if (!unit(low)) return false;
-        if (low < 0xdc00 || low > 0xdfff)
-            return fail("\\u: expected the second half of a surrogate pair");
-        code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
-    } else if (code >= 0xdc00 && code <= 0xdfff) {
-        return fail("\\u: found the second half of a surrogate pair without the first half");
-    }
-    data::append_utf8(out, code);
-    return true;
-}
-
-/// Skips any JSON value, for fields that are not used.
-bool JsonLines::skip_value(int depth) {
-    if (depth > int{data::limits::nesting})
-        return fail(
-            fmt::format("the values are nested more than {} levels deep", data::limits::nesting));
-    if (at_ == end_) return fail_here("", "a value");
-    if (*at_ == '"') {
-        const std::size_t texts = unescaped_count_;
-        std::string_view ignored;
-        const bool good = string(ignored, "a text");
-        unescaped_count_ = texts;
-        return good;
-    }
-    if (*at_ != '{' && *at_ != '[') {
-        const char* const from = at_;
-        while (at_ != end_ && (hex_of(*at_) >= 0 ||
-                               std::string_view("+-.lnrstuE").find(*at_) != std::string_view::npos))
-            ++at_;
-        return at_ != from || fail_here("", "a value");
-    }
-    const char close = *at_ == '{' ? '}' : ']';
-    const bool named = *at_ == '{';
-    ++at_;
-    skip_space();
-    if (at_ != end_ && *at_ == close) {
-        ++at_;
-        return true;
-    }
-    for (;;) {
-        if (named) {
-            const std::size_t texts = unescaped_count_;
-            std::string_view key;
-            if (!string(key, "a field's name")) return false;
-            unescaped_count_ = texts;
-            skip_space();
-            if (!take(':', "':'")) return false;
-            skip_space();
-        }
-        if (!skip_value(depth + 1)) return false;
-        skip_space();
-        if (at_ != end_ && *at_ == ',') {
-            ++at_;
-            skip_space();
-            continue;
-        }
-        return take(close, named ? "',' or '}'" : "',' or ']'");
-    }
+    out = member_->value == "true";
+    return (!member_->quoted && (out.value || member_->value == "false")) ||
+           fail_here(what, "true or false");
 }
 
 }  // namespace lockstep::history

@@ -18,10 +18,10 @@ struct Problem {
     int column = 0;
 };
 
-/// Reads the lines of a history. Each line is one JSON object. This parser is written by hand,
-/// because histories have millions of lines with a dozen known fields. It builds no tree, and it
-/// copies only texts that contain escapes. docs/adr/0010-json-reader-of-histories.md compares it
-/// with simdjson.
+struct JsonMember;
+
+/// Turns the lines of a history into records, and checks their fields. Each line is one JSON
+/// object.
 class JsonLines {
 public:
     Got read(std::string_view text, Record& record, Header& header);
@@ -32,20 +32,15 @@ public:
 private:
     enum class Field : std::uint8_t;
 
-    bool object(Record& record, Header& header);
-    bool member(Record& record, Header& header);
+    bool member(const JsonMember& one, Record& record, Header& header);
     bool value_of(Field field, Record& record, Header& header);
     bool judge_header(const Record& record, Header& header);
     bool complete(const Record& record);
     bool complete_fault(const Record& record);
 
-    void skip_space();
     bool fail(std::string message);
     bool fail_here(std::string_view what, std::string_view allowed);
-    bool take(char c, std::string_view allowed);
     bool string(std::string_view& out, std::string_view what);
-    bool escaped(std::string_view& out, const char* from, std::string_view what);
-    bool escape(std::string& out);
     bool name(std::string_view& out, std::string_view what);
     template <class T>
     bool number(Maybe<T>& out, std::string_view what);
@@ -55,16 +50,13 @@ private:
     bool mode(Record& record);
     bool boolean(Maybe<bool>& out, std::string_view what);
     bool kind_of_lock(Field field, Header& header);
-    bool skip_value(int depth);
-    bool null();
-    std::string found() const;
 
-    const char* start_ = nullptr;
-    const char* at_ = nullptr;
-    const char* end_ = nullptr;
-    std::uint32_t seen_ = 0;  ///< one bit for each field
+    std::string_view text_;
+    std::size_t at_ = 0;                  ///< the offset in `text_` that an error names
+    const JsonMember* member_ = nullptr;  ///< valid only within `member`
+    std::uint32_t seen_ = 0;              ///< one bit for each field
     std::uint64_t version_ = 0;
-    std::array<std::string, 9> unescaped_;  ///< texts with escapes; a line has at most nine
+    std::array<std::string, 6> unescaped_;  ///< names with escapes; a Record has six names
     std::size_t unescaped_count_ = 0;
     Units units_;
     Problem problem_;
