@@ -72,6 +72,10 @@ void Model::run_bin() {
 
 RawResult Model::take() {
     raw_.bins.pop_back();
+    // These takeovers last at least until now. Leaving them out would hide the slowest.
+    for (const Shadow& shadow : stalled_)
+        raw_.crashes.push_back(
+            {shadow.crash, std::max(stalled_until_, world_.now()) - shadow.crash});
     if (conditions_.pauses.series.timed) {
         const std::int64_t observed = conditions_.pauses.series.observed.ns;
         raw_.phases =
@@ -192,9 +196,7 @@ void Model::outage(const Occurrence& what, Harm::Kind kind) {
 void Model::service_returns() {
     service_->come_up();
     if (service_->down()) return;
-    for (auto& [number, shadow] : shadows_)
-        if (setting_.failover_extends)
-            shadow.ends = world_.now() + setting_.lease + setting_.expires_late;
+    if (setting_.failover_extends) extend_shadows();
     std::vector<std::uint64_t> numbers;
     for (const auto& [number, shadow] : shadows_) numbers.push_back(number);
     for (const std::uint64_t number : numbers) resolve(number);
@@ -251,51 +253,6 @@ void Model::remember(const Occurrence& what, Harm::Kind kind) {
     const Duration kept = setting_.lease * 2 + setting_.expires_late;
     while (!stops_.empty() && stops_.front().until + kept < now) stops_.pop_front();
     stops_.push_back({now, now + what.length, kind, what.index});
-}
-
-// Pretended crashes.
-
-void Model::probe() {
-    const std::uint64_t luck = world_.luck(hash_name("probe"), shadow_count_, 0, 0);
-    const auto spread_over = static_cast<std::uint64_t>(probe_every.ns);
-    const Duration wait{static_cast<std::int64_t>(luck % spread_over)};
-    next_probe_ = world_.now() + wait + probe_every / 2;
-    later(wait + probe_every / 2, [this] { probe(); });
-    if (!holds_ || !world_.up(holder_id_) || !service_->has_lock(held_by_)) return;
-    const std::uint64_t number = ++shadow_count_;
-    shadows_.emplace_back(number, Shadow{world_.now(), held_by_, service_->ends(held_by_)});
-    resolve(number);
-}
-
-/// If the session would have expired by now, the next waiter gets the lock. Otherwise checks again
-/// later.
-void Model::resolve(std::uint64_t number) {
-    const auto it = std::ranges::find(shadows_, number, &std::pair<std::uint64_t, Shadow>::first);
-    if (it == shadows_.end() || service_->down()) return;
-    const Shadow shadow = it->second;
-    if (shadow.ends > world_.now()) {
-        later(shadow.ends - world_.now(), [this, number] { resolve(number); });
-        return;
-    }
-    shadows_.erase(it);
-    resolved(shadow);
-}
-
-void Model::resolved(const Shadow& shadow) {
-    const sim::SimTime now = world_.now();
-    const sim::SimTime granted = service_->next_look(now + wait_after_expiry(setting_));
-    const sim::SimTime told = granted + links_.sync() + links_.one_way();
-    raw_.crashes.push_back({shadow.crash, told - shadow.crash});
-    // Compute how much a failover in this time would have added.
-    if (!conditions_.failovers.any()) return;
-    const Lengths lengths(conditions_.failovers, seed_, "pretended-failover");
-    const Duration down = lengths.at(now);
-    const std::uint64_t luck = world_.luck(hash_name("failover"), shadow_count_, 0, 0);
-    const auto room = static_cast<std::uint64_t>((now - shadow.crash).ns) + 1;
-    const sim::SimTime up = shadow.crash + Duration{static_cast<std::int64_t>(luck % room)} + down;
-    const sim::SimTime ends =
-        setting_.failover_extends ? up + setting_.lease + setting_.expires_late : std::max(up, now);
-    raw_.failovers.push_back({shadow.crash, std::max(ends - now, Duration{})});
 }
 
 // Notifications.

@@ -38,7 +38,8 @@ public:
     void use_fast_forward();
     /// Simulates one more bin.
     void run_bin();
-    /// Returns the results so far, without takeovers that are still in progress.
+    /// Returns the results so far, without takeovers that are still in progress, unless outages
+    /// stall them.
     RawResult take();
     const RawResult& raw() const { return raw_; }
 
@@ -51,7 +52,8 @@ private:
     struct Shadow {
         sim::SimTime crash;
         SessionId session;
-        sim::SimTime ends;  ///< when the session will expire, as far as is known now
+        sim::SimTime ends;   ///< when the session will expire, as far as is known now
+        int extensions = 0;  ///< how often the end of an outage has restarted its lease
     };
     struct Stop {
         sim::SimTime from;
@@ -79,6 +81,8 @@ private:
     void remember(const Occurrence& what, Harm::Kind kind);
     void probe();
     void resolve(std::uint64_t shadow);
+    void extend_shadows();
+    void resolve_stalled();
     void resolved(const Shadow& shadow);
     void later(Duration after, std::function<void()> call);
 
@@ -121,6 +125,11 @@ private:
     std::vector<Duration> passed_over_;
     std::deque<Stop> stops_;  ///< recent stops, by their start times
     std::vector<std::pair<std::uint64_t, Shadow>> shadows_;
+    /// Shadows whose lease is restarted by outage after outage. They can pile up for months, so
+    /// they share one end and one timer.
+    std::vector<Shadow> stalled_;
+    sim::SimTime stalled_until_{};
+    bool stalled_timer_ = false;
     std::uint64_t shadow_count_ = 0;
 
     sim::SimTime touched_{};

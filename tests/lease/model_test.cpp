@@ -62,6 +62,18 @@ double double_belief(const RawResult& raw) {
 
 }  // namespace
 
+TEST_CASE("lease: outages that keep restarting the lease stall the takeover, in few steps") {
+    Setting setting = of(seconds(60));
+    setting.failover_extends = true;
+    Conditions world;
+    world.outages.per_day = 86'400;
+    world.outages.shortest = world.outages.longest = milliseconds(10);
+    const RawResult raw = lease::simulate(setting, world, 1, seconds(3'600), seconds(3'600));
+    CHECK(raw.steps < 20'000);
+    REQUIRE(!raw.crashes.empty());
+    CHECK(raw.crashes.front().takes >= seconds(3'000));
+}
+
 TEST_CASE("lease: where nothing happens nothing is lost") {
     const RawResult raw = two_days(of(seconds(15)), {});
     const Counts sum = counts(raw);
