@@ -76,8 +76,9 @@ private:
     const std::uint64_t* next_;
 };
 
-/// Maps keys to lists of words. Zeros cost almost nothing, and a word that resembles an earlier one
-/// of its list, as times and line numbers do, costs one to four bytes.
+/// A hash table of compressed lists of 64-bit words. Up to 127 zeros in a row take one byte. Any
+/// other word is stored as its XOR with a recent word of the list, without the leading zero bytes.
+/// This suits times and line numbers, whose high bytes rarely change.
 class PackedWords {
 public:
     /// The key must be absent.

@@ -181,6 +181,8 @@ std::optional<Wrapper> compose_prefix(std::string_view text) {
 }  // namespace
 
 std::optional<Wrapper> prefix_wrapper(std::string_view line, bool expect_timestamp) {
+    // No prefix is this short, or indented. Most lines of a large JSON document end here.
+    if (line.size() < 3 || line.front() == ' ' || line.front() == '"') return std::nullopt;
     if (line.starts_with("[pod/")) return pod_prefix(line);
     if (take(line, "<")) {  // the priority of a syslog message
         if (!take_decimal(line) || !take(line, ">")) return std::nullopt;

@@ -121,7 +121,10 @@ std::string_view trimmed(std::string_view text) {
 }
 
 bool take(std::string_view& text, std::string_view prefix) {
-    if (!text.starts_with(prefix)) return false;
+    // Most prefixes have one character, for which a call of memcmp is slow.
+    if (text.size() < prefix.size()) return false;
+    for (std::size_t i = 0; i < prefix.size(); ++i)
+        if (text[i] != prefix[i]) return false;
     text.remove_prefix(prefix.size());
     return true;
 }
@@ -133,8 +136,9 @@ std::optional<std::string_view> after(std::string_view text, std::string_view ma
 }
 
 std::string_view take_word(std::string_view& text) {
-    text = text.substr(std::min(text.find_first_not_of(" \t"), text.size()));
-    const std::string_view word = text.substr(0, text.find_first_of(" \t"));
+    const auto blank = [](char c) { return c == ' ' || c == '\t'; };
+    text = {std::find_if_not(text.begin(), text.end(), blank), text.end()};
+    const std::string_view word(text.begin(), std::find_if(text.begin(), text.end(), blank));
     text.remove_prefix(word.size());
     return word;
 }

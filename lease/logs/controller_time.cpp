@@ -27,6 +27,9 @@ std::optional<ControllerTime> klog_time(std::string_view text) {
 /// "2026-03-01T12:00:00+01:00" or "2026/03/01 12:00:00"
 std::optional<ControllerTime> dated_time(std::string_view text) {
     if (text.size() < 16 || !is_digit(text.front())) return std::nullopt;
+    std::string_view rest = text;
+    if (const auto utc = take_wall_time(rest); utc && text[text.size() - rest.size() - 1] == 'Z')
+        return ControllerTime{*utc};
     std::string date(text.substr(0, 40));
     std::ranges::replace(date, '/', '-');
     std::string_view zoned = date;

@@ -65,6 +65,9 @@ inline constexpr std::string_view jdk_lacks_pauses =
 inline constexpr std::string_view pause_at_end_of_file =
     "full collections that have no end in their file";
 
+inline constexpr const char* answer_too_large =
+    "the answer is larger than 64 MiB; query a shorter range for each file";
+
 /// Returns the process and worker that wrote a line of Node's --trace-gc, or an empty text.
 std::string_view node_isolate(std::string_view line);
 

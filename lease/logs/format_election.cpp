@@ -11,13 +11,19 @@ namespace lockstep::data {
 namespace {
 
 /// Returns true if the text contains the words, in upper or lower case. Newer messages begin with a
-/// capital letter.
+/// capital letter. `words` must have a blank, or end in a punctuation mark.
 bool has(std::string_view text, std::string_view words) {
     const auto small = [](char c) {
         return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
     };
-    return std::search(text.begin(), text.end(), words.begin(), words.end(),
-                       [&](char a, char b) { return small(a) == b; }) != text.end();
+    // Every line comes here. A blank has no case, so it can be searched for quickly.
+    std::size_t anchor = words.find(' ');
+    if (anchor == std::string_view::npos) anchor = words.size() - 1;
+    for (auto at = text.find(words[anchor], anchor); at < text.size();
+         at = text.find(words[anchor], at + 1))
+        if (std::ranges::equal(text.substr(at - anchor, words.size()), words, {}, small))
+            return true;
+    return false;
 }
 
 bool says_lost(std::string_view text) {

@@ -15,7 +15,8 @@ struct V8Line {
     std::string_view message;
 };
 
-/// The program's own output may stand before V8's, on the same line.
+/// Finds V8's record anywhere in the line, because the program may have printed text without a line
+/// end before it. Searches for " ms: ", and reads the uptime and the isolate backwards from there.
 std::optional<V8Line> v8_line(std::string_view text) {
     while (const auto message = after(text, " ms: ")) {
         std::string_view head = text.substr(0, text.size() - message->size() - 5);

@@ -1,6 +1,7 @@
 // The output of `ping`: iputils and busybox on Linux, macOS and the BSDs, Windows in English.
 #include "lease/logs/format.hpp"
 #include "lease/logs/ping_gaps.hpp"
+#include "lease/logs/ping_stamps.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -33,7 +34,8 @@ bool is_unanswered(std::string_view text) {
          {"Request timeout for icmp_seq", "no answer yet for icmp_seq", "Request timed out.",
           "Destination Host Unreachable", "Destination host unreachable",
           "Destination Net Unreachable", "Destination net unreachable", "Time to live exceeded",
-          "General failure", "ping: sendmsg: ", "ping: sendto: ", "ping: connect: "})
+          "General failure", "TTL expired in transit",
+          "ping: sendmsg: ", "ping: sendto: ", "ping: connect: "})
         if (text.find(mark) != std::string_view::npos) return true;
     return text.starts_with("From ") && sequence_of(text);
 }
@@ -41,21 +43,12 @@ bool is_unanswered(std::string_view text) {
 class Ping final : public Format {
 public:
     Ping(const ReadOptions& options, Measure measure)
-        : measure_(measure), adds_outages_(measure == Measure::Outage || options.expected) {}
+        : measure_(measure),
+          adds_outages_(measure == Measure::Outage || options.expected),
+          stamps_(options.dates) {}
 
     Line line(std::string_view text, Sink& sink) override {
-        if (text.starts_with('[')) {
-            std::string_view inside = text.substr(1);
-            if (const auto number = take_decimal(inside); number && take(inside, "] ")) {
-                sink.stamp_in_order({WallTime{scaled(*number, ns_per_s).ns}, std::nullopt});
-                text = inside;
-            }
-        } else if (std::string_view rest = text; const auto wall = take_wall_time(rest)) {
-            sink.stamp_in_order({wall, std::nullopt});
-            text = trimmed(rest);
-        } else {
-            stamp_line({}, sink);
-        }
+        take_stamp(text, sink);
         if (text.starts_with("PING ") || text.starts_with("Pinging ") ||
             text.starts_with("PING6")) {
             end_run(sink);
@@ -65,7 +58,7 @@ public:
         }
         if (is_summary(text)) return summary(text, sink);
         if (is_unanswered(text)) {
-            run_.unanswered(sequence_of(text), text.starts_with("Request timed out"));
+            run_.unanswered(sequence_of(text), after(text, "Request timed out").has_value());
             return Line::Ours;
         }
         if (text.starts_with("---") || text.starts_with("rtt min/") ||
@@ -85,9 +78,29 @@ public:
     }
 
 private:
+    void take_stamp(std::string_view& text, Sink& sink) {
+        std::string_view rest = text;
+        const auto number = take(rest, "[") ? take_decimal(rest) : std::nullopt;
+        if (number && take(rest, "] ")) {  // ping -D
+            sink.stamp_in_order({WallTime{scaled(*number, ns_per_s).ns}, std::nullopt});
+            text = rest;
+            return;
+        }
+        if (stamps_.take(text, sink)) return;
+        if (const auto wall = take_wall_time(text))
+            sink.stamp({wall, std::nullopt});
+        else
+            stamp_line({}, sink);
+        // A wrapper or a time may leave its separator behind.
+        if (sink.has_now() && !text.starts_with("    Minimum = ")) {
+            text = trimmed(text);
+            for (const std::string_view separator : {"- ", ": ", "| "}) take(text, separator);
+        }
+    }
+
     Line answer(std::string_view text, Sink& sink) {
         const bool from =
-            text.find(" bytes from ") != std::string_view::npos || text.starts_with("Reply from ");
+            text.find(" bytes from ") != std::string_view::npos || after(text, "Reply from ");
         if (!from && !(sequence_of(text) && after(text, "time="))) return Line::Foreign;
         if (text.find("(DUP!)") != std::string_view::npos) {
             sink.skip("answers that came twice");
@@ -180,6 +193,7 @@ private:
 
     Measure measure_;
     bool adds_outages_;
+    PingStamps stamps_;
     PingRun run_;
     std::vector<PingGap> gaps_;  ///< of runs that have ended
     bool assumed_interval_ = false;
@@ -192,7 +206,9 @@ private:
 bool is_ping_line(std::string_view line) {
     if (line.starts_with("PING ") || line.starts_with("Pinging ") || is_summary(line)) return true;
     if (line.find("icmp_seq") != std::string_view::npos) return true;
-    if (line.starts_with("Reply from ") && line.find("TTL=") != std::string_view::npos) return true;
+    if (const auto reply = after(line, "Reply from "))
+        if (after(*reply, "TTL=") || after(*reply, ": time=") || after(*reply, ": time<"))
+            return true;
     return line.find(" bytes from ") != std::string_view::npos &&
            line.find(" time=") != std::string_view::npos;
 }

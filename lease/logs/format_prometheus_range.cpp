@@ -2,6 +2,7 @@
 #include "core/base/joined.hpp"
 
 #include "input/document.hpp"
+#include "input/limits.hpp"
 #include "lease/logs/format.hpp"
 #include "lease/logs/table_names.hpp"
 #include "lease/logs/table_rows.hpp"
@@ -16,8 +17,6 @@
 
 namespace lockstep::data {
 namespace {
-
-constexpr std::size_t largest_answer = std::size_t{64} << 20;
 
 struct RangeSample {
     WallTime at;
@@ -67,8 +66,7 @@ public:
     Line line(std::string_view text, Sink& sink) override {
         for (; lines_ < sink.line(); ++lines_) text_ += '\n';
         text_ += text;
-        if (text_.size() > largest_answer)
-            sink.refuse("the answer is larger than 64 MiB; query a shorter range for each file");
+        if (text_.size() > limits::document) sink.refuse(answer_too_large);
         return Line::Ours;
     }
 

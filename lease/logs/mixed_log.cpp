@@ -8,6 +8,8 @@ namespace {
 constexpr std::size_t most_processes = 2'000;
 constexpr std::size_t most_kept_lines = 16;
 constexpr std::size_t longest_kept_line = 2'048;
+constexpr std::size_t most_shapes = 4'096;
+constexpr std::size_t longest_shape = 256;
 
 }  // namespace
 
@@ -28,7 +30,7 @@ void MixedLog::take(const LogLine& line) {
     if (const auto isolate = node_isolate(line.text); !isolate.empty())
         process += fmt::format("[{}]", isolate);
     if (offer(process, line)) return;
-    const FormatEntry* entry = recognised_format(line.text);
+    const FormatEntry* entry = format_of(line.text);
     if (entry != nullptr && only_ != nullptr && entry != only_)
         return others_.skip(fmt::format("lines of the format {}", entry->note.name));
     if (entry == &election_format)
@@ -38,6 +40,19 @@ void MixedLog::take(const LogLine& line) {
     election_.offer(line);
     if (foreign_++ == 0) first_foreign_ = line.number;
     keep(process, line);
+}
+
+/// Asking every format is slow, and the rows of a table differ mostly in their digits.
+const FormatEntry* MixedLog::format_of(std::string_view text) {
+    // In brackets, the value of a digit can decide whether a line has a JVM's time stamp.
+    if (text.size() > longest_shape || text.find('[') != std::string_view::npos)
+        return recognised_format(text);
+    shape_ = text;
+    for (char& c : shape_) c = c >= '0' && c <= '9' ? '0' : c;
+    if (foreign_shapes_.contains(shape_)) return nullptr;
+    const FormatEntry* entry = recognised_format(text);
+    if (entry == nullptr && foreign_shapes_.size() < most_shapes) foreign_shapes_.insert(shape_);
+    return entry;
 }
 
 bool MixedLog::offer(const std::string& process, const LogLine& line) {

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <string>
+#include <unordered_set>
 #include <vector>
 
 namespace lockstep::data {
@@ -21,6 +22,8 @@ public:
     /// Returns a part for each process and format, and a last part that counts the other lines.
     /// Returns no part if no format was recognised.
     std::vector<FileFound> finish();
+    /// True if a line so far was of a known format.
+    bool recognised_any() const { return has_election_ || !readings_.empty(); }
 
 private:
     struct KeptLine {
@@ -28,6 +31,7 @@ private:
         std::string text;
     };
 
+    const FormatEntry* format_of(std::string_view text);
     bool offer(const std::string& process, const LogLine& line);
     void begin(const FormatEntry& entry, const std::string& process, const LogLine& line);
     void keep(const std::string& process, const LogLine& line);
@@ -47,6 +51,8 @@ private:
     std::uint64_t foreign_ = 0;
     std::uint64_t first_foreign_ = 0;
     std::optional<Error> refused_;
+    std::unordered_set<std::string> foreign_shapes_;  ///< lines of no format, with 0 for each digit
+    std::string shape_;                               ///< a member, to reuse its memory
 };
 
 }  // namespace lockstep::data

@@ -60,7 +60,15 @@ void PingRun::summary(std::uint64_t sent, std::uint64_t received, Duration took)
 
 std::optional<Duration> PingRun::interval() const {
     if (!first_sent_ || !last_sent_ || *last_sent_ <= *first_sent_) return summary_interval_;
-    return (*last_sent_ - *first_sent_) / static_cast<std::int64_t>(packets_ - packets_at_first_);
+    Duration span = *last_sent_ - *first_sent_;
+    auto packets = static_cast<std::int64_t>(packets_ - packets_at_first_);
+    // Windows, which has no sequence numbers, sends more slowly while it waits for answers.
+    for (const PingGap& gap : gaps_) {
+        if (expected_ || !gap.after || !gap.before) continue;
+        span = span - (*gap.before - *gap.after);
+        packets -= static_cast<std::int64_t>(gap.packets + 1);
+    }
+    return packets > 0 && span.ns > 0 ? span / packets : seconds(1);
 }
 
 PingRun::Outcome PingRun::end(std::uint64_t line) {

@@ -92,6 +92,8 @@ public:
 
     Result<FileContents> read(LineSource& source, std::uint64_t size) {
         if (auto error = choose_readers(source.beginning())) return *std::move(error);
+        if (whole_ && &whole_->entry() == &prometheus_range_format && size > limits::document)
+            return error_in_line(answer_too_large);
         LogLines lines(source);
         for (LogLine line; lines.next(line);) {
             if (glance_.first_line.empty()) glance_.first_line = trimmed(line.raw).substr(0, 60);
@@ -102,6 +104,7 @@ public:
                 if (const auto& error = log_->refused()) return *error;
             if (!log_ && whole_)
                 if (const auto& error = whole_->refused()) return *error;
+            if (is_only_a_bad_table(line.number)) break;
             if (line.number % 16'384 == 0 && options_.progress)
                 options_.progress(source.bytes(), size);
         }
@@ -137,6 +140,14 @@ private:
             if (!raw_) try_table(unwrapped(beginning));
         }
         return std::nullopt;
+    }
+
+    /// True if the table is refused, and many more lines have shown no log either.
+    bool is_only_a_bad_table(std::uint64_t line) const {
+        constexpr std::uint64_t patience = 100'000;
+        if (!whole_ || !log_ || log_->recognised_any()) return false;
+        const auto& error = whole_->refused();
+        return error && line > static_cast<std::uint64_t>(error->line) + patience;
     }
 
     bool try_table(std::string_view beginning) {

@@ -37,7 +37,8 @@ bool Body::skips(const Row& row, Sink& sink) const {
         sink.skip("repeated headers");
         return true;
     }
-    if (width_ == 1 || is_digit(first->front())) return false;
+    const bool sql_footer = row.fields.size() == 1 && after(*first, " in set (");
+    if (width_ == 1 || (is_digit(first->front()) && !sql_footer)) return false;
     if (columns_.start && is_time(columns_.start->text(row))) return false;
     std::string label = folded(*first);
     if (label.ends_with(':')) label.pop_back();

@@ -167,8 +167,10 @@ Layout find_layout(const std::vector<NumberedLine>& lines, std::optional<char> s
         return has_any(shape, "l") || std::ranges::count(shape, 't') > 1 ||
                (shape.size() == 1 && any_length(row[0]));
     });
+    const auto without_rules = std::ranges::count_if(
+        layout.rows, [](const Row& row) { return !row[0].starts_with("+--"); });
     layout.convincing = layout.titles <= most_titles && !is_json && (named || measures) &&
-                        2 * sample.with_values >= layout.rows.size();
+                        std::cmp_greater_equal(2 * sample.with_values, without_rules);
     return layout;
 }
 
