@@ -89,7 +89,7 @@ private:
 
     bool value(ondemand::value& json, JsonMember& member, std::size_t depth) {
         std::string_view token = json.raw_json_token();
-        at_ = member.value_at = std::min(offset_of(token.data()), text_.size());
+        at_ = member.value_at = std::min(offset_of(&token.front()), text_.size());
         if (at_ == text_.size()) return expected("", "a value");
         if (depth > data::limits::nesting)
             return fail(fmt::format("the values are nested more than {} levels deep",

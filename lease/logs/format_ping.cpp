@@ -54,6 +54,7 @@ public:
             end_run(sink);
             // iputils counts from 1. The others count from 0, which PingRun also accepts.
             run_ = PingRun(after(text, "): ") ? 0 : 1);
+            if (text.starts_with("Pinging ")) run_ = PingRun();  // Windows does not count
             return Line::Ours;
         }
         if (is_summary(text)) return summary(text, sink);
