@@ -59,7 +59,16 @@ void Availability::on(const Stamp& stamp, const events::SteppedDown&) {
 
 /// The service turned the client away because of a limit. The client will try again later.
 void Availability::on(const Stamp& stamp, const events::LimitMet& e) {
-    dropped(stamp, e.client, [](const Operation&) { return true; });
+    dropped(stamp, e.client, [&](const Operation& o) {
+        using enum events::Operation;
+        if (o.kind == Kind::Open) return e.operation == Open;
+        if (e.session && e.session != o.session) return false;
+        if (o.kind == Kind::Renewal) return e.operation == KeepAlive;
+        if (o.kind == Kind::Release) return e.operation == Release;
+        if (o.kind == Kind::Cancel) return e.operation == Cancel;
+        // An acquire waits for earlier releases and cancels of its lock.
+        return e.operation == Acquire || e.operation == Release || e.operation == Cancel;
+    });
 }
 
 // Requests and answers of clients

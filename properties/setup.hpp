@@ -81,6 +81,10 @@ struct Setup {
     std::uint64_t tail_entries = 0;
     /// The time that network and disk need for each entry that a follower lacks.
     Duration entry_time{};
+    /// The part of `entry_time` that depends on the number of bytes.
+    Duration entry_bytes_time{};
+    /// The longest time for a message to another server, its sync, and its reply.
+    Duration vote_time{};
 
     /// How long after healing there must be a leader again.
     Duration live1_bound() const { return election_timeout_max * 10; }

@@ -119,7 +119,12 @@ void SteadyMajority::vacancy_ends(const Stamp& stamp, bool elected) {
     const sim::SimTime since = vacant_since();
     if (since == sim::SimTime::never()) return;
     const Setup& setup = context_.setup;
-    const Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
+    // Only random timeouts keep candidates apart. If they differ by little more than a vote takes,
+    // votes are often split. If they differ by less, no number of attempts is sure to be enough.
+    const Duration spread = setup.election_timeout_max - setup.election_timeout_min;
+    if (spread < setup.vote_time) return;
+    Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
+    if (spread < setup.vote_time * 4) timeout = (timeout + setup.vote_time * 2) * 2;
     const Duration left = timeout * (elections_ + 1) * 3 / 2 + timeout * spare_timeouts - spent_;
     const Duration took = stamp.at - since;
     if (!elected && took <= left) return;
@@ -154,6 +159,7 @@ void SteadyMajority::on(const Stamp& stamp, const events::LogDurable& e) {
         judge_follower(stamp, stamp.process);
     }
     durable_[stamp.process] = e.index;
+    stored_at_[stamp.process] = stamp.at;
     if (e.index >= last_) backlog_[stamp.process] = 0;
 }
 
@@ -164,6 +170,7 @@ void SteadyMajority::on(const Stamp& stamp, const events::Truncated& e) {
 
 void SteadyMajority::on(const Stamp& stamp, const events::SnapshotInstalled& e) {
     if (leads_majority()) judge_follower(stamp, stamp.process);
+    stored_at_[stamp.process] = stamp.at;
     durable_[stamp.process] = e.index;
 }
 
@@ -182,9 +189,14 @@ void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
     if (stamp.at - appended <= setup.election_timeout_max) return;
     const Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
     // After it lost messages, a connection may wait before it sends them again.
-    const sim::SimTime due = std::max(later(appended, timeout * timeouts_to_catch_up),
-                                      later(context_.majority.since(), setup.live1_bound())) +
-                             setup.entry_time * static_cast<std::int64_t>(backlog);
+    const sim::SimTime begun = std::max(later(appended, timeout * timeouts_to_catch_up),
+                                        later(context_.majority.since(), setup.live1_bound()));
+    // A backlog may grow faster than time passes. So it excuses only a follower that advances.
+    const auto entries = static_cast<std::int64_t>(backlog);
+    const sim::SimTime next_step =
+        std::max(begun, later(stored_at_[server], timeout * timeouts_to_catch_up)) +
+        setup.vote_time * 4 + setup.entry_bytes_time * entries;
+    const sim::SimTime due = std::min(begun + setup.entry_time * entries, next_step);
     if (stamp.at <= due) return;
     context_.ledger.checked(PropertyId::Avail4);
     const auto evidence = [&] {

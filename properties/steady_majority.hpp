@@ -84,6 +84,7 @@ private:
     NodeMap<sim::ProcessId, Term> forgot_in_;  ///< the last term in which each server lost entries
     /// The most entries that each server has lacked since it last had all.
     NodeMap<sim::ProcessId, std::uint64_t> backlog_;
+    NodeMap<sim::ProcessId, sim::SimTime> stored_at_;  ///< when each server last stored entries
     int elections_ = 0;
     Duration spent_;  ///< by all elections together
 };

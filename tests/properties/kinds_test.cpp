@@ -9,6 +9,7 @@ void objects(PropertyId id, const std::string& kind, void (*tell)(Story&, bool b
         Setup setup = cast();
         setup.request_time = milliseconds(20);
         setup.tail_entries = 10'000;
+        setup.entry_time = milliseconds(200);
         Story story(setup);
         all_up(story);
         does(story, 1);
@@ -57,6 +58,41 @@ TEST_CASE("properties: answers that are late, refused without need, or worth not
         if (bad) s.by(n1, events::RenewalAnswered{session, SendingNo(2), alice, Term(1)});
         s.by(n1, expired(5, 6, 1));
     });
+}
+
+TEST_CASE("properties: a refusal or a backlog excuses only what it delays") {
+    objects(PropertyId::Avail1, "renewal-unanswered", [](Story& s, bool bad) {
+        using enum events::Operation;
+        s.by(alice, events::RenewalSent{session, SendingNo(2)});
+        s.by(n1, events::RenewalReceived{session, SendingNo(2), alice, Term(1)});
+        s.by(n1,
+             events::LimitMet{events::Limit::Pending, bad ? Acquire : KeepAlive, alice, session});
+        s.at(seconds(100));
+    });
+    objects(PropertyId::Avail4, "follower-lags", [](Story& s, bool bad) {
+        for (int i = 2; i < 300; ++i) {
+            s.at(seconds(30) + milliseconds(100) * i).by(n1, entry(i, 1, i));
+            s.by(n1, durable(i, 1)).by(n3, durable(i, 1));
+            if (!bad) s.by(n2, durable(i / 2, 1));
+        }
+    });
+}
+
+TEST_CASE("properties: elections get more time only if votes are slow") {
+    const auto too_long = [](Duration vote, Duration vacancy) {
+        Setup setup = cast();
+        setup.vote_time = vote;
+        Story story(setup);
+        all_up(story);
+        does(story, 1);
+        story.at(seconds(30)).by(n1, events::SteppedDown{Term(1), {}});
+        story.at(seconds(30) + vacancy).by(n2, leads(2, 1));
+        return story.end(PropertyId::Avail3).verdict == Verdict::Violated;
+    };
+    CHECK(too_long(milliseconds(250), seconds(15)));
+    CHECK(!too_long(milliseconds(300), seconds(15)));
+    CHECK(too_long(milliseconds(300), seconds(40)));
+    CHECK(!too_long(milliseconds(1'100), seconds(400)));
 }
 
 TEST_CASE("properties: a dishonest disk does not excuse everything") {
