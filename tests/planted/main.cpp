@@ -2,7 +2,7 @@
 // its clients. The gates must catch both: `by-address` differs between two runs of one program
 // (digest --twice), `by-hash` between two standard libraries only.
 #include "cli/lockstep.hpp"
-#include "scenarios/services/raft/raft_service.hpp"
+#include "tests/support/wrapped_raft.hpp"
 
 #include <memory>
 #include <set>
@@ -28,14 +28,11 @@ std::size_t sum_of(const std::vector<std::string>& ordered) {
 
 /// Passes all on to Raft, but a new client draws as many random numbers in vain as the order of all
 /// names comes to: what it draws afterwards depends on that.
-class Planted final : public world::Service {
+class Planted final : public test::WrappedRaft {
 public:
     Planted(const scenario::Resolved& settings, world::Recorder& recorder, Order order)
-        : settings_(settings), raft_(settings, recorder), order_(order) {}
+        : WrappedRaft(settings, recorder), settings_(settings), order_(order) {}
 
-    std::unique_ptr<sim::Program> make_server(sim::Process& process, std::size_t index) override {
-        return raft_.make_server(process, index);
-    }
     std::unique_ptr<world::LockClient> make_client(sim::Process& process,
                                                    world::ClientSlot slot) override {
         std::vector<std::string> names = settings_.servers;
@@ -43,21 +40,11 @@ public:
         names.insert(names.end(), settings_.resources.begin(), settings_.resources.end());
         const std::size_t draws = sum_of(order_(names));
         for (std::size_t i = 0; i < draws; ++i) (void)process.prng().next();
-        return raft_.make_client(process, slot);
-    }
-    std::optional<sim::ProcessId> who_is(std::string_view role) const override {
-        return raft_.who_is(role);
-    }
-    void on_event(const world::Stamp& stamp, const events::Event& event) override {
-        raft_.on_event(stamp, event);
-    }
-    void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override {
-        raft_.on_world_event(stamp, event);
+        return WrappedRaft::make_client(process, slot);
     }
 
 private:
     const scenario::Resolved& settings_;
-    services::RaftService raft_;
     const Order order_;
 };
 

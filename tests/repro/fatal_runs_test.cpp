@@ -1,8 +1,8 @@
 // Tested code that ends or blocks its process must not take the tools with it.
 #include "harness/catalogue.hpp"
 #include "harness/isolated.hpp"
-#include "scenarios/services/raft/raft_service.hpp"
 #include "tests/support/scenario_text.hpp"
+#include "tests/support/wrapped_raft.hpp"
 
 #include "gate/shrunk_failure.hpp"
 #include "repro/examine.hpp"
@@ -15,33 +15,17 @@ namespace {
 
 /// Raft, but the process dies at the first crash of a simulated process, or if there is only one
 /// server.
-class Fragile final : public world::Service {
+class Fragile final : public WrappedRaft {
 public:
     Fragile(const scenario::Resolved& settings, world::Recorder& recorder)
-        : raft_(settings, recorder) {
+        : WrappedRaft(settings, recorder) {
         if (settings.servers.size() == 1) ::_exit(7);
-    }
-    std::unique_ptr<sim::Program> make_server(sim::Process& process, std::size_t index) override {
-        return raft_.make_server(process, index);
-    }
-    std::unique_ptr<world::LockClient> make_client(sim::Process& process,
-                                                   world::ClientSlot slot) override {
-        return raft_.make_client(process, slot);
-    }
-    std::optional<sim::ProcessId> who_is(std::string_view role) const override {
-        return raft_.who_is(role);
-    }
-    void on_event(const world::Stamp& stamp, const events::Event& event) override {
-        raft_.on_event(stamp, event);
     }
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override {
         // Catch2 would report any other signal.
         if (std::holds_alternative<sim::ProcessStopped>(event)) std::raise(SIGKILL);
-        raft_.on_world_event(stamp, event);
+        WrappedRaft::on_world_event(stamp, event);
     }
-
-private:
-    services::RaftService raft_;
 };
 
 scenario::Scenario fragile(scenario::Scenario scenario) {
