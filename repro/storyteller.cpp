@@ -105,16 +105,11 @@ void Storyteller::tell(const events::Recovered& e) {
 }
 void Storyteller::tell(const events::StorageRefused& e) {
     important(
-        fmt::format(
-            "refuses to start: its log is damaged at byte {}, and a crash cannot cause this damage",
-            e.offset),
+        fmt::format("refuses to start: recovery does not accept its log from byte {} on", e.offset),
         Tone::Bad);
 }
 void Storyteller::tell(const events::Truncated& e) {
-    ordinary("truncations",
-             fmt::format(
-                 "removes its log entries from index {} on, because the leader has different ones",
-                 e.from.value));
+    ordinary("truncations", fmt::format("removes its log entries from index {} on", e.from.value));
 }
 void Storyteller::tell(const events::SnapshotInstalled& e) {
     ordinary("snapshots",

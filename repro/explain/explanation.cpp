@@ -1,7 +1,7 @@
 #include "repro/explain/explanation.hpp"
 
 #include "repro/explain/causality.hpp"
-#include "repro/explain/telling.hpp"
+#include "repro/explain/traces.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -180,14 +180,20 @@ std::vector<Place> shown_steps(const Telling& t) {
     return shown;
 }
 
-/// Joins steps of one process at the same instant into one step. The decisive step stays alone.
+/// Joins steps of one process at the same instant into one step. Faults, messages and the
+/// decisive step stay alone.
 void merge_twins(Telling& t, std::vector<Place>& shown) {
     for (std::size_t i = 1; i < shown.size();) {
         const Place a = shown[i - 1];
         const Place b = shown[i];
         const bool twins = t.log.time(a) == t.log.time(b) && t.log.process(a) == t.log.process(b);
         const bool marked = t.decisive == a || t.decisive == b;
-        if (!twins || marked) {
+        const auto stands_alone = [&](Place place) {
+            const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+            return (line != nullptr && !line->is_note) ||
+                   t.log.world_event<sim::FaultStarted>(place);
+        };
+        if (!twins || marked || stands_alone(a) || stands_alone(b)) {
             ++i;
             continue;
         }
@@ -354,7 +360,7 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     if (has_known_kind(violation) || violation.id == PropertyId::Lin1) {
         tell_family(t);
         if (t.by_event) blame_false_grant(t);
-    } else {
+    } else if (!tell_own_kind(t)) {
         tell_facts(t);
     }
     show_relied_on(t);

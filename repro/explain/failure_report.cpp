@@ -96,7 +96,7 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
                                 facts.runs == 1 ? "" : "s");
     if (!facts.note.empty()) headline += fmt::format("  ({})", printable(facts.note));
     std::string out = headline + "\n";
-    if (facts.ended.empty())
+    if (facts.ended.empty() || !facts.explanation.story.empty())
         out += explanation_text(facts.explanation, facts.process_names, paint, width);
     out += labelled("shrunk", facts.reduction, paint, width);
     out += labelled("baseline", baseline_text(facts.baseline, facts.baseline_name), paint, width,

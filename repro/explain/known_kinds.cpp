@@ -1,5 +1,5 @@
 // The kinds of violations that the function of each family was written for. Before you add a kind,
-// check that all sentences of that function are true for it.
+// check that all sentences of that function are true for it. If not, see tell_kinds.cpp.
 #include "repro/explain/telling.hpp"
 
 #include <algorithm>
@@ -34,7 +34,6 @@ constexpr std::pair<properties::PropertyId, std::string_view> known_kinds[] = {
     {Lock2, "token-not-higher"},
     {Lock3, "expired-early"},
     {Lock3, "expiry-not-proposed"},
-    {Lock3, "new-leader-cuts-lease"},
     {Lock5, "release-not-applied"},
     {Grant1, "grant-lost"},
     {Grant1, "grant-never-applied"},
@@ -54,6 +53,7 @@ constexpr std::pair<properties::PropertyId, std::string_view> known_kinds[] = {
     {Avail2, "healthy-leader-replaced"},
     {Avail3, "elections-too-long"},
     {Avail4, "follower-lags"},
+    {Avail4, "follower-not-repaired"},
     {Live1, "no-leader"},
     {Live1, "leader-silent"},
     {Live2, "grant-not-told"},

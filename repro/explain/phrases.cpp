@@ -36,10 +36,15 @@ public:
         return "refuses to start: recovery does not accept its log file";
     }
     std::string operator()(const events::WouldRecover& e) const {
-        return e.refused ? "would refuse to start if it lost power now"
-                         : describe(words_.names(), events::Event(e));
+        return e.refused
+                   ? "would refuse to start if it lost power now"
+                   : fmt::format(
+                         "would recover this if it lost power now: term={} vote={}, log up to "
+                         "index {}",
+                         e.term.value, e.vote ? words_.who(e.vote) : "nobody", e.last_index.value);
     }
-    std::string operator()(const events::TornTailCut&) const {
+    std::string operator()(const events::TornTailCut& e) const {
+        if (e.offset == 0) return "discards its whole log file as an incomplete write";
         return "removes an incomplete write from the end of its log";
     }
     std::string operator()(const events::Truncated& e) const {
@@ -96,6 +101,12 @@ public:
                            e.term.value);
     }
     std::string operator()(const events::RenewalAnswered& e) const {
+        const SessionTale* session = log_.session(e.session);
+        const auto was_sent = [&](const RenewalTale& r) {
+            return r.sending == e.sending && r.sent != nowhere;
+        };
+        if (session->open_sent != nowhere && std::ranges::none_of(session->renewals, was_sent))
+            return fmt::format("answers {}'s request for a session", words_.client(e.session));
         return fmt::format("answers {}'s renewal as leader of term {}", words_.client(e.session),
                            e.term.value);
     }
@@ -177,7 +188,9 @@ public:
         return fmt::format("refuses {}'s {}: the limit {} is reached", words_.who(e.client),
                            events::to_string(e.operation), events::to_string(e.limit));
     }
-    std::string operator()(const events::OpenSent&) const { return "asks for a session"; }
+    std::string operator()(const events::OpenSent& e) const {
+        return e.first ? "asks for a session" : "repeats its request for a session";
+    }
     std::string operator()(const events::CallSent& e) const {
         return fmt::format("calls {}, token {}", words_.who(e.resource), e.token.value);
     }
@@ -306,6 +319,15 @@ private:
     Place place_;
 };
 
+/// Takes CONTENT from "n1 -> n2 CONTENT (arrives 1.5)".
+std::string content_of(const MessageLine& message) {
+    constexpr std::size_t longest = 120;
+    const auto from = message.text.find(" " + message.kind + " ");
+    if (from == std::string::npos) return message.kind;
+    const std::string text = message.text.substr(from + 1, message.text.rfind(" (") - from - 1);
+    return text.size() <= longest ? text : text.substr(0, longest) + "...";
+}
+
 bool word_sign(char c) {
     return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_';
 }
@@ -331,9 +353,13 @@ std::string Phrases::text(Place place) const {
     if (const auto* event = std::get_if<sim::WorldEvent>(&logged.what))
         return std::visit(speaker, *event);
     if (const auto* message = std::get_if<MessageLine>(&logged.what))
-        return message->is_note ? message->text
-                                : fmt::format("sends {} to {}", message->kind, who(message->to));
+        return message->is_note
+                   ? message->text
+                   : fmt::format("sends to {}: {}", who(message->to), content_of(*message));
     const auto& taken = std::get<MessageTaken>(logged.what);
+    if (const Place sent = log_.sending_of(taken.number); sent != nowhere)
+        return fmt::format("receives from {}: {}", who(taken.from),
+                           content_of(std::get<MessageLine>(log_.at(sent).what)));
     return fmt::format("handles a message from {}", who(taken.from));
 }
 

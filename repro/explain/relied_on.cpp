@@ -3,6 +3,7 @@
 #include "repro/explain/telling.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <sstream>
 #include <string>
@@ -18,6 +19,7 @@ struct Mentions {
     std::set<SessionId> sessions;
     std::set<LogIndex> indexes;
     std::set<std::int64_t> microseconds;
+    std::set<std::pair<SessionId, std::uint64_t>> requests = {};
 };
 
 Mentions mentions_of(const Telling& t) {
@@ -29,12 +31,15 @@ Mentions mentions_of(const Telling& t) {
                    {}};
     std::istringstream words(text);
     std::string before;
+    SessionId session;
     for (std::string word; words >> word; before = word) {
         const bool is_time = before == "at" || before == "since" || before == "from";
         if (is_time && std::erase(word, '.') == 0) continue;  // properties::say writes six decimals
         std::int64_t number = 0;
         if (!(std::istringstream(word) >> number)) continue;
         if (is_time) named.microseconds.insert(number);
+        if (before.ends_with("session")) session = SessionId(static_cast<std::uint64_t>(number));
+        if (before == "request" && session) named.requests.emplace(session, number);
         if (before == "index") named.indexes.emplace(static_cast<std::uint64_t>(number));
     }
     return named;
@@ -52,7 +57,7 @@ bool is_mentioned(const Telling& t, const Mentions& named, Place place) {
             if (!named.locks.empty()) return std::ranges::count(named.locks, e.lock) > 0;
         if constexpr (requires { e.session; })
             return named.sessions.empty() ? own : named.sessions.contains(e.session);
-        return false;
+        return own && t.log.event<events::OpenSent>(place) != nullptr;
     };
     return event != nullptr && std::visit(concerns, *event);
 }
@@ -78,6 +83,46 @@ void show_index(Telling& t, sim::ProcessId server, LogIndex index) {
         if (event != nullptr && t.log.process(place) == server && std::visit(has_index, *event))
             return t.step(place, Rank::Needed);
     }
+}
+
+/// What identifies a request in all its events: a session and its number, or a key of a resource.
+using RequestName = std::pair<SessionId, std::uint64_t>;
+
+std::optional<RequestName> request_at(const Telling& t, Place place) {
+    const auto name = [](const auto& e) -> std::optional<RequestName> {
+        if constexpr (requires {
+                          e.session;
+                          e.seq;
+                      })
+            return RequestName(e.session, e.seq.value);
+        else if constexpr (requires { e.key; })
+            return RequestName({}, e.key);
+        else if constexpr (requires { e.op; })
+            return RequestName({}, e.op);
+        else
+            return std::nullopt;
+    };
+    const auto* event = std::get_if<events::Event>(&t.log.at(place).what);
+    return event != nullptr ? std::visit(name, *event) : std::nullopt;
+}
+
+/// Shows what happened earlier to the violating event's request, and to requests that the evidence
+/// names. Leaves out repetitions.
+void show_requests(Telling& t, const Mentions& named) {
+    std::set<RequestName> requests = named.requests;
+    if (const auto own = request_at(t, t.at); own && t.by_event) requests.insert(*own);
+    std::set<std::pair<sim::ProcessId, std::string>> told;
+    for (Place place = 0; place < t.at; ++place) {
+        const auto request = request_at(t, place);
+        if (request && requests.contains(*request) &&
+            told.emplace(t.log.process(place), t.words.text(place)).second)
+            t.step(place,
+                   t.log.event<events::Answered>(place) && !t.log.event<events::Answered>(t.at)
+                       ? Rank::Helpful
+                       : Rank::Needed);
+    }
+    for (const SessionId id : named.sessions)
+        if (const SessionTale* session = t.log.session(id)) t.step(session->ended, Rank::Needed);
 }
 
 }  // namespace
@@ -108,6 +153,7 @@ Place show_checkpoint(Telling& t, SessionId session) {
 
 void show_relied_on(Telling& t) {
     const Mentions named = mentions_of(t);
+    if (t.pivot.empty() && t.looks_like.empty()) show_requests(t, named);
     for (const std::int64_t us : named.microseconds) show_time(t, named, us);
     for (const sim::ProcessId process : named.processes) {
         for (const LogIndex index : named.indexes) show_index(t, process, index);

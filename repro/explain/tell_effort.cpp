@@ -1,4 +1,4 @@
-#include "repro/explain/telling.hpp"
+#include "repro/explain/traces.hpp"
 
 namespace lockstep::harness {
 namespace {
@@ -53,6 +53,7 @@ void tell_effort(Telling& t) {
                                                                         t.focus.processes.front();
                                          }),
                Rank::Needed);
+    if (t.violation.id == PropertyId::Avail4) tell_lagging_follower(t);
     // The last two terms are enough to see how leadership changed.
     Place from = 0;
     std::size_t seen = 0;

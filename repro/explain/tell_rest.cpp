@@ -1,6 +1,6 @@
 // Explains work after a deadline, violated liveness properties, and properties without an
 // explanation of their own.
-#include "repro/explain/telling.hpp"
+#include "repro/explain/traces.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -68,6 +68,18 @@ void blame_leases(Telling& t) {
     }
 }
 
+/// With such settings, a correct service may need many attempts to elect a leader.
+void mention_slow_votes(Telling& t) {
+    const Duration vote = t.settings.server_link.delay.max * 2 + t.settings.disk.sync_max;
+    const Duration spread = t.settings.election_max - t.settings.election_min;
+    const Place voted = t.last<events::VoteCast>(t.at, [](const auto&, Place) { return true; });
+    if (voted == nowhere || spread >= vote) return;
+    add_fact(t,
+             fmt::format("A vote can take {}, but election timeouts differ by only {}. Votes are "
+                         "then often split: try a higher raft.election_timeout_max.",
+                         span_text(vote), span_text(spread)));
+}
+
 }  // namespace
 
 void tell_late_act(Telling& t) {
@@ -125,13 +137,17 @@ void tell_liveness(Telling& t) {
     if (reports_leaders && t.log.leader_at(t.at) == nullptr) {
         t.pivot = fmt::format("There is no leader at {}.", t.words.when(t.at));
         if (t.violation.kind == "no-leader") t.looks_like = "servers that cannot elect a leader";
-        if (!t.log.leaders().empty()) t.step(t.log.leaders().back().to, Rank::Linked);
+        t.step(t.last<events::SteppedDown>(t.at, [](const auto&, Place) { return true; }),
+               Rank::Linked);
+        t.step(t.log.leaders().back().to, Rank::Linked);
     }
     using properties::PropertyId;
     const PropertyId id = t.violation.id;
     const bool waits =
         id == PropertyId::Live2 || id == PropertyId::Live4 || id == PropertyId::Live5;
     if (waits && t.pivot.empty()) blame_wait(t);
+    if (id == PropertyId::Avail1) tell_unanswered(t);
+    if (id == PropertyId::Avail1 || id == PropertyId::Live1) mention_slow_votes(t);
 }
 
 void tell_evidence(Telling& t) {

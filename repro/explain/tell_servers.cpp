@@ -1,10 +1,9 @@
 // Explains what servers did wrong: grants, elections, logs and confirmations.
-#include "repro/explain/telling.hpp"
+#include "repro/explain/traces.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 namespace lockstep::harness {
 namespace {
@@ -67,11 +66,11 @@ bool blame_voter(Telling& t, Term term) {
     return true;
 }
 
-/// Returns the last earlier event of the same kind and log index that differs from `mine`, or
-/// `nowhere`.
+/// Returns the first event of the same kind and log index that differs from `mine`, or `nowhere`.
+/// Properties compare with the first, too.
 template <class E, class Differs>
 Place counterpart(const Telling& t, const E& mine, Differs&& differs) {
-    for (Place place = t.at; place-- > 0;) {
+    for (Place place = 0; place < t.at; ++place) {
         const auto* other = t.log.event<E>(place);
         if (other != nullptr && other->index == mine.index && differs(*other)) return place;
     }
@@ -249,13 +248,16 @@ void tell_logs(Telling& t) {
         other = counterpart(t, *applied, [&](const events::Applied& o) {
             return o.state_hash != applied->state_hash;
         });
-        if (other != nowhere)
+        if (other != nowhere && t.log.process(other) == process)
+            t.harm = fmt::format("{} applies log entry {} again, and gets another table of locks",
+                                 t.name(process), index);
+        else if (other != nowhere)
             t.harm = fmt::format("{} and {} have different tables of locks after log entry {}",
                                  t.name(t.log.process(other)), t.name(process), index);
     } else if (const auto* appended = t.log.event<events::Appended>(t.at)) {
         index = appended->index.value;
         other = counterpart(t, *appended, [&](const events::Appended& o) {
-            return o.prefix_hash != appended->prefix_hash;
+            return o.term == appended->term && o.prefix_hash != appended->prefix_hash;
         });
         if (other != nowhere)
             t.harm = fmt::format("the logs of {} and {} differ at index {}",
@@ -278,10 +280,14 @@ void tell_logs(Telling& t) {
     server_history(t, servers, from);
     t.step(t.at, Rank::Needed);
     if (blame_lost_entry(t, servers, LogIndex(index))) return;
-    if (t.violation.id != properties::PropertyId::Raft5) return;
-    for (const sim::ProcessId server : std::set(servers.begin(), servers.end()))
-        t.pivot += about_snapshot(t, server, 0);
-    t.pivot.erase(0, 1);
+    if (blame_commit(t) || t.violation.id != properties::PropertyId::Raft5) return;
+    if (blame_different_entries(t, other)) return;
+    // A snapshot that the other server loaded later has no part in the state that was compared.
+    if (other != nowhere && t.log.process(other) != process &&
+        last_snapshot_load(t, t.log.process(other)) < other)
+        t.pivot += about_snapshot(t, t.log.process(other), 0);
+    t.pivot += about_snapshot(t, process, 0);
+    if (t.pivot.starts_with(' ')) t.pivot.erase(0, 1);
 }
 
 void tell_storage(Telling& t) {
@@ -333,9 +339,8 @@ void tell_quorum(Telling& t) {
         "{} answered {} at {} with a result that may be lost: no majority has it on disk",
         t.name(server), t.name(answered->client), t.words.when(t.at));
     t.elections(0, t.at, Rank::Helpful);
-    t.troubles({server}, 0, t.at, Rank::Linked);
-    t.looks_like = "an answer that was sent before a quorum had confirmed it";
-    t.decide(t.at);
+    t.troubles({server}, 0, t.at, Rank::Helpful);
+    tell_missing_copies(t, answered->applied);
 }
 
 }  // namespace lockstep::harness

@@ -102,6 +102,7 @@ private:
     std::optional<std::size_t> take_first(const std::vector<Trial>& trials,
                                           bool to_its_end = false);
     void tell();
+    void drop_all_faults();
     void cut_to_failure();
     void descend();
     bool try_other_seeds();
@@ -178,6 +179,13 @@ void Shrinker::tell() {
     if (options_.on_progress)
         options_.on_progress(
             {tried_, taken_, size_of(current_, current_.faults.size(), failed_), elapsed()});
+}
+
+/// Without faults, the failure may come much later than `patience` allows.
+void Shrinker::drop_all_faults() {
+    Scenario calm = current_;
+    calm.faults.clear();
+    if (calm != current_ && !scenario::check(calm)) take_first({{&calm, seed_}}, true);
 }
 
 /// Removes what comes after the failure. Also removes the quiet period, if the property is judged
@@ -289,6 +297,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     result.before = size_of(current_, current_.faults.size(), failed_);
     if (failed) {
         if (why_.property) step_limit_ = outcome.steps * most_longer + free_steps;
+        if (why_.cause == Cause()) drop_all_faults();
         cut_to_failure();
         do {
             descend();

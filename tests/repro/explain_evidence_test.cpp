@@ -2,19 +2,8 @@
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
 
-#include <algorithm>
-
 namespace lockstep::test::explain {
 namespace {
-
-bool shows_step(const harness::Explanation& why, std::string_view words) {
-    return std::ranges::any_of(why.story,
-                               [&](const auto& step) { return contains(step.text, words); });
-}
-
-bool admits_ignorance(const harness::Explanation& why) {
-    return why.looks_like.empty() && why.cause.ends_with("does not know the cause.");
-}
 
 TEST_CASE("explain: an unknown kind gets its evidence and no cause") {
     FailureLog log;

@@ -4,6 +4,7 @@
 
 #include "repro/explain/explanation.hpp"
 
+#include <algorithm>
 #include <type_traits>
 #include <utility>
 
@@ -51,7 +52,7 @@ public:
     }
     FailureLog& sent(std::int64_t ms, sim::ProcessId from, sim::ProcessId to,
                      std::uint64_t number) {
-        harness::MessageLine line{"a message"};
+        harness::MessageLine line{"a -> b keep-alive session=2 (arrives soon)"};
         line.number = number;
         line.to = to;
         line.kind = "keep-alive";
@@ -133,6 +134,15 @@ private:
 
 inline bool contains(const std::string& text, std::string_view part) {
     return text.find(part) != std::string::npos;
+}
+
+inline bool shows_step(const harness::Explanation& why, std::string_view words) {
+    return std::ranges::any_of(why.story,
+                               [&](const auto& step) { return contains(step.text, words); });
+}
+
+inline bool admits_ignorance(const harness::Explanation& why) {
+    return why.looks_like.empty() && why.cause.ends_with("does not know the cause.");
 }
 
 /// The step from which on it could not be helped.
