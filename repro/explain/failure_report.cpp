@@ -96,8 +96,10 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
                                 facts.runs == 1 ? "" : "s");
     if (!facts.note.empty()) headline += fmt::format("  ({})", printable(facts.note));
     std::string out = headline + "\n";
-    if (facts.ended.empty() || !facts.explanation.story.empty())
+    if (facts.ended.empty())
         out += explanation_text(facts.explanation, facts.process_names, paint, width);
+    else if (!facts.before_end.story.empty())
+        out += explanation_text(facts.before_end, facts.process_names, paint, width);
     out += labelled("shrunk", facts.reduction, paint, width);
     out += labelled("baseline", baseline_text(facts.baseline, facts.baseline_name), paint, width,
                     facts.baseline == Baseline::Held ? Tone::Bad : Tone::Plain);

@@ -36,6 +36,8 @@ struct FailureFacts {
     std::string keep;
     /// If the run ends its process: the last value of --until that the shrunk run survives.
     std::string until = {};
+    /// What happened before a crash. The report shows it if it has a story.
+    Explanation before_end = {};
 };
 
 /// Returns the report for a terminal. Wraps lines at `width` columns; 0 means no wrapping. The text

@@ -128,7 +128,10 @@ TEST_CASE("explain: a failed assertion has the last steps, and names only a proc
     says(harness::last_steps(log.outcome(), log.settings()),
          {"last steps of n2:", "from index 7 on", "receives from n1: keep-alive"});
     log.outcome().simulated = milliseconds(4);
-    says(harness::last_steps(log.outcome(), log.settings()), {"last steps:"});
+    harness::FailureFacts facts;
+    facts.ended = "assertion failed";
+    facts.before_end = harness::last_steps(log.outcome(), log.settings());
+    CHECK(contains(harness::failure_report(facts), "last steps:"));
 }
 
 }  // namespace lockstep::test::explain::traces
