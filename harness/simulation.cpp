@@ -184,7 +184,7 @@ void Simulation::add_processes() {
         });
     world::ResourceProgram::Settings resource{kind_of(settings_.resource), settings_.fencing};
     if (settings_.mixed_settings) resource.file_bytes = 1'024;
-    resource.audited = settings_.mixed_settings;
+    resource.audited = settings_.audits;
     for (const auto& name : settings_.resources)
         guarded_.push_back(world_.add_process(
             name, sim::ProcessKind::Resource,

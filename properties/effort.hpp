@@ -43,6 +43,13 @@ public:
     void on(const Stamp&, const events::LimitMet&) { idle_ = false; }
 
     void on(const Stamp&, const sim::MessagesCounted&);
+    /// A server that was behind when the count began needs messages for the entries that it lacked.
+    void on(const Stamp&, const events::Appended& e) {
+        if (counted_at_ == sim::SimTime::never())
+            appended_ = std::max(appended_, e.index);
+        else if (e.index <= appended_)
+            ++caught_up_;
+    }
 
     void on(const Stamp& stamp, const events::OpenSent& e) {
         if (!e.first) ++openings_repeated_;
@@ -88,6 +95,8 @@ private:
     std::uint64_t openings_repeated_ = 0;  ///< each repetition may add one more entry to the log
     sim::SimTime counted_at_ = sim::SimTime::never();
     std::uint64_t messages_ = 0;
+    LogIndex appended_;  ///< the highest index before `counted_at_`
+    std::uint64_t caught_up_ = 0;
 };
 
 }  // namespace lockstep::properties

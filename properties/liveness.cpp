@@ -158,8 +158,8 @@ void WaitersServed::on(const Stamp& stamp, const events::HoldEnded& e) {
     wait->granted.reset();
 }
 
-/// A renewal that is answered a whole lease after a grant was sent after that grant, so its answer
-/// lists the grant. This holds during faults, too.
+/// Clients accept no answer that took longer than a lease. So a renewal that succeeds a lease after
+/// a grant must list that grant, even during faults.
 void WaitersServed::on(const Stamp& stamp, const events::DeadlineMoved& e) {
     const Sessions::Session* session = context_.sessions.find(e.session);
     if (!session || !sound_) return;

@@ -49,6 +49,7 @@ void draw_numbers(const Scenario& s, Drawer& draw, Resolved& r) {
     r.inflight_appends = s.raft.inflight_appends;
     r.tail_entries = s.raft.tail_entries;
     r.mixed_settings = s.cluster.mixed_settings;
+    r.audits = s.run.audits;
     r.resource = s.resource.kind;
     r.fencing = s.resource.fencing;
     r.server_link = link_of(s.network, draw.links("network.server_links", s.network.server_links));

@@ -79,6 +79,7 @@ struct Resolved {
     bool mixed_settings = false;
     std::uint64_t inflight_appends = RaftSettings().inflight_appends;
     std::uint64_t tail_entries = RaftSettings().tail_entries;
+    bool audits = false;
 };
 
 /// The message kinds and roles of a service at which drawn faults can be aimed. Message kinds are

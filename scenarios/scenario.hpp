@@ -189,6 +189,7 @@ struct RunSettings {
     Duration slack = seconds(1);  ///< added to every time limit that is checked
     Budget budget = Budget::Recoverable;
     Switch wire_codec = Switch::Off;  ///< whether messages are encoded and decoded on their way
+    bool audits = false;              ///< whether scenarios/audit checks each step of the core
     bool operator==(const RunSettings&) const = default;
 };
 

@@ -84,6 +84,7 @@ void visit_scenario(S& s, F&& f) {
     f("run.slack", s.run.slack);
     f("run.budget", s.run.budget);
     f("run.wire_codec", s.run.wire_codec);
+    f("run.audits", s.run.audits);
     f("marks.required", s.required_marks);
 }
 

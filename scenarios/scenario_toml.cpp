@@ -204,7 +204,7 @@ std::string syntax_message(const toml::exception& error) {
     return "invalid TOML: " + text;
 }
 
-/// The parser's own words for a typing mistake are "bad format" or "invalid line format".
+/// Names the typing mistake where possible, because the parser only says "bad format".
 Error syntax_error_in(std::string_view text, const std::string& file,
                       const toml::exception& error) {
     std::istringstream lines{std::string(text)};

@@ -68,10 +68,7 @@ Server::Server(Config config, raft::Stored stored, Prng prng, LocalTime now, Eff
 void Server::step(Input&& input, LocalTime now, Effects& effects) {
     std::visit(Overloaded{
                    [&](Tick&&) { replica_.step(raft::Tick{}, now, raft_); },
-                   [&](PeerMessage&& m) {
-                       if (can_apply(m.message))
-                           replica_.step(m.from, std::move(m.message), now, raft_);
-                   },
+                   [&](PeerMessage&& m) { step(m.from, std::move(m.message), now, effects); },
                    [&](ClientRequest&& m) { on_request(m.from, m.request, now, effects); },
                    [&](Persisted&& m) { replica_.step(raft::Persisted{m.id}, now, raft_); },
                    // The replica ignores those of clients, which repeat their requests.

@@ -95,6 +95,7 @@ constexpr Plain plain_settings[] = {
      }},
     {"waits of any length",
      [](Scenario& s, const Scenario& d) { s.workload.served_within = d.workload.served_within; }},
+    {"no audits", [](Scenario& s, const Scenario&) { s.run.audits = false; }},
     {"no wire codec", [](Scenario& s, const Scenario& d) { s.run.wire_codec = d.run.wire_codec; }},
     {"no required marks",
      [](Scenario& s, const Scenario& d) { s.required_marks = d.required_marks; }},

@@ -33,11 +33,16 @@ void ResourceAudit::step(resource::Machine& machine, const resource::Input& inpu
     if (written_ % 4 == 0) check_strays(machine);
 }
 
-/// A very late copy of a request, or one for another kind of resource, only gets an answer.
+/// A very late copy of a request, a write with a used number, or a request for another kind of
+/// resource, only gets an answer.
 void ResourceAudit::check_strays(resource::Machine copy) const {
     if (fencing_ == resource::Fencing::None) return;
     std::vector<wire::ResourceRequest> strays{old_.request, wire::Call{}};
     if (kind_ == resource::Kind::Endpoint) strays = {old_.request, wire::Read{}, wire::Write{}};
+    if (const auto* store = std::get_if<resource::Store>(&copy)) {
+        const resource::Record& last = store->record();
+        strays.emplace_back(wire::Write{{}, last.token, last.n, last.op + 1, last.version, 0});
+    }
     resource::Effects effects;
     // The resource answers differently while it waits for its disk.
     for (int turn = 0; turn < 2; ++turn) {

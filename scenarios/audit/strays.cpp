@@ -174,7 +174,10 @@ void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply
                                           AnswerStatus::NotHeld};
     const bool granted = reply.status == AnswerStatus::Granted;
     Prng luck = luck_at(now);
-    const std::uint64_t flaw = luck.below(6);
+    const Operation other =
+        reply.operation == Operation::Release ? Operation::Acquire : Operation::Release;
+    const wire::Busy busy{other, reply.session, reply.seq, Nonce(), Duration()};
+    const std::uint64_t flaw = luck.below(7);
     if (flaw == 0 && granted)
         reply.lock = reply.lock.next();
     else if (flaw == 1 && granted)
@@ -191,11 +194,11 @@ void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply
         reply.session = SessionId();
     const LocalTime wake_at = client.wake_at();
     client::Effects effects;
-    client.step(client::Receive{from, reply}, now, effects);
+    const wire::Reply stray = flaw == 6 ? wire::Reply(busy) : wire::Reply(reply);
+    client.step(client::Receive{from, stray}, now, effects);
     const bool ignored =
         effects.send.empty() && effects.notices.empty() && client.wake_at() == wake_at;
-    LOCKSTEP_ASSERT(ignored, "the client acts on a stray reply: {}",
-                    wire::to_string(wire::Reply(reply)));
+    LOCKSTEP_ASSERT(ignored, "the client acts on a stray reply: {}", wire::to_string(stray));
 }
 
 void damage_file(const raft::Stored& stored, LocalTime now) {

@@ -28,6 +28,9 @@ void mix_settings(server::Config& config, Duration ttl, Prng luck) {
         *limit += luck.below(3);
     config.raft.max_entries_per_append += luck.below(2);
     config.raft.announce_commits = luck.below(4) == 0;
+    config.raft.max_inflight_appends += luck.below(2);
+    config.raft.max_tail_entries += luck.below(3);
+    config.busy_for = luck.between(milliseconds(1), config.busy_for);
     config.ttl_min = config.ttl_max = ttl;
 }
 
@@ -66,7 +69,7 @@ RaftService::RaftService(const scenario::Resolved& settings, world::Recorder& re
     server_.limits.idle_clients = settings.limits.idle_clients;
     server_.raft.max_inflight_appends = settings.inflight_appends;
     server_.raft.max_tail_entries = settings.tail_entries;
-    if (settings.mixed_settings) table_audit_ = std::make_shared<audit::TableAudit>();
+    if (settings.audits) table_audit_ = std::make_shared<audit::TableAudit>();
 }
 
 std::unique_ptr<sim::Program> RaftService::make_server(sim::Process& process, std::size_t) {
@@ -96,16 +99,15 @@ client::Config RaftService::client_config(const sim::Process& process, std::uint
 
 std::unique_ptr<world::LockClient> RaftService::make_client(sim::Process& process,
                                                             world::ClientSlot slot) {
-    return std::make_unique<RaftClient>(
-        process, recorder_, slot, client_config(process, slot.index), table_audit_ != nullptr);
+    return std::make_unique<RaftClient>(process, recorder_, slot,
+                                        client_config(process, slot.index), settings_.audits);
 }
 
 std::unique_ptr<sim::Program> RaftService::make_rude_client(sim::Process& process,
                                                             const bool& stopping) {
     return std::make_unique<RudeClient>(process, recorder_, client_config(process, 0),
                                         static_cast<std::uint32_t>(settings_.locks.size()),
-                                        stopping, settings_.mixed_settings,
-                                        table_audit_ != nullptr);
+                                        stopping, settings_.mixed_settings, settings_.audits);
 }
 
 std::optional<sim::ProcessId> RaftService::who_is(std::string_view role) const {
