@@ -137,6 +137,21 @@ TEST_CASE("properties: COST-4 lets servers answer what was on its way when the w
     CHECK((story.end(Cost4).verdict == Verdict::Violated) == (in_flight == 0));
 }
 
+TEST_CASE("properties: COST-4 allows messages for old entries, and none for new ones") {
+    const bool old = GENERATE(true, false);
+    Story story;
+    all_up(story);
+    does(story, 1);
+    const auto appends = [&](sim::ProcessId server) {
+        for (std::uint64_t i = 1; i <= 1'000; ++i) story.by(server, entry(i, 1, i));
+    };
+    if (old) appends(n1);
+    story.at(seconds(10)).by(sim::ProcessId(), sim::MessagesCounted{9'000, 0});
+    appends(n2);
+    story.at(seconds(11)).by(sim::ProcessId(), sim::MessagesCounted{13'000, 0});
+    CHECK((story.end(Cost4).verdict == Verdict::Held) == old);
+}
+
 TEST_CASE("properties: TIME-8 gives a leader whose disk hangs three timeouts from its next write") {
     const Duration at_most = stretch(cast().election_timeout_max, cast().drift_bound) * 3;
     Story story;

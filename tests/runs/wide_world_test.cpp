@@ -30,6 +30,14 @@ TEST_CASE("runs: bytes cost time on links and on disks") {
         CHECK(steps_with({cost, "workload.hold=1ms", "workload.think=50ms"}) < free / 2);
 }
 
+TEST_CASE("runs: audits and their stray inputs do not change a run") {
+    const scenario::Scenario audited = load_scenario("wide-storm", {}).value();
+    scenario::Scenario plain = audited;
+    plain.run.audits = false;
+    for (std::uint64_t seed = 1; seed <= 10; ++seed)
+        CHECK(run(audited, seed).digest == run(plain, seed).digest);
+}
+
 TEST_CASE("runs: there may be more locks than resources") {
     CHECK(steps_with({"cluster.locks=1000"}) > 10'000);
 }
