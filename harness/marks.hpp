@@ -186,8 +186,8 @@ private:
     void on(const world::Stamp& stamp, const sim::LinkWasReset& e);
     void on(const world::Stamp& stamp, const sim::AssumptionBroken& e);
     /// True if this kind of event can reach a mark.
-    template <class E>
-    static constexpr bool counts = requires(Marks& marks, E e) { marks.on({}, e); };
+    template <class E, class Self = Marks>
+    static constexpr bool counts = requires(Self& marks, E e) { marks.on({}, e); };
 
     const std::size_t servers_;
     const sim::ProcessId probe_;
