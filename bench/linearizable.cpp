@@ -59,15 +59,18 @@ Result check(std::uint64_t operations) {
 
 int main(int argc, char** argv) {
     const std::uint64_t most = argc > 1 ? std::strtoull(argv[1], nullptr, 10) : 1'000'000;
+    std::uint64_t checked = 0;
     for (std::uint64_t operations = 1000; operations <= most; operations *= 10) {
         Result best;
         for (int i = 0; i < 5; ++i) {
             const Result result = check(operations);
             if (!result.held) return 1;
+            checked += operations;
             if (i == 0 || result.seconds < best.seconds) best = result;
         }
         fmt::print("operations={} per_second={:.0f} kept={}\n", operations,
                    static_cast<double>(operations) / best.seconds, best.kept);
     }
+    fmt::print("checked={}\n", checked);
     return 0;
 }
