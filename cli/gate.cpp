@@ -30,7 +30,7 @@ using GateTime = std::chrono::steady_clock::time_point;
 /// Shrinks at most this many failures, because a broken build can have hundreds. The baseline runs
 /// up to twice as many.
 constexpr std::size_t looked_into = 8;
-constexpr std::uint64_t default_swarm_seeds = 3'000;
+constexpr std::uint64_t default_swarm_seeds = 5'000;
 constexpr const char* default_regressions = "scenarios/regressions";
 constexpr const char* default_known = "known.toml";
 
@@ -147,6 +147,8 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
         if (!known) return known.error();
         in.known = std::move(known).value();
     }
+    in.plan.every_failure_blocks =
+        in.known.empty() && (!arguments.pr || arguments.baseline.empty());
     const bool there = fs::is_directory(default_regressions, code);
     const std::string folder =
         arguments.regressions.empty() && there ? default_regressions : arguments.regressions;

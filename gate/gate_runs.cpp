@@ -6,6 +6,7 @@
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
+#include "gate/seed_order.hpp"
 #include "repro/examine.hpp"
 
 #include <algorithm>
@@ -26,6 +27,8 @@ constexpr std::chrono::milliseconds least_watchdog{10'000};
 /// the baseline and its repro.
 constexpr int seeds_until = 92;
 constexpr int seeds_until_after_failure = 60;
+/// Swarm seeds end at this percentage of these times, if other scenarios still have seeds to run.
+constexpr int swarm_share = 80;
 
 /// Returns the scenarios with a swarm. If some of them test this program's own service, returns
 /// only those.
@@ -36,6 +39,15 @@ std::vector<std::size_t> swarm_subjects(const GatePlan& plan) {
         if (plan.scenarios[i].swarm)
             (plan.scenarios[i].service == default_service() ? own : others).push_back(i);
     return own.empty() ? others : own;
+}
+
+/// Swarms with patterns reach more than the others, so they get most of the seeds.
+SeedOrder swarm_order(const GatePlan& plan, std::uint64_t first_seed) {
+    SeedOrder order{{}, first_seed, plan.swarm_seeds};
+    for (const std::size_t i : swarm_subjects(plan))
+        (plan.scenarios[i].swarm->patterns ? order.major : order.minor).push_back(i);
+    if (order.major.empty()) std::swap(order.major, order.minor);
+    return order;
 }
 
 struct SampledRun {
@@ -91,17 +103,16 @@ public:
             if (const auto error = begin_batch(*batch)) return *error;
         std::vector<std::size_t> all(plan_.scenarios.size());
         std::iota(all.begin(), all.end(), 0);
-        explore_stage({"corpus", all, 1, plan_.corpus, plan_.corpus}, report_.corpus);
-        explore_stage({"fresh seeds", all, report_.fresh_from, plan_.seeds, plan_.min_seeds},
-                      report_.fresh);
+        explore_stage({"corpus", {all, 1, plan_.corpus}, plan_.corpus}, report_.corpus);
         const auto swarms = swarm_subjects(plan_);
         report_.swarm_seeds = plan_.swarm_seeds;
         for (const std::size_t i : swarms)
             report_.swarm_scenarios.push_back(plan_.scenarios[i].name);
-        if (!report_.all.exploration.out_of_time)
-            report_.swarm = explore_stage({"swarm seeds", swarms, report_.fresh_from + plan_.seeds,
-                                           plan_.swarm_seeds, 0, true},
-                                          report_.fresh);
+        if (swarms.empty() || plan_.swarm_seeds == 0)
+            explore_stage({"fresh seeds", {all, report_.fresh_from, plan_.seeds}, plan_.min_seeds},
+                          report_.fresh);
+        else
+            explore_swarms_first(all, swarms);
         if (!report_.interrupted) run_twice();
         report_.elapsed = elapsed();
         return std::move(report_);
@@ -134,42 +145,69 @@ private:
 
     struct Stage {
         std::string name;
-        std::vector<std::size_t> subjects;
-        std::uint64_t first_seed;
-        std::uint64_t seeds;
-        std::uint64_t needed;  ///< with fewer seeds of a subject, the gate is undecided
+        SeedOrder order;
+        std::uint64_t needed = 0;  ///< with fewer seeds of a subject, the gate is undecided
         bool extra = false;
+        int share = 100;  ///< the stage ends at this percentage of the time for seeds
     };
 
+    /// Runs the swarm seeds as early as a verdict allows, so that a short budget goes to them. Each
+    /// scenario still runs its seeds in ascending order.
+    void explore_swarms_first(const std::vector<std::size_t>& all,
+                              const std::vector<std::size_t>& swarms) {
+        const std::uint64_t from = report_.fresh_from;
+        const std::uint64_t needed = std::min(plan_.min_seeds, plan_.seeds);
+        explore_stage({"fresh seeds", {all, from, needed}, needed}, report_.fresh);
+        ends_at_failure_ = plan_.every_failure_blocks;
+        explore_stage({"fresh seeds", {swarms, from + needed, plan_.seeds - needed}},
+                      report_.fresh);
+        SeedOrder rest{{}, from + needed, plan_.seeds - needed};
+        std::ranges::set_difference(all, swarms, std::back_inserter(rest.major));
+        if (!report_.all.exploration.out_of_time)
+            report_.swarm = explore_stage({"swarm seeds", swarm_order(plan_, from + plan_.seeds), 0,
+                                           true, rest.size() == 0 ? 100 : swarm_share},
+                                          report_.fresh);
+        explore_stage({"fresh seeds", rest}, report_.fresh);
+    }
+
+    bool is_decided() const { return failed_ && ends_at_failure_; }
+
     bool must_turn_to_failures(const Stage& stage) const {
+        if (is_decided()) return true;
         // Further failures would not be examined, and could hide behind a known one.
         const auto is_full = [&](std::size_t subject) {
             return report_.fresh.tallies[subject].failed() >= Tally::failures_kept;
         };
-        if (stage.extra && std::ranges::any_of(stage.subjects, is_full)) return true;
+        if (stage.extra && (std::ranges::any_of(stage.order.major, is_full) ||
+                            std::ranges::any_of(stage.order.minor, is_full)))
+            return true;
         return plan_.budget.count() > 0 &&
-               elapsed() >= plan_.budget * seeds_until_after_failure / 100;
+               elapsed() >= plan_.budget * seeds_until_after_failure / 100 * stage.share / 100;
     }
 
     Exploration explore_stage(const Stage& stage, Batch& batch) {
-        if (stage.seeds == 0 || stage.subjects.empty() || report_.interrupted) return {};
-        ExplorePlan plan = plan_until(seeds_until);
-        plan.subjects = stage.subjects.size();
-        plan.first_seed = stage.first_seed;
-        plan.seeds = stage.seeds;
+        const SeedOrder& order = stage.order;
+        if (order.size() == 0 || report_.interrupted || is_decided()) return {};
+        // The "seeds" of this exploration are the places in the order.
+        ExplorePlan plan = plan_until(seeds_until * stage.share / 100);
+        plan.first_seed = 0;
+        plan.seeds = order.size();
         std::uint64_t done = 0;
-        if (stage.needed < stage.seeds)
+        if (stage.needed < order.seeds)
             plan.enough = [&] {
-                return failed_ && done >= stage.needed * plan.subjects &&
+                return failed_ && done >= stage.needed * order.major.size() &&
                        must_turn_to_failures(stage);
             };
         Exploration ran = explore(
             plan,
-            [&](std::size_t i, std::uint64_t seed) {
-                return run(plan_.scenarios[stage.subjects[i]], seed);
+            [&](std::size_t, std::uint64_t place) {
+                Outcome outcome = run(plan_.scenarios[order[place].subject], order[place].seed);
+                outcome.seed = place;
+                return outcome;
             },
-            [&](std::size_t i, const Outcome& outcome) {
-                const std::size_t subject = stage.subjects[i];
+            [&](std::size_t, Outcome outcome) {
+                const auto [subject, seed] = order[outcome.seed];
+                outcome.seed = seed;
                 batch.tallies[subject].add(outcome);
                 report_.all.tallies[subject].add(outcome);
                 sampler_.offer(subject, outcome);
@@ -180,14 +218,14 @@ private:
                 if (on_progress_) on_progress_(stage.name, progress);
             });
         report_.interrupted = ran.interrupted;
-        for (GivenUp& seed : ran.given_up) seed.subject = stage.subjects[seed.subject];
+        for (GivenUp& one : ran.given_up) one = {order[one.seed].subject, order[one.seed].seed};
+        const bool lacked_time = ran.out_of_time || (ran.ended_early && !is_decided());
         for (Exploration* sum : {&batch.exploration, &report_.all.exploration}) {
             sum->done += ran.done;
             sum->total += ran.total;
             sum->given_up.insert(sum->given_up.end(), ran.given_up.begin(), ran.given_up.end());
             sum->elapsed += ran.elapsed;
-            sum->out_of_time =
-                sum->out_of_time || (!stage.extra && (ran.out_of_time || ran.ended_early));
+            sum->out_of_time = sum->out_of_time || (!stage.extra && lacked_time);
         }
         batch.exploration.interrupted = ran.interrupted;
         return ran;
@@ -229,6 +267,7 @@ private:
     Sampler sampler_;
     GateReport report_;
     bool failed_ = false;
+    bool ends_at_failure_ = false;
 };
 
 /// Groups the failing runs of one stage by their reasons.

@@ -27,7 +27,11 @@ struct GatePlan {
     bool pr = false;
     /// More fresh seeds for each scenario that draws random faults for the service under test, as
     /// far as the budget allows. These scenarios find the bugs that nobody wrote a scenario for.
+    /// If some of them draw patterns, the others get a fifth of this number.
     std::uint64_t swarm_seeds = 0;
+    /// Neither known.toml nor a baseline can let a failure pass. After a failure, a gate with swarm
+    /// seeds then finishes only the corpus and `min_seeds`.
+    bool every_failure_blocks = false;
 };
 
 /// Returns the time until `percent` of the budget is used up, and at least a millisecond. Returns

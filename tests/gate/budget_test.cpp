@@ -1,10 +1,12 @@
 // Where the gate spends its time, and which failures of the baseline are the same.
 #include "harness/catalogue.hpp"
 #include "harness/isolated.hpp"
+#include "scenarios/scenario_toml.hpp"
 #include "tests/cli/program.hpp"
 
 #include "gate/baseline.hpp"
 #include "gate/gate_runs.hpp"
+#include "gate/seed_order.hpp"
 
 #include <csignal>
 
@@ -77,12 +79,63 @@ TEST_CASE("gate: swarms of the service under test get more seeds, unless --seeds
     CHECK(says(more, "after 5 runs"));
     const auto has_default = [&](const std::string& options) {
         return says(folder.lockstep_says("gate storm --budget 1ms --json - " + options),
-                    "\"seeds\": 3000");
+                    "\"seeds\": 5000");
     };
     CHECK(has_default(""));
     CHECK_FALSE(has_default("--seeds 50"));
     folder.write("lockstep.toml", "seeds = 50\n");
     CHECK_FALSE(has_default(""));
+}
+
+TEST_CASE("gate: a stage runs each seed once, in ascending order") {
+    for (std::uint64_t seeds = 0; seeds < 12; ++seeds) {
+        const harness::SeedOrder order{{0, 2}, 100, seeds, {1}};
+        std::vector<std::uint64_t> runs(3);
+        for (std::uint64_t place = 0; place < order.size(); ++place)
+            CHECK(order[place].seed == 100 + runs.at(order[place].subject)++);
+        CHECK(runs == std::vector<std::uint64_t>{seeds, (seeds + 4) / 5, seeds});
+    }
+}
+
+TEST_CASE("gate: wide swarms get most seeds, before the other scenarios get their last") {
+    harness::GatePlan plan;
+    for (const char* name : {"calm", "storm", "wide-storm"}) {
+        plan.scenarios.push_back(harness::load_scenario(name, {}).value());
+        plan.repeats.push_back({name, {}});
+    }
+    plan.corpus = plan.twice_ppm = 0;
+    plan.min_seeds = 1;
+    plan.seeds = 2;
+    plan.swarm_seeds = 6;
+    std::vector<std::string> stages;
+    const auto note = [&](const std::string& stage, const harness::ExploreProgress&) {
+        if (stages.empty() || stages.back() != stage) stages.push_back(stage);
+    };
+    const auto ran = run_corpus_and_fresh(plan, std::chrono::steady_clock::now(), note).value();
+    std::vector<std::uint64_t> runs;
+    runs.reserve(ran.fresh.tallies.size());
+    for (const auto& tally : ran.fresh.tallies) runs.push_back(tally.runs());
+    CHECK(runs == std::vector<std::uint64_t>{2, 4, 8});
+    CHECK(stages == std::vector<std::string>{"fresh seeds", "swarm seeds", "fresh seeds"});
+}
+
+TEST_CASE("gate: a failure ends the swarm seeds only if it is sure to block") {
+    const program::Folder folder;
+    auto broken = harness::load_scenario("fencing-none", {}).value();
+    broken.expect.clear();
+    broken.swarm = scenario::Swarm{{sim::FaultKind::ClockStep}};
+    folder.write("broken.toml", to_toml(broken));
+    folder.write("other.toml",
+                 "[\"FENCE-2/copy-refused\"]\nlink = \"x\"\nowner = \"y\"\nexpires = 2999-01-01\n");
+    for (const std::string options : {"", "--known other.toml", "--pr --baseline /bin/false"}) {
+        const auto said = folder.lockstep_says(
+            "gate broken.toml --corpus 0 --seeds 1 --min-seeds 0 --swarm-seeds 3 --twice 0 "
+            "--no-shrink " +
+            options);
+        INFO(said.out);
+        CHECK(says(said, "gate: FAILED"));
+        CHECK(says(said, "after 4 runs") != options.empty());
+    }
 }
 
 }  // namespace
