@@ -24,6 +24,3 @@ if(SIMGRID_INCLUDE_DIR AND SIMGRID_LIBRARY)
   target_compile_features(bench_simgrid_pingpong PRIVATE cxx_std_20)
   add_dependencies(benches bench_simgrid_pingpong)
 endif()
-
-add_executable(bench_guided EXCLUDE_FROM_ALL guided/search.cpp)
-target_link_libraries(bench_guided PRIVATE lockstep_repro)
