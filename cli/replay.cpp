@@ -8,6 +8,7 @@
 
 #include "gate/shrunk_failure.hpp"
 #include "repro/explain/failure_report.hpp"
+#include "repro/explain/last_steps.hpp"
 #include "repro/repro.hpp"
 #include <fmt/core.h>
 
@@ -26,11 +27,16 @@ using harness::Tone;
 std::string why_text(const Repro& repro, const Replay& replay, const Fingerprint& why,
                      const Paint& paint) {
     const auto* violation = harness::violation_of(replay.outcome, why);
-    if (violation == nullptr) return fmt::format("  {}\n", replay.outcome.end_detail);
     const auto settings = harness::resolve(repro.scenario, replay.outcome.seed);
-    return harness::explanation_text(harness::explain(replay.outcome, settings, *violation),
-                                     replay.outcome.process_names, paint,
-                                     harness::width_for(STDOUT_FILENO));
+    const auto text_of = [&](const harness::Explanation& explanation) {
+        return harness::explanation_text(explanation, replay.outcome.process_names, paint,
+                                         harness::width_for(STDOUT_FILENO));
+    };
+    if (violation != nullptr)
+        return text_of(harness::explain(replay.outcome, settings, *violation));
+    const auto steps = harness::last_steps(replay.outcome, settings);
+    return fmt::format("{}  {}\n", steps.story.empty() ? "" : text_of(steps),
+                       replay.outcome.end_detail);
 }
 
 void print_result(const Repro& repro, const Replay& replay, const Paint& paint) {

@@ -4,6 +4,7 @@
 #include "harness/isolated.hpp"
 #include "harness/services.hpp"
 
+#include "repro/explain/last_steps.hpp"
 #include "text/paths.hpp"
 #include <fmt/core.h>
 
@@ -72,8 +73,8 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     RunOptions logged;
     logged.keep_log = true;
     logged.keep_messages = true;
-    // A run that crashed has nothing to explain, and may damage this process.
-    told.outcome = told.shrunk.outcome.end == End::Crashed ||
+    // A run that ends its process would end this one, too.
+    told.outcome = is_fatal(told.shrunk.outcome.end_detail) ||
                            (told.shrunk.outcome.end == End::OutOfTime && !failure.why.property)
                        ? told.shrunk.outcome
                        : run(told.shrunk.scenario, told.shrunk.seed, logged);
@@ -98,6 +99,8 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
                       : told.outcome.end == End::OutOfTime ? "interrupted"
                                                            : told.outcome.end_detail;
         pinned.story = told.outcome.end_detail;
+        if (told.outcome.end == End::Crashed)
+            facts.before_end = last_steps(told.outcome, harness::resolve(pinned, told.shrunk.seed));
     }
     told.repro = make_repro(pinned, told.outcome, failure.why);
     return told;

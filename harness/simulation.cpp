@@ -258,10 +258,12 @@ properties::Setup Simulation::setup() const {
     if (settings_.service == "raft" && !setup.lossy)
         setup.request_time = longest_request(settings_);
     setup.tail_entries = settings_.tail_entries;
+    setup.vote_time = settings_.server_link.delay.max * 2 + settings_.disk.sync_max;
+    setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
     setup.entry_time =
         (settings_.server_link.delay.max + settings_.disk.sync_max) * 2 /
             static_cast<std::int64_t>(std::max<std::uint64_t>(1, settings_.append_entries)) +
-        (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
+        setup.entry_bytes_time;
     const auto duplicates = [](const sim::LinkModel& link) {
         return Ppm{link.mode == sim::LinkMode::Datagram ? link.duplicate_ppm : 0};
     };
