@@ -39,6 +39,8 @@ std::optional<TimeConflict> conflict_of_times(const Scenario& scenario) {
     if (whole_run * workers > lease.ttl.min * 400)
         return {{{"cluster.sessions", "cluster.clients", "run.faults_for"},
                  "at most 400 leases, of all sessions together"}};
+    if (lease.hold_max && whole_run * workers > *lease.hold_max * 400)
+        return {{{"lease.hold_max"}, "at most 400 times hold_max, of all sessions together"}};
     const Duration checkpoints = lease.checkpoint_every.value_or(whole_run);
     if (checkpoints < request || whole_run > checkpoints * 400)
         return {{{"lease.checkpoint_every"}, "time for a request, and at most 400 checkpoints"}};

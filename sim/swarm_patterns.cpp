@@ -71,7 +71,7 @@ public:
             return in_.servers[(first + i) % in_.servers.size()];
         };
         const std::size_t minority = (in_.servers.size() - 1) / 2;
-        const std::uint64_t way = rng_.below(3);
+        const std::uint64_t way = minority > 1 && one_in(3) ? 1 : rng_.below(3);
         if (way == 0) {  // the service needs every server that is left
             for (std::size_t i = 0; i < minority; ++i)
                 stay(outage({Aim::By::Process, nth(i)}, true));
@@ -84,7 +84,9 @@ public:
                 if (nth(i) != cut.aim.name) cut.peers.push_back(nth(i));
             cut.start = from + rhythm_.election * 3;
             add(cut, in_.to);
-            stay(outage({Aim::By::Process, nth(minority)}, true));
+            Fault fails = outage({Aim::By::Process, nth(minority)}, true);
+            if (one_in(2)) fails.kind = FaultKind::DiskStall;
+            stay(fails);
         } else {
             stay(outage(leader(), one_in(2)));
             while (one_in(3)) stay(outage(server()));

@@ -108,6 +108,7 @@ void ReplicaAudit::after(const server::Effects& effects, LocalTime now) {
     check_timer(now);
     const auto* leader = std::get_if<raft::Leader>(&replica_.role());
     if (leader != nullptr) check_leader(*leader, effects);
+    if (leader != nullptr && leader->round > round_) check_progress(*leader, now);
     if (leader != nullptr && !leader->asked.empty()) {
         const raft::Leader::Asked& newest = leader->asked.back();
         LOCKSTEP_ASSERT(newest.context == context_ || newest.round > round_,
@@ -183,6 +184,26 @@ void ReplicaAudit::check_leader(const raft::Leader& leader, const server::Effect
     LOCKSTEP_ASSERT(
         leader.round > leader.round_acked && leader.asked.front().round > leader.round_acked,
         "a request waits for round {} without need", leader.asked.front().round);
+}
+
+/// Called when the leader begins a round.
+void ReplicaAudit::check_progress(const raft::Leader& leader, LocalTime now) {
+    const LogIndex commit = replica_.commit_index();
+    std::uint64_t progress = commit.value;
+    std::size_t others = 0;  // that could form a majority without this leader
+    for (const raft::Peer& peer : leader.peers) {
+        progress += std::min(peer.match(), commit.next()).value;
+        others += peer.match() > commit || now - peer.heard_at() > config_.election_max ? 1 : 0;
+    }
+    if (std::exchange(progress_, progress) != progress || round_ == 0 || commit == last_)
+        stuck_since_ = LocalTime::never();
+    else
+        stuck_since_ = std::min(stuck_since_, now);
+    // Only a heartbeat must make the leader look.
+    if (!expected_.nothing_due || stuck_since_ >= now) return;
+    LOCKSTEP_ASSERT(
+        now - stuck_since_ < config_.election_max * 4 || 2 * others <= config_.members.size(),
+        "the leader stays although it cannot commit entry {}", commit.value + 1);
 }
 
 void ReplicaAudit::check_peer(const raft::Peer& peer, bool new_round,

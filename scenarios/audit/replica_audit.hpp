@@ -41,6 +41,7 @@ private:
     void check_disk(const server::Effects& effects);
     void check_timer(LocalTime now) const;
     void check_leader(const raft::Leader& leader, const server::Effects& effects) const;
+    void check_progress(const raft::Leader& leader, LocalTime now);
     void check_peer(const raft::Peer& peer, bool new_round, const server::Effects& effects) const;
 
     const raft::Replica& replica_;
@@ -48,10 +49,12 @@ private:
     Expected expected_;
     /// For each kind of message, one bit for each peer that waits for such a reply.
     std::array<std::uint64_t, std::variant_size_v<raft::Message>> owed_{};
-    raft::HardState hard_;       ///< as the requests to the disk say
-    LogIndex last_;              ///< likewise
-    LogIndex base_;              ///< likewise
-    std::uint64_t context_ = 0;  ///< of the newest request for a confirmation
+    raft::HardState hard_;        ///< as the requests to the disk say
+    LogIndex last_;               ///< likewise
+    LogIndex base_;               ///< likewise
+    std::uint64_t context_ = 0;   ///< of the newest request for a confirmation
+    std::uint64_t progress_ = 0;  ///< changes when a commit comes closer
+    LocalTime stuck_since_;
     PersistId written_;
     PersistId durable_;
     LogIndex commit_;          ///< before this step

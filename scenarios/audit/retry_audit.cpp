@@ -138,7 +138,7 @@ void RetryAudit::check_target(const client::SendRequest& send, LocalTime now) {
 void RetryAudit::check_sending(const wire::Request& sent, LocalTime now) {
     const RequestKey key = key_of(sent);
     if (const auto* open = std::get_if<wire::Open>(&sent))
-        if (std::exchange(nonce_, open->nonce) != open->nonce) open_.erase(key);
+        if (std::exchange(nonce_, open->nonce) != open->nonce) open_[key].earliest = now;
     if (const auto* renewal = std::get_if<wire::KeepAlive>(&sent)) sending_ = renewal->sending;
     if (key.operation == Operation::Close) {
         // Only now is the number of this request known.
