@@ -137,8 +137,15 @@ void RetryAudit::check_target(const client::SendRequest& send, LocalTime now) {
 
 void RetryAudit::check_sending(const wire::Request& sent, LocalTime now) {
     const RequestKey key = key_of(sent);
-    if (const auto* open = std::get_if<wire::Open>(&sent))
-        if (std::exchange(nonce_, open->nonce) != open->nonce) open_[key].earliest = now;
+    if (const auto* open = std::get_if<wire::Open>(&sent);
+        open != nullptr && open->nonce != nonce_) {
+        const bool unanswered = open_.erase(key) > 0;
+        LOCKSTEP_ASSERT(!unanswered || silent_since_ > nonce_since_,
+                        "the client stays with server {}, which was silent for a lease",
+                        target_.value);
+        nonce_ = open->nonce;
+        nonce_since_ = now;
+    }
     if (const auto* renewal = std::get_if<wire::KeepAlive>(&sent)) sending_ = renewal->sending;
     if (key.operation == Operation::Close) {
         // Only now is the number of this request known.

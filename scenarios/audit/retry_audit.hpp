@@ -49,7 +49,8 @@ private:
     SessionId offered_;       ///< by the reply of this step; the client closes it if it is too late
     SessionId over_;          ///< as the reply of this step says
     Nonce nonce_;             ///< of the newest Open
-    SendingNo sending_;       ///< of the newest renewal
+    LocalTime nonce_since_;
+    SendingNo sending_;  ///< of the newest renewal
 };
 
 }  // namespace lockstep::audit
