@@ -313,11 +313,13 @@ void Client::retarget(NodeId server, LocalTime send_at) {
     target_heard_ = send_at;
     asked_since_ = send_at;
     if (opening_) opening_->send_at = send_at;
-    for (Closing& closing : closing_) closing.send_at = send_at;
+    // Nothing is put off. Otherwise new requests that are turned away, one after another, would
+    // keep the renewal from ever being sent.
+    for (Closing& closing : closing_) closing.send_at = std::min(closing.send_at, send_at);
     if (!session_) return;
-    if (!session_->renewals.empty()) session_->renew_at = send_at;
+    if (!session_->renewals.empty()) session_->renew_at = std::min(session_->renew_at, send_at);
     for (Pending& pending : session_->pending) {
-        pending.send_at = send_at;
+        pending.send_at = std::min(pending.send_at, send_at);
         pending.queued = false;
     }
 }

@@ -32,7 +32,8 @@ void RetryAudit::may_switch(LocalTime now) {
     silent_since_ = std::max(silent_since_, now + config_.retry_every / 5);
     for (auto& [key, request] : open_) {
         request.earliest = now;
-        request.latest = std::max(request.latest, now + config_.retry_every / 5);
+        if (key.operation == Operation::Open)
+            request.latest = std::max(request.latest, now + config_.retry_every / 5);
     }
 }
 

@@ -70,6 +70,19 @@ TEST_CASE("client: a waiter renews often enough for a short hold_max") {
     CHECK(d.client.wake_at() == LocalTime() + milliseconds(300));
 }
 
+TEST_CASE("client: requests that are turned away do not put off a renewal") {
+    clients::ClientDriver d;
+    d.with_session();
+    d.tick_at(seconds(4));
+    for (const std::uint32_t i : {1, 2, 3}) {
+        d.at(seconds(4) + milliseconds(30) * i);
+        d.acquire(LockId(i), Duration::max());
+        d.receive(d.target(), wire::NotLeader{});
+    }
+    d.tick_at(milliseconds(4'130));
+    CHECK(d.sent<wire::KeepAlive>().size() == 1);
+}
+
 TEST_CASE("raft: a reset link does not send the probe of a new leader back to the first entry") {
     raft::Peer peer(NodeId(2), LogIndex(50), LocalTime(), 4);
     peer.link_was_reset();
