@@ -199,7 +199,10 @@ void Effort::finish(const Stamp& stamp) {
     // too.
     const std::uint64_t useful = entries_ - idle_entries_;
     const std::uint64_t of_copies = with_copies(useful, context_.setup.duplicate_requests) - useful;
-    if (idle_entries_ <= 20 + entries_ / 10 + openings_repeated_ + of_copies) return;
+    const std::uint64_t repeated = with_copies(
+        openings_repeated_ + (context_.setup.checkpoint_every.ns > 0 ? renewals_unanswered_ : 0),
+        context_.setup.duplicate_requests);
+    if (idle_entries_ <= 20 + entries_ / 10 + repeated + of_copies) return;
     context_.ledger.object(PropertyId::Cost3, "idle-entries", stamp, [&] {
         return fmt::format(
             "{} of {} entries that leaders wrote into the log changed nothing and answered no "

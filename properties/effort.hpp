@@ -55,7 +55,13 @@ public:
         if (!e.first) ++openings_repeated_;
         attempt(stamp, e.nonce.value);
     }
-    void on(const Stamp& stamp, const events::RenewalSent& e) { attempt(stamp, e.session.value); }
+    void on(const Stamp& stamp, const events::RenewalSent& e) {
+        ++renewals_unanswered_;
+        attempt(stamp, e.session.value);
+    }
+    void on(const Stamp&, const events::DeadlineMoved&) {
+        if (renewals_unanswered_ > 0) --renewals_unanswered_;
+    }
 
     void finish(const Stamp&);
 
@@ -92,7 +98,8 @@ private:
     bool idle_ = false;  ///< the leader's last entry has had no effect so far
     std::uint64_t entries_ = 0;
     std::uint64_t idle_entries_ = 0;
-    std::uint64_t openings_repeated_ = 0;  ///< each repetition may add one more entry to the log
+    std::uint64_t openings_repeated_ = 0;    ///< each repetition may add one more entry to the log
+    std::uint64_t renewals_unanswered_ = 0;  ///< so may these, if a checkpoint covers their session
     sim::SimTime counted_at_ = sim::SimTime::never();
     std::uint64_t messages_ = 0;
     LogIndex appended_;  ///< the highest index before `counted_at_`

@@ -15,6 +15,8 @@ void CallAudit::after(const client::Effects& effects, const wire::Reply* reply) 
     for (const events::Event& event : effects.events) take(event);
     for (const client::Notice& notice : effects.notices) take(notice, answer);
     if (answer != nullptr) check_heeded(*answer);
+    if (answer != nullptr && answer->status == AnswerStatus::Queued && calls_.contains(answer->seq))
+        queued_.insert(answer->seq);
     LOCKSTEP_ASSERT(session_ == client_.session(),
                     "the client has session {}, but its application knows of {}",
                     client_.session().value, session_.value);
@@ -41,10 +43,10 @@ void CallAudit::take(const events::Event& event) {
     if (const auto* acquire = std::get_if<events::AcquireCalled>(&event)) {
         LOCKSTEP_ASSERT(acquire->seq > last_seq_, "two calls have number {}", acquire->seq.value);
         last_seq_ = acquire->seq;
-        calls_[last_seq_] = Operation::Acquire;
+        calls_[last_seq_] = {Operation::Acquire, acquire->lock};
     } else if (const auto* release = std::get_if<events::ReleaseCalled>(&event)) {
         last_seq_ = last_seq_.next();
-        calls_[last_seq_] = Operation::Release;
+        calls_[last_seq_] = {Operation::Release, release->lock};
         held_.erase(release->lock);
         LOCKSTEP_ASSERT(!client_.holds(release->lock, release->token),
                         "the client keeps the released token {}", release->token.value);
@@ -58,6 +60,7 @@ void CallAudit::take(const client::Notice& notice, const wire::RequestReply* ans
     if (const auto* acquired = std::get_if<client::AcquireDone>(&notice)) {
         LOCKSTEP_ASSERT(calls_.erase(acquired->seq) == 1, "acquire {} gets a second result",
                         acquired->seq.value);
+        queued_.erase(acquired->seq);
         if (acquired->outcome == AcquireOutcome::Granted)
             LOCKSTEP_ASSERT(held_.emplace(acquired->lock, acquired->token).second,
                             "the application gets lock {}, which it still holds",
@@ -89,10 +92,17 @@ void CallAudit::take(const client::Notice& notice, const wire::RequestReply* ans
 
 void CallAudit::check_heeded(const wire::RequestReply& answer) const {
     if (answer.operation == Operation::Close || answer.status == AnswerStatus::Queued) return;
+    // Only a service that has lost data calls an open request stale, or mixes up its answers.
+    if (answer.operation == Operation::Acquire &&
+        (answer.status == AnswerStatus::Ok || answer.status == AnswerStatus::NotHeld ||
+         answer.status == AnswerStatus::Cancelled))
+        return;
+    if (answer.status == AnswerStatus::Stale && !queued_.contains(answer.seq)) return;
     const auto call = calls_.find(answer.seq);
-    const bool heeded = answer.status == AnswerStatus::SessionOver
-                            ? !session_
-                            : call == calls_.end() || call->second != answer.operation;
+    const bool heeded =
+        answer.status == AnswerStatus::SessionOver
+            ? !session_
+            : call == calls_.end() || call->second != std::pair(answer.operation, answer.lock);
     LOCKSTEP_ASSERT(heeded, "the application does not learn of: {}",
                     wire::to_string(wire::Reply(answer)));
 }

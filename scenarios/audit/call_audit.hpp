@@ -4,6 +4,7 @@
 #include "scenarios/audit/request_key.hpp"
 
 #include <map>
+#include <set>
 
 namespace lockstep::audit {
 
@@ -24,7 +25,8 @@ private:
     const client::Client& client_;
     SessionId session_;
     RequestSeq last_seq_;
-    std::map<RequestSeq, events::Operation> calls_;  ///< without a result
+    std::map<RequestSeq, std::pair<events::Operation, LockId>> calls_;  ///< without a result
+    std::set<RequestSeq> queued_;
     std::map<LockId, FencingToken> held_;
 };
 

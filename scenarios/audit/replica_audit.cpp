@@ -30,13 +30,12 @@ void ReplicaAudit::before(const server::Input& input) {
     expected_.nothing_due = std::holds_alternative<server::Tick>(input);
     commit_ = replica_.commit_index();
     if (const auto* done = std::get_if<server::Persisted>(&input)) durable_ = done->id;
+    if (const auto* reset = std::get_if<server::LinkReset>(&input))
+        if (std::ranges::count(config_.members, reset->peer) > 0)
+            listening_ &= ~bit_of(reset->peer);
     if (const auto* received = std::get_if<server::PeerMessage>(&input))
-        std::visit(
-            [&](const auto& message) {
-                if (message.term < replica_.term()) expected_.wake_at = replica_.wake_at();
-                expect(received->from, message);
-            },
-            received->message);
+        std::visit([&](const auto& message) { expect(received->from, message); },
+                   received->message);
 }
 
 /// False for a past term, and for a second leader of this term, as after a loss of data.
@@ -47,9 +46,6 @@ bool ReplicaAudit::follows(NodeId from, Term term) const {
 void ReplicaAudit::expect(NodeId from, const raft::VoteRequest& request) {
     owed_[kind_of_reply<raft::VoteReply>()] |= bit_of(from);
     if (!request.pre && !replica_.leader()) expected_.term = request.term;
-    const bool taken = hard_.vote && hard_.vote != from;
-    if (request.term == hard_.term && (request.pre || taken))
-        expected_.wake_at = replica_.wake_at();
 }
 
 void ReplicaAudit::expect(NodeId, const raft::VoteReply& reply) {
@@ -61,9 +57,17 @@ void ReplicaAudit::expect(NodeId from, const raft::AppendRequest& request) {
     const bool follower = follows(from, request.term);
     const bool fits = follower && replica_.log().has(request.prev_index, request.prev_term) &&
                       (request.entries.empty() || request.prev_index >= commit_);
-    if (fits)
-        expected_.commit =
-            std::min(request.commit, LogIndex(request.prev_index.value + request.entries.size()));
+    const LogIndex last(request.prev_index.value + request.entries.size());
+    if (fits) {
+        expected_.commit = std::min(request.commit, last);
+        expected_.reply = {{}, std::min(last, replica_.durable_index()), {}, 0, true};
+    } else if (follower && request.prev_index > commit_) {
+        LogIndex hint = std::min(request.prev_index.prev(), last_);
+        while (hint > replica_.log().oldest_index() &&
+               replica_.log().term_at(hint) > request.prev_term)
+            hint = hint.prev();
+        expected_.reply = {{}, hint, {}, 0, false};
+    }
     if (fits || request.term < replica_.term() || (follower && request.prev_index > commit_))
         owed_[kind_of_reply<raft::AppendReply>()] |= bit_of(from);
 }
@@ -89,6 +93,7 @@ void ReplicaAudit::expect(NodeId from, const raft::AppendReply& reply) {
 
 void ReplicaAudit::expect(NodeId from, const raft::SnapshotReply& reply) {
     expected_.term = reply.term;
+    listening_ |= bit_of(from);
     if (reply.term != replica_.term() || reply.round != round_ || reply.index > last_) return;
     expected_.peer = from;
     expected_.match = reply.index;
@@ -100,12 +105,10 @@ void ReplicaAudit::after(const server::Effects& effects, LocalTime now) {
                     expected_.term.value);
     LOCKSTEP_ASSERT(replica_.commit_index() >= expected_.commit,
                     "the follower ignores that entry {} is committed", expected_.commit.value);
-    expected_.full_timeout =
-        replica_.stored().hard != hard_ &&
-        (replica_.term() > hard_.term || std::holds_alternative<raft::Follower>(replica_.role()));
     for (const raft::Send& send : effects.to_peers) check_sent(send);
     check_disk(effects);
-    check_timer(now);
+    LOCKSTEP_ASSERT(!expected_.nothing_due || replica_.wake_at() > now,
+                    "the replica ignores its timer in term {}", hard_.term.value);
     const auto* leader = std::get_if<raft::Leader>(&replica_.role());
     if (leader != nullptr) check_leader(*leader, effects);
     if (leader != nullptr && leader->round > round_) check_progress(*leader, now);
@@ -121,6 +124,14 @@ void ReplicaAudit::after(const server::Effects& effects, LocalTime now) {
 void ReplicaAudit::check_sent(const raft::Send& send) {
     owed_[send.message.index()] &= ~bit_of(send.to);
     LOCKSTEP_ASSERT(send.to != config_.self, "server {} sends to itself", send.to.value);
+    if (std::holds_alternative<raft::SnapshotRequest>(send.message)) check_snapshot(send.to);
+    if (const auto* reply = std::get_if<raft::AppendReply>(&send.message);
+        reply != nullptr && expected_.reply)
+        LOCKSTEP_ASSERT(
+            reply->success == expected_.reply->success && reply->index == expected_.reply->index,
+            "the follower should {} entry {}",
+            expected_.reply->success ? "confirm" : "ask for what follows",
+            expected_.reply->index.value);
     if (const auto* request = std::get_if<raft::VoteRequest>(&send.message);
         request != nullptr && !request->pre)
         LOCKSTEP_ASSERT(request->term == replica_.term() &&
@@ -151,16 +162,10 @@ void ReplicaAudit::check_disk(const server::Effects& effects) {
                         std::countr_zero(peers));
 }
 
-void ReplicaAudit::check_timer(LocalTime now) const {
-    const Duration left = replica_.wake_at() - now;
-    LOCKSTEP_ASSERT(!expected_.wake_at || expected_.wake_at == replica_.wake_at(),
-                    "a refused message moves the timer of term {}", hard_.term.value);
-    LOCKSTEP_ASSERT(left <= (replica_.leads() ? config_.heartbeat : config_.election_max),
-                    "the replica sleeps for {} ns", left.ns);
-    LOCKSTEP_ASSERT(!expected_.nothing_due || left.ns > 0,
-                    "the replica ignores a timer that is {} ns overdue", -left.ns);
-    LOCKSTEP_ASSERT(!expected_.full_timeout || left >= config_.election_min,
-                    "the replica would campaign {} ns after a new term or vote", left.ns);
+void ReplicaAudit::check_snapshot(NodeId to) {
+    LOCKSTEP_ASSERT((listening_ & bit_of(to)) != 0,
+                    "server {} gets a snapshot without having answered", to.value);
+    listening_ &= ~bit_of(to);
 }
 
 void ReplicaAudit::check_leader(const raft::Leader& leader, const server::Effects& effects) const {

@@ -22,11 +22,10 @@ private:
         Term term;
         LogIndex commit;
         NodeId peer;
-        LogIndex match;                    ///< of `peer`
-        std::uint64_t round = 0;           ///< that `peer` has acknowledged
-        LogIndex next;                     ///< of `peer`, exactly; zero: any
-        std::optional<LocalTime> wake_at;  ///< if the input must not move the timer
-        bool full_timeout = false;
+        LogIndex match;                          ///< of `peer`
+        std::uint64_t round = 0;                 ///< that `peer` has acknowledged
+        LogIndex next;                           ///< of `peer`, exactly; zero: any
+        std::optional<raft::AppendReply> reply;  ///< if it is sent at once
         bool nothing_due = false;
     };
 
@@ -39,7 +38,7 @@ private:
     bool follows(NodeId from, Term term) const;
     void check_sent(const raft::Send& send);
     void check_disk(const server::Effects& effects);
-    void check_timer(LocalTime now) const;
+    void check_snapshot(NodeId to);
     void check_leader(const raft::Leader& leader, const server::Effects& effects) const;
     void check_progress(const raft::Leader& leader, LocalTime now);
     void check_peer(const raft::Peer& peer, bool new_round, const server::Effects& effects) const;
@@ -55,6 +54,7 @@ private:
     std::uint64_t context_ = 0;   ///< of the newest request for a confirmation
     std::uint64_t progress_ = 0;  ///< changes when a commit comes closer
     LocalTime stuck_since_;
+    std::uint64_t listening_ = 0;  ///< peers that answered since their last snapshot or reset
     PersistId written_;
     PersistId durable_;
     LogIndex commit_;          ///< before this step

@@ -8,12 +8,50 @@
 #include <bit>
 
 namespace lockstep::audit {
+namespace {
+
+/// Returns the state of a store or row. An endpoint has none of this kind.
+resource::Record record_of(const resource::Machine& machine) {
+    if (const auto* row = std::get_if<resource::Row>(&machine)) return row->record();
+    const auto* store = std::get_if<resource::Store>(&machine);
+    return store != nullptr ? store->record() : resource::Record();
+}
+
+bool is_accepted(const resource::Reply& reply) {
+    return std::visit([](const auto& r) { return r.accepted; }, reply.reply);
+}
+
+}  // namespace
+
+/// Applies the request to `record` as a store or row should. Returns false for a refusal.
+bool ResourceAudit::decide(const wire::ResourceRequest& request, resource::Record& record) const {
+    using resource::Fencing;
+    const bool row = kind_ == resource::Kind::Row;
+    if (const auto* read = std::get_if<wire::Read>(&request)) {
+        if (row || fencing_ != Fencing::Fenced) return true;
+        if (read->token > record.token) record.n = 0;
+        record.token = std::max(record.token, read->token);
+        return read->token == record.token;
+    }
+    const auto* write = std::get_if<wire::Write>(&request);
+    if (write == nullptr) return false;
+    const std::pair place(write->token, write->n), last(record.token, record.n);
+    if (record.version > 0 && write->op == record.op && (row || place == last)) return true;
+    if (row ? write->read_version != record.version : fencing_ != Fencing::None && place <= last)
+        return false;
+    record = {write->value, record.version + 1, write->token,
+              write->n,     write->op,          write->read_version};
+    return true;
+}
 
 void ResourceAudit::step(resource::Machine& machine, const resource::Input& input,
                          resource::Effects& effects) {
+    const bool has_record = kind_ != resource::Kind::Endpoint;
+    resource::Record expected = record_of(machine);
     if (const auto* asked = std::get_if<resource::Request>(&input)) {
         check_round_trip(asked->request);
         ++unanswered_;
+        if (has_record) verdicts_.push_back(decide(asked->request, expected));
     } else {
         durable_ = std::get<resource::Persisted>(input).id;
     }
@@ -22,7 +60,19 @@ void ResourceAudit::step(resource::Machine& machine, const resource::Input& inpu
         resource::encode(persist.entry, file_);
         written_ = persist.id;
     }
-    for (const resource::Reply& reply : effects.replies) check_round_trip(reply.reply);
+    LOCKSTEP_ASSERT(record_of(machine) == expected,
+                    "the resource should have value {} in version {}, under token {}",
+                    expected.value, expected.version, expected.token.value);
+    for (const resource::Reply& reply : effects.replies) {
+        check_round_trip(reply.reply);
+        if (verdicts_.empty()) continue;
+        LOCKSTEP_ASSERT(is_accepted(reply) == verdicts_.front(), "the resource decides wrongly: {}",
+                        wire::to_string(reply.reply));
+        verdicts_.pop_front();
+    }
+    LOCKSTEP_ASSERT(
+        std::ssize(effects.events) >= std::ranges::count_if(effects.replies, is_accepted),
+        "the resource reports only {} of its decisions", effects.events.size());
     unanswered_ -= std::ssize(effects.replies);
     LOCKSTEP_ASSERT(durable_ < written_ ? unanswered_ > 0 : unanswered_ == 0,
                     "the resource owes {} answers while {} writes are not durable", unanswered_,
@@ -50,6 +100,8 @@ void ResourceAudit::check_strays(resource::Machine copy) const {
             resource::step(copy, resource::Request{old_.from, stray}, effects);
         resource::step(copy, resource::Persisted{written_}, effects);
     }
+    LOCKSTEP_ASSERT(!effects.replies.empty() && !is_accepted(effects.replies.back()),
+                    "the resource would accept: {}", wire::to_string(strays.back()));
     LOCKSTEP_ASSERT(effects.persist.empty(), "a late copy would take effect again: {}",
                     wire::to_string(old_.request));
     LOCKSTEP_ASSERT(std::ssize(effects.replies) == unanswered_ + 2 * std::ssize(strays),
@@ -60,6 +112,11 @@ void ResourceAudit::check_strays(resource::Machine copy) const {
 void ResourceAudit::check_file(const resource::Machine& machine) {
     const resource::Recovered recovered = resource::recover(kind_, fencing_, file_.bytes());
     const bool whole = recovered.valid_bytes == file_.size();
+    std::vector damaged(file_.bytes().begin(), file_.bytes().end());
+    const std::size_t at = written_ * 13 % damaged.size();
+    damaged[at] ^= std::byte{1};
+    LOCKSTEP_ASSERT(resource::recover(kind_, fencing_, damaged).valid_bytes <= at,
+                    "recovery would overlook damage at byte {}", at);
     Writer restored;
     resource::encode_file(recovered.machine, restored);
     file_.clear();

@@ -2,9 +2,12 @@
 
 #include "core/resource/machine.hpp"
 
+#include <deque>
+
 namespace lockstep::audit {
 
-/// Asserts that a resource answers each request once, and that its file restores its state.
+/// Asserts that a resource answers each request once and rightly, and that its file restores its
+/// state.
 class ResourceAudit {
 public:
     ResourceAudit(resource::Kind kind, resource::Fencing fencing,
@@ -17,12 +20,15 @@ public:
     void step(resource::Machine& machine, const resource::Input& input, resource::Effects& effects);
 
 private:
+    bool decide(const wire::ResourceRequest& request, resource::Record& record) const;
     void check_file(const resource::Machine& machine);
     void check_strays(resource::Machine copy) const;
 
     resource::Kind kind_;
     resource::Fencing fencing_;
     Writer file_;
+    std::deque<bool>
+        verdicts_;           ///< of a store or row: for each unanswered request, whether to accept
     resource::Request old_;  ///< a request that took effect
     std::int64_t unanswered_ = 0;
     std::uint64_t written_ = 0;

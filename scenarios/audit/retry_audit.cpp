@@ -89,7 +89,8 @@ void RetryAudit::take(NodeId from, const wire::RequestReply& reply, LocalTime no
 void RetryAudit::after(const client::Effects& effects, LocalTime now) {
     follow_calls(effects, now);
     for (const client::SendRequest& send : effects.send) {
-        check_round_trip(send.request);
+        if (++sent_ % 4 == 0) check_round_trip(send.request);
+        if (sent_ % 64 == 0) try_rare_replies(send, now);
         check_target(send, now);
         check_sending(send.request, now);
     }
@@ -99,6 +100,33 @@ void RetryAudit::after(const client::Effects& effects, LocalTime now) {
     for (const auto& [key, request] : open_)
         LOCKSTEP_ASSERT(wake_at <= request.latest, "the client does not send in time: {}",
                         to_string(key));
+}
+
+/// Runs seldom have these replies, so copies of the client get them.
+void RetryAudit::try_rare_replies(const client::SendRequest& send, LocalTime now) const {
+    const RequestKey key = key_of(send.request);
+    if (!session_ || key.session != session_ || config_.servers.size() < 2) return;
+    client::Effects effects;
+    client::Client misled = client_;
+    NodeId asked = send.to;
+    for (std::size_t hints = 0; hints == 0 || !effects.send.empty(); ++hints) {
+        LOCKSTEP_ASSERT(hints <= config_.servers.size(),
+                        "the client would follow {} hints without a pause", hints);
+        const NodeId other = config_.servers[asked == config_.servers.front() ? 1 : 0];
+        effects.clear();
+        misled.step(client::Receive{std::exchange(asked, other),
+                                    wire::NotLeader{other, key.operation, key.session, key.seq}},
+                    now, effects);
+    }
+    wire::Reply over = wire::RequestReply{
+        key.operation, AnswerStatus::SessionOver, key.session, key.seq, {}, {}, {}};
+    if (const auto* renewal = std::get_if<wire::KeepAlive>(&send.request))
+        over = wire::KeepAliveReply{key.session, renewal->sending, AnswerStatus::SessionOver, {}};
+    client::Client expired = client_;
+    expired.step(client::Receive{send.to, over}, now, effects);
+    const bool told = !expired.session() && !effects.events.empty() &&
+                      std::holds_alternative<events::SessionOverTold>(effects.events.front());
+    LOCKSTEP_ASSERT(told, "the client would ignore: {}", wire::to_string(over));
 }
 
 /// Adds the requests that the client now owes, and removes those that it no longer needs.

@@ -32,6 +32,7 @@ private:
     void take(NodeId from, const wire::OpenReply& reply, LocalTime now);
     void take(NodeId from, const wire::KeepAliveReply& reply, LocalTime now);
     void take(NodeId from, const wire::RequestReply& reply, LocalTime now);
+    void try_rare_replies(const client::SendRequest& send, LocalTime now) const;
     void may_switch(LocalTime now);
     void follow_calls(const client::Effects& effects, LocalTime now);
     void check_target(const client::SendRequest& send, LocalTime now);
@@ -49,6 +50,7 @@ private:
     SessionId offered_;       ///< by the reply of this step; the client closes it if it is too late
     SessionId over_;          ///< as the reply of this step says
     Nonce nonce_;             ///< of the newest Open
+    std::uint64_t sent_ = 0;
     LocalTime nonce_since_;
     SendingNo sending_;  ///< of the newest renewal
 };

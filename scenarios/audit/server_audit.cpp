@@ -10,11 +10,13 @@
 
 namespace lockstep::audit {
 
-ServerAudit::ServerAudit(server::Server& server, const server::Config& config, TableAudit& table)
+ServerAudit::ServerAudit(server::Server& server, const server::Config& config, TableAudit& table,
+                         LocalTime now)
     : server_(server),
       config_(config),
       table_(table),
       replica_(server.replica(), config.raft),
+      election_(server.replica(), config.raft, now),
       applied_(server.table().applied()),
       hash_(server.table().state_hash()) {}
 
@@ -23,12 +25,14 @@ void ServerAudit::before(const server::Input& input, LocalTime now) {
     if (steps_ % (server_.replica().leader() ? 32 : 4) == 0)
         deliver_stray(server_, config_.raft, now);
     replica_.before(input);
+    election_.before(input, now);
     if (const auto* asked = std::get_if<server::ClientRequest>(&input))
         arrived_ = Asked(asked->from, key_of(asked->request));
 }
 
 void ServerAudit::after(const server::Effects& effects, LocalTime now) {
     replica_.after(effects, now);
+    election_.after(effects, now);
     if (!effects.events.empty()) follow_log(effects);
     if (arrived_) {
         const Asked asked = *arrived_;

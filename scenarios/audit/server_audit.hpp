@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/server/server.hpp"
+#include "scenarios/audit/election_audit.hpp"
 #include "scenarios/audit/replica_audit.hpp"
 #include "scenarios/audit/request_key.hpp"
 
@@ -16,7 +17,8 @@ class TableAudit;
 class ServerAudit {
 public:
     /// All servers of a cluster share `table`.
-    ServerAudit(server::Server& server, const server::Config& config, TableAudit& table);
+    ServerAudit(server::Server& server, const server::Config& config, TableAudit& table,
+                LocalTime now);
 
     /// Sometimes gives the server a stray input first.
     void before(const server::Input& input, LocalTime now);
@@ -36,6 +38,7 @@ private:
     const server::Config& config_;
     TableAudit& table_;
     ReplicaAudit replica_;
+    ElectionAudit election_;
     std::optional<Asked> arrived_;       ///< in this step
     std::multiset<Asked> open_;          ///< one for each unanswered copy of a request
     std::set<RequestKey> queued_;        ///< acquires that may get their grant as a second answer

@@ -21,8 +21,8 @@ Prng luck_at(LocalTime now) {
     return Prng(static_cast<std::uint64_t>(now.ns));
 }
 
-Blob nonsense() {
-    const std::array bytes{std::byte{0xee}, std::byte{0xee}};
+Blob unknown_command() {
+    const std::array bytes{std::byte{std::variant_size_v<lock::Command>}, std::byte{1}};
     return Blob::copy_of(bytes);
 }
 
@@ -50,7 +50,7 @@ raft::Message flawed_append(const raft::Replica& replica, Prng& luck) {
             entry.term = term.next();
             break;
         case 3:
-            entry.command = nonsense();
+            entry.command = unknown_command();
             break;
         case 4:
             request.term = last_term;
@@ -176,7 +176,8 @@ void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply
     Prng luck = luck_at(now);
     const Operation other =
         reply.operation == Operation::Release ? Operation::Acquire : Operation::Release;
-    const wire::Busy busy{other, reply.session, reply.seq, Nonce(), Duration()};
+    wire::Busy busy{other, reply.session, reply.seq, Nonce(), Duration()};
+    if (luck.below(2) == 0) busy = {reply.operation, SessionId(), reply.seq, Nonce(), Duration()};
     const std::uint64_t flaw = luck.below(7);
     if (flaw == 0 && granted)
         reply.lock = reply.lock.next();

@@ -104,6 +104,13 @@ void TableAudit::apply_command(const raft::Entry& entry) {
                     lock::to_string(command));
     table_.apply(command, entry.index, entry.term, outcome_);
     compare_answers(command, outcome_, model_.apply(command, entry.index, entry.term), model_);
+    std::visit(
+        [&](const auto& c) {
+            if constexpr (requires { c.mark; })
+                LOCKSTEP_ASSERT(outcome_.answer.lock, "the answer to '{}' names no lock",
+                                lock::to_string(command));
+        },
+        command);
     if (outcome_.answer.lock) compare_lock(table_, model_, outcome_.answer.lock);
 }
 

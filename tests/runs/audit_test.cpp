@@ -31,7 +31,7 @@ TEST_CASE("audit: a server must answer clients and peers, and store its vote") {
         server::Effects effects;
         server::Server server(config, {}, Prng(1), {}, effects);
         TableAudit table;
-        ServerAudit audit(server, config, table);
+        ServerAudit audit(server, config, table, {});
         audit.before(input, {});
         server.step(server::Input(input), {}, effects);
         if (forgets) effects.clear();

@@ -69,7 +69,8 @@ void RaftServer::begin(raft::Stored stored) {
                     effects_);
     pump();
     if (table_audit_ != nullptr)
-        audit_ = std::make_shared<audit::ServerAudit>(*server_, config_, *table_audit_);
+        audit_ =
+            std::make_shared<audit::ServerAudit>(*server_, config_, *table_audit_, process_.now());
 }
 
 void RaftServer::on_message(sim::Process&, sim::Envelope& message) {
