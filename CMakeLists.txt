@@ -124,6 +124,13 @@ target_compile_definitions(lockstep_cli PRIVATE LOCKSTEP_VERSION="${PROJECT_VERS
 target_link_libraries(lockstep_cli PRIVATE $<BUILD_INTERFACE:CLI11::CLI11>)
 lockstep_embed_text(lockstep_cli docs/properties.md cli/commands.hpp cli::properties_page)
 
+# Lets an exploration notice when the core reads an empty optional, or past the end of a vector.
+if(NOT LOCKSTEP_LTO)
+  foreach(name IN ITEMS raft lock client resource server)
+    target_compile_definitions(lockstep_${name} PRIVATE _GLIBCXX_ASSERTIONS)
+  endforeach()
+endif()
+
 lockstep_link_time_optimised(lockstep_base lockstep_sim)
 
 # Optimising instrumented code takes minutes, and these builds hardly run the libraries below.

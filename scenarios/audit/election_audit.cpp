@@ -36,6 +36,12 @@ void ElectionAudit::expect(const raft::VoteRequest& request, LocalTime now) {
     expected_.vote = grants;
     expected_.pre = request.pre;
     expected_.same_timer = !grants;
+    if (grants && request.pre) {
+        expected_.same_timer = request.term <= pre_voted_;
+        if (request.term > pre_voted_)
+            expected_.gives_way = std::min(sync_ * 2, config_.election_min);
+        pre_voted_ = std::max(pre_voted_, request.term);
+    }
     expected_.full_timeout =
         grants && !request.pre && std::holds_alternative<raft::Follower>(replica_.role());
 }
@@ -60,6 +66,10 @@ void ElectionAudit::before(const server::Input& input, LocalTime now) {
         expected_.full_timeout = true;
         votes_.clear();
     }
+    if (const auto* done = std::get_if<server::Persisted>(&input)) {
+        durable_ = done->id;
+        sync_ = now - std::exchange(syncs_since_, now);
+    }
     if (const auto* received = std::get_if<server::PeerMessage>(&input)) {
         expected_.from = received->from;
         std::visit([&](const auto& message) { expect(message, now); }, received->message);
@@ -75,6 +85,8 @@ void ElectionAudit::after(const server::Effects& effects, LocalTime now) {
                 expected_.full_timeout |= cast->term == term_;
     LOCKSTEP_ASSERT(!expected_.follows || replica_.leader() == expected_.from,
                     "the replica does not follow server {}", expected_.from.value);
+    if (durable_ == written_) syncs_since_ = now;
+    if (!effects.persist.empty()) written_ = effects.persist.back().id;
     check_vote(effects);
     check_count();
     check_timer(now);
@@ -108,6 +120,8 @@ void ElectionAudit::check_timer(LocalTime now) const {
     LOCKSTEP_ASSERT(left <= (replica_.leads() ? config_.heartbeat : config_.election_max),
                     "the replica sleeps for {} ns", left.ns);
     if (replica_.leads()) return;
+    LOCKSTEP_ASSERT(expected_.gives_way.ns == 0 || left >= expected_.gives_way,
+                    "the replica leaves server {} no time to store its vote", expected_.from.value);
     if (expected_.full_timeout)
         LOCKSTEP_ASSERT(left >= config_.election_min, "the replica would campaign after only {} ns",
                         left.ns);

@@ -24,6 +24,7 @@ private:
         bool follows = false;  ///< `from`
         bool full_timeout = false;
         bool same_timer = false;
+        Duration gives_way;   ///< the replica waits this long for the campaign of `from`
         bool counts = false;  ///< the vote of `from`
     };
 
@@ -37,9 +38,14 @@ private:
     const raft::Replica& replica_;
     const raft::Config& config_;
     Expected expected_;
-    Term term_;                                    ///< before this step
-    LocalTime wake_at_;                            ///< likewise
-    std::size_t role_ = 0;                         ///< likewise
+    Term term_;             ///< before this step
+    LocalTime wake_at_;     ///< likewise
+    std::size_t role_ = 0;  ///< likewise
+    Term pre_voted_;        ///< the highest term of a granted pre-vote
+    PersistId written_;
+    PersistId durable_;
+    LocalTime syncs_since_;
+    Duration sync_;                                ///< how long the last one took
     std::set<NodeId> votes_;                       ///< of others, in the current campaign
     std::pair<Term, std::uint64_t> newest_round_;  ///< that a leader has sent
     LocalTime heard_at_;                           ///< that round

@@ -17,6 +17,18 @@ resource::Record record_of(const resource::Machine& machine) {
     return store != nullptr ? store->record() : resource::Record();
 }
 
+/// An endpoint refuses only calls that are older than all that it must remember.
+bool endpoint_accepts(const resource::Endpoint& endpoint, const wire::ResourceRequest& request) {
+    const auto* call = std::get_if<wire::Call>(&request);
+    if (call == nullptr) return false;
+    bool recent = true;
+    endpoint.for_each([&](const resource::TakenCall& taken) {
+        recent &=
+            taken.key >> 32 != call->key >> 32 || taken.key < call->key + resource::Endpoint::kept;
+    });
+    return recent;
+}
+
 bool is_accepted(const resource::Reply& reply) {
     return std::visit([](const auto& r) { return r.accepted; }, reply.reply);
 }
@@ -46,12 +58,13 @@ bool ResourceAudit::decide(const wire::ResourceRequest& request, resource::Recor
 
 void ResourceAudit::step(resource::Machine& machine, const resource::Input& input,
                          resource::Effects& effects) {
-    const bool has_record = kind_ != resource::Kind::Endpoint;
+    const auto* endpoint = std::get_if<resource::Endpoint>(&machine);
     resource::Record expected = record_of(machine);
     if (const auto* asked = std::get_if<resource::Request>(&input)) {
         check_round_trip(asked->request);
         ++unanswered_;
-        if (has_record) verdicts_.push_back(decide(asked->request, expected));
+        verdicts_.push_back(endpoint != nullptr ? endpoint_accepts(*endpoint, asked->request)
+                                                : decide(asked->request, expected));
     } else {
         durable_ = std::get<resource::Persisted>(input).id;
     }

@@ -27,9 +27,8 @@ private:
     resource::Kind kind_;
     resource::Fencing fencing_;
     Writer file_;
-    std::deque<bool>
-        verdicts_;           ///< of a store or row: for each unanswered request, whether to accept
-    resource::Request old_;  ///< a request that took effect
+    std::deque<bool> verdicts_;  ///< for each unanswered request, whether to accept
+    resource::Request old_;      ///< a request that took effect
     std::int64_t unanswered_ = 0;
     std::uint64_t written_ = 0;
     std::uint64_t durable_ = 0;

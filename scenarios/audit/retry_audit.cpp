@@ -22,6 +22,15 @@ void RetryAudit::before(const client::Input& input, LocalTime now) {
         LOCKSTEP_ASSERT(client_.concerns(received->from, received->reply) == mine,
                         "the client mistakes whose reply this is: {}",
                         wire::to_string(received->reply));
+    } else if (!client_.opening()) {
+        LOCKSTEP_ASSERT(!client_.concerns(received->from, received->reply),
+                        "the client opens no session, but claims: {}",
+                        wire::to_string(received->reply));
+    } else if (target_ && open_.contains(key) &&
+               std::holds_alternative<wire::NotLeader>(received->reply)) {
+        LOCKSTEP_ASSERT(
+            client_.concerns(received->from, received->reply) == (received->from == target_),
+            "the client mistakes whether it asked server {}", received->from.value);
     }
     if (received->from == target_) silent_since_ = std::max(silent_since_, now);
     std::visit([&](const auto& reply) { take(received->from, reply, now); }, received->reply);
@@ -60,12 +69,14 @@ void RetryAudit::take(NodeId from, const wire::Busy& reply, LocalTime now) {
     } else if (from == target_) {
         request.earliest = now + wait;
         request.latest = latest;
+        stay_until_ = now + config_.retry_every;
     }
 }
 
 void RetryAudit::take(NodeId, const wire::OpenReply& reply, LocalTime) {
     if (reply.nonce != nonce_ || reply.status == AnswerStatus::LimitReached) return;
     offered_ = reply.session;
+    if (client_.opening()) opened_ = reply;
     open_.erase({Operation::Open});
 }
 
@@ -173,9 +184,17 @@ void RetryAudit::check_sending(const wire::Request& sent, LocalTime now) {
                         "the client stays with server {}, which was silent for a lease",
                         target_.value);
         nonce_ = open->nonce;
-        nonce_since_ = now;
+        renewed_at_ = nonce_since_ = now;
     }
-    if (const auto* renewal = std::get_if<wire::KeepAlive>(&sent)) sending_ = renewal->sending;
+    if (const auto* renewal = std::get_if<wire::KeepAlive>(&sent)) {
+        const Duration interval =
+            std::min(config_.renew_every, opened_.ttl / 3) * (100 - config_.jitter_percent) / 100;
+        LOCKSTEP_ASSERT(open_.contains(key) || opened_.hold_max != Duration::max() ||
+                            now - renewed_at_ >= interval,
+                        "the client renews session {} too often", key.session.value);
+        sending_ = renewal->sending;
+        renewed_at_ = now;
+    }
     if (key.operation == Operation::Close) {
         // Only now is the number of this request known.
         if (auto owed = open_.extract({key.operation, key.session})) open_[key] = owed.mapped();

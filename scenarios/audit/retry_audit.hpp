@@ -51,6 +51,8 @@ private:
     SessionId over_;          ///< as the reply of this step says
     Nonce nonce_;             ///< of the newest Open
     std::uint64_t sent_ = 0;
+    wire::OpenReply opened_{};  ///< the terms of the session
+    LocalTime renewed_at_;      ///< when the newest renewal was sent, or else the first Open
     LocalTime nonce_since_;
     SendingNo sending_;  ///< of the newest renewal
 };

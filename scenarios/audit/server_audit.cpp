@@ -17,6 +17,7 @@ ServerAudit::ServerAudit(server::Server& server, const server::Config& config, T
       table_(table),
       replica_(server.replica(), config.raft),
       election_(server.replica(), config.raft, now),
+      events_(server),
       applied_(server.table().applied()),
       hash_(server.table().state_hash()) {}
 
@@ -33,6 +34,7 @@ void ServerAudit::before(const server::Input& input, LocalTime now) {
 void ServerAudit::after(const server::Effects& effects, LocalTime now) {
     replica_.after(effects, now);
     election_.after(effects, now);
+    events_.after(effects);
     if (!effects.events.empty()) follow_log(effects);
     if (arrived_) {
         const Asked asked = *arrived_;

@@ -2,6 +2,7 @@
 
 #include "core/server/server.hpp"
 #include "scenarios/audit/election_audit.hpp"
+#include "scenarios/audit/event_audit.hpp"
 #include "scenarios/audit/replica_audit.hpp"
 #include "scenarios/audit/request_key.hpp"
 
@@ -39,6 +40,7 @@ private:
     TableAudit& table_;
     ReplicaAudit replica_;
     ElectionAudit election_;
+    EventAudit events_;
     std::optional<Asked> arrived_;       ///< in this step
     std::multiset<Asked> open_;          ///< one for each unanswered copy of a request
     std::set<RequestKey> queued_;        ///< acquires that may get their grant as a second answer

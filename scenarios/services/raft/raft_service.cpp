@@ -39,7 +39,7 @@ void mix_settings(client::Config& config, Prng luck) {
     config.hold_max = config.hold_max * luck.between(std::int64_t{0}, std::int64_t{2});
     config.renewals_kept = std::size_t{2} << luck.below(4);
     // The service must enforce its own limit, too.
-    if (luck.below(4) == 0) config.requests_max *= 4;
+    if (luck.below(2) == 0) config.requests_max *= 4;
 }
 
 }  // namespace

@@ -1,0 +1,31 @@
+#pragma once
+
+#include "core/server/server.hpp"
+
+namespace lockstep::audit {
+
+/// Asserts that the events of a server tell what it did. Properties see only events, so a missing
+/// event would leave them with nothing to object to.
+class EventAudit {
+public:
+    explicit EventAudit(const server::Server& server);
+
+    void after(const server::Effects& effects);
+
+private:
+    struct State {
+        bool leads = false;
+        LogIndex base, commit, applied, last;
+        bool operator==(const State&) const = default;
+    };
+    State real_state() const;
+    void take(const events::Event& event);
+    void check_messages(const server::Effects& effects) const;
+
+    const server::Server& server_;
+    State reported_;
+    LogIndex durable_;     ///< before this step
+    bool served_ = false;  ///< before this step
+};
+
+}  // namespace lockstep::audit
