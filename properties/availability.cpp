@@ -198,8 +198,11 @@ void Availability::dropped(const Stamp& stamp, sim::ProcessId id, Which&& which)
 std::optional<sim::SimTime> Availability::owed_from(sim::ProcessId client) {
     // If the service reports no leaders, nothing is known about a majority.
     if (!term_ || !majority_.stands() || !majority_.reaches(client)) return std::nullopt;
-    // If disks have lost committed entries, the servers that still have them rightly follow nobody.
-    if (!servers_sound_ && context_.ledger.objected(PropertyId::Raft4)) return std::nullopt;
+    // If disks have lost committed entries, the servers that still have them rightly follow nobody,
+    // and old requests can reach a new session with the same number.
+    if (!servers_sound_)
+        for (const PropertyId id : {PropertyId::Raft3, PropertyId::Raft4, PropertyId::Raft5})
+            if (context_.ledger.objected(id)) return std::nullopt;
     const sim::SimTime steady = std::max(majority_.since(), majority_.changed(client));
     const sim::SimTime from = later(steady, context_.setup.live1_bound());
     if (majority_.others_cut_off()) return from;

@@ -38,6 +38,14 @@ TEST_CASE("runs: audits and their stray inputs do not change a run") {
         CHECK(run(audited, seed).digest == run(plain, seed).digest);
 }
 
+TEST_CASE("runs: nobody is blamed for a history that disks forked, or for repeated renewals") {
+    for (const auto& [name, seed] :
+         {std::pair("wide-storm", 25'763), {"wide-storm", 9'287}, {"wide-chaos", 9'018}}) {
+        INFO(name << " seed " << seed);
+        CHECK(judge({}, run(load_scenario(name, {}).value(), seed)).as_expected());
+    }
+}
+
 TEST_CASE("runs: there may be more locks than resources") {
     CHECK(steps_with({"cluster.locks=1000"}) > 10'000);
 }
