@@ -25,6 +25,13 @@ std::uint64_t rounds_for_sessions(const Context& context, std::uint64_t clients)
            in_a_second(context.setup.checkpoint_every);
 }
 
+/// Very short leases and holds need several renewals in the time in which COST-5 counts attempts.
+std::size_t renewals_due(const Setup& setup) {
+    const Duration lasts = setup.hold_max.ns > 0 ? std::min(setup.ttl, setup.hold_max) : setup.ttl;
+    return static_cast<std::size_t>((setup.retry_every / 5).ns * 3 /
+                                    std::max<std::int64_t>(lasts.ns, 1));
+}
+
 }  // namespace
 
 Effort::Effort(Context& context) : context_(context), longest_log_(context.setup.snapshot_every) {
@@ -176,7 +183,8 @@ void Effort::attempt(const Stamp& stamp, std::uint64_t session) {
     context_.ledger.checked(PropertyId::Cost5);
     // A client may try again at once when a server names another server as the leader, and when a
     // connection was reset.
-    const std::size_t allowed = std::min(servers_ + 4, attempts.at.size());
+    const std::size_t allowed =
+        std::min(servers_ + 4 + renewals_due(context_.setup), attempts.at.size());
     const sim::SimTime oldest = attempts.at[(attempts.next - allowed) % attempts.at.size()];
     if (attempts.next >= allowed && stamp.at - oldest < context_.setup.retry_every / 5) {
         context_.ledger.object(PropertyId::Cost5, "retries-without-pause", stamp, [&] {

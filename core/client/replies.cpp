@@ -254,7 +254,8 @@ void Client::on_acquire(Pending& open, const wire::RequestReply& reply, LocalTim
 void Client::keep_wait_fresh(const Pending& acquire) {
     if (!session_->hold_max_stated || session_->hold_max.ns == 0 || !session_->renewals.empty())
         return;
-    session_->renew_at = std::min(session_->renew_at, acquire.waited_at + session_->hold_max / 3);
+    const Duration every = std::max(session_->hold_max / 3, config_.retry_every / 20);
+    session_->renew_at = std::min(session_->renew_at, acquire.waited_at + every);
 }
 
 void Client::granted(Pending& open, LockId lock, FencingToken token, LocalTime now,

@@ -62,9 +62,9 @@ void CallAudit::take(const client::Notice& notice, const wire::RequestReply* ans
                         acquired->seq.value);
         queued_.erase(acquired->seq);
         if (acquired->outcome == AcquireOutcome::Granted)
-            LOCKSTEP_ASSERT(held_.emplace(acquired->lock, acquired->token).second,
-                            "the application gets lock {}, which it still holds",
-                            acquired->lock.value);
+            LOCKSTEP_ASSERT(
+                held_.emplace(acquired->lock, acquired->token).first->second == acquired->token,
+                "the application gets lock {}, which it still holds", acquired->lock.value);
         const bool by_time = acquired->outcome == AcquireOutcome::TimedOut ||
                              acquired->outcome == AcquireOutcome::SessionOver;
         if (answer != nullptr && !by_time)

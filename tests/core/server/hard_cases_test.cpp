@@ -64,9 +64,13 @@ TEST_CASE("client: a waiter renews often enough for a short hold_max") {
     clients::ClientDriver d;
     open_with_hold_max(d, milliseconds(900));
     const RequestSeq seq = d.acquire(LockId(1), Duration::max());
-    d.receive(d.target(),
-              wire::RequestReply{
-                  Operation::Acquire, AnswerStatus::Queued, SessionId(9), seq, LockId(1), {}, {}});
+    d.receive(d.target(), wire::RequestReply{events::Operation::Acquire,
+                                             AnswerStatus::Queued,
+                                             SessionId(9),
+                                             seq,
+                                             LockId(1),
+                                             {},
+                                             {}});
     CHECK(d.client.wake_at() == LocalTime() + milliseconds(300));
 }
 
