@@ -88,7 +88,8 @@ PingRun::Outcome PingRun::end(std::uint64_t line) {
         gap.at = gap.before ? *gap.before - gap.length : gap.after.value_or(Duration{}) + each;
         took = std::max(took, gap.length);
     }
-    return {std::move(gaps_), took, !interval()};
+    const bool guessed = !interval();
+    return {std::move(gaps_), took, guessed};
 }
 
 }  // namespace lockstep::data

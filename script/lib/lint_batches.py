@@ -6,6 +6,7 @@ and their compilation database to BUILD/batches, and prints what to check, separ
 
 import collections
 import json
+import shutil
 import sys
 from pathlib import Path
 
@@ -15,19 +16,22 @@ def main(build: Path, together: int, files: list[Path]) -> None:
     entries = {Path(entry["file"]).resolve(): entry for entry in database}
     groups = collections.defaultdict(list)
     for file in files:
-        options = entries[file]["command"].partition(" -o ")[0] if file in entries else file
+        joins = file in entries and "\nint main(" not in file.read_text(encoding="utf-8")
+        options = entries[file]["command"].partition(" -o ")[0] if joins else file
         groups[file.parent, options].append(file)
     batches = [group[at:at + together] for group in groups.values()
                for at in range(0, len(group), together)]
     folder = build / "batches"
-    folder.mkdir(exist_ok=True)
+    (folder / "tests").mkdir(parents=True, exist_ok=True)
+    tests = Path("tests").resolve()
+    shutil.copy(tests / ".clang-tidy", folder / "tests")
     units = []
     for number, batch in enumerate(sorted(batches, key=len, reverse=True)):
         if len(batch) == 1:
             units.append(batch[0])
             continue
         # Only in a file with this name does the analyzer follow paths in included sources.
-        unit = folder / f"UnifiedSource{number}.cpp"
+        unit = folder / ("tests" if batch[0].is_relative_to(tests) else "") / f"UnifiedSource{number}.cpp"
         unit.write_text("".join(f'#include "{file}"  // NOLINT\n' for file in batch))
         first = entries[batch[0]]
         database.append({**first, "file": str(unit),

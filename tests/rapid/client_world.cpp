@@ -344,8 +344,8 @@ void ClientWorld::see(const client::Notice& notice) {
         RC_ASSERT(believed_.at(lost->lock) == lost->token);
         believed_.erase(lost->lock);
         if (lost->reason == events::LossReason::HoldEnded)
-            RC_ASSERT(now_ >= held_until_.at(lost->token) ||
-                      newest_grant_.at(lost->lock) != lost->token);
+            RC_ASSERT((newest_grant_.at(lost->lock) != lost->token ||
+                       now_ >= held_until_.at(lost->token)));
     } else if (const auto* gone = std::get_if<client::SessionLost>(&notice)) {
         RC_ASSERT(gone->session == session_);
         RC_ASSERT(believed_.empty());

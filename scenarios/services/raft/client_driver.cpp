@@ -24,8 +24,12 @@ ClientDriver::ClientDriver(sim::Process& process, world::Recorder& recorder, sim
       timer_(timer) {
     if (audited)
         audits_ =
-            std::make_shared<Audits>(Audits{audit::CallAudit(client), {client, std::move(config)}});
+            std::make_unique<Audits>(Audits{audit::CallAudit(client), {client, std::move(config)}});
 }
+
+/// The audits refer to the old client, so an audited driver must stay where it is.
+ClientDriver::ClientDriver(ClientDriver&&) = default;
+ClientDriver::~ClientDriver() = default;
 
 void ClientDriver::step(client::Input&& input) {
     if (audits_) {

@@ -16,6 +16,8 @@ class ClientDriver {
 public:
     ClientDriver(sim::Process& process, world::Recorder& recorder, sim::TimerId timer,
                  client::Config config, bool audited = false);
+    ClientDriver(ClientDriver&&);
+    ~ClientDriver();
 
     LocalTime now() const { return process_.now(); }
     /// Passes the input to `client`.
@@ -38,7 +40,7 @@ private:
     world::Recorder& recorder_;
     const sim::TimerId timer_;
     std::vector<std::uint64_t> holds_;  ///< keys of the grants whose deadlines the world watches
-    std::shared_ptr<Audits> audits_;    ///< null without run.audits
+    std::unique_ptr<Audits> audits_;    ///< null without run.audits
 };
 
 }  // namespace lockstep::services

@@ -49,6 +49,8 @@ RaftServer::RaftServer(sim::Process& process, world::Recorder& recorder, FirstAp
            std::bind_front(&RaftServer::on_durable, this)),
       table_audit_(audited) {}
 
+RaftServer::~RaftServer() = default;
+
 void RaftServer::emit(const events::Event& event) {
     if (recorder_.keeps_notes())
         if (const auto reason = refusal_behind(event, process_.disk()); !reason.empty())
@@ -70,7 +72,7 @@ void RaftServer::begin(raft::Stored stored) {
     pump();
     if (table_audit_ != nullptr)
         audit_ =
-            std::make_shared<audit::ServerAudit>(*server_, config_, *table_audit_, process_.now());
+            std::make_unique<audit::ServerAudit>(*server_, config_, *table_audit_, process_.now());
 }
 
 void RaftServer::on_message(sim::Process&, sim::Envelope& message) {

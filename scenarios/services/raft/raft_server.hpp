@@ -13,6 +13,7 @@ class RaftServer final : public sim::Program {
 public:
     RaftServer(sim::Process& process, world::Recorder& recorder, FirstApplier& applier,
                server::Config config, audit::TableAudit* audited = nullptr);
+    ~RaftServer() override;
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
@@ -36,7 +37,7 @@ private:
     server::Effects effects_;
     world::RaftLog log_;
     audit::TableAudit* table_audit_;  ///< null without run.audits
-    std::shared_ptr<audit::ServerAudit> audit_;
+    std::unique_ptr<audit::ServerAudit> audit_;
 };
 
 }  // namespace lockstep::services

@@ -69,8 +69,10 @@ RaftService::RaftService(const scenario::Resolved& settings, world::Recorder& re
     server_.limits.idle_clients = settings.limits.idle_clients;
     server_.raft.max_inflight_appends = settings.inflight_appends;
     server_.raft.max_tail_entries = settings.tail_entries;
-    if (settings.audits) table_audit_ = std::make_shared<audit::TableAudit>();
+    if (settings.audits) table_audit_ = std::make_unique<audit::TableAudit>();
 }
+
+RaftService::~RaftService() = default;
 
 std::unique_ptr<sim::Program> RaftService::make_server(sim::Process& process, std::size_t) {
     server::Config config = server_;

@@ -53,6 +53,7 @@ private:
 class RaftService final : public world::Service {
 public:
     RaftService(const scenario::Resolved& settings, world::Recorder& recorder);
+    ~RaftService() override;
 
     std::unique_ptr<sim::Program> make_server(sim::Process& process, std::size_t index) override;
     std::unique_ptr<world::LockClient> make_client(sim::Process& process,
@@ -90,7 +91,7 @@ private:
     server::Config server_;
     std::vector<NodeId> members_;
     FirstApplier applier_;
-    std::shared_ptr<audit::TableAudit> table_audit_;  ///< null without run.audits
+    std::unique_ptr<audit::TableAudit> table_audit_;  ///< null without run.audits
     Term leader_term_;
     sim::ProcessId leader_;
     FlatMap<sim::ProcessId, bool> down_;  ///< true for servers that are not running
