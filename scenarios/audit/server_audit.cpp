@@ -27,8 +27,15 @@ void ServerAudit::before(const server::Input& input, LocalTime now) {
         deliver_stray(server_, config_.raft, now);
     replica_.before(input);
     election_.before(input, now);
-    if (const auto* asked = std::get_if<server::ClientRequest>(&input))
-        arrived_ = Asked(asked->from, key_of(asked->request));
+    const auto* request = std::get_if<server::ClientRequest>(&input);
+    if (request == nullptr) return;
+    const Asked asked(request->from, key_of(request->request));
+    const std::size_t window =
+        config_.raft.max_inflight_appends * config_.raft.max_entries_per_append;
+    const bool shares_answer = unapplied_.size() > window && server_.serves() && asked.second.seq &&
+                               server_.table().belongs(asked.second.session, asked.first) &&
+                               open_.contains(asked);
+    if (!shares_answer) arrived_ = asked;
 }
 
 void ServerAudit::after(const server::Effects& effects, LocalTime now) {

@@ -49,6 +49,11 @@ TEST_CASE("runs: nobody is blamed for a history that disks forked, or for repeat
     }
 }
 
+TEST_CASE("runs: retries do not keep a slow log overloaded") {
+    for (const std::uint64_t seed : {83'725, 85'034})
+        CHECK(judge({}, run(load_scenario("wide-chaos", {}).value(), seed)).as_expected());
+}
+
 TEST_CASE("runs: there may be more locks than resources") {
     CHECK(steps_with({"cluster.locks=1000"}) > 10'000);
 }
