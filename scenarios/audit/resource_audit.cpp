@@ -59,6 +59,8 @@ bool ResourceAudit::decide(const wire::ResourceRequest& request, resource::Recor
 void ResourceAudit::step(resource::Machine& machine, const resource::Input& input,
                          resource::Effects& effects) {
     const auto* endpoint = std::get_if<resource::Endpoint>(&machine);
+    LOCKSTEP_ASSERT(machine.index() == static_cast<std::size_t>(kind_),
+                    "the resource was recovered as kind {}", machine.index());
     resource::Record expected = record_of(machine);
     if (const auto* asked = std::get_if<resource::Request>(&input)) {
         check_round_trip(asked->request);

@@ -38,12 +38,13 @@ TEST_CASE("runs: audits and their stray inputs do not change a run") {
         CHECK(run(audited, seed).digest == run(plain, seed).digest);
 }
 
-TEST_CASE("runs: nobody is blamed for a history that disks forked, or for repeated renewals") {
+TEST_CASE("runs: forked logs, repeated renewals and forged requests raise no false alarm") {
     for (const auto& [name, seed] : {std::pair("wide-storm", 25'763),
                                      {"wide-storm", 9'287},
                                      {"wide-storm", 36'123},
                                      {"wide-storm", 37'118},
-                                     {"wide-chaos", 9'018}}) {
+                                     {"wide-chaos", 9'018},
+                                     {"wide-chaos", 98'394}}) {
         INFO(name << " seed " << seed);
         CHECK(judge({}, run(load_scenario(name, {}).value(), seed)).as_expected());
     }

@@ -141,9 +141,11 @@ void RudeClient::name_strange_session() {
     const RequestSeq seq(++strange_requests_);
     if (named_.size() == sessions_kept) named_.pop_front();
     named_.push_back(session);
+    // An old Open of this client may have opened the session unnoticed. The acquire is below its
+    // own mark, so that it then takes no lock, which no history would explain.
     const wire::Request requests[] = {
         wire::KeepAlive{session, SendingNo(1)}, wire::Close{session, seq},
-        wire::Acquire{session, seq, RequestSeq(1), lock, luck_.below(2) == 0},
+        wire::Acquire{session, seq, seq.next(), lock, luck_.below(2) == 0},
         wire::Cancel{session, seq, RequestSeq(1), lock},
         wire::Release{session, seq, RequestSeq(1), lock, FencingToken(session.value)}};
     const wire::Request& request = requests[luck_.below(std::size(requests))];
