@@ -209,7 +209,12 @@ TEST_CASE("lock: a request applied twice in a row is as one applied once") {
             RC_ASSERT(second.notices.empty());
             RC_ASSERT(table.state_hash() == undisturbed.state_hash());
             if (std::holds_alternative<lock::Close>(*command)) continue;
-            RC_ASSERT(first.answer.status == second.answer.status);
+            // The answer to a cancel below the mark is not kept.
+            const auto* cancel = std::get_if<lock::Cancel>(&*command);
+            const auto* session = cancel != nullptr ? model.live(cancel->session) : nullptr;
+            const bool forgotten = session != nullptr && cancel->seq < session->mark;
+            RC_ASSERT(second.answer.status ==
+                      (forgotten ? AnswerStatus::Stale : first.answer.status));
             RC_ASSERT(first.answer.token.value == second.answer.token.value);
             RC_ASSERT(first.answer.session.value == second.answer.session.value);
         }
