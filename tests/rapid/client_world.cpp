@@ -311,8 +311,8 @@ void ClientWorld::see(const events::Event& event) {
         const Wanted& wanted = acquires_.at({grant->session, grant->seq});
         RC_ASSERT(wanted.returned == 0);
         RC_ASSERT(wanted.lock == grant->lock);
+        newest_grant_[grant->lock] = grant->token;
         if (config_.hold_max.ns > 0) {
-            newest_grant_[grant->lock] = grant->token;
             held_until_[grant->token] =
                 wanted.called + shrink(config_.hold_max, config_.drift_bound) - config_.margin;
             RC_ASSERT(grant->deadline <= held_until_[grant->token]);
