@@ -3,6 +3,7 @@
 #include "repro/repro.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <utility>
 
@@ -34,6 +35,16 @@ bool needs_other_seeds(const Repro& repro, const Replay& own) {
     return !is_intended(repro) || std::ranges::none_of(own.found, unintended);
 }
 
+Replay fatal_replay(const Repro& repro, const Outcome& outcome) {
+    Replay result;
+    result.outcome = outcome;
+    result.found = fingerprints(outcome);
+    result.result = covers(repro.fingerprint, result.found.front())
+                        ? Replay::Result::FailsAgain
+                        : Replay::Result::FailsOtherwise;
+    return result;
+}
+
 /// Tries the replay in a child process first, and repeats it here only if the child survives.
 Replay replay_and_survive(const Repro& repro, const RunOptions& options) {
     Repro any_build = repro;
@@ -43,36 +54,73 @@ Replay replay_and_survive(const Repro& repro, const RunOptions& options) {
     result.outcome = child.run(0, options.stop);
     result.outcome.seed = repro.seed;
     if (result.outcome.end == End::OutOfTime) return result;
-    if (!is_fatal(result.outcome.end_detail)) return replay(repro, options);
-    result.found = fingerprints(result.outcome);
-    result.result = covers(repro.fingerprint, result.found.front())
-                        ? Replay::Result::FailsAgain
-                        : Replay::Result::FailsOtherwise;
-    return result;
+    return is_fatal(result.outcome.end_detail) ? fatal_replay(repro, result.outcome)
+                                               : replay(repro, options);
 }
+
+/// Replays other seeds in a child process, because any of them may end its process.
+class OtherSeeds {
+public:
+    OtherSeeds(Repro repro, const RunOptions& options)
+        : repro_(std::move(repro)),
+          options_(options),
+          child_([this](std::size_t seed) { return judge(seed); }) {
+        repro_.build.clear();  // comparing builds would read the whole program for each seed
+    }
+    OtherSeeds(const OtherSeeds&) = delete;
+    OtherSeeds& operator=(const OtherSeeds&) = delete;
+
+    /// Returns only the result and a summary of the outcome.
+    Replay briefly(std::uint64_t seed) {
+        Replay brief;
+        brief.outcome = child_.run(seed, options_.stop);
+        brief.outcome.seed = seed;
+        if (is_fatal(brief.outcome.end_detail)) return fatal_replay(repro_, brief.outcome);
+        if (brief.outcome.end == End::OutOfTime) return brief;
+        if (brief.outcome.measured.empty()) return in_full(brief);  // judge() threw
+        brief.result = static_cast<Replay::Result>(brief.outcome.measured.front());
+        return brief;
+    }
+
+    Replay in_full(const Replay& brief) {
+        if (is_fatal(brief.outcome.end_detail)) return brief;
+        repro_.seed = brief.outcome.seed;
+        return replay(repro_, options_);
+    }
+
+private:
+    Outcome judge(std::uint64_t seed) {
+        repro_.seed = seed;
+        Replay tried = replay(repro_);
+        tried.outcome.measured = {static_cast<std::int64_t>(tried.result)};
+        return std::move(tried.outcome);
+    }
+
+    Repro repro_;
+    const RunOptions& options_;
+    IsolatedJobs child_;
+};
 
 }  // namespace
 
 Replay replay_any_seed(const Repro& repro, const RunOptions& options) {
     Replay result = replay_and_survive(repro, options);
     if (is_fatal(result.outcome.end_detail) || !needs_other_seeds(repro, result)) return result;
-    RunOptions without_log;
-    without_log.stop = options.stop;
-    Repro other = repro;
-    other.build.clear();  // comparing builds would read the whole program for each seed
+    OtherSeeds others(repro, options);
     std::uint64_t steps = 0;
-    for (other.seed = 1; result.result != Replay::Result::FailsAgain; ++other.seed) {
+    for (std::uint64_t seed = 1; result.result != Replay::Result::FailsAgain; ++seed) {
         if (result.other_seeds >=
             (steps < steps_for_other_seeds ? most_other_seeds : fewest_other_seeds))
             break;
-        if (other.seed == repro.seed) continue;
-        Replay tried = replay(other, without_log);
+        if (seed == repro.seed) continue;
+        Replay tried = others.briefly(seed);
         ++result.other_seeds;
         steps += tried.outcome.steps;
+        if (options.stop && options.stop()) tried.outcome.end = End::OutOfTime;
         if (tried.outcome.end == End::OutOfTime) return tried;
         if (tried.result == Replay::Result::Held) ++result.others_held;
         if (!says_more(tried.result, result.result, result.others_held)) continue;
-        if (options.keep_log) tried = replay(other, options);
+        tried = others.in_full(tried);
         // What failed with the earlier seed must still block a gate.
         for (const Fingerprint& why : result.found)
             if (std::ranges::find(tried.found, why) == tried.found.end())

@@ -13,13 +13,16 @@
 namespace lockstep::test::fatal {
 namespace {
 
-/// Raft, but the process dies at the first crash of a simulated process, or if there is only one
-/// server.
+constexpr std::uint64_t deadly_seed = 3;
+
+/// Raft, but the process dies at the first crash of a simulated process, if there is only one
+/// server, or with seven servers and `deadly_seed`.
 class Fragile final : public WrappedRaft {
 public:
     Fragile(const scenario::Resolved& settings, world::Recorder& recorder)
         : WrappedRaft(settings, recorder) {
         if (settings.servers.size() == 1) ::_exit(7);
+        if (settings.servers.size() == 7 && settings.seed == deadly_seed) ::_exit(7);
     }
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override {
         // Catch2 would report any other signal.
@@ -80,6 +83,25 @@ TEST_CASE("fatal: a violation stays a violation if other runs end their process"
     scenario.cluster.servers = 1;
     const harness::Failure failure{1, 0, outcome.end, "", outcome.reports};
     CHECK(harness::examine({{&scenario, &failure}}, 1).front() == found);
+}
+
+TEST_CASE("fatal: a repro of another release survives another seed that ends its process") {
+    harness::Repro repro;
+    repro.scenario = fragile(scenario_from(R"(
+[cluster]
+servers = 7
+[run]
+faults_for = "1s"
+budget = "unlimited"
+)"));
+    repro.version = "0.1.0";
+    REQUIRE(harness::replay(repro).result == harness::Replay::Result::Held);
+    const harness::Outcome deadly = harness::run_isolated(repro.scenario, deadly_seed);
+    repro.fingerprint = harness::fingerprints(deadly).at(0);
+    const harness::Replay replayed = harness::replay_any_seed(repro);
+    CHECK(replayed.result == harness::Replay::Result::FailsAgain);
+    CHECK(replayed.outcome.seed == deadly_seed);
+    CHECK(replayed.others_held == 1);
 }
 
 TEST_CASE("fatal: a job that hangs is stopped, and the next job runs") {
