@@ -162,7 +162,8 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
     const auto shrink_for = parse_wall_time("--shrink-for", arguments.shrink_for);
     if (!shrink_for) return shrink_for.error();
     in.shrink_for = shrink_for.value();
-    if (!arguments.baseline.empty() && ::access(arguments.baseline.c_str(), X_OK) != 0)
+    if (!arguments.baseline.empty() && (::access(arguments.baseline.c_str(), X_OK) != 0 ||
+                                        fs::is_directory(arguments.baseline, code)))
         return Error{"--baseline: expected a program that can be executed", arguments.baseline};
     return in;
 }

@@ -41,6 +41,8 @@ GateRegression regression_of(const RegressionFile& file) {
 void record_replay(const Repro& repro, const Replay& replayed, GateRegression& one) {
     using Result = GateRegression::Result;
     const bool intended = is_intended(repro);
+    one.found = replayed.found;
+    one.missed = replayed.missed;
     switch (replayed.result) {
         case Replay::Result::FailsAgain:
             one.result = intended ? Result::Held : Result::Fails;
@@ -59,8 +61,6 @@ void record_replay(const Repro& repro, const Replay& replayed, GateRegression& o
     }
     // A failure that came back is more important than a different digest.
     if (replayed.untrustworthy && !failed(one)) one.result = Result::Untrustworthy;
-    one.found = replayed.found;
-    one.missed = replayed.missed;
     for (const auto& why : replayed.found)
         if (const auto* violation = violation_of(replayed.outcome, why); one.evidence.empty())
             one.evidence = violation != nullptr ? violation->evidence : replayed.outcome.end_detail;

@@ -23,6 +23,19 @@ Standing standing_of(const KnownFailure* known, Day today, bool may_pass) {
     return may_pass ? Standing::PreExisting : Standing::Blocks;
 }
 
+std::string unmatched_known(const GateReport& report, const std::vector<KnownFailure>& known,
+                            const Fingerprint& why) {
+    for (const KnownFailure& entry : known) {
+        const auto matches = [&](const GateFailure& one) {
+            return covers(entry.fingerprint, one.why);
+        };
+        if (entry.fingerprint.property == why.property &&
+            std::ranges::none_of(report.failures, matches))
+            return fmt::format("{} (line {})", to_string(entry.fingerprint), entry.line);
+    }
+    return "";
+}
+
 std::uint64_t fewest_runs(const Batch& batch) {
     std::uint64_t fewest = UINT64_MAX;
     for (const Tally& tally : batch.tallies) fewest = std::min(fewest, tally.runs());
@@ -103,6 +116,8 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& known, D
                               failure.baseline.verdict == Verdict::FailsToo;
         failure.standing = standing_of(found, today, may_pass);
         failure.known = found == nullptr ? "" : about(*found);
+        if (failure.standing == Standing::Blocks)
+            failure.unmatched_known = unmatched_known(report, known, failure.why);
     }
     for (GateRegression& regression : report.regressions) {
         if (!failed(regression)) continue;

@@ -62,6 +62,9 @@ struct GateFailure {
     std::string repro;    ///< the path of the repro, if one was written
     std::string report;   ///< the failure report, if there is one
     std::string trouble;  ///< why no repro was written
+    /// An entry of known.toml for the same property that matches no failure: perhaps a mistyped
+    /// one.
+    std::string unmatched_known = {};
 };
 
 /// The result of replaying a repro from the regressions folder.

@@ -84,6 +84,9 @@ std::string failure_lines(const GateReport& report, const GateFailure& failure, 
     out += fmt::format("      {}{}\n      found in the {}: {}\n", to_string(failure.why), also,
                        failure.stage == GateStage::Corpus ? "corpus" : "fresh seeds",
                        standing_line(failure));
+    if (!failure.unmatched_known.empty())
+        out += fmt::format("      a known failure has another kind or cause: {}\n",
+                           failure.unmatched_known);
     if (!failure.repro.empty()) out += fmt::format("      repro: {}\n", failure.repro);
     if (!failure.trouble.empty()) out += fmt::format("      no repro: {}\n", failure.trouble);
     return out;

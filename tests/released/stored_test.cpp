@@ -93,6 +93,25 @@ TEST_CASE("released: a known failure of a release excuses no other kind of failu
                  "AVAIL-1");
 }
 
+TEST_CASE("released: the gate names a known failure that is mistyped") {
+    const Stored files("157646f");
+    const std::string gate =
+        "gate failing.toml --known known.toml --corpus 1 --seeds 0 --no-shrink";
+    const std::string hint = "a known failure has another kind or cause: ";
+    CHECK_FALSE(says(files.expect(gate, 0, "known: "), hint));
+    files.edit("known.toml", "client-tried-to-release-a-lock-at", "release-unanswerd");
+    files.expect(gate, 1, hint + "AVAIL-1/release-unanswerd/no-fault (line 2)");
+    files.expect(gate + " --pr --baseline regressions", 2, "expected a program");
+}
+
+TEST_CASE("released: the gate says that a regression has lost its expected failure") {
+    const Stored files("157646f");
+    files.expect("accept regressions/paused.toml --to regressions", 0, "accepted");
+    files.edit("regressions/paused.toml", "fencing = \"none\"", "fencing = \"fenced\"");
+    files.expect("gate calm --regressions regressions --corpus 1 --seeds 1", 3,
+                 "missing: the expected failure FENCE-2/lost-update");
+}
+
 TEST_CASE("released: a repro is edited if a value or its seed has changed, and only then") {
     const Stored files("157646f");
     files.expect("accept repro.toml --to . --name new", 0, "accepted");
