@@ -1,8 +1,10 @@
 #include "history/judge_file.hpp"
 
+#include "history/fault_strength.hpp"
 #include "history/merged_records.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace lockstep::history {
 namespace {
@@ -39,10 +41,12 @@ Result<HistoryReport> judge_files(const std::vector<HistoryFile>& files, const G
     const Result<Terms> terms = records.begin(given);
     if (!terms) return terms.error();
     Checker checker(terms.value());
+    FaultStrength faults(terms.value());
     constexpr std::uint64_t tell_every = 1 << 16;
     std::uint64_t count = 0;
     while (const Record* record = records.next()) {
         if (!checker.on(*record)) return records.error_at(record->line, checker.problem());
+        faults.on(*record);
         if (++count % tell_every == 0 && progress) progress(records.bytes(), checker.operations());
     }
     if (records.error()) return *records.error();
@@ -61,6 +65,8 @@ Result<HistoryReport> judge_files(const std::vector<HistoryFile>& files, const G
     out.terms = terms.value();
     out.findings = checker.finish();
     out.warnings = checker.warnings();
+    if (auto weak = faults.warning(out.findings, checker.processes(), checker.last_time()))
+        out.warnings.push_back(*std::move(weak));
     for (Warning warning : of_files) {
         warning.evidence.time = std::max(warning.evidence.time, checker.first_time());
         out.warnings.push_back(std::move(warning));
