@@ -460,6 +460,7 @@ void Leases::used(const OpenCall& call, const End& end) {
 
 void Leases::finish(std::int64_t now) {
     last_time_ = now;
+    judge_first_writes();
     for (std::uint32_t lock = 0; lock < lock_count_; ++lock) {
         pack(most_unpacked);
         for (Grant& grant : at(lock).grants) judge_takeover(lock, grant);

@@ -179,6 +179,8 @@ private:
     void remove(std::uint32_t lock, std::size_t position, std::int64_t time);
     void use_called(OpenCall& call);
     bool wrote_without_grant(const OpenCall& call, const End& end);
+    bool wrote_without_name(const OpenCall& call, const End& end);
+    void judge_first_writes();
     void begin_lease(Grant& grant, const OpenCall& call);
     void remember(const Grant& grant, const OpenCall& call, const End& end);
     void token_rises(const OpenCall& call, const End& end, Lock& lock);
@@ -235,6 +237,9 @@ private:
     std::unordered_map<std::string, std::uint32_t, TextHash, std::equal_to<>> session_numbers_;
     std::size_t sweep_at_ = 1'024;  ///< forget old sessions when there are this many
     PackedTable<Past> pasts_;
+    /// The first accepted write that was called before any acquire. It has no lines if there is
+    /// none.
+    Evidence early_write_;
     std::uint64_t next_grant_ = 1;
     bool any_deadline_ = false;
     bool any_token_ = false;

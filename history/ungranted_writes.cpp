@@ -25,11 +25,20 @@ void Leases::use_called(OpenCall& call) {
     if (own.refused && !holds && !call.token) call.permission = Permission::Refused;
 }
 
-/// Returns true if it has reported the write.
-bool Leases::wrote_without_grant(const OpenCall& call, const End& end) {
-    if (end.kind == Kind::No) return false;
-    if (call.lock == no_number) {
-        if (lock_count_ > 0 && !call.token && !call.read_version)
+/// Takes a write that names no lock. Returns true if it has reported the write.
+bool Leases::wrote_without_name(const OpenCall& call, const End& end) {
+    if (lock_count_ == 0 || lock_names_.name_of(0).empty()) {
+        if (early_write_.lines.empty() && end.kind == Kind::Ok)
+            early_write_ = {
+                end.time,
+                fmt::format("process {} wrote before any process had asked for the lock",
+                            process_name(call.process)),
+                {call.line, end.line}};
+        return false;
+    }
+    const Past* own = lock_count_ == 1 ? &past(call.process, 0) : nullptr;
+    if (own == nullptr || own->count > 0 || !own->refused) {
+        if (!call.token && !call.read_version)
             findings_.warn("write-not-judged", 0, [&] {
                 return Evidence{call.time,
                                 "this write names no lock, token or read_version; add one of them",
@@ -37,6 +46,34 @@ bool Leases::wrote_without_grant(const OpenCall& call, const End& end) {
             });
         return false;
     }
+    const auto text = [&] {
+        return fmt::format("process {} {} after it had been refused {}, which it was never granted",
+                           process_name(call.process),
+                           end.kind == Kind::Ok ? "wrote" : "may have written", lock_name(0));
+    };
+    findings_.checked(PropertyId::Grant1);
+    // Only a grant gives a token. Without one, the resource may be one that needs no lock.
+    if (call.token && end.kind == Kind::Ok)
+        findings_.violated(PropertyId::Grant1, end.time, {call.line, end.line}, text);
+    else
+        findings_.undecided(
+            PropertyId::Grant1, end.time, {call.line, end.line}, 0,
+            call.token ? "the outcome of the write" : "the name of the lock in the write", text);
+    return true;
+}
+
+/// If a history does not name its only lock, that lock guards all writes, even the earliest.
+void Leases::judge_first_writes() {
+    if (early_write_.lines.empty() || lock_count_ != 1 || !lock_names_.name_of(0).empty()) return;
+    findings_.checked(PropertyId::Grant1);
+    findings_.violated(PropertyId::Grant1, early_write_.time, early_write_.lines,
+                       [&] { return early_write_.text; });
+}
+
+/// Returns true if it has reported the write.
+bool Leases::wrote_without_grant(const OpenCall& call, const End& end) {
+    if (end.kind == Kind::No) return false;
+    if (call.lock == no_number) return wrote_without_name(call, end);
     if (call.permission == Permission::Granted && call.under.line != 0) {
         if (call.after_release && !call.token && !call.read_version && end.kind == Kind::Ok)
             findings_.warn("write-after-release", 0, [&] {

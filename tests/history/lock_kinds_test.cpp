@@ -60,6 +60,37 @@ TEST_CASE("histories: a write needs a grant") {
     CHECK(said(gets(0, "a", R"("lock":"x")") + does(1, "b", "write", "ok")) == "!write-not-judged");
 }
 
+TEST_CASE("histories: a write without the name of a lock needs a grant, too") {
+    const std::string write = does(0, "b", "write", "ok");
+    CHECK(said(write + gets(1, "a") + frees(2, "a")) == "GRANT-1");
+    CHECK(said(write + gets(1, "a", R"("lock":"x")")).empty());
+    const std::string refused =
+        gets(0, "a", R"("lock":"x")") + does(1, "b", "acquire", "no", R"("lock":"x")");
+    CHECK(said(refused + does(2, "b", "write", "ok", R"("token":1)")) == "GRANT-1");
+    CHECK(said(refused + does(2, "b", "write", "ok", R"("resource":"db")")) == "? GRANT-1");
+    CHECK(said(refused + does(2, "a", "write", "ok", R"("token":1)")).empty());
+}
+
+TEST_CASE("histories: a pause or cut that ended no lease is named") {
+    const auto paused = [](const char* who, std::int64_t until) {
+        return gets(0, "a", lease) + line(1'000, who, "fault", "call", pause_fault) +
+               line(until * 1'000, who, "fault", "ok");
+    };
+    const auto advice = [](const std::string& text) {
+        return report_of(text).warnings.at(0).evidence.text;
+    };
+    const std::string brief = paused("a", 3) + frees(4, "a") + gets(5, "b", lease);
+    CHECK(said(brief) == "!weak-fault");
+    CHECK(report_of(brief).warnings.at(0).duration == 2 * second);
+    CHECK(advice(brief).ends_with("let it last longer than the TTL of 30 s"));
+    CHECK(said(with(brief, "pause", "cut")) == "!weak-fault");
+    CHECK(said(with(brief, "pause", "clock-step")).empty());
+    CHECK(said(paused("server", 3)) == "!weak-fault");
+    CHECK(said(paused("server", 40)).empty());
+    CHECK(advice(paused("a", 40)).ends_with("while another client waits"));
+    CHECK(said(paused("a", 40) + gets(41, "b", lease)).empty());
+}
+
 TEST_CASE("histories: a reentrant lock is held until the last release") {
     const std::string on = settings(R"("reentrant":true)");
     CHECK(said(on + sample("reentrant-correct")).empty());
