@@ -53,12 +53,17 @@ void ExerciseTally::add(const Outcome& outcome) {
         idle_seed = outcome.seed;
     }
     if (one.weakness == Weakness::None) return;
-    if (weak++ == 0 || one.weakness < extremes.weakness ||
-        (one.weakness == extremes.weakness && one.found > extremes.found)) {
+    if (weak++ == 0 || one.weakness < extremes.weakness) {
         extremes.weakness = one.weakness;
         extremes.found = one.found;
+        extremes.needed = one.needed;
+    } else if (one.weakness == extremes.weakness) {
+        extremes.found = std::max(extremes.found, one.found);
+        // One holder that outlasts the shortest outage is enough for a test.
+        extremes.needed = one.weakness == Weakness::IdleOutage
+                              ? std::min(extremes.needed, one.needed)
+                              : std::max(extremes.needed, one.needed);
     }
-    extremes.needed = std::max(extremes.needed, one.needed);
 }
 
 ExerciseTally exercise_of(const Outcome& outcome) {
@@ -90,6 +95,12 @@ std::string weakness_text(const ExerciseTally& tally) {
                 "survives, let the holder work for more than {} (workload.hold)",
                 needed);
         case Weakness::TooShort:
+            if (tally.extremes.found == Duration{})  // only listed faults are measured
+                return fmt::format(
+                    "random faults end too early for a pause or cut to outlast the lease. To test "
+                    "a "
+                    "takeover, set run.faults_for to at least {}",
+                    needed);
             return fmt::format(
                 "the longest pause or cut ended after {}, before another client could get the "
                 "lock. To test a takeover, let it last at least {}",

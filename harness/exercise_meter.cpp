@@ -19,8 +19,15 @@ Duration usual_gap(const scenario::Resolved& settings) {
 }
 
 /// False for faults that leave a process able to work.
-bool hinders(sim::FaultKind kind) {
+bool hinders(const sim::Fault& fault, bool at_server, const scenario::Resolved& settings) {
     using sim::FaultKind;
+    const FaultKind kind = fault.kind;
+    constexpr std::int64_t mild_loss_ppm = 50'000;
+    if (kind == FaultKind::Loss) return fault.ppm > mild_loss_ppm;
+    // A server must stay well within its election timeout. A client needs several round trips in a
+    // lease.
+    if (kind == FaultKind::Delay || kind == FaultKind::DiskSlow)
+        return fault.amount * 8 > (at_server ? settings.election_min : settings.ttl);
     return kind != FaultKind::ClockDrift && kind != FaultKind::ClockStep &&
            kind != FaultKind::ClockStrobe && kind != FaultKind::Duplicate &&
            kind != FaultKind::Reorder && kind != FaultKind::DropMessage;
@@ -48,7 +55,9 @@ void WorkMeter::on(const world::Stamp& stamp, const events::Event& event) {
 
 void WorkMeter::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
     const auto count = [&](std::uint32_t fault, int change) {
-        if (stamp.process.value < faults_.size() && hinders(settings_.plan[fault].kind))
+        const bool at_server = stamp.process.value <= settings_.servers.size();
+        if (stamp.process.value < faults_.size() &&
+            hinders(settings_.plan[fault], at_server, settings_))
             faults_[stamp.process.value] += change;
     };
     if (const auto* started = std::get_if<sim::FaultStarted>(&event))
@@ -125,14 +134,23 @@ void ContentionMeter::report(Exercise& exercise) const {
 ExerciseMeter::ExerciseMeter(const scenario::Resolved& settings, bool random_faults,
                              world::Observer* next)
     : work_(settings, random_faults), contention_(settings), next_(next) {
-    if (!random_faults && !settings.plan.empty() && !settings.clients.empty())
-        strength_.emplace(settings);
+    if (settings.clients.empty()) return;
+    if (!random_faults && !settings.plan.empty()) strength_.emplace(settings);
+    if (random_faults && settings.faults_for < takeover_time(settings))
+        needed_faults_for_ = takeover_time(settings) * 2;
 }
 
 Exercise ExerciseMeter::exercise() const {
     Exercise exercise;
     work_.report(exercise);
     if (strength_) strength_->report(exercise);
+    // A delay that stops all work is not too small.
+    if (exercise.idle > Duration{} && exercise.weakness == Weakness::SmallDelay)
+        exercise.weakness = Weakness::None;
+    if (needed_faults_for_ > Duration{}) {
+        exercise.weakness = Weakness::TooShort;
+        exercise.needed = needed_faults_for_;
+    }
     contention_.report(exercise);
     return exercise;
 }

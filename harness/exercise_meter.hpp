@@ -73,6 +73,7 @@ private:
     WorkMeter work_;
     ContentionMeter contention_;
     std::optional<StrengthMeter> strength_;  ///< absent if there are no faults, or random ones
+    Duration needed_faults_for_;  ///< zero unless random faults end too early for a takeover
     world::Observer* next_;
 };
 

@@ -171,6 +171,37 @@ TEST_CASE("exercise: a long time without work is named if the service is healthy
         says(with_file(one_fault, run + "--set 'fault[1].aim=servers'"), "no work was done"));
 }
 
+TEST_CASE("exercise: a mild fault does not excuse a long time without work") {
+    const std::string slow =
+        "service='redis'\ncluster.servers=1\nlease.ttl='8s'\nrun.faults_for='300s'\n"
+        "service_settings={renewal='none', timeout='400ms'}\n"
+        "fault=[{kind='delay', aim='clients', extra='300ms', at='2s', for='298s'}]";
+    const Answer answer = with_file(slow, "run s.toml");
+    CHECK(says(answer, "no work was done for"));
+    CHECK_FALSE(says(answer, "ended no lease"));
+    CHECK_FALSE(says(with_file(slow, "run s.toml --set 'fault[1].extra=9s'"), "no work was done"));
+}
+
+TEST_CASE("exercise: random faults that end before the lease are told a time that does harm") {
+    const std::string swarm =
+        "service='redis'\ncluster.servers=1\nlease.ttl='120s'\nresource.fencing='none'\n"
+        "workload.hold='20s'\nswarm.kinds=['pause']";
+    const Answer green = with_file(swarm, "explore s.toml --seeds 100");
+    CHECK(green.code == 0);
+    CHECK(says(green, "set run.faults_for to at least 244 s"));
+    const Answer longer = with_file(swarm, "explore s.toml --seeds 100 --set run.faults_for=244s");
+    CHECK(longer.code == 1);
+    CHECK(with_file(swarm, "compare redis --faults s.toml --seeds 2").code == 4);
+}
+
+TEST_CASE("exercise: a search asks for no more work than its shortest outage needs") {
+    const Answer answer =
+        with_file("", "compare redis --faults power-lost --seeds 3 --set workload.hold=10ms");
+    const std::string advice = "work for more than ";
+    REQUIRE(says(answer, advice));
+    CHECK(std::stoi(answer.out.substr(answer.out.find(advice) + advice.size())) < 100);
+}
+
 TEST_CASE("exercise: a repair that works gets no warning") {
     for (const std::string name :
          {"redis-power-loss", "zookeeper-lost-create", "redis-release-missed",
