@@ -37,6 +37,17 @@ std::string why_vacant(const harness::Outcome& outcome) {
     return text;
 }
 
+/// Returns the expiry that came too early (LOCK-3), if it led to the harm at this time.
+const properties::Violation* early_expiry(const harness::Outcome& outcome, sim::SimTime harm,
+                                          Duration takeover) {
+    for (const properties::Report& report : outcome.reports)
+        if (report.id == properties::PropertyId::Lock3 && report.first &&
+            !report.first->excused_by && report.first->at <= harm &&
+            harm - report.first->at < takeover)
+            return &*report.first;
+    return nullptr;
+}
+
 }  // namespace
 
 std::optional<properties::PropertyId> property_of(const Cell& cell) {
@@ -61,9 +72,17 @@ std::string explain(const Trial& trial) {
         logged.keep_log = true;
         logged.keep_messages = true;
         logged.until = report.first->at + seconds(1);
-        const harness::Explanation told =
-            harness::explain(harness::run(scenario, sample.seed, logged),
-                             harness::resolve(scenario, sample.seed), *report.first);
+        const harness::Outcome logged_run = harness::run(scenario, sample.seed, logged);
+        const scenario::Resolved settings = harness::resolve(scenario, sample.seed);
+        const harness::Explanation told = harness::explain(logged_run, settings, *report.first);
+        // No holder can expect such an expiry, so the service is to blame.
+        if (const auto* early =
+                early_expiry(outcome, report.first->at, trial.experiment.scale().takeover)) {
+            const harness::Explanation origin = harness::explain(logged_run, settings, *early);
+            if (origin.looks_like.empty())
+                return fmt::format("The service ended a lease too early: {}.", early->evidence);
+            if (origin.looks_like != told.looks_like) return origin.cause;
+        }
         return told.cause.empty() ? told.harm : told.cause;
     }
     return "";

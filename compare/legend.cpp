@@ -33,10 +33,13 @@ std::vector<Meaning> legend_of(const Comparison& comparison) {
             return figure_of(trial).find(part) != std::string::npos;
         });
     };
-    constexpr std::array<Meaning, 3> figures{{
+    constexpr std::array<Meaning, 4> figures{{
         {"from", "the weakest fault that did this harm; the search begins at 10 ms or 0.01%",
          Grade::NotExercised},
         {"up to", "the strongest fault that was tried", Grade::NotExercised},
+        {"short work",
+         "the lock is not renewed, so it holds only if the work ends before the lease",
+         Grade::NotExercised},
         {"*", "no work was done for a long time, although the service was healthy",
          Grade::NotExercised},
     }};

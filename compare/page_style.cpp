@@ -31,7 +31,7 @@ tbody tr.first > * { padding-top: 3px; }
 .costs td { text-align: right; padding: 3px 6px; border-bottom: 1px solid var(--grid); }
 .costs th { border-bottom: 1px solid var(--grid); }
 .costs thead th { text-align: right; border: 0; }
-.costs small { color: var(--soft); }
+.costs small { color: var(--soft); overflow-wrap: normal; }
 .scroll { overflow-x: auto; }
 .about { color: var(--soft); }
 .findings { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(100%, 460px), 1fr)); gap: 12px; margin-top: 10px; }

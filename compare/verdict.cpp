@@ -54,6 +54,12 @@ std::string point_text(const Trial& trial, Harm harm, Strength strength) {
     return (harm == Harm::TwoHolders ? "two holders " : "stuck ") + from;
 }
 
+/// Without renewals, the troubles keep the work shorter than the lease, and "held" depends on that.
+std::string condition_of(const Trial& trial) {
+    if (trial.experiment.scale().renews) return "";
+    return trial.experiment.searches() ? ", short work" : "short work";
+}
+
 std::string held_text(const Trial& trial) {
     const Cell& cell = trial.cell;
     std::string text = "held";
@@ -61,6 +67,7 @@ std::string held_text(const Trial& trial) {
         text += fmt::format(" up to {},",
                             strength_text(cell.strongest(), trial.experiment.dial().unit));
     text += fmt::format(" in {} run{}", harness::grouped(cell.runs()), cell.runs() == 1 ? "" : "s");
+    if (!trial.experiment.scale().renews) text += ", if the work ends before the lease";
     if (cell.exercise().idle > 0)
         text += "; no work for up to " + harness::long_span_text(cell.exercise().extremes.idle);
     return text;
@@ -156,7 +163,7 @@ std::string figure_of(const Trial& trial) {
     if (grade_of(trial) == Grade::Good)
         return (trial.experiment.searches() ? "up to " + strength_text(cell.strongest(), unit)
                                             : "") +
-               (cell.exercise().idle > 0 ? "*" : "");
+               (cell.exercise().idle > 0 ? "*" : "") + condition_of(trial);
     if (!worst || !is_bad(trial)) return "";
     if (const auto point = trial.points.find(*worst); point != trial.points.end())
         return "from " + strength_text(point->second.strength, unit);

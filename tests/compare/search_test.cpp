@@ -162,6 +162,19 @@ TEST_CASE("search: rows recommend no token that can start again") {
     }
 }
 
+TEST_CASE("search: a lock without renewals holds only for short work") {
+    const compare::Comparison table = compared({{"redis"}, {"holder-cut-off"}, {}}, 1);
+    REQUIRE(table.rows.back().changes == std::vector<std::string>{"renewal=none"});
+    const compare::Trial& trial = table.trial(table.rows.size() - 1, 0);
+    CHECK(compare::brief_of(trial).ends_with("short work"));
+    CHECK(compare::verdict_of(trial).ends_with("if the work ends before the lease"));
+}
+
+TEST_CASE("search: the holder is not blamed for a lease that an old leader revoked") {
+    const compare::Comparison table = compared({{"etcd"}, {"leader-paused"}, {}}, 10);
+    CHECK(table.trial(1, 0).why.starts_with("The service ended a lease too early"));
+}
+
 TEST_CASE("search: costs that were not measured are not zero") {
     const auto not_run = compare::prepare({{"etcd"}, {"no-faults"}, {}});
     const compare::CostsTable table = compare::costs_table(not_run.value());
