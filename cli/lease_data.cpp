@@ -11,6 +11,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <initializer_list>
 #include <iterator>
 #include <string>
 #include <string_view>
@@ -76,6 +77,7 @@ std::optional<Error> parse_said(const std::string& option, std::string text, Sai
                                 option, harness::printable(value)),
                     "", 0, 0};
             said.options.unit = value;
+            said.options.unit_is_shared = false;
         }
         if (word == " in ") {
             const auto in = lease::parse_length(option, value);
@@ -89,6 +91,17 @@ std::optional<Error> parse_said(const std::string& option, std::string text, Sai
         std::ranges::move(words_of(text, ','), std::back_inserter(said.files));
     if (said.files.empty()) return Error{option + ": expected the name of a file", "", 0, 0};
     return std::nullopt;
+}
+
+bool has_several_file_inputs(const LeaseArguments& arguments) {
+    const auto names_files = [&](std::string LeaseArguments::* input) {
+        return !(arguments.*input).empty() && !lease::looks_like_rate(arguments.*input);
+    };
+    const auto inputs = {&LeaseArguments::pauses,     &LeaseArguments::rtt,
+                         &LeaseArguments::disk,       &LeaseArguments::outages,
+                         &LeaseArguments::partitions, &LeaseArguments::failovers,
+                         &LeaseArguments::crashes,    &LeaseArguments::deploys};
+    return std::ranges::count_if(inputs, names_files) > 1;
 }
 
 /// Names the files in reports. A shell may have expanded a pattern to hundreds of them.
@@ -198,6 +211,7 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
     Said said;
     said.options = {arguments.format,  arguments.column, arguments.unit, {}, {},
                     arguments.decimal, arguments.dates};
+    said.options.unit_is_shared = has_several_file_inputs(arguments);
     for (const std::string& word : words)
         if (const auto error = parse_said(option, word, said)) return *error;
     const Duration observed = said.observed;

@@ -34,8 +34,20 @@ bool is_unfinished_object(std::string_view line) {
 
 /// True for what journalctl and Compose print between the lines of a program.
 bool is_remark_of_logger(const data::LogLine& line) {
-    return line.wrapper == data::WrapperKind::None &&
-           (line.text.starts_with("-- ") || line.text.starts_with("Attaching to "));
+    if (line.wrapper != data::WrapperKind::None) return line.source.ends_with("systemd[1]");
+    std::string_view rest = line.text;
+    const std::string_view first = data::take_word(rest);
+    return first == "--" || line.text.starts_with("Attaching to ") ||
+           (!first.starts_with('{') && rest.starts_with(" exited with code "));
+}
+
+std::string lines_of_program(std::string_view beginning) {
+    data::LineSource source(beginning);
+    data::LogLines lines(source);
+    std::string text;
+    for (data::LogLine line; lines.next(line);)
+        if (!is_remark_of_logger(line)) text.append(line.text).append(line.unfinished ? "" : "\n");
+    return text;
 }
 
 bool begins_wrapped(std::string_view beginning) {
@@ -62,7 +74,7 @@ void RecordSource::recognise() {
     std::string beginning(source_->peek(std::size_t{1} << 15));
     if (begins_wrapped(beginning)) {
         wrapped_ = std::make_unique<data::LogLines>(*source_);
-        beginning = data::unwrapped(beginning);
+        beginning = lines_of_program(beginning);
     }
     const std::string_view text = without_leading(beginning, " \t\r\n");
     const std::string_view first = text.substr(0, text.find('\n'));
@@ -136,13 +148,29 @@ Got RecordSource::read_line() {
         return refuse(line_.number,
                       fmt::format("this line is longer than {} MiB; expected one operation a line",
                                   data::limits::record / data::limits::mebibyte));
-    if (form_ == Form::JsonLines)
-        return line_.unfinished && is_unfinished_object(line_.text)
-                   ? cut_off(line_.number)
-                   : read_json(line_.text, line_.number);
+    if (form_ == Form::JsonLines) return read_json_line();
     const Got got = edn_.read_row(line_.text, record_);
     return got == Got::Bad && line_.unfinished ? cut_off(line_.number)
                                                : from_jepsen(got, line_.number);
+}
+
+Got RecordSource::read_json_line() {
+    const std::uint64_t number = line_.number;
+    if (line_.unfinished && is_unfinished_object(line_.text)) return cut_off(number);
+    const Got got = read_json(line_.text, number);
+    if (got != Got::Bad || !is_unfinished_object(line_.text)) return got;
+    auto error = std::exchange(error_, std::nullopt);
+    // A container runtime ends the half line of a killed process like any other line.
+    if (wrapped_ && only_blank_lines_follow()) return cut_off(number);
+    if (error) error->message += "; if a killed process cut this line off, remove it";
+    error_ = std::move(error);
+    return Got::Bad;
+}
+
+bool RecordSource::only_blank_lines_follow() {
+    while (next_text())
+        if (!data::trimmed(line_.text).empty()) return false;
+    return !error_;
 }
 
 Got RecordSource::read_map() {
@@ -193,7 +221,7 @@ void RecordSource::finish() {
     if (error_) return;
     if (const auto& failure = wrapped_ ? wrapped_->failure() : source_->failure())
         refuse(source_->number() + (source_->continues() ? 0 : 1), *failure);
-    else if (line_.unfinished && maps_.in_one_operation())
+    else if ((line_.unfinished || wrapped_) && maps_.in_one_operation())
         cut_off(maps_.line());
     else if (maps_.in_map())
         refuse(maps_.line(), "the operation that begins here has no end; is a } missing?");

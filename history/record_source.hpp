@@ -61,6 +61,9 @@ private:
     void recognise();
     bool next_text();
     Got read_line();
+    Got read_json_line();
+    /// Consumes the lines that it looks at.
+    bool only_blank_lines_follow();
     Got read_map();
     Got read_json(std::string_view text, std::uint64_t line);
     Got from_jepsen(Got got, std::uint64_t line);

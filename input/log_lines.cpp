@@ -38,6 +38,16 @@ std::string without_colours(std::string_view text) {
     }
 }
 
+std::string with_plain_spaces(std::string_view text) {
+    constexpr std::string_view no_break = "\u00a0";
+    std::string out;
+    while (const auto rest = after(text, no_break)) {
+        out.append(text.substr(0, text.size() - rest->size() - no_break.size())).append(" ");
+        text = *rest;
+    }
+    return out.append(text);
+}
+
 /// True if a JSON text ends with a line end, also inside another JSON text.
 bool has_escaped_line_end(std::string_view text) {
     return after(text, R"(\n")") || after(text, R"(\\n\)") || after(text, "u005cn");
@@ -74,6 +84,8 @@ bool LogLines::next_outer(LogLine& line) {
         cleaned_ = without_colours(raw_);
         if (!after(raw_, " stdout ") && !after(raw_, " stderr "))
             cleaned_ = from_windows_1252(cleaned_);
+        // Text that was copied from a web page has no-break spaces. In JSON and EDN they are data.
+        if (!after(cleaned_, "{")) cleaned_ = with_plain_spaces(cleaned_);
         raw_ = cleaned_;
     }
     line = {};

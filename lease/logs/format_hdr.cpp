@@ -91,7 +91,7 @@ private:
             return sink.refuse("the time goes back: this interval begins before the one above it");
         last_start_ = start;
         looked_ = looked_ > Duration::max() / 4 ? looked_ : looked_ + length;
-        const auto histogram = decode_hdr(payload);
+        const auto histogram = decode_hdr(trimmed(payload));
         if (!histogram) return sink.refuse(histogram.error().message);
         const auto counts =
             hiccups_ ? stops_behind(histogram.value(), std::max<std::int64_t>(ns_per_ms / unit_, 1))

@@ -70,13 +70,19 @@ bool is_stall(std::string_view message) {
     return starts_with_any(message, {"Allocation Stall (", "Relocation Stall ("});
 }
 
+/// In JSON and logfmt, a backslash stands before the quote.
+bool is_named_safepoint(std::string_view message) {
+    return take(message, "Safepoint ") && (message.starts_with('"') || message.starts_with('\\') ||
+                                           mentions(message, ", Time since last"));
+}
+
 bool is_safepoint(std::string_view message) {
-    return starts_with_any(message, {"Safepoint \"", "Total time for which"});
+    return is_named_safepoint(message) || message.starts_with("Total time for which");
 }
 
 /// False for the program's own output, which may have brackets and times, too.
 bool is_from_jvm(const UnifiedRecord& record) {
-    if (record.collection || is_stall(record.message) || record.message.starts_with("Safepoint \""))
+    if (record.collection || is_stall(record.message) || is_named_safepoint(record.message))
         return true;
     if (!record.tags.empty()) return record.decorations > 1 || is_safepoint(record.message);
     return (record.stamp.up || record.stamp.wall) &&
@@ -99,8 +105,8 @@ std::size_t next_unified_record(std::string_view text) {
 std::optional<std::string_view> pause_within(std::string_view text) {
     if (mentions(text, "GC(") && mentions(text, ") Pause "))
         return text.substr(text.find(") Pause ") + 2);
-    if (mentions(text, "Safepoint \"") && mentions(text, "Time since last"))
-        return text.substr(text.find("Safepoint \""));
+    if (mentions(text, "Safepoint ") && mentions(text, ", Time since last"))
+        return text.substr(text.find("Safepoint "));
     return std::nullopt;
 }
 
@@ -134,6 +140,10 @@ public:
     explicit JdkUnified(Measure measure) : pauses_(measure) {}
 
     Line line(std::string_view text, Sink& sink) override {
+        if (text.ends_with(" messages dropped due to async logging")) {
+            sink.skip("warnings that Java dropped lines, so pauses may be missing");
+            return Line::Ours;
+        }
         bool ours = false;
         while (!text.empty()) {
             const std::size_t end = next_unified_record(text);
@@ -184,6 +194,10 @@ private:
         if (text.starts_with("Pause ")) return pause(record, sink);
         if (is_safepoint(text)) return safepoint(text, sink);
         if (is_stall(text)) return stall(record, sink);
+        if (starts_with_any(text, {"User=", "Concurrent "})) {
+            const auto paused = std::exchange(just_paused_, std::nullopt);
+            if (paused && paused == record.collection) pauses_.elapsed(after(text, "Real="), sink);
+        }
         if (text.starts_with("Concurrent ") && text.ends_with("ms"))
             return sink.skip(concurrent_phases);
         if (text.starts_with("Using ") && !record.collection && started_line_ > 0 &&
@@ -201,12 +215,16 @@ private:
             return;
         const bool full = starts_with_any(text, {"Pause Full", "Pause Degenerated"});
         const auto length = pause_length(text);
+        if (started_line_ > 0 && started_full_ && record.collection > started_number_)
+            sink.unreadable_at("full collections whose end is missing", started_line_);
         if (!length && is_start_of_pause(record)) {
+            started_number_ = record.collection;
             started_line_ = sink.line();
             started_full_ = full;
             return;
         }
         started_line_ = 0;
+        just_paused_ = record.collection;
         JvmPauses::Pause pause = JvmPauses::ended(length.value_or(Duration{}), sink);
         pause.complete = length.has_value();
         // Serial and CMS may run a full collection within a young one, which then ends later.
@@ -253,7 +271,9 @@ private:
     JvmPauses pauses_;
     /// The JVM's last line: how many decorations it had, and whether an uptime and a wall time.
     std::tuple<int, bool, bool> shape_;
-    std::uint64_t started_line_ = 0;  ///< where a pause began that has not ended yet
+    std::uint64_t started_line_ = 0;              ///< where a pause began that has not ended yet
+    std::optional<std::int64_t> started_number_;  ///< the collection of that pause
+    std::optional<std::int64_t> just_paused_;  ///< the next processor times are those of its pause
     Duration last_up_{};
     bool started_full_ = false;
     std::optional<std::int64_t> last_full_;  ///< the number of the last collection, if it was full

@@ -48,6 +48,9 @@ void add_downtimes(const RangeSeries& series, Sink& sink) {
     const auto& samples = series.samples;
     for (std::size_t i = 0; i < samples.size(); ++i) {
         sink.stamp_in_any_order(samples[i].at);
+        // An average of states hides how long the service was down.
+        if (!std::ranges::all_of(samples[i].value, is_digit))
+            sink.unreadable("samples that are neither up (1) nor down (0)");
         if (samples[i].value != "0" || (i > 0 && samples[i - 1].value == "0")) continue;
         std::size_t end = i;
         while (end < samples.size() && samples[end].value == "0") ++end;
@@ -58,12 +61,29 @@ void add_downtimes(const RangeSeries& series, Sink& sink) {
     }
 }
 
+/// Returns the longest time in which a series has no samples, beyond its usual step.
+Duration longest_gap(const std::vector<RangeSeries>& all) {
+    Duration step = Duration::max();
+    Duration widest;
+    for (const RangeSeries& series : all)
+        for (std::size_t i = 1; i < series.samples.size(); ++i) {
+            const Duration apart = series.samples[i].at - series.samples[i - 1].at;
+            if (apart.ns > 0) step = std::min(step, apart);
+            widest = std::max(widest, apart);
+        }
+    return widest / 2 >= step ? widest - step : Duration{};
+}
+
 class PrometheusRange final : public Format {
 public:
     PrometheusRange(const ReadOptions& options, Measure measure)
         : options_(options), measure_(measure) {}
 
     Line line(std::string_view text, Sink& sink) override {
+        if (text.starts_with("```") || (text_.empty() && !trimmed(text).starts_with('{'))) {
+            sink.skip("lines around the answer");
+            return Line::Ours;
+        }
         for (; lines_ < sink.line(); ++lines_) text_ += '\n';
         text_ += text;
         if (text_.size() > limits::document) sink.refuse(answer_too_large);
@@ -112,9 +132,12 @@ private:
             sink.note(fmt::format("the {} series count together, as if one process had them all",
                                   all.size()));
         const std::string name = names.begin()->empty() ? options_.column : *names.begin();
-        if (!table::is_one_of(name, "up probe_success etcd_server_has_leader"))
-            return add_lengths(all, *names.begin(), sink);
+        if (!table::is_state_metric(name)) return add_lengths(all, *names.begin(), sink);
         sink.note("each run of zeros is an outage; outages between two samples are missing");
+        if (const Duration gap = longest_gap(all); gap.ns > 0)
+            sink.note(
+                fmt::format("samples are missing for {}; if that was an outage, it is missing too",
+                            harness::span_text(gap)));
         for (const RangeSeries& series : all) add_downtimes(series, sink);
     }
 
@@ -125,7 +148,9 @@ private:
             sink.refuse(name + " is a counter; expected lengths, so query a maximum or a quantile");
             return 0;
         }
-        const auto unit = unit_named(options_.unit).value_or(table::understand_name(name).unit);
+        std::vector<std::string> notes;
+        const std::int64_t unit = table::unit_under(name, options_, notes);
+        for (const std::string& note : notes) sink.note(note);
         if (unit != 0) return unit;
         const bool states = std::ranges::all_of(all, [](const RangeSeries& series) {
             return std::ranges::all_of(series.samples, [](const RangeSample& sample) {

@@ -62,6 +62,11 @@ void Jdk8Records::open(std::string_view text, bool stamped, Sink& sink) {
     has_inner_ = has_inner_ || is_jdk8_collection(text);
     const bool concurrent = is_concurrent_record(text);
     if (concurrent) sink.skip(concurrent_phases);
+    if (concurrent && mentions(text.substr(0, text.find(']')), "/")) times_owed_ = true;
+    if (text.starts_with("[Times:")) {
+        if (just_paused_ && !times_owed_) pauses_.elapsed(after(text, "real="), sink);
+        just_paused_ = times_owed_ = false;
+    }
     if (open_.size() < deepest) open_.push_back(concurrent ? Kind::Concurrent : Kind::Detail);
 }
 
@@ -78,7 +83,7 @@ void Jdk8Records::close(std::string_view text, Sink& sink) {
         open_.clear();
     } else if (inside() && length && pause_) {
         pause_->length = length->ns < 0 ? *length : std::max(pause_->length, *length);
-        pause_->complete = true;
+        pause_->complete = just_paused_ = true;
         pause_->line = sink.line();
         return end_pause(sink);
     }

@@ -39,7 +39,9 @@ private:
     std::optional<JvmPauses::Pause> pause_;
     bool remark_ = false;     ///< the pause is a remark of CMS, which may collect the young objects
     bool has_inner_ = false;  ///< the pause contains a collection already
-    bool announced_ = false;  ///< Shenandoah wrote "start", so the next stamp is that of the end
+    bool just_paused_ = false;  ///< the next "[Times:" belongs to a pause
+    bool times_owed_ = false;  ///< a concurrent phase has ended, and its "[Times:" has not come yet
+    bool announced_ = false;   ///< Shenandoah wrote "start", so the next stamp is that of the end
 };
 
 /// True if `text` begins with the opening bracket of a collection that stops the program.

@@ -1,5 +1,6 @@
 #include "lease/logs/jvm_pauses.hpp"
 
+#include "text/text.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -29,7 +30,8 @@ JvmPauses::Pause JvmPauses::ended(Duration length, const Sink& sink) {
     return pause;
 }
 
-void JvmPauses::count(const Pause& pause, Sink& sink) const {
+void JvmPauses::count(const Pause& pause, Sink& sink) {
+    longest_ = std::max(longest_, pause.length);
     if (!pause.complete) sink.unreadable_at("pauses without a readable length", pause.line);
     if (!pause.complete && pause.length.ns == 0) return;
     const std::uint64_t current = sink.line();
@@ -87,6 +89,13 @@ void JvmPauses::stall(const Pause& pause, Sink& sink) {
     stall_ = pause;
 }
 
+void JvmPauses::elapsed(std::optional<std::string_view> seconds, const Sink& sink) {
+    const auto number = seconds ? take_decimal(*seconds) : std::nullopt;
+    const Duration length = scaled(number.value_or(Decimal{}), ns_per_s);
+    if (length > longest_elapsed_.length && is_possible_pause(length))
+        longest_elapsed_ = {std::nullopt, length, sink.line()};
+}
+
 void JvmPauses::finish(std::string_view flag, Sink& sink) {
     count_waiting(sink);
     if (stall_) {
@@ -95,6 +104,12 @@ void JvmPauses::finish(std::string_view flag, Sink& sink) {
             "ZGC's allocation stalls count as pauses, because they can stop the thread that renews "
             "the lease");
     }
+    // The elapsed time is rounded to 10 ms, and always a little longer than the pause.
+    if (!sink.empty() && longest_elapsed_.length - milliseconds(100) - longest_ / 20 > longest_)
+        sink.note(fmt::format(
+            "the collection in line {} took {} of real time, longer than any logged pause; the "
+            "program probably stood still for that long",
+            longest_elapsed_.line, harness::span_text(longest_elapsed_.length)));
     if (!has_safepoints_ && !sink.empty())
         sink.note(
             fmt::format("this log contains only the pauses of collections; run Java with {} to log "

@@ -34,16 +34,21 @@ public:
     void safepoint(const Pause& pause, Sink& sink);
     /// One thread waited for memory. Of the threads that wait together, the longest wait counts.
     void stall(const Pause& pause, Sink& sink);
+    /// `seconds` begins with the elapsed ("real") time of the latest collection. It includes what
+    /// the pause leaves out, such as a write to the log that blocked.
+    void elapsed(std::optional<std::string_view> seconds, const Sink& sink);
     /// `flag` is the option of Java that logs safepoints.
     void finish(std::string_view flag, Sink& sink);
 
 private:
-    void count(const Pause& pause, Sink& sink) const;
+    void count(const Pause& pause, Sink& sink);
     void count_waiting(Sink& sink);
 
     Measure measure_;
     std::deque<Pause> waiting_;  ///< the latest collections since the last safepoint
     std::optional<Pause> stall_;
+    Duration longest_;  ///< of the pauses that were counted
+    Pause longest_elapsed_;
     bool has_safepoints_ = false;
 };
 

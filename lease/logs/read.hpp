@@ -29,6 +29,9 @@ struct ReadOptions {
     std::string dates = {};    ///< tables: "dmy" or "mdy"; empty: the column must show it
     /// What the lengths measure if neither `as` nor the format says it, as in a table.
     std::optional<Measure> expected = {};
+    /// `unit` was given for several inputs, so a unit in the name of a column or metric comes
+    /// first.
+    bool unit_is_shared = false;
 };
 
 /// Reads all files. "-" is standard input, and files may be compressed with gzip. Returns one

@@ -3,6 +3,7 @@
 #include "core/base/joined.hpp"
 
 #include "lease/logs/mixed_log.hpp"
+#include "lease/logs/table_names.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -47,6 +48,13 @@ bool has_length_field(std::string_view row) {
             return true;
     }
     return false;
+}
+
+bool is_header_of_table(std::string_view line) {
+    const std::string_view first = line.substr(0, line.find_first_of(",;\t|"));
+    const table::Name name = table::understand_name(first);
+    return name.known() && (name.time || first.find(' ') == std::string_view::npos) &&
+           std::ranges::none_of(line, is_digit);
 }
 
 /// What the first lines say about the format.
@@ -198,6 +206,10 @@ private:
         if (file.blank)
             return error_in_line(lines == 0 ? "the file is empty"
                                             : "the file has only empty lines");
+        if (file.parts.empty() && lines == 1 && is_header_of_table(glance_.first_line))
+            return error_in_line(
+                "the table has a header, but no rows; expected rows such as 2026-03-01 12:00,90s",
+                1);
         if (file.parts.empty())
             return error_in_line(fmt::format("no known format has lines like '{}'; `lockstep data "
                                              "--help` lists the formats, and --format chooses one",

@@ -19,7 +19,7 @@ Body::Body(const Layout& layout, Columns columns, const ReadOptions& options, Me
     for (const Row& row : layout.rows)
         if (!is_text(row)) padded_width_ = std::min(padded_width_, row.fields.size());
     for (const std::size_t column : columns_.lengths)
-        units_.push_back(unit_named(options.unit).value_or(understand_name(header_[column]).unit));
+        units_.push_back(unit_under(header_[column], options, columns_.notes));
 }
 
 bool Body::ends_at(const Row& row) const {
@@ -91,9 +91,11 @@ void Body::take(const Row& row, Sink& sink) {
         entry.value = folded(row[columns_.lengths[i]]);
         entry.unit = units_[i];
         const std::size_t next = columns_.lengths[i] + 1;
-        if (!row[next].empty() && !is_blank(entry.value) &&
-            is_one_of(folded(header_[next]), "unit units einheit"))
-            entry.value += " " + folded(row[next]);
+        const auto unit_column =
+            is_one_of(folded(header_[next]), "unit units einheit") ? next : columns_.unit;
+        if (unit_column && !row[*unit_column].empty() && !entry.value.empty() &&
+            is_digit(entry.value.back()))
+            entry.value += " " + folded(row[*unit_column]);
         if (padded_width_ == next && next < width_ && row[next].size() == 3 &&
             std::ranges::all_of(row[next], is_digit) && entry.value.size() <= 3) {
             sink.unreadable("numbers that a separator of thousands may have split");

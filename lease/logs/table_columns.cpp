@@ -2,6 +2,7 @@
 
 #include "core/base/joined.hpp"
 
+#include "lease/logs/line_search.hpp"
 #include "lease/logs/table_lengths.hpp"
 #include "lease/logs/table_names.hpp"
 #include "lease/logs/table_times.hpp"
@@ -44,11 +45,12 @@ Profile profile_of(const Layout& layout, std::size_t column) {
     const Name& name = made.name;
     const bool for_times = (name.time || name.start || name.end) && !name.length;
     const bool for_lengths = !for_times && (name.length || name.unit != 0);
-    std::size_t filled = 0, times = 0, clocks = 0, lengths = 0;
+    std::size_t filled = 0, times = 0, clocks = 0, lengths = 0, absent = 0;
     for (const Row& row : layout.rows) {
         const std::string_view field = row[column];
         if (is_blank(folded(field))) continue;
         ++filled;
+        absent += folded(field) == "n/a" ? 1 : 0;
         const auto length = any_length(field);
         const bool may_be_time = !length || !for_lengths || name.start || name.end;
         if (may_be_time && is_time(field)) {
@@ -61,6 +63,8 @@ Profile profile_of(const Layout& layout, std::size_t column) {
         }
     }
     made.day_numbers = for_times && has_day_numbers(layout, column, name);
+    // A series may have the name of a label, such as "node".
+    const bool label = name.label && !(made.own_units && lengths == filled && lengths > 1);
     if (filled == 0)
         made.kind = for_lengths ? Holds::Length : Holds::Empty;
     else if (clocks > times + lengths)
@@ -68,8 +72,9 @@ Profile profile_of(const Layout& layout, std::size_t column) {
     else if (made.day_numbers || (times > lengths && (for_times || 2 * times >= filled)) ||
              (name.time && !made.has_unit()))
         made.kind = Holds::Time;
-    else if (!name.label && lengths > 0 && (for_lengths || 2 * lengths >= filled))
+    else if (!label && lengths > 0 && (for_lengths || 2 * lengths + absent >= filled))
         made.kind = Holds::Length;
+    made.name.series = name.series && made.kind != Holds::Length;
     return made;
 }
 
@@ -99,6 +104,14 @@ public:
         if (made_.lengths.empty() && !made_.end)
             return refusal(
                 "it is not clear which column has the lengths; choose one with --column:");
+        for (const std::size_t column : made_.lengths)
+            if (has_states(column))
+                return Error{
+                    fmt::format("{} has states (0 or 1), not lengths; pass the JSON of the "
+                                "range query, or a table with starts and ends",
+                                harness::printable(called(column))),
+                    "", 0, 0};
+        made_.unit = unit_column();
         add_notes(wanted.empty());
         return made_;
     }
@@ -134,9 +147,34 @@ private:
         return std::nullopt;
     }
 
-    /// Gives a time of day the nearest date on its left, or else the first date.
+    bool has_states(std::size_t column) const {
+        return is_state_metric(layout_.header[column]) &&
+               std::ranges::all_of(layout_.rows, [column](const Row& row) {
+                   return is_blank(folded(row[column])) || is_one_of(row[column], "0 1");
+               });
+    }
+
+    /// Finds a column of units that is named so, or has no name and follows the lengths.
+    std::optional<std::size_t> unit_column() const {
+        if (made_.lengths.size() != 1) return std::nullopt;
+        for (std::size_t i = 0; i < all_.size(); ++i) {
+            const std::string name = folded(layout_.header[i]);
+            const bool placed = name.empty() ? i == made_.lengths.front() + 1
+                                             : mentions_any(name, {"unit", "einheit"});
+            const auto is_unit = [i](const Row& row) { return unit_of_word(folded(row[i])) != 0; };
+            if (placed && std::ranges::any_of(layout_.rows, is_unit)) return i;
+        }
+        return std::nullopt;
+    }
+
+    /// Gives a time of day the date of its name ("End date" for "End time"), or else the nearest
+    /// date on its left, or else the first date.
     TimeColumn with_date(std::size_t column, const Positions& dates) const {
         if (all_[column].kind == Holds::Time) return {column, {}, all_[column].day_numbers};
+        const Name& name = all_[column].name;
+        for (const std::size_t date : dates)
+            if ((name.start && all_[date].name.start) || (name.end && all_[date].name.end))
+                return {column, date};
         const auto after = std::ranges::upper_bound(dates, column);
         return {column, after == dates.begin() ? *after : *(after - 1)};
     }
@@ -148,8 +186,13 @@ private:
         if (layout_.rows.front()[dates.front()].find(':') != std::string_view::npos)
             std::erase_if(times, [this](std::size_t i) { return !all_[i].name.end; });
         times.insert(times.end(), dates.begin(), dates.end());
+        // "Start" and "End" say more than "Created" and "Closed", which may be about a ticket.
         const auto first = [&](bool Name::* says) {
-            const auto it = std::ranges::find_if(times, [&](auto i) { return all_[i].name.*says; });
+            const auto fits = [&](std::size_t i) { return all_[i].name.*says; };
+            auto it = std::ranges::find_if(times, [&](std::size_t i) {
+                return fits(i) && mentions_any(folded(layout_.header[i]), {"start", "beg", "end"});
+            });
+            if (it == times.end()) it = std::ranges::find_if(times, fits);
             return it == times.end() ? std::nullopt : std::optional(*it);
         };
         const std::size_t start =

@@ -25,6 +25,7 @@ struct Columns {
     std::optional<TimeColumn> end;         ///< only with `start`, and without `lengths`
     std::optional<TimeColumn> unused_end;  ///< the table has an end beside its lengths
     std::vector<std::size_t> lengths;      ///< one for each series
+    std::optional<std::size_t> unit;       ///< a column that gives each row its own unit
     std::vector<std::string> notes;        ///< choices that the user should check
 };
 

@@ -5,6 +5,7 @@
 #include "lease/logs/table_times.hpp"
 
 #include <algorithm>
+#include <compare>
 #include <map>
 #include <utility>
 
@@ -74,14 +75,35 @@ bool add_units(Row& header, const Row& below) {
     return true;
 }
 
+/// How much a row looks like names of columns. Earlier members count more.
+struct HeaderRank {
+    bool known = false;  ///< some field has a word for times or lengths
+    std::size_t names = 0;
+    std::size_t fitting = 0;
+
+    friend auto operator<=>(const HeaderRank&, const HeaderRank&) = default;
+};
+
+/// Counts the fields that name what stands below them. This tells the header from a first row whose
+/// values cannot be read, such as "Power outage,half an hour".
+std::size_t fitting_names(const Row& row, const Shape& below) {
+    std::size_t fitting = 0;
+    for (std::size_t i = 0; i < below.size(); ++i) {
+        const Name name = understand_name(row[i]);
+        if (below[i] == 't' && (name.time || name.date || name.start || name.end)) ++fitting;
+        if (below[i] == 'l' && name.length) ++fitting;
+    }
+    return fitting;
+}
+
 /// Returns the row above the data that looks most like names of columns.
 std::optional<std::size_t> header_in(const Attempt& sample) {
     std::optional<std::size_t> best;
-    std::pair<bool, std::size_t> best_rank;
+    HeaderRank best_rank;
     for (std::size_t i = 0; i < sample.rows.size(); ++i) {
         const Shape& shape = sample.shapes[i];
         if (shape == sample.usual || (has_any(shape, "t") && has_any(shape, "l"))) break;
-        if (has_any(shape, "l") && (shape.size() == 1 || best_rank.first)) break;
+        if (has_any(shape, "l") && (shape.size() == 1 || best_rank.known)) break;
         bool known = false;
         std::size_t names = 0;
         for (const std::string& field : sample.rows[i].fields) {
@@ -90,10 +112,11 @@ std::optional<std::size_t> header_in(const Attempt& sample) {
         }
         // A series may have a number as its name, such as the quantile 0.99.
         const bool of_series = understand_name(sample.rows[i][0]).time;
-        if (best && is_row_of_units(sample.rows[i]) && best_rank.first && shape.size() > 1) break;
+        if (best && is_row_of_units(sample.rows[i]) && best_rank.known && shape.size() > 1) break;
         if (has_any(shape, of_series ? "t" : "tl")) continue;
         if (shape.size() == 1 && sample.usual.size() > 1) continue;
-        const std::pair rank{known && (names > 1 || shape.size() == 1), names};
+        const HeaderRank rank{known && (names > 1 || shape.size() == 1), names,
+                              fitting_names(sample.rows[i], sample.usual)};
         if (rank < best_rank) continue;
         best = i;
         best_rank = rank;

@@ -3,6 +3,7 @@
 #include "input/words.hpp"
 #include "lease/logs/table_lengths.hpp"
 #include "lease/logs/table_rows.hpp"
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <vector>
@@ -63,6 +64,8 @@ Name understand_name(std::string_view name) {
     made.end =
         has("end ended ends endtime stop stopped finish finished to until closed resolved "
             "recovered restored up ende bis fin");
+    // InfluxDB writes the range of the query into every row.
+    if (is_one_of(name, "_start _stop")) made.start = made.end = false;
     made.length = has("duration length pause outage downtime latency rtt elapsed stall value dauer "
                       "durée duración") ||
                   (words.size() == 1 && made.unit != 0) || folded(name).starts_with("time to ");
@@ -73,6 +76,24 @@ Name understand_name(std::string_view name) {
     if (labels == std::string_view::npos) name = name.substr(0, name.find_first_of("-0123456789"));
     made.stem = name;
     return made;
+}
+
+std::int64_t unit_under(std::string_view name, const ReadOptions& options,
+                        std::vector<std::string>& notes) {
+    const std::int64_t own = understand_name(name).unit;
+    const std::int64_t given = unit_named(options.unit).value_or(own);
+    if (own == 0 || own == given) return given;
+    notes.push_back(
+        options.unit_is_shared
+            ? fmt::format("--unit {} does not apply to '{}', which names its own unit",
+                          options.unit, name)
+            : fmt::format("'{}' names another unit, but its numbers are read as {}, as you asked",
+                          name, options.unit));
+    return options.unit_is_shared ? own : given;
+}
+
+bool is_state_metric(std::string_view name) {
+    return is_one_of(name.substr(0, name.find('{')), "up probe_success etcd_server_has_leader");
 }
 
 }  // namespace lockstep::data::table

@@ -1,8 +1,11 @@
 #pragma once
 
+#include "lease/logs/read.hpp"
+
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace lockstep::data::table {
 
@@ -23,5 +26,13 @@ struct Name {
 };
 
 Name understand_name(std::string_view name);
+
+/// Returns the unit of the bare numbers under this name, in nanoseconds, or zero. Adds a note if
+/// the name and the options disagree.
+std::int64_t unit_under(std::string_view name, const ReadOptions& options,
+                        std::vector<std::string>& notes);
+
+/// True for a metric that is 1 while a service works, and 0 during an outage. Ignores labels.
+bool is_state_metric(std::string_view name);
 
 }  // namespace lockstep::data::table

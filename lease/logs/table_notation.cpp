@@ -52,6 +52,7 @@ Notation::Read<Length> Notation::length(std::string_view field, std::int64_t uni
 Notation::Read<WallTime> Notation::time(std::string_view field, std::uint64_t line) {
     const auto day = parse_time(field, DateOrder::DayFirst);
     if (field.find_first_not_of("0123456789") >= 4) return {day};  // the year comes first
+    dotted_dates_ = dotted_dates_ || field.find('.') < 3;
     const auto month = parse_time(field, DateOrder::MonthFirst);
     const auto way = dates_.weigh({day.has_value(), month.has_value()}, day == month, field, line);
     return {way == 1U ? month : day, !way};
@@ -63,6 +64,8 @@ void Notation::guess_decimal_mark(Sink& sink) {
     // Spreadsheets separate fields by semicolons where the comma is the decimal mark.
     const char usual = separator_ == ';' ? ',' : '.';
     const bool as_decimal = doubtful_marks_.contains(usual);
+    // Where dates have points, numbers often have them between thousands. Tabs do not tell.
+    if (separator_ == '\t' && dotted_dates_) return;
     const bool beside_whole = std::ranges::any_of(
         marked_units_, [this](std::int64_t unit) { return whole_units_.contains(unit); });
     // A program that writes 40 without decimals does not write 18.4 as 18.400.
@@ -70,7 +73,7 @@ void Notation::guess_decimal_mark(Sink& sink) {
     const bool clear = separator_ == ',' ? as_decimal || beside_whole : as_decimal != looks_grouped;
     if (!clear) return;
     marks_.shown = {usual == '.', usual == ','};
-    if (as_decimal && usual == '.' && !beside_whole) return;
+    if (as_decimal && usual == '.' && !beside_whole && separator_ != '\t') return;
     sink.note(fmt::format(
         "the mark in '{}' (line {}) is read as {}; if it is not, add --decimal {}", marks_.doubtful,
         marks_.doubtful_line, as_decimal ? "a decimal mark" : "a separator of thousands",

@@ -53,6 +53,7 @@ private:
     std::set<std::int64_t> whole_units_;   ///< units of fields without any mark
     std::set<std::int64_t> marked_units_;  ///< units of doubtful fields
     std::set<char> doubtful_marks_;
+    bool dotted_dates_ = false;  ///< as in 01.03.2026
     bool ends_in_zero_ = false;  ///< a doubtful number does
 };
 

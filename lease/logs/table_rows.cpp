@@ -1,6 +1,8 @@
 #include "lease/logs/table_rows.hpp"
 
 #include "input/words.hpp"
+#include "lease/logs/table_lengths.hpp"
+#include "lease/logs/table_times.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -75,11 +77,14 @@ bool is_comment(std::string_view line) {
     if (!take(line, "#")) return false;
     const std::string_view field = line.substr(0, line.find_first_of(",;\t|"));
     if (is_one_of(field, "VALUE! N/A REF! DIV/0! NUM! NAME? WERT! NV BEZUG!")) return false;
-    // "#ops,2026-03-01 10:00:00,90s" is a row whose label begins with the mark.
-    if (!field.empty() && field.front() != ' ' && field.size() < line.size()) {
-        std::string_view first = field;
-        std::string_view second = trimmed(line.substr(field.size() + 1));
-        if (!take_wall_time(first) && take_wall_time(second)) return false;
+    // "#ops,90s" is a row whose label begins with the mark.
+    if (!field.empty() && field.size() < line.size() && field.find(' ') == std::string_view::npos &&
+        !is_time(field)) {
+        const auto row = RowSplitter(line[field.size()]).take(line, 1);
+        const auto is_value = [](const std::string& one) {
+            return is_time(one) || any_length(one);
+        };
+        if (row && std::any_of(row->fields.begin() + 1, row->fields.end(), is_value)) return false;
     }
     constexpr std::size_t longest_id = 7;  // a longer number is the time of a disabled row
     return field.size() == line.size() || field.size() > longest_id ||

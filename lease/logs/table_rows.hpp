@@ -40,7 +40,7 @@ private:
 };
 
 /// True for a Markdown fence, or if the line begins with '#', but not with a field such as "#",
-/// "#123" or "#VALUE!".
+/// "#123" or "#VALUE!", nor with a label such as "#ops" before a time or a length.
 bool is_comment(std::string_view line);
 
 /// Returns the text in lower case, with plain blanks and apostrophes in place of typographic ones.

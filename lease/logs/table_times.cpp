@@ -1,8 +1,10 @@
 #include "lease/logs/table_times.hpp"
 
 #include "input/words.hpp"
+#include "lease/logs/line_search.hpp"
 #include "lease/logs/table_rows.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <chrono>
@@ -103,8 +105,9 @@ std::optional<Duration> zone_offset(std::string_view text) {
 std::optional<Duration> since_midnight(std::string_view text) {
     int hour = small_number(take_digit_run(text));
     const std::string_view mark = text.starts_with('.') ? "." : ":";
-    if (!take(text, mark)) return std::nullopt;
-    const int minute = small_number(take_digit_run(text));
+    const bool full_hour = starts_with_any(trimmed(text), {"am", "pm"});
+    if (!full_hour && !take(text, mark)) return std::nullopt;
+    const int minute = full_hour ? 0 : small_number(take_digit_run(text));
     const auto second = take(text, mark) ? take_decimal(text) : Decimal{};
     if (hour < 0 || hour > 24 || minute < 0 || minute > 59 || !second ||
         whole(*second).value_or(61) > 60)
@@ -132,6 +135,29 @@ std::optional<WallTime> counted_from_1970(std::string_view field) {
     return std::nullopt;
 }
 
+/// Rewrites the forms of some programs so that take_date() and since_midnight() can read them.
+std::string in_usual_form(std::string text) {
+    const auto digits = [&text](std::size_t from, std::size_t count) {
+        return text.size() >= from + count &&
+               std::ranges::all_of(text.substr(from, count), is_digit);
+    };
+    // Java: "2026-03-01t10:00+01:00[europe/berlin]"
+    if (text.ends_with(']') && digits(0, 4)) text.resize(std::min(text.find('['), text.size()));
+    // "20260301t100000z"
+    if (digits(0, 8) && digits(9, 6) && mentions("t_- ", text.substr(8, 1)))
+        return text.replace(8, 1, " ").insert(13, ":").insert(11, ":").insert(6, "-").insert(4,
+                                                                                             "-");
+    // Web servers: "01/mar/2026:10:00:00 +0000"
+    if (digits(7, 4) && text[6] == '/' && text.substr(11, 1) == ":")
+        return text.replace(11, 1, " ");
+    // date(1): "sun mar  1 10:00:00 utc 2026"
+    const std::size_t clock = text.rfind(' ', text.find(':'));
+    const std::size_t year = text.rfind(' ');
+    if (!digits(0, 1) && clock < year && year + 5 == text.size() && digits(year + 1, 4))
+        return text.substr(0, clock) + text.substr(year) + text.substr(clock, year - clock);
+    return text;
+}
+
 }  // namespace
 
 std::optional<WallTime> parse_time(std::string_view field, DateOrder order) {
@@ -142,7 +168,7 @@ std::optional<WallTime> parse_time(std::string_view field, DateOrder order) {
         return exists ? wall : std::nullopt;
     }
     if (const auto counted = counted_from_1970(field)) return counted;
-    const std::string text = folded(field);
+    const std::string text = in_usual_form(folded(field));
     std::string_view rest = text;
     const auto date = take_date(rest, order);
     drop_any(rest, "t.,@ ");

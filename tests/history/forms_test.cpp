@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <string>
+#include <vector>
 
 namespace lockstep::test::histories {
 namespace {
@@ -98,6 +100,33 @@ TEST_CASE("histories: a cut anywhere in the last operation leaves the others, an
             const HistoryReport report = report_of(whole.substr(0, whole.size() - cut));
             CHECK((warns_of(report, "cut-off") && report.operations == operations));
         }
+    }
+}
+
+TEST_CASE("histories: the log of a killed container or service is read up to the cut") {
+    const auto wrapped = [](const std::string& prefix, const std::vector<std::string>& lines) {
+        std::string text;
+        for (const std::string& one : lines)
+            text += prefix + one + (one.ends_with('\n') ? "" : "\n");
+        return text;
+    };
+    const std::vector<std::string> json{line(1, "a", "acquire", "call"),
+                                        line(2, "a", "acquire", "ok"), R"({"time":3000000,"proc)"};
+    const std::vector<std::string> edn{jepsen_op(0, "invoke", "acquire", 1),
+                                       jepsen_op(0, "ok", "acquire", 2), "{:process 0, :ty"};
+    const std::string systemd = "Mar  1 10:00:00 host systemd[1]: app.service: a remark\n";
+    for (const auto& lines : {json, edn})
+        for (const std::string& text :
+             {wrapped("app-1  | ", lines) + "app-1 exited with code 137\n",
+              systemd + wrapped("Mar  1 10:00:00 host app[7]: ", lines).append(systemd)}) {
+            INFO(text);
+            const HistoryReport report = report_of(text);
+            CHECK((report.operations == 1 && warns_of(report, "cut-off")));
+        }
+    for (const std::string& text : {wrapped("", json), wrapped("app-1  | ", {json[2], json[0]})}) {
+        const auto read = judged(text);
+        REQUIRE(!read.ok());
+        CHECK(read.error().message.ends_with("cut this line off, remove it"));
     }
 }
 
