@@ -8,6 +8,12 @@
 #include <utility>
 
 namespace lockstep::data::table {
+namespace {
+
+constexpr const char* numbers_lack_unit =
+    "the numbers have no unit; give it with --unit (ns, us, ms, s, m or h)";
+
+}  // namespace
 
 Body::Body(const Layout& layout, Columns columns, const ReadOptions& options, Measure measure)
     : header_(layout.header),
@@ -20,6 +26,9 @@ Body::Body(const Layout& layout, Columns columns, const ReadOptions& options, Me
         if (!is_text(row)) padded_width_ = std::min(padded_width_, row.fields.size());
     for (const std::size_t column : columns_.lengths)
         units_.push_back(unit_under(header_[column], options, columns_.notes));
+    if (const auto pair = columns_.undated)
+        for (const std::size_t column : {pair->start, pair->end})
+            units_.push_back(unit_under(header_[column], options, columns_.notes));
 }
 
 bool Body::ends_at(const Row& row) const {
@@ -82,6 +91,7 @@ bool Body::fits(const Row& row, Sink& sink) const {
 void Body::take(const Row& row, Sink& sink) {
     sink.begin_line(row.line);
     if (skips(row, sink) || !fits(row, sink)) return;
+    if (columns_.undated) return take_undated(row, *columns_.undated, sink);
     Entry entry{row.line, columns_.start ? columns_.start->text(row) : "", "", 0};
     if (columns_.end) {
         if (!row[columns_.end->column].empty()) entry.value = columns_.end->text(row);
@@ -109,6 +119,30 @@ void Body::take(const Row& row, Sink& sink) {
     }
 }
 
+void Body::take_undated(const Row& row, UndatedColumns columns, Sink& sink) const {
+    const bool of_day = is_time_of_day(row[columns.start]);
+    if (!of_day && (units_[0] == 0 || units_[1] == 0) && any_length(row[columns.start]))
+        return sink.refuse(numbers_lack_unit);
+    const auto moment = [of_day](std::string_view field,
+                                 std::int64_t unit) -> std::optional<Duration> {
+        if (of_day) return time_of_day(field);
+        const auto number = take_decimal(field, false);
+        if (!number || !field.empty() || number->digits < 0) return std::nullopt;
+        return scaled(*number, unit);
+    };
+    const auto start = moment(row[columns.start], units_[0]);
+    const auto end = moment(row[columns.end], units_[1]);
+    if (!start || !end) return sink.unreadable("rows without a readable start and end");
+    Duration length = *end - *start;
+    if (length.ns < 0 && of_day) length += seconds(86'400);  // it ended after midnight
+    if (length.ns < 0)
+        sink.unreadable("rows that end before they start");
+    else if (length.ns == 0 && of_day && std::ranges::count(row[columns.end], ':') < 2)
+        sink.unreadable("rows whose times have no seconds, and show no length");
+    else
+        sink.began(measure_, length);
+}
+
 bool Body::read(const Entry& entry, Sink& sink) {
     if (!columns_.start) return read_length(entry, false, sink);
     const auto start = notation_.time(entry.start, entry.line);
@@ -132,7 +166,7 @@ bool Body::read_length(const Entry& entry, bool start_waits, Sink& sink) {
     else if (!length)
         sink.unreadable("fields that are not a length (such as 90s)");
     else if (length->lacks == Length::Lacks::Unit)
-        sink.refuse("the numbers have no unit; give it with --unit (ns, us, ms, s, m or h)");
+        sink.refuse(numbers_lack_unit);
     else if (length->lacks == Length::Lacks::ClockUnit)
         sink.refuse(fmt::format(
             "'{}' is ambiguous; add --unit m for minutes:seconds, or --unit h for hours:minutes",

@@ -32,6 +32,7 @@ private:
 
     bool skips(const Row& row, Sink& sink) const;
     bool fits(const Row& row, Sink& sink) const;
+    void take_undated(const Row& row, UndatedColumns columns, Sink& sink) const;
     /// These return false if the entry must wait for Notation::settle().
     bool read(const Entry& entry, Sink& sink);
     bool read_length(const Entry& entry, bool start_waits, Sink& sink);
@@ -43,7 +44,7 @@ private:
     Notation notation_;
     std::size_t width_;                ///< columns of the table
     std::size_t padded_width_;         ///< more than width_ if all rows end in separators
-    std::vector<std::int64_t> units_;  ///< for each of Columns::lengths
+    std::vector<std::int64_t> units_;  ///< for each of Columns::lengths, or for Columns::undated
     std::vector<Entry> waiting_;
 };
 

@@ -95,6 +95,7 @@ public:
             made_.lengths = {*named};
         } else if (wanted.empty() || wanted == "all") {
             find_times({});
+            if (wanted.empty() && find_undated()) return made_;
             made_.lengths = wanted.empty() ? likely_lengths() : possible_series();
         } else {
             return refusal(fmt::format("no column is called '{}'; for --column, the columns are",
@@ -206,6 +207,27 @@ private:
         if (end && end != start && end != made_.start->date) made_.end = with_date(*end, dates);
     }
 
+    /// Returns true if only a start and an end without dates can give the lengths.
+    bool find_undated() {
+        const Positions starts = where([](const Profile& p) { return p.name.start; });
+        const Positions ends = where([](const Profile& p) { return p.name.end; });
+        if (made_.start || starts.size() != 1 || ends.size() != 1 || starts == ends) return false;
+        const UndatedColumns pair{starts.front(), ends.front()};
+        const Profile& start = all_[pair.start];
+        // "down" and "up" with units or numbers are more likely two lengths.
+        const bool numbers = start.kind == Holds::Length && !start.own_units &&
+                             mentions_any(folded(layout_.header[pair.start]), {"start", "beg"});
+        if (start.kind != all_[pair.end].kind || (!numbers && start.kind != Holds::TimeOfDay))
+            return false;
+        for (const std::size_t i : numeric())
+            if (i != pair.start && i != pair.end && (all_[i].name.length || all_[i].has_unit()))
+                return false;
+        made_.undated = pair;
+        made_.notes.push_back(fmt::format("each length is the time from {} to {}",
+                                          called(pair.start), called(pair.end)));
+        return true;
+    }
+
     /// True if the columns measure the same thing, each for another process.
     bool are_series(const Positions& columns) const {
         if (columns.size() < 2 || !made_.start || layout_.header.fields.empty()) return false;
@@ -243,7 +265,10 @@ private:
         if (with_unit.size() == 1 && (named.empty() || all_[with_unit[0]].name.length))
             return with_unit;
         if (with_unit.empty() && named.size() == 1) return named;
-        if (numeric().size() == 1) return numeric();
+        // Bare numbers may be anything, if some typed lengths stand in a column of remarks.
+        const Positions typed = where(
+            [](const Profile& p) { return p.kind == Holds::Text && p.own_units && !p.name.label; });
+        if (numeric().size() == 1) return typed.empty() ? numeric() : Positions{};
         const Positions others = where([](const Profile& p) { return p.kind != Holds::Time; });
         return others.size() == 1 ? others : Positions{};
     }

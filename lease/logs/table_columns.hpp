@@ -19,14 +19,21 @@ struct TimeColumn {
     std::string text(const Row& row) const;
 };
 
+/// A start and an end without a date: times of day, or numbers that count from any moment.
+struct UndatedColumns {
+    std::size_t start = 0;
+    std::size_t end = 0;
+};
+
 /// The columns to read.
 struct Columns {
     std::optional<TimeColumn> start;
-    std::optional<TimeColumn> end;         ///< only with `start`, and without `lengths`
-    std::optional<TimeColumn> unused_end;  ///< the table has an end beside its lengths
-    std::vector<std::size_t> lengths;      ///< one for each series
-    std::optional<std::size_t> unit;       ///< a column that gives each row its own unit
-    std::vector<std::string> notes;        ///< choices that the user should check
+    std::optional<TimeColumn> end;          ///< only with `start`, and without `lengths`
+    std::optional<TimeColumn> unused_end;   ///< the table has an end beside its lengths
+    std::vector<std::size_t> lengths;       ///< one for each series
+    std::optional<UndatedColumns> undated;  ///< only without `start` and `lengths`
+    std::optional<std::size_t> unit;        ///< a column that gives each row its own unit
+    std::vector<std::string> notes;         ///< choices that the user should check
 };
 
 /// `wanted` is the value of --column: a name, a number from 1, "all", or empty.

@@ -31,7 +31,7 @@ std::int64_t unit_at_end(std::vector<std::string> words, bool in_brackets) {
     if (words.empty()) return 0;
     const std::string& last = words.back();
     const std::string before = words.size() > 1 ? words[words.size() - 2] : "";
-    if (is_one_of(last, "mm:ss m:ss")) return unit_of_word("m");
+    if (is_one_of(last, "mm:ss m:ss min:sec")) return unit_of_word("m");
     if (is_one_of(last, "hh:mm h:mm")) return unit_of_word("h");
     if (before == "per") return 0;
     // These may also be a minimum, a part of a date, or the name of a server.
@@ -60,10 +60,10 @@ Name understand_name(std::string_view name) {
                 });
     made.start =
         has("start started starts starttime begin began from opened created down "
-            "beginn von début inicio");
+            "detected beginn von début inicio");
     made.end =
         has("end ended ends endtime stop stopped finish finished to until closed resolved "
-            "recovered restored up ende bis fin");
+            "recovered restored fixed mitigated solved cleared up ende bis fin");
     // InfluxDB writes the range of the query into every row.
     if (is_one_of(name, "_start _stop")) made.start = made.end = false;
     made.length = has("duration length pause outage downtime latency rtt elapsed stall value dauer "

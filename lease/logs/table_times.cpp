@@ -190,8 +190,12 @@ bool is_time(std::string_view field) {
     return parse_time(field, DateOrder::DayFirst) || parse_time(field, DateOrder::MonthFirst);
 }
 
+std::optional<Duration> time_of_day(std::string_view field) {
+    return mentions(field, ":") ? since_midnight(folded(field)) : std::nullopt;
+}
+
 bool is_time_of_day(std::string_view field) {
-    return field.find(':') != std::string_view::npos && since_midnight(folded(field));
+    return time_of_day(field).has_value();
 }
 
 }  // namespace lockstep::data::table

@@ -19,6 +19,8 @@ std::optional<WallTime> parse_time(std::string_view field, DateOrder order);
 std::optional<std::int64_t> day_number_in_ms(std::string_view field);
 /// True if the field is a time in either order.
 bool is_time(std::string_view field);
+/// Returns the time since midnight UTC, if the field is a time without a date.
+std::optional<Duration> time_of_day(std::string_view field);
 /// True if the field is a time without a date: "14:05", "2:05:30 PM".
 bool is_time_of_day(std::string_view field);
 
