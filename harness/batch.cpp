@@ -303,6 +303,9 @@ std::string end_line(const Batch& batch, std::size_t doubts, const Printing& how
 }  // namespace
 
 std::string warning_of(const Tally& tally) {
+    const auto failed = tally.marks().find("operation-failed");
+    if (failed != tally.marks().end() && tally.runs() > 0 && failed->second.runs == tally.runs())
+        return "in each run, an operation was refused for good; `lockstep run` tells why";
     return exercise_warning(tally.exercise(), tally.demands(),
                             tally.failed() > 0 || tally.intended_runs() > 0);
 }

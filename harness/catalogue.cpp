@@ -141,6 +141,13 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 11> former_d
     {"max_poll_interval", "0s"},
 }};
 
+/// Version 0.1.0 kept no entries after a snapshot, and its files cannot have this key.
+void keep_former_core(scenario::Scenario& scenario) {
+    if (scenario.repro && scenario.repro->version == "0.1.0" &&
+        scenario.raft.tail_entries == scenario::RaftSettings().tail_entries)
+        scenario.raft.tail_entries = 0;
+}
+
 /// A repro does not list the defaults of its service, but its run depends on them.
 void keep_former_defaults(scenario::Scenario& scenario) {
     const ServiceEntry* service = find_service(scenario.service);
@@ -182,6 +189,7 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
     auto loaded = load(name_or_path, {default_service(), nullptr});
     if (!loaded) return loaded;
     scenario::Scenario& scenario = loaded.value();
+    keep_former_core(scenario);
     const scenario::Scenario as_written = scenario;
     if (auto error = scenario::apply_sets(scenario, sets)) return *std::move(error);
     keep_former_defaults(scenario);

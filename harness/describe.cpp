@@ -30,6 +30,14 @@ std::string Names::process(sim::ProcessId id) const {
     return fmt::format("#{}", id.value);
 }
 
+std::string Names::servers(events::ServerSet set) const {
+    std::string text;
+    for (sim::ProcessId id(1); id.value < 64; id = id.next())
+        if ((set.value & events::only(id).value) != 0)
+            text += (text.empty() ? "" : ", ") + process(id);
+    return text;
+}
+
 std::string Names::lock(LockId id) const {
     if (id && id.value <= outcome_.lock_names.size()) return outcome_.lock_names[id.value - 1];
     return fmt::format("lock {}", id.value);

@@ -20,6 +20,7 @@ public:
 
     std::string process(sim::ProcessId id) const;  ///< "n1"; "world" for no process
     std::string lock(LockId id) const;
+    std::string servers(events::ServerSet set) const;  ///< "n1, n3"
     std::string point(std::uint32_t point) const;
     std::string fault(std::uint32_t position) const;  ///< the label of the fault
     /// Returns a likely reason why the fault had no effect.
@@ -60,6 +61,8 @@ std::string field_text(const Names& names, std::string_view field, const T& valu
         return names.lock(value);
     } else if constexpr (std::is_same_v<T, NodeId>) {
         return value ? names.process(value) : "nobody";
+    } else if constexpr (std::is_same_v<T, events::ServerSet>) {
+        return "[" + names.servers(value) + "]";
     } else if constexpr (std::is_same_v<T, Duration>) {
         return value == Duration::max() ? "unlimited" : span_text(value);
     } else if constexpr (std::is_same_v<T, LocalTime>) {

@@ -86,7 +86,9 @@ bool WorkMeter::healthy() const {
     const std::size_t servers = settings_.servers.size();
     const std::size_t clients = settings_.clients.size();
     const std::size_t resources = settings_.resources.size();
-    return faults_[0] == 0 && spared(1, servers) * 2 > servers &&
+    return faults_[0] == 0 &&
+           (settings_.has_groups() ? spared(1, servers) == servers
+                                   : spared(1, servers) * 2 > servers) &&
            spared(1 + servers, clients) > 0 &&
            spared(1 + servers + clients, resources) == resources;
 }

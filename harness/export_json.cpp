@@ -209,6 +209,8 @@ Json field_json(const Names& names, std::string_view field, const T& value) {
         return names.lock(value);
     } else if constexpr (std::is_same_v<T, NodeId> || std::is_same_v<T, sim::ProcessId>) {
         return names.process(value);
+    } else if constexpr (std::is_same_v<T, events::ServerSet>) {
+        return names.servers(value);
     } else if constexpr (requires { value.ns; }) {
         return value.ns;
     } else if constexpr (std::is_enum_v<T>) {
@@ -304,6 +306,7 @@ void event_lines(const Outcome& outcome, const sim::FaultPlan& plan,
     const Names names(outcome, plan);
     for (const LoggedEvent& logged : outcome.log) {
         Json json{{"at_ns", logged.at.ns}, {"process", names.process(logged.process)}};
+        if (logged.group != world::no_group) json["group"] = logged.group;
         const auto add = [&](const auto& event) {
             json["event"] = event.name;
             event.visit([&](std::string_view field, const auto& value) {

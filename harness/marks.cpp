@@ -89,6 +89,23 @@ constexpr std::array<Text, mark_count> texts{{
     {"disk-dishonest", "a disk lost or changed data that it had reported as stored"},
     {"worker-stalled", "one worker of a client was paused while the rest of its process ran"},
     {"lock-probed", "at the end of the run, a new client acquired a lock"},
+    {"learner-added", "a new server joined a group as a learner"},
+    {"learner-promoted", "a learner became a voter"},
+    {"member-removed", "a server was removed from a group"},
+    {"leader-removed", "a leader removed itself"},
+    {"all-servers-replaced", "none of a group's first voters was left"},
+    {"change-refused", "a leader refused a change because no majority of the new voters answered"},
+    {"change-undone", "a server dropped a change of members that was never committed"},
+    {"elected-during-change", "a leader was elected while the operator waited for a change"},
+    {"members-from-snapshot", "a snapshot replaced the members that a server had counted on"},
+    {"leadership-transferred", "the server to which a leader had handed over won the next term"},
+    {"transfer-aborted", "a leader gave up a transfer and went on leading"},
+    {"snapshot-in-pieces", "a replica received a part of a snapshot"},
+    {"log-missing", "a server that had lost its disk stayed out of its group"},
+    {"servers-learned", "a client learned of other servers"},
+    {"granted-beside-stopped-group",
+     "a group granted a lock while another had lost half its voters"},
+    {"operation-failed", "an operation was refused for good, and changed nothing"},
 }};
 
 }  // namespace
@@ -159,12 +176,13 @@ void Marks::on(const world::Stamp&, const events::ReadRejected&) {
     hit(Mark::StaleReadRefused);
 }
 
-void Marks::on(const world::Stamp&, const events::Granted& e) {
+void Marks::on(const world::Stamp& stamp, const events::Granted& e) {
+    granted_in_group();
     Holding& lock = locks_[e.lock];
     if (lock.expired) hit(Mark::GrantedAfterExpiry);
     if (lock.delay_ended && lock.delay_ended.value == e.token.value) hit(Mark::GrantedAfterDelay);
     if (std::erase(waiters_, Waiter{e.lock, e.session, e.seq}) > 0) hit(Mark::WaiterGranted);
-    lock = {e.session, e.token, highest_term_, false, LogIndex()};
+    lock = {e.session, e.token, group_of(stamp).highest_term, false, LogIndex()};
 }
 
 void Marks::on(const world::Stamp&, const events::Queued& e) {
@@ -251,8 +269,8 @@ void Marks::on(const world::Stamp&, const events::LimitMet& e) {
     hit(e.limit == events::Limit::Pending ? Mark::TurnedAwayBusy : Mark::LimitMet);
 }
 
-void Marks::on(const world::Stamp&, const events::RenewalReceived& e) {
-    if (e.term < highest_term_) hit(Mark::RenewalAtDeposedLeader);
+void Marks::on(const world::Stamp& stamp, const events::RenewalReceived& e) {
+    if (e.term < group_of(stamp).highest_term) hit(Mark::RenewalAtDeposedLeader);
 }
 
 void Marks::on(const world::Stamp&, const events::Answered& e) {
@@ -279,7 +297,8 @@ void Marks::on(const world::Stamp& stamp, const events::GrantTold& e) {
     clients_[stamp.process].believes[e.lock] = e.session;
     if (stamp.process == probe_) hit(Mark::LockProbed);
     const Holding* lock = locks_.find(e.lock);
-    if (lock != nullptr && lock->token == e.token && lock->granted_in < highest_term_)
+    if (lock != nullptr && lock->token == e.token &&
+        lock->granted_in < group_of(stamp).highest_term)
         hit(Mark::GrantToldByNextLeader);
 }
 
@@ -340,31 +359,33 @@ void Marks::on(const world::Stamp& stamp, const events::WriteSent& e) {
 
 void Marks::on(const world::Stamp& stamp, const events::BecameLeader& e) {
     hit(Mark::LeaderElected);
-    if (highest_term_ && e.term > highest_term_) hit(Mark::LeaderChanged);
-    if (!leaders_.empty()) hit(Mark::TwoLeaders);
-    highest_term_ = std::max(highest_term_, e.term);
-    leaders_[stamp.process] = e.term;
+    elected_in_group(stamp, e.term);
+    Group& group = group_of(stamp);
+    if (group.highest_term && e.term > group.highest_term) hit(Mark::LeaderChanged);
+    if (!group.leaders.empty()) hit(Mark::TwoLeaders);
+    group.highest_term = std::max(group.highest_term, e.term);
+    group.leaders[stamp.process] = e.term;
 }
 
 void Marks::on(const world::Stamp& stamp, const events::SteppedDown& e) {
-    leaders_.erase(stamp.process);
+    group_of(stamp).leaders.erase(stamp.process);
     if (e.reason == events::StepDownReason::QuorumLost) hit(Mark::QuorumLost);
     if (e.reason == events::StepDownReason::DiskHangs) hit(Mark::DiskHung);
 }
 
 void Marks::on(const world::Stamp& stamp, const events::Appended& e) {
-    log_ends_[stamp.process] = e.index;
+    log_end(stamp) = e.index;
 }
 
 void Marks::on(const world::Stamp& stamp, const events::Recovered& e) {
-    LogIndex& end = log_ends_[stamp.process];
+    LogIndex& end = log_end(stamp);
     if (e.last_index < end) hit(Mark::TailLost);
     end = e.last_index;
 }
 
 void Marks::on(const world::Stamp& stamp, const events::Truncated& e) {
     hit(Mark::LogTruncated);
-    log_ends_[stamp.process] = e.from.prev();
+    log_end(stamp) = e.from.prev();
 }
 void Marks::on(const world::Stamp&, const events::TornTailCut&) {
     hit(Mark::TornTailCut);
@@ -374,19 +395,23 @@ void Marks::on(const world::Stamp&, const events::Compacted&) {
 }
 void Marks::on(const world::Stamp& stamp, const events::SnapshotInstalled& e) {
     hit(Mark::SnapshotInstalled);
-    log_ends_[stamp.process] = e.index;
+    group_of(stamp).replicas[stamp.process].installed = stamp.ordinal;
+    log_end(stamp) = e.index;
 }
 
 void Marks::on(const world::Stamp& stamp, const sim::ProcessStarted& e) {
     if (stamp.process.value > servers_) return;
     ++servers_up_;
+    down_.value &= ~events::only(stamp.process).value;
     if (e.life > 1) hit(Mark::ServerRestarted);
 }
 
 void Marks::on(const world::Stamp& stamp, const sim::ProcessStopped& e) {
     if (e.how == sim::CrashKind::Power) hit(Mark::PowerLost);
+    if (stamp.process.value <= servers_) down_.value |= events::only(stamp.process).value;
     if (stamp.process.value <= servers_ && --servers_up_ == 0) hit(Mark::AllServersDown);
-    if (leaders_.erase(stamp.process)) hit(Mark::LeaderCrashed);
+    for (Group& group : groups_)
+        if (group.leaders.erase(stamp.process)) hit(Mark::LeaderCrashed);
     if (Client* client = clients_.find(stamp.process)) {
         if (!client->believes.empty()) hit(Mark::HolderCrashed);
         client->believes.clear();

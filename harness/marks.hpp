@@ -74,8 +74,24 @@ enum class Mark : std::uint8_t {
     DiskDishonest,
     WorkerStalled,
     LockProbed,
+    LearnerAdded,
+    LearnerPromoted,
+    MemberRemoved,
+    LeaderRemoved,
+    AllServersReplaced,
+    ChangeRefused,
+    ChangeUndone,
+    ElectedDuringChange,
+    MembersFromSnapshot,
+    LeadershipTransferred,
+    TransferAborted,
+    SnapshotInPieces,
+    LogMissing,
+    ServersLearned,
+    GrantedBesideStoppedGroup,
+    OperationFailed,
 };
-inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::LockProbed) + 1;
+inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::OperationFailed) + 1;
 
 /// Returns the mark's name in scenarios and output (`stale-write-refused`), and a one-line
 /// explanation.
@@ -134,6 +150,36 @@ private:
         std::vector<FencingToken> released;  ///< oldest first
     };
 
+    struct Replica {
+        LogIndex log_end;             ///< in memory
+        LogIndex members;             ///< the entry whose members it counts on
+        std::uint64_t installed = 0;  ///< the ordinal of its last SnapshotInstalled
+    };
+    struct Group {
+        FlatMap<sim::ProcessId, Replica> replicas;
+        /// Leaders that have not reported that they stepped down.
+        FlatMap<sim::ProcessId, Term> leaders;
+        Term highest_term;
+        events::ServerSet first_voters;
+        events::ServerSet voters;  ///< according to the latest leader
+        bool changing = false;     ///< the operator waits for a change that has begun
+        std::pair<Term, sim::ProcessId>
+            successor;  ///< of the latest transfer, and the term it would win
+    };
+
+    events::ServerSet down_;  ///< servers that have crashed and not started again
+
+    Group& group_of(const world::Stamp& stamp) {
+        if (stamp.group == world::no_group) return groups_.front();
+        if (stamp.group >= groups_.size()) groups_.resize(stamp.group + 1);
+        return groups_[stamp.group];
+    }
+    LogIndex& log_end(const world::Stamp& stamp) {
+        return group_of(stamp).replicas[stamp.process].log_end;
+    }
+    void elected_in_group(const world::Stamp& stamp, Term term);
+    void granted_in_group();
+
     /// Remember this many of a client's latest releases.
     static constexpr std::size_t released_kept = 16;
 
@@ -178,6 +224,13 @@ private:
     void on(const world::Stamp& stamp, const events::Answered& e);
     void on(const world::Stamp& stamp, const events::StorageFailed& e);
     void on(const world::Stamp& stamp, const events::CallAccepted& e);
+    void on(const world::Stamp& stamp, const events::MembersChanged& e);
+    void on(const world::Stamp& stamp, const events::ChangeTold& e);
+    void on(const world::Stamp& stamp, const events::TransferBegan& e);
+    void on(const world::Stamp&, const events::TransferAborted&) { hit(Mark::TransferAborted); }
+    void on(const world::Stamp&, const events::SnapshotPieceTaken&) { hit(Mark::SnapshotInPieces); }
+    void on(const world::Stamp&, const events::LogMissing&) { hit(Mark::LogMissing); }
+    void on(const world::Stamp&, const events::ServersLearned&) { hit(Mark::ServersLearned); }
     void on(const world::Stamp& stamp, const sim::ProcessStarted& e);
     void on(const world::Stamp& stamp, const sim::ProcessStopped& e);
     void on(const world::Stamp& stamp, const sim::Paused& e);
@@ -200,13 +253,10 @@ private:
     /// By session, modulo the size. A higher seq is not in `answered_`.
     std::array<RequestSeq, 64> highest_answered_{};
     std::array<std::uint64_t, mark_count> counts_{};
-    FlatMap<sim::ProcessId, LogIndex> log_ends_;  ///< last log index of each server, in memory
+    std::vector<Group> groups_ = std::vector<Group>(1);
     FlatMap<sim::ProcessId, Resource> resources_;
     FlatMap<sim::ProcessId, Client> clients_;
     FlatMap<LockId, Holding> locks_;
-    /// Leaders that have not reported that they stepped down.
-    FlatMap<sim::ProcessId, Term> leaders_;
-    Term highest_term_;
     std::vector<Waiter> waiters_;
     /// Tokens of the latest grants whose sessions expired. A late write with an older token is not
     /// detected.

@@ -17,6 +17,9 @@ std::string_view without_waiters(const Scenario& s) {
 std::string_view alone(const Scenario& s) {
     return unless(s.cluster.servers > 1, "cluster.servers above 1");
 }
+std::string_view without_operations(const Scenario& s) {
+    return unless(!s.operations.empty() || (s.swarm && s.swarm->operations > 0), "an operation");
+}
 std::string_view never_heals(const Scenario& s) {
     return unless(s.run.budget == scenario::Budget::Recoverable, "run.budget=recoverable");
 }
@@ -68,6 +71,24 @@ std::string_view missing_setting(Mark mark, const Scenario& s) {
         case Mark::SnapshotInstalled:
         case Mark::RenewalAtDeposedLeader:
             return alone(s);
+        case Mark::LearnerAdded:
+        case Mark::LearnerPromoted:
+        case Mark::MemberRemoved:
+        case Mark::LeaderRemoved:
+        case Mark::AllServersReplaced:
+        case Mark::ChangeRefused:
+        case Mark::ChangeUndone:
+        case Mark::ElectedDuringChange:
+        case Mark::MembersFromSnapshot:
+        case Mark::LogMissing:
+        case Mark::ServersLearned:
+        case Mark::OperationFailed:
+            return without_operations(s);
+        case Mark::LeadershipTransferred:
+        case Mark::TransferAborted:
+            return s.cluster.shards > 1 ? alone(s) : without_operations(s);
+        case Mark::GrantedBesideStoppedGroup:
+            return unless(s.cluster.shards > 1, "cluster.shards above 1");
         case Mark::LockProbed:
             return never_heals(s);
         default:

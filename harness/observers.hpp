@@ -13,23 +13,11 @@
 /// The observers that a simulation attaches to its run.
 namespace lockstep::harness {
 
-class Simulation::PropertyFeed final : public world::Observer {
-public:
-    explicit PropertyFeed(const properties::Setup& setup) : suite(setup) {}
-    void on_event(const world::Stamp& s, const events::Event& event) override {
-        suite.on({s.at, s.process, s.ordinal}, event);
-    }
-    void on_world_event(const world::Stamp& s, const sim::WorldEvent& event) override {
-        suite.on({s.at, s.process, s.ordinal}, event);
-    }
-    properties::Suite suite;
-};
-
 class Simulation::Log final : public world::Observer {
 public:
     explicit Log(const sim::World& world) : world_(world) {}
     void on_event(const world::Stamp& s, const events::Event& event) override {
-        events.push_back({s.at, s.process, event});
+        events.push_back({s.at, s.process, event, s.group});
     }
     void on_world_event(const world::Stamp& s, const sim::WorldEvent& event) override {
         events.push_back({s.at, s.process, event});

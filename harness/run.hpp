@@ -80,6 +80,7 @@ struct LoggedEvent {
     sim::SimTime at;
     sim::ProcessId process;
     std::variant<events::Event, sim::WorldEvent, MessageLine, MessageTaken> what;
+    std::uint32_t group = UINT32_MAX;  ///< as in world::Stamp
 };
 
 /// Why a run could not have shown any harm. What came closest to harm is first.

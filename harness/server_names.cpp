@@ -57,7 +57,7 @@ Names server_names(const world::ServiceFace& face, std::size_t count) {
 Names servers_of(const scenario::Scenario& scenario) {
     const ServiceEntry* service = find_service(scenario.service);
     LOCKSTEP_ASSERT(service != nullptr, "service={}", scenario.service);
-    return server_names(service->face, scenario.cluster.servers);
+    return server_names(service->face, scenario::server_names(scenario).size());
 }
 
 void use_server_names(scenario::Resolved& resolved, const world::ServiceFace& face) {

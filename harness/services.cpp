@@ -209,7 +209,8 @@ Words all_messages(const ServiceEntry& service) {
 std::optional<scenario::Objection> check_size(const ServiceEntry& service,
                                               const scenario::Scenario& scenario) {
     const std::uint32_t least = service.face.least_servers;
-    const std::uint32_t most = service.face.most_servers;
+    const std::uint32_t most =
+        scenario.cluster.group_size > 0 ? scenario::limits::all_servers : service.face.most_servers;
     const std::string needs = least == most ? fmt::format("exactly {}", least)
                               : most == scenario::limits::servers
                                   ? fmt::format("at least {}", least)
@@ -451,6 +452,7 @@ bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
         case PropertyId::Raft6:
         case PropertyId::Raft7:
         case PropertyId::Raft8:
+        case PropertyId::Raft9:
         case PropertyId::Avail2:
         case PropertyId::Avail3:
         case PropertyId::Avail4:

@@ -1,8 +1,11 @@
 #include "harness/simulation.hpp"
 
 #include "core/base/assert.hpp"
+#include "harness/group_properties.hpp"
 #include "harness/observers.hpp"
 #include "harness/services.hpp"
+#include "scenarios/operations.hpp"
+#include "scenarios/services/raft/operator.hpp"
 #include "scenarios/workloads/client_program.hpp"
 #include "scenarios/world/mailer_program.hpp"
 #include "scenarios/world/resource_program.hpp"
@@ -77,9 +80,9 @@ properties::FencingMode mode_of(const scenario::Resolved& settings) {
 /// budget is not recoverable.
 sim::ProcessId probe_of(const scenario::Resolved& settings) {
     if (!settings.recoverable) return {};
-    return sim::ProcessId(
-        static_cast<std::uint32_t>(settings.servers.size() + settings.clients.size() +
-                                   settings.resources.size() + settings.rude_clients.size() + 1));
+    return sim::ProcessId(static_cast<std::uint32_t>(
+        settings.servers.size() + settings.clients.size() + settings.resources.size() +
+        settings.rude_clients.size() + (settings.operations.empty() ? 1 : 2)));
 }
 
 std::optional<std::uint32_t> trigger_number(const std::string& service, sim::Trigger::On on,
@@ -148,7 +151,7 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
         },
         groups_of(settings_));
     add_probe();
-    properties_ = std::make_unique<PropertyFeed>(setup());
+    properties_ = std::make_unique<GroupProperties>(setup(), settings_);
     triggers_ = std::make_unique<Triggers>(*injector_);
     recorder_.add(*service_);
     recorder_.add(*properties_);
@@ -197,6 +200,11 @@ void Simulation::add_processes() {
         world_.add_process(name, sim::ProcessKind::Client, [this](sim::Process& p) {
             return service_->make_rude_client(p, stopping_);
         });
+    if (settings_.operations.empty()) return;
+    operator_ = std::make_unique<services::Operator>(
+        settings_, world_, recorder_, dynamic_cast<services::RaftService&>(*service_));
+    world_.add_process("operator", sim::ProcessKind::Client,
+                       [this](sim::Process&) { return operator_->make_program(); });
 }
 
 void Simulation::set_links() {
@@ -258,6 +266,7 @@ properties::Setup Simulation::setup() const {
     if (settings_.service == "raft" && !setup.lossy)
         setup.request_time = longest_request(settings_);
     setup.tail_entries = settings_.tail_entries;
+    setup.large_table = settings_.large_table;
     setup.vote_time = settings_.server_link.delay.max * 2 + settings_.disk.sync_max;
     setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
     setup.entry_time =
@@ -297,7 +306,7 @@ void Simulation::run() {
     if (!count_idle_messages()) return;
     if (settings_.recoverable && !probe()) return;
     if (!restart_servers()) return;
-    properties_->suite.finish(world_.now());
+    properties_->finish(world_.now());
 }
 
 /// At the end of the run, cuts the power of every server and starts it again. So each run shows
@@ -359,7 +368,15 @@ bool Simulation::advance(sim::SimTime to) {
 /// Upper bound for the time until the network settles. Within this time, every connection has had
 /// many chances to recover or to time out.
 Duration Simulation::longest_settling() const {
-    return seconds(60) + settings_.client_link.connection_timeout * 20;
+    const auto changes = static_cast<std::int64_t>(settings_.operations.size() * settings_.shards);
+    return seconds(60) + settings_.client_link.connection_timeout * 20 +
+           settings_.live1_bound() * changes;
+}
+
+/// Once the faults are over, each operation must come to an end. Exception: disks have lost data.
+bool Simulation::operator_works() const {
+    return operator_ && operator_->unfinished() != nullptr && settings_.recoverable &&
+           marks_.count(Mark::DiskDishonest) == 0;
 }
 
 void Simulation::heal() {
@@ -369,7 +386,8 @@ void Simulation::heal() {
 }
 
 void Simulation::declare_healed() {
-    if (injector_->quiet() && world_.network().drained() && world_.now() >= settles_) {
+    if (injector_->quiet() && !operator_works() && world_.network().drained() &&
+        world_.now() >= settles_) {
         world_.emit(sim::ProcessId(), sim::Healed{});
         healed_ = true;
         return;
@@ -414,11 +432,14 @@ void Simulation::report(Outcome& outcome) const {
     }
     if (unsettled_) {
         outcome.end = End::Stuck;
-        outcome.end_detail =
-            fmt::format("the network had not settled {} s after all faults had ended",
-                        longest_settling().ns / 1'000'000'000);
+        outcome.end_detail = fmt::format(
+            "{} {} s after all faults had ended",
+            operator_works()
+                ? "the operator could not " + label(*operator_->unfinished()) + " within"
+                : "the network had not settled",
+            longest_settling().ns / 1'000'000'000);
     }
-    outcome.reports = properties_->suite.reports();
+    outcome.reports = properties_->reports();
     for (properties::Report& report : outcome.reports)
         if (!has_evidence(*find_service(settings_.service), report.id))
             report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};

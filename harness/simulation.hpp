@@ -14,7 +14,13 @@
 #include <memory>
 #include <vector>
 
+namespace lockstep::services {
+class Operator;
+}
+
 namespace lockstep::harness {
+
+class GroupProperties;
 
 /// One run with all its parts: the world with its processes, the service under test, the plan of
 /// faults, and the observers. Use an object for one run only, and on one thread.
@@ -32,7 +38,6 @@ public:
     void report(Outcome& outcome) const;
 
 private:
-    class PropertyFeed;
     class Log;
     class Triggers;
 
@@ -46,6 +51,7 @@ private:
     void heal();
     void declare_healed();
     Duration longest_settling() const;
+    bool operator_works() const;
     bool advance(sim::SimTime to);
     properties::Setup setup() const;
 
@@ -61,7 +67,8 @@ private:
     workloads::ClientPlan prober_;
     std::unique_ptr<sim::RoleResolver> roles_;
     std::unique_ptr<sim::FaultInjector> injector_;
-    std::unique_ptr<PropertyFeed> properties_;
+    std::unique_ptr<GroupProperties> properties_;
+    std::unique_ptr<services::Operator> operator_;  ///< null without operations
     std::unique_ptr<Log> log_;
     std::unique_ptr<Triggers> triggers_;
     Marks marks_;

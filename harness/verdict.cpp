@@ -135,6 +135,9 @@ std::string repeat_command(const Repeat& repeat, std::uint64_t seed) {
 
 std::string warning_of(const Outcome& outcome, const Demands& demands) {
     const auto violated = [](const Report& report) { return report.verdict == Verdict::Violated; };
+    for (const MarkCount& mark : outcome.marks)
+        if (mark.reached > 0 && mark.mark == "operation-failed")
+            return "an operation was refused for good, and changed nothing; check its aim";
     return exercise_warning(exercise_of(outcome), demands,
                             std::ranges::any_of(outcome.reports, violated));
 }

@@ -31,6 +31,9 @@ public:
     void on(const Stamp& stamp, const sim::ProcessStarted& e) { change(stamp, e); }
     void on(const Stamp&, const sim::ProcessStopped&);
     void on(const Stamp& stamp, const events::StorageRefused& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const events::LogMissing& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const events::TransferBegan& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const Regrouped& e) { change(stamp, e); }
     void on(const Stamp& stamp, const sim::Paused& e) { change(stamp, e); }
     void on(const Stamp& stamp, const sim::Resumed& e) { change(stamp, e); }
     void on(const Stamp& stamp, const sim::DiskTroubled& e) { change(stamp, e); }

@@ -4,6 +4,7 @@
 #include "properties/leadership.hpp"
 #include "properties/ledger.hpp"
 #include "properties/majority.hpp"
+#include "properties/members.hpp"
 #include "properties/node_map.hpp"
 #include "properties/setup.hpp"
 
@@ -86,7 +87,7 @@ private:
 
 /// State that all checkers share.
 struct Context {
-    explicit Context(const Setup& s) : setup(s), majority(s) {}
+    explicit Context(const Setup& s) : setup(s), majority(s), members(s) {}
     Context(const Context&) = delete;
     Context& operator=(const Context&) = delete;
 
@@ -110,6 +111,7 @@ struct Context {
     /// The snapshots of all servers cover the log up to this index, so no disk holds these entries
     /// any more. Kept up to date by RaftLog.
     LogIndex log_floor;
+    Members members;
 };
 
 /// Formats a span of simulated time for evidence: "1.250000 s".

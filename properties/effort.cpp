@@ -118,9 +118,10 @@ void Effort::on(const Stamp& stamp, const events::Recovered& e) {
 /// With a large table, a server may wait for one entry for each session and lock.
 void Effort::on(const Stamp& stamp, const events::SessionOpened&) {
     idle_ = false;
-    constexpr std::uint64_t large_table = 4'096;
-    const std::uint64_t table = context_.sessions.size() + context_.setup.locks.size();
-    if (longest_log_ == 0 || table <= std::max(large_table, longest_log_)) return;
+    ++opened_;
+    const std::uint64_t sessions = may_fork_ ? opened_ : context_.sessions.size();
+    const std::uint64_t table = sessions + context_.setup.locks.size();
+    if (longest_log_ == 0 || table <= std::max(context_.setup.large_table, longest_log_)) return;
     longest_log_ = table;
     // The server decides after it has applied all entries of this step.
     sim::SimTime& long_since = known_[stamp.process].long_since;
@@ -159,7 +160,8 @@ void Effort::on(const Stamp& stamp, const sim::MessagesCounted& e) {
                                 context_.setup.duplicate_messages);
         return;
     }
-    if (entries_ == 0) return;  // the service has no replicated log
+    if (entries_ == 0) return;              // the service has no replicated log
+    if (context_.setup.groups > 1) return;  // the count includes the messages of other groups
     context_.ledger.checked(PropertyId::Cost4);
     const Setup& setup = context_.setup;
     const std::uint64_t sent = e.sent - std::min(e.sent, messages_);
@@ -207,10 +209,10 @@ void Effort::finish(const Stamp& stamp) {
     // too.
     const std::uint64_t useful = entries_ - idle_entries_;
     const std::uint64_t of_copies = with_copies(useful, context_.setup.duplicate_requests) - useful;
-    const std::uint64_t repeated = with_copies(
-        openings_repeated_ + (context_.setup.checkpoint_every.ns > 0 ? renewals_unanswered_ : 0),
-        context_.setup.duplicate_requests);
-    if (idle_entries_ <= 20 + entries_ / 10 + repeated + of_copies) return;
+    const std::uint64_t repeated =
+        with_copies(openings_repeated_ + (checkpoints_ ? renewals_unanswered_ : 0),
+                    context_.setup.duplicate_requests);
+    if (idle_entries_ <= 20 + entries_ / 10 + repeated + of_copies + changes_) return;
     context_.ledger.object(PropertyId::Cost3, "idle-entries", stamp, [&] {
         return fmt::format(
             "{} of {} entries that leaders wrote into the log changed nothing and answered no "

@@ -29,6 +29,7 @@ public:
     void on(const Stamp&, const events::Applied&);
     void on(const Stamp&, const events::Compacted&);
     void on(const Stamp&, const events::SnapshotInstalled&);
+    void on(const Stamp&, const sim::AssumptionBroken&) { may_fork_ = true; }
     void on(const Stamp&, const events::Recovered&);
 
     void on(const Stamp&, const events::BecameLeader&);
@@ -41,6 +42,11 @@ public:
     void on(const Stamp&, const events::CheckpointCleared&) { idle_ = false; }
     void on(const Stamp&, const events::Answered&) { idle_ = false; }
     void on(const Stamp&, const events::LimitMet&) { idle_ = false; }
+    /// Their entries have no effect on the table, or cause entries that may have none.
+    void on(const Stamp&, const events::MembersChanged&) {
+        changes_ += context_.members.replaced() ? 1 : 0;
+    }
+    void on(const Stamp&, const events::TransferBegan&) { checkpoints_ = true; }
 
     void on(const Stamp&, const sim::MessagesCounted&);
     /// A server that was behind when the count began needs messages for the entries that it lacked.
@@ -91,6 +97,8 @@ private:
     std::size_t servers_ = 0;
     std::size_t clients_ = 0;
     std::uint64_t longest_log_;  ///< entries after which a snapshot is due; zero if unknown
+    std::uint64_t opened_ = 0;   ///< sessions that any server has opened
+    bool may_fork_ = false;      ///< servers may have sessions that the others have ended
     NodeMap<sim::ProcessId, Server> known_;
     FlatMap<std::pair<sim::ProcessId, std::uint64_t>, Attempts> attempts_;
     /// The first entry of the leader's term, which the leader writes for itself.
@@ -104,6 +112,8 @@ private:
     std::uint64_t messages_ = 0;
     LogIndex appended_;  ///< the highest index before `counted_at_`
     std::uint64_t caught_up_ = 0;
+    std::uint64_t changes_ = 0;  ///< of members
+    bool checkpoints_ = context_.setup.checkpoint_every.ns > 0;
 };
 
 }  // namespace lockstep::properties

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/events/member_events.hpp"
 #include "core/events/raft_events.hpp"
 #include "properties/property.hpp"
 
@@ -16,6 +17,7 @@ public:
         if (e.term < term_) return;
         term_ = e.term;
         leader_ = stamp.process;
+        hands_over_ = false;
         timing_since_ = sim::SimTime::never();
     }
     void on(const Stamp& stamp, const events::SteppedDown&) { gone(stamp.process); }
@@ -26,13 +28,26 @@ public:
             timing_since_ = stamp.at;
     }
     void on(const Stamp& stamp, const events::Appended& e) {
-        if (stamp.process == leader_ && e.term == term_)
-            appended_[e.index.value % kept] = {e.index, stamp.at};
+        if (stamp.process != leader_ || e.term != term_) return;
+        appended_[e.index.value % kept] = {e.index, stamp.at};
+        last_ = e.index;
+    }
+    /// Timers wait while the leader hands leadership over.
+    void on(const Stamp&, const events::TransferBegan& e) {
+        if (e.term != term_) return;
+        hands_over_ = true;
+        timing_since_ = sim::SimTime::never();
+        appended_[last_.value % kept].before_transfer = true;
+    }
+    void on(const Stamp& stamp, const events::TransferAborted& e) {
+        if (e.term != term_) return;
+        hands_over_ = false;
+        timing_since_ = stamp.at;
     }
     /// A leader serves as soon as it has applied the first entry of its own term.
     void on(const Stamp& stamp, const events::Applied& e) {
-        if (timing_since_ == sim::SimTime::never() && stamp.process == leader_ && e.term == term_)
-            [[unlikely]]
+        if (timing_since_ == sim::SimTime::never() && stamp.process == leader_ && e.term == term_ &&
+            !hands_over_) [[unlikely]]
             timing_since_ = stamp.at;
     }
 
@@ -47,12 +62,17 @@ public:
         const Append& append = appended_[index.value % kept];
         return append.index == index ? append.at : sim::SimTime();
     }
+    /// True if this entry was the leader's last when it began a transfer.
+    bool before_transfer(LogIndex index) const {
+        return appended_[index.value % kept].before_transfer;
+    }
 
 private:
     static constexpr std::size_t kept = 1'024;
     struct Append {
         LogIndex index;
         sim::SimTime at;
+        bool before_transfer = false;
     };
     void gone(sim::ProcessId process) {
         if (process != leader_) return;
@@ -64,6 +84,8 @@ private:
     sim::ProcessId leader_;
     sim::SimTime timing_since_ = sim::SimTime::never();
     std::array<Append, kept> appended_;
+    LogIndex last_;
+    bool hands_over_ = false;
 };
 
 }  // namespace lockstep::properties

@@ -72,7 +72,7 @@ std::vector<Report> Ledger::reports() const {
             verdict = Verdict::NotExercised;
         const std::uint64_t checks = entry.forgone ? 0 : entry.checks;
         all.push_back({id, verdict, entry.first, entry.violations, checks, entry.needs,
-                       assumptions_.any_broken(entry.needs)});
+                       assumptions_.any_broken(entry.needs), entry.forgone});
     }
     return all;
 }

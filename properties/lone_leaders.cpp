@@ -59,7 +59,9 @@ void LoneLeaders::on(const Stamp& stamp, const events::Appended&) {
 void LoneLeaders::look(const Stamp& stamp) {
     for (Leader& leader : leaders_) {
         if (context_.stalls.stalled(leader.process)) continue;
-        const bool alone = !context_.majority.in_touch(leader.process);
+        const auto members = context_.members.in_log_of(leader.process);
+        const bool alone = members ? !context_.majority.in_touch(leader.process, members->voters)
+                                   : !context_.majority.in_touch(leader.process);
         const bool was_alone = leader.alone_since != sim::SimTime::never();
         if (alone == was_alone) continue;
         if (was_alone) stopped_in_time(stamp, leader);

@@ -21,6 +21,8 @@ public:
     void on(const Stamp&, const sim::Resumed&);
     void on(const Stamp& stamp, const sim::ProcessStarted&) { look(stamp); }
     void on(const Stamp& stamp, const sim::LinkTroubled&) { look(stamp); }
+    void on(const Stamp& stamp, const Regrouped&) { look(stamp); }
+    void on(const Stamp& stamp, const events::LogMissing&) { look(stamp); }
     void on(const Stamp&, const sim::DiskStalled&);
     void on(const Stamp&, const events::Appended&);
     void finish(const Stamp&);

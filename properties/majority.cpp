@@ -12,11 +12,30 @@ Majority::Majority(const Setup& setup) {
         servers_.push_back(process.id);
         nodes_[process.id].place = servers_.size();
     }
-    // Majorities are not searched for in larger clusters, because the search tries all sets of
-    // servers.
-    if (servers_.size() <= servers_at_most) return;
-    for (const sim::ProcessId server : servers_) nodes_[server].place = 0;
-    servers_.clear();
+    if (servers_.size() > (setup.first_voters ? sizeof(Set) * 8 : servers_at_most)) {
+        for (const sim::ProcessId server : servers_) nodes_[server].place = 0;
+        servers_.clear();
+    }
+    group_ = set_of(setup.first_voters ? setup.first_voters : events::ServerSet(UINT64_MAX));
+    voters_ = {group_};
+}
+
+Majority::Set Majority::set_of(events::ServerSet servers) const {
+    Set set = 0;
+    for (std::size_t i = 0; i < servers_.size(); ++i)
+        if ((servers.value & events::only(servers_[i]).value) != 0) set |= Set{1} << i;
+    return set;
+}
+
+void Majority::on(const Stamp& stamp, const Regrouped& e) {
+    voters_.clear();
+    group_ = 0;
+    for (const Members::View& view : *e.possible) {
+        voters_.push_back(set_of(view.voters));
+        group_ |= voters_.back() | set_of(view.learners);
+    }
+    choose(stamp);
+    since_ = stamp.at;
 }
 
 void Majority::on(const Stamp& stamp, const sim::ProcessStarted&) {
@@ -109,14 +128,18 @@ bool Majority::any_disk_troubled() {
 }
 
 bool Majority::in_touch(sim::ProcessId server) {
-    std::size_t heard = 1;
+    return in_touch(server, events::ServerSet(UINT64_MAX));
+}
+
+bool Majority::in_touch(sim::ProcessId server, events::ServerSet voters) {
+    Set heard = only(server);
     for (const sim::ProcessId other : servers_) {
-        if (other == server) continue;
         const Trouble* trouble = links_.find({other, server});
         const bool old_answers = trouble != nullptr && trouble->slow;
-        if (old_answers || (!nodes_[other].stopped() && !cut(server, other))) ++heard;
+        if (old_answers || (!nodes_[other].stopped() && !cut(server, other))) heard |= only(other);
     }
-    return heard * 2 > servers_.size();
+    const Set all = set_of(voters);
+    return servers_.empty() || std::popcount(heard & all) * 2 > std::popcount(all);
 }
 
 Majority::Set Majority::in_good_touch(sim::ProcessId server) {
@@ -138,7 +161,7 @@ void Majority::choose(const Stamp& stamp) {
     Set fit = 0;
     for (const sim::ProcessId server : servers_)
         if (nodes_[server].fit()) fit |= bit(nodes_[server]);
-    const Set members = largest(fit);
+    const Set members = largest(fit & group_);
     const bool cut_off = all_cut_off(members);
     const bool same = members == members_ && cut_off && others_cut_off_;
     if (!same) since_ = stamp.at;
@@ -150,16 +173,15 @@ void Majority::choose(const Stamp& stamp) {
 /// several, returns the one with the earliest servers. Returns the empty set if there is no
 /// majority.
 Majority::Set Majority::largest(Set fit) const {
-    const auto most = static_cast<int>(servers_.size());
-    if (std::popcount(fit) * 2 <= most) return 0;
+    // Larger groups are not searched, because the search tries all sets of servers.
+    if (!is_majority(fit) || std::cmp_greater(std::popcount(fit), servers_at_most)) return 0;
     std::vector<Set> connected(servers_.size());
     for (std::size_t i = 0; i < servers_.size(); ++i)
         for (std::size_t j = 0; j < servers_.size(); ++j)
             if (i == j || !troubled(servers_[i], servers_[j])) connected[i] |= Set{1} << j;
     Set best = 0;
-    for (Set set = 1; set < Set{1} << servers_.size(); ++set) {
-        if ((set & ~fit) != 0 || std::popcount(set) * 2 <= most) continue;
-        if (std::popcount(set) <= std::popcount(best)) continue;
+    for (Set set = -fit & fit; set != 0; set = (set - fit) & fit) {  // each subset, ascending
+        if (std::popcount(set) <= std::popcount(best) || !is_majority(set)) continue;
         bool whole = true;
         for (std::size_t i = 0; whole && i < servers_.size(); ++i)
             if ((set >> i & 1) != 0) whole = (set & ~connected[i]) == 0;
@@ -171,7 +193,7 @@ Majority::Set Majority::largest(Set fit) const {
 bool Majority::all_cut_off(Set members) {
     for (const sim::ProcessId other : servers_) {
         const Node& node = nodes_[other];
-        if ((members & bit(node)) != 0 || node.stopped()) continue;
+        if ((bit(node) & group_ & ~members) == 0 || node.stopped()) continue;
         for (std::size_t i = 0; i < servers_.size(); ++i)
             if ((members >> i & 1) != 0 && !cut(other, servers_[i])) return false;
     }

@@ -2,10 +2,12 @@
 
 #include "core/base/flat_map.hpp"
 #include "core/events/raft_events.hpp"
+#include "properties/members.hpp"
 #include "properties/node_map.hpp"
 #include "properties/property.hpp"
 #include "properties/setup.hpp"
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <utility>
@@ -20,6 +22,9 @@ namespace lockstep::properties {
 /// between them is disturbed. If there are several such sets, the largest is taken. The majority is
 /// steady since the last change among the servers. A change does not count if it only concerns
 /// servers that are cut off from the whole majority, before and after.
+///
+/// If members change, the set must be a majority of the voters before and after each change that is
+/// not decided yet. It may contain learners. A change or a transfer begins a new steady period.
 class Majority {
 public:
     /// A set of servers, with one bit for each.
@@ -37,6 +42,9 @@ public:
     void on(const Stamp&, const sim::LinkTroubled&);
     void on(const Stamp&, const sim::FaultStarted&);
     void on(const Stamp&, const sim::FaultEnded&);
+    void on(const Stamp& stamp, const events::LogMissing&) { on(stamp, events::StorageRefused{}); }
+    void on(const Stamp& stamp, const events::TransferBegan&) { since_ = stamp.at; }
+    void on(const Stamp&, const Regrouped&);
 
     bool is_server(sim::ProcessId id) { return nodes_[id].place != 0; }
     bool stands() const { return members_ != 0; }
@@ -49,14 +57,16 @@ public:
     /// and the client reaches every server. Then each leader either serves the client or can commit
     /// nothing.
     bool all_or_nothing(sim::ProcessId client);
-    /// True if every server is a member.
-    bool complete() const { return stands() && members_ + 1 == Set{1} << servers_.size(); }
+    /// True if every voter and learner is a member.
+    bool complete() const { return stands() && members_ == group_; }
     /// True if the disk of any server has a fault now.
     bool any_disk_troubled();
     /// True if the server may hear from enough other servers to form a majority with them. Servers
     /// count if they run and are not cut off. Servers behind slow links also count, because their
     /// old answers may still arrive.
     bool in_touch(sim::ProcessId server);
+    /// The same among these voters.
+    bool in_touch(sim::ProcessId server, events::ServerSet voters);
     /// True if the process is fit and connected to each member of the majority. Only for processes
     /// that are not servers.
     bool reaches(sim::ProcessId id);
@@ -69,11 +79,13 @@ public:
     /// Returns the set with this server only. Returns the empty set if the process is not a server.
     Set only(sim::ProcessId server) { return bit(nodes_[server]); }
     bool is_majority(Set set) const {
-        return static_cast<std::size_t>(std::popcount(set)) * 2 > servers_.size();
+        return std::ranges::all_of(voters_, [set](Set voters) {
+            return std::popcount(set & voters) * 2 > std::popcount(voters);
+        });
     }
 
 private:
-    static constexpr std::size_t servers_at_most = 12;
+    static constexpr std::size_t servers_at_most = 12;  ///< in the group at one time
 
     struct Node {
         std::size_t place = 0;  ///< number of the server, from 1; zero for other processes
@@ -100,6 +112,7 @@ private:
     }
     bool cut(sim::ProcessId a, sim::ProcessId b) const;
     void changed(const Stamp&, Node&);
+    Set set_of(events::ServerSet servers) const;
     void choose(const Stamp&);
     Set largest(Set fit) const;
     bool all_cut_off(Set members);
@@ -108,6 +121,8 @@ private:
     std::vector<sim::ProcessId> servers_;  ///< by place - 1
     FlatMap<Link, Trouble> links_;         ///< the disturbed links
     Set members_ = 0;
+    std::vector<Set> voters_;  ///< one set for each of Members::possible()
+    Set group_ = 0;            ///< all their voters and learners
     sim::SimTime since_;
     bool others_cut_off_ = false;
 };

@@ -17,6 +17,9 @@ public:
     void on(const Stamp& stamp, const events::AcquireCalled& e) {
         if (probes(stamp)) asked(stamp, e.lock);
     }
+    void on(const Stamp& stamp, const events::SessionAwaited& e) {
+        if (probes(stamp)) asked(stamp, e.lock);
+    }
     void on(const Stamp& stamp, const events::GrantTold& e) {
         if (probing_) granted(stamp, e.lock, stamp.process);
     }

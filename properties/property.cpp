@@ -44,7 +44,11 @@ constexpr std::array<Description, property_count> descriptions{
          "durable",
          server_disks),
     make(PropertyId::Raft8, "RAFT-8", "ElectedByMajority",
-         "a server becomes leader only after a majority of servers has stored votes for it",
+         "a server becomes leader only after a majority of the voters has stored votes for it",
+         server_disks),
+    make(PropertyId::Raft9, "RAFT-9", "SafeMembership",
+         "a leader changes one member at a time and keeps a majority, and each server counts on "
+         "the members in its own log",
          server_disks),
     make(PropertyId::Lock1, "LOCK-1", "SingleHolder",
          "in the order of the log, a lock is granted only when it is free", server_disks),

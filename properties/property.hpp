@@ -26,6 +26,7 @@ enum class PropertyId : std::uint8_t {
     Raft6,
     Raft7,
     Raft8,
+    Raft9,
     Lock1,
     Lock2,
     Lock3,
@@ -122,6 +123,8 @@ struct Violation {
     /// Tells the violations of one property apart: "lost-update". Users store it as a part of
     /// fingerprints, so it never changes. Empty in results that version 0.1.0 stored.
     std::string kind = {};
+    /// The Raft group, in a run with shards. Results do not store it.
+    std::optional<std::uint32_t> group = {};
 };
 
 /// A property's state at some moment of a run, or at its end.
@@ -135,6 +138,7 @@ struct Report {
     /// An assumption that the property needs was broken during the run. From then on, its checks
     /// prove nothing.
     bool excusable = false;
+    bool forgone = false;  ///< the checker gave up; results do not store this
 };
 
 /// The spelling in scenarios and output: "held", "disk-honest", "server".

@@ -77,12 +77,18 @@ void Quorum::on(const Stamp& stamp, const events::Answered& e) {
     const TermRecord* known = find(server.leads);
     if (!known && terms_.size() == terms_kept) return;  // the term may have been forgotten
     std::size_t backing = 0;
+    events::ServerSet backers;
     for (std::size_t i = 0; i < members_.size(); ++i) {
         const LogIndex durable = known ? known->durable[i] : LogIndex();
-        if (std::max(durable, servers_[members_[i]].covered) >= e.applied) ++backing;
+        if (std::max(durable, servers_[members_[i]].covered) < e.applied) continue;
+        ++backing;
+        backers.value |= events::only(members_[i]).value;
     }
     context_.ledger.checked(PropertyId::Quorum1);
-    if (backing >= members_.size() / 2 + 1) return;
+    if (context_.members.can_change()
+            ? context_.members.could_commit(backers, e.applied, server.leads)
+            : backing >= members_.size() / 2 + 1)
+        return;
     context_.ledger.object(PropertyId::Quorum1, "answer-without-quorum", stamp, [&] {
         return fmt::format(
             "server {}, leader of term {}, answered request {} of {} ({}) after applying index {}; "

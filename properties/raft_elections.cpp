@@ -30,16 +30,21 @@ void RaftElections::on(const Stamp& stamp, const events::BecameLeader& e) {
 void RaftElections::by_majority(const Stamp& stamp, Term term) {
     if (!told_votes_) return;
     context_.ledger.checked(PropertyId::Raft8);
-    const auto votes = std::ranges::count_if(servers_, [&](sim::ProcessId server) {
+    std::vector<sim::ProcessId> voters = servers_;
+    if (const auto members = context_.members.in_log_of(stamp.process))
+        std::erase_if(voters, [&](sim::ProcessId server) {
+            return (members->voters.value & events::only(server).value) == 0;
+        });
+    const auto votes = std::ranges::count_if(voters, [&](sim::ProcessId server) {
         const NodeId* candidate = votes_[server].find(term);
         return candidate != nullptr && *candidate == stamp.process;
     });
-    if (static_cast<std::size_t>(votes) * 2 > servers_.size()) return;
+    if (static_cast<std::size_t>(votes) * 2 > voters.size()) return;
     context_.ledger.object(PropertyId::Raft8, "leader-without-votes", stamp, [&] {
         return fmt::format(
             "server {} became leader of term {} when only {} of {} servers had stored a vote for "
             "it",
-            context_.name(stamp.process), term.value, votes, servers_.size());
+            context_.name(stamp.process), term.value, votes, voters.size());
     });
 }
 

@@ -15,8 +15,20 @@ public:
     explicit Served(Context& context) : context_(context) {}
 
     void on(const Stamp& stamp, const events::AcquireCalled& e) {
-        if (context_.setup.served_within != Duration::max())
-            waits_[{e.session, e.seq}] = {e.lock, stamp.process, stamp.at};
+        if (context_.setup.served_within == Duration::max()) return;
+        const Wait* earlier = waits_.find(without_session(stamp, e.lock));
+        const sim::SimTime called = earlier != nullptr ? earlier->called : stamp.at;
+        waits_.erase(without_session(stamp, e.lock));
+        waits_[{e.session, e.seq}] = {e.lock, stamp.process, called};
+    }
+    void on(const Stamp& stamp, const events::SessionAwaited& e) {
+        if (context_.setup.served_within == Duration::max()) return;
+        const auto key = without_session(stamp, e.lock);
+        const Wait* wait = waits_.find(key);
+        if (wait == nullptr && !e.given_up) waits_[key] = {e.lock, stamp.process, stamp.at};
+        if (wait == nullptr || !e.given_up) return;
+        ended(stamp, *wait);
+        waits_.erase(key);
     }
     void on(const Stamp& stamp, const events::AcquireReturned& e) {
         if (const Wait* wait = waits_.find({e.session, e.seq})) ended(stamp, *wait);
@@ -40,6 +52,10 @@ private:
         sim::SimTime called;
     };
     void ended(const Stamp&, const Wait&);
+    /// The key of a wait that has no request yet.
+    static std::pair<SessionId, RequestSeq> without_session(const Stamp& stamp, LockId lock) {
+        return {SessionId(), RequestSeq(std::uint64_t{stamp.process.value} << 32 | lock.value)};
+    }
 
     Context& context_;
     FlatMap<std::pair<SessionId, RequestSeq>, Wait> waits_;

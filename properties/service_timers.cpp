@@ -136,6 +136,7 @@ void ServiceTimers::on(const Stamp& stamp, const events::LeasesCheckpointed& e) 
     const Duration every = context_.setup.checkpoint_every;
     const sim::SimTime at = context_.leadership.appended_at(e.index);
     if (e.term != context_.leadership.term() || at.ns == 0) return;
+    if (context_.leadership.before_transfer(e.index)) return;
     if (e.term == checkpoint_term_) {
         context_.ledger.checked(PropertyId::Time7);
         const Duration passed = at - checkpoint_at_;

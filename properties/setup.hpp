@@ -2,6 +2,7 @@
 
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
+#include "core/events/member_events.hpp"
 #include "sim/types.hpp"
 
 #include <string>
@@ -85,6 +86,11 @@ struct Setup {
     Duration entry_bytes_time{};
     /// The longest time for a message to another server, its sync, and its reply.
     Duration vote_time{};
+    /// The servers that vote at the start. Zero if all servers vote for the whole run.
+    events::ServerSet first_voters{};
+    std::uint32_t groups = 1;  ///< that share the network; the properties judge one of them
+    std::uint64_t large_table =
+        4'096;  ///< beyond this many sessions and locks, snapshots are rarer
 
     /// How long after healing there must be a leader again.
     Duration live1_bound() const { return election_timeout_max * 10; }

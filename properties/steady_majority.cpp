@@ -53,7 +53,10 @@ void SteadyMajority::before_change(const Stamp& stamp) {
 // AVAIL-2
 
 void SteadyMajority::office_ends(const Stamp& stamp, bool lost) {
-    if (!leader_ || !last_) return;
+    if (!leader_ || !last_ || transferred_in_ == term_) return;
+    // A leader that is no voter must step down.
+    const auto members = context_.members.in_log_of(leader_);
+    if (members && (members->voters.value & events::only(leader_).value) == 0) return;
     Majority& majority = context_.majority;
     const Majority::Set now = majority.in_good_touch(leader_);
     company_ &= now;
@@ -160,7 +163,14 @@ void SteadyMajority::on(const Stamp& stamp, const events::LogDurable& e) {
     }
     durable_[stamp.process] = e.index;
     stored_at_[stamp.process] = stamp.at;
-    if (e.index >= last_) backlog_[stamp.process] = 0;
+    if (e.index < last_) return;
+    backlog_[stamp.process] = 0;
+    pieces_[stamp.process] = 0;
+}
+
+void SteadyMajority::on(const Stamp& stamp, const events::SnapshotPieceTaken&) {
+    stored_at_[stamp.process] = stamp.at;
+    ++pieces_[stamp.process];
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::Truncated& e) {
@@ -196,7 +206,8 @@ void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
     const sim::SimTime next_step =
         std::max(begun, later(stored_at_[server], timeout * timeouts_to_catch_up)) +
         setup.vote_time * 4 + setup.entry_bytes_time * entries;
-    const sim::SimTime due = std::min(begun + setup.entry_time * entries, next_step);
+    const sim::SimTime due =
+        std::min(begun + setup.entry_time * entries + setup.vote_time * pieces_[server], next_step);
     if (stamp.at <= due) return;
     context_.ledger.checked(PropertyId::Avail4);
     const auto evidence = [&] {

@@ -24,11 +24,18 @@ public:
     void on(const Stamp&, const events::Truncated&);
     void on(const Stamp&, const events::SnapshotInstalled&);
     void on(const Stamp&, const events::Recovered&);
+    void on(const Stamp& stamp, const events::SnapshotPieceTaken&);
 
     // These events may change the majority.
     void on(const Stamp&, const sim::ProcessStopped&);
     void on(const Stamp& stamp, const sim::ProcessStarted&) { changes(stamp, true); }
     void on(const Stamp& stamp, const events::StorageRefused&) { changes(stamp, false); }
+    void on(const Stamp& stamp, const events::LogMissing&) { changes(stamp, false); }
+    void on(const Stamp& stamp, const Regrouped&) { changes(stamp, true); }
+    void on(const Stamp& stamp, const events::TransferBegan& e) {
+        changes(stamp, false);
+        transferred_in_ = std::max(transferred_in_, e.term);
+    }
     void on(const Stamp& stamp, const sim::Paused&) { changes(stamp, false); }
     void on(const Stamp& stamp, const sim::Resumed&) { changes(stamp, true); }
     void on(const Stamp& stamp, const sim::DiskTroubled& e) { changes(stamp, !e.on); }
@@ -86,6 +93,9 @@ private:
     NodeMap<sim::ProcessId, std::uint64_t> backlog_;
     NodeMap<sim::ProcessId, sim::SimTime> stored_at_;  ///< when each server last stored entries
     int elections_ = 0;
+    Term transferred_in_;  ///< its leader has asked another server to take over, perhaps much later
+    /// The pieces of snapshots that each server has taken since it last had all entries.
+    NodeMap<sim::ProcessId, std::int64_t> pieces_;
     Duration spent_;  ///< by all elections together
 };
 

@@ -12,6 +12,7 @@
 #include "properties/liveness.hpp"
 #include "properties/lock_table.hpp"
 #include "properties/lone_leaders.hpp"
+#include "properties/member_changes.hpp"
 #include "properties/orphans.hpp"
 #include "properties/probe.hpp"
 #include "properties/promptness.hpp"
@@ -43,7 +44,7 @@ struct Suite::Checkers {
           all(context, context, context, context, context, context, context, context, context,
               context, context, context, context, context, context, context, context, context,
               context, context, context, context, context, context, context, context, context,
-              context) {}
+              context, context) {}
 
     template <class E>
     void feed(const Stamp& stamp, const E& event) {
@@ -53,9 +54,17 @@ struct Suite::Checkers {
             context.stalls.on(stamp, event);
         if constexpr (requires { context.leadership.on(stamp, event); })
             context.leadership.on(stamp, event);
+        if constexpr (requires { context.members.on(stamp, event); })
+            if (context.members.can_change()) [[unlikely]]
+                follow_members(stamp, event);
         if constexpr (requires { context.sessions.begin(event); }) context.sessions.begin(event);
         std::apply([&](auto&... checker) { (feed_one(checker, stamp, event), ...); }, all);
         if constexpr (requires { context.sessions.end(event); }) context.sessions.end(event);
+    }
+    template <class E>
+    [[gnu::noinline]] void follow_members(const Stamp& stamp, const E& event) {
+        context.members.on(stamp, event);
+        if (context.members.take_news()) feed(stamp, Regrouped{&context.members.possible()});
     }
     template <class Checker, class E>
     static void feed_one(Checker& checker, const Stamp& stamp, const E& event) {
@@ -67,8 +76,8 @@ struct Suite::Checkers {
     }
 
     Context context;
-    std::tuple<RaftLog, RaftElections, Storage, StateMachine, LockTable, Retries, Wakes, Expiry,
-               Orphans, Grants, Refusals, Endings, Fencing, Updates, Beliefs, Quorum,
+    std::tuple<RaftLog, RaftElections, MemberChanges, Storage, StateMachine, LockTable, Retries,
+               Wakes, Expiry, Orphans, Grants, Refusals, Endings, Fencing, Updates, Beliefs, Quorum,
                SteadyMajority, Availability, LeaderReturns, WaitersServed, Probe, Served,
                ServiceTimers, LoneLeaders, Effort, Promptness, SnapshotCosts, Linearizable>
         all;

@@ -22,7 +22,7 @@ public:
 
     void hear(const LoggedEvent& logged);
     void on_event(const world::Stamp& stamp, const events::Event& event) override {
-        hear({stamp.at, stamp.process, event});
+        hear({stamp.at, stamp.process, event, stamp.group});
     }
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override {
         hear({stamp.at, stamp.process, event});

@@ -2,6 +2,7 @@
 
 #include "core/base/joined.hpp"
 
+#include "repro/member_words.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -20,6 +21,7 @@ constexpr Duration late_notice = seconds(1);
 void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
     at_ = logged.at;
     process_ = logged.process;
+    group_ = logged.group;
     std::visit(
         [&](const auto& what) {
             using What = std::decay_t<decltype(what)>;
@@ -31,8 +33,8 @@ void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
             } else if constexpr (!std::is_same_v<What, MessageTaken>) {
                 std::visit([&](const auto& e) { tell(e); }, what);
                 if (raw_too)
-                    say(names_.process(process_), describe(names_, what), Tone::Faint, Weight::Raw,
-                        "");
+                    say(names_.process(process_), in_group(describe(names_, what)), Tone::Faint,
+                        Weight::Raw, "");
             }
         },
         logged.what);
@@ -87,21 +89,30 @@ std::string Storyteller::holder_of(FencingToken token) const {
     return it != grants_.end() ? names_.process(it->second.client) : "an unknown client";
 }
 
+std::string Storyteller::in_group(std::string text) const {
+    return group_ == world::no_group ? text : fmt::format("{} (group {})", text, group_);
+}
+
 // Servers
 
 void Storyteller::tell(const events::BecameLeader& e) {
-    important(fmt::format("is elected leader, term {}", e.term.value));
+    leaders_[group_] = process_;
+    important(in_group(fmt::format("is elected leader, term {}", e.term.value)));
 }
 void Storyteller::tell(const events::SteppedDown& e) {
+    if (leaders_[group_] == process_) leaders_.erase(group_);
     const char* why = "it learned of a higher term";
     if (e.reason == events::StepDownReason::QuorumLost) why = "no majority answers it";
     if (e.reason == events::StepDownReason::DiskHangs) why = "its disk does not answer";
     if (e.reason == events::StepDownReason::CannotCommit) why = "no majority stores its entries";
-    important(fmt::format("steps down as leader of term {}: {}", e.term.value, why));
+    if (e.reason == events::StepDownReason::Removed) why = "it is no voter";
+    important(in_group(fmt::format("steps down as leader of term {}: {}", e.term.value, why)));
 }
 void Storyteller::tell(const events::Recovered& e) {
+    if (leaders_[group_] == process_) leaders_.erase(group_);
     if (e.last_index)
-        ordinary("recoveries", fmt::format("recovers its log up to index {}", e.last_index.value));
+        ordinary("recoveries",
+                 in_group(fmt::format("recovers its log up to index {}", e.last_index.value)));
 }
 void Storyteller::tell(const events::StorageRefused& e) {
     important(
@@ -109,11 +120,36 @@ void Storyteller::tell(const events::StorageRefused& e) {
         Tone::Bad);
 }
 void Storyteller::tell(const events::Truncated& e) {
-    ordinary("truncations", fmt::format("removes its log entries from index {} on", e.from.value));
+    ordinary("truncations",
+             in_group(fmt::format("removes its log entries from index {} on", e.from.value)));
 }
 void Storyteller::tell(const events::SnapshotInstalled& e) {
     ordinary("snapshots",
-             fmt::format("installs a snapshot from the leader, up to index {}", e.index.value));
+             in_group(fmt::format("installs a snapshot from the leader, up to index {}",
+                                  e.index.value)));
+}
+void Storyteller::tell(const events::MembersChanged& e) {
+    if (e.index && leaders_[group_] == process_) important(in_group(sentence(names_, e)));
+}
+void Storyteller::tell(const events::TransferBegan& e) {
+    important(in_group(sentence(names_, e)));
+}
+void Storyteller::tell(const events::TransferAborted& e) {
+    important(in_group(sentence(names_, e)), Tone::Warn);
+}
+void Storyteller::tell(const events::ChangeTold& e) {
+    if (e.status == events::ChangeStatus::Done)
+        important(in_group(sentence(names_, e)));
+    else if (e.status >= events::ChangeStatus::NoMajority)
+        important(in_group(sentence(names_, e)), Tone::Warn);
+    else
+        ordinary("answers to the operator", in_group(sentence(names_, e)));
+}
+void Storyteller::tell(const events::LogMissing& e) {
+    if (!finishing_) important(in_group(sentence(names_, e)), Tone::Warn);
+}
+void Storyteller::tell(const events::ServersLearned& e) {
+    ordinary("server lists learned", in_group(sentence(names_, e)));
 }
 
 // Sessions and locks

@@ -2,6 +2,7 @@
 
 #include "harness/describe.hpp"
 #include "harness/run.hpp"
+#include "scenarios/world/recorder.hpp"
 
 #include "text/text.hpp"
 
@@ -64,6 +65,12 @@ private:
     void tell(const events::StorageRefused& e);
     void tell(const events::Truncated& e);
     void tell(const events::SnapshotInstalled& e);
+    void tell(const events::MembersChanged& e);
+    void tell(const events::TransferBegan& e);
+    void tell(const events::TransferAborted& e);
+    void tell(const events::ChangeTold& e);
+    void tell(const events::LogMissing& e);
+    void tell(const events::ServersLearned& e);
     void tell(const events::SessionOpened& e);
     void tell(const events::Granted& e);
     void tell(const events::Queued& e);
@@ -104,6 +111,8 @@ private:
     void say(std::string who, std::string text, Tone tone, Weight weight, const char* counted_as);
     /// Makes the line of a grant important, because the story needs it.
     void promote(FencingToken token);
+    /// Adds the Raft group of the current event, if the run has several.
+    std::string in_group(std::string text) const;
     std::string client_of(SessionId session) const;
     std::string holder_of(FencingToken token) const;
 
@@ -113,6 +122,8 @@ private:
     std::size_t taken_ = 0;  ///< lines before the first of `lines_`
     sim::SimTime at_{};
     sim::ProcessId process_;
+    std::uint32_t group_ = world::no_group;
+    std::map<std::uint32_t, sim::ProcessId> leaders_;  ///< the latest of each group
     std::map<SessionId, sim::ProcessId> sessions_;
     std::map<FencingToken, Grant> grants_;
     std::map<std::pair<sim::ProcessId, FencingToken>, Belief> beliefs_;

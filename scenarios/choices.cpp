@@ -20,7 +20,7 @@ constexpr int attempts = 1'000;
 std::optional<std::string> set_choice(Scenario& scenario, const std::string& key,
                                       const std::string& value, Drawer& draw) {
     const bool range = value.find("..") != std::string::npos;
-    const bool one_value = range && key.starts_with("fault[");
+    const bool one_value = range && (key.starts_with("fault[") || key.starts_with("operation["));
     auto error =
         one_value ? std::optional(fmt::format("found {}; expected the smaller value first", value))
                   : set_value(scenario, key, value);

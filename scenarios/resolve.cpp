@@ -3,6 +3,7 @@
 #include "core/base/assert.hpp"
 #include "scenarios/choices.hpp"
 #include "scenarios/drawer.hpp"
+#include "scenarios/operations.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "sim/swarm.hpp"
@@ -48,6 +49,8 @@ void draw_numbers(const Scenario& s, Drawer& draw, Resolved& r) {
     r.append_entries = s.raft.append_entries;
     r.inflight_appends = s.raft.inflight_appends;
     r.tail_entries = s.raft.tail_entries;
+    r.snapshot_piece = s.raft.snapshot_piece;
+    r.large_table = s.raft.large_table;
     r.mixed_settings = s.cluster.mixed_settings;
     r.audits = s.run.audits;
     r.resource = s.resource.kind;
@@ -151,13 +154,23 @@ sim::SwarmInput swarm_input(const Scenario& s, const Resolved& r, const Vocabula
 }
 
 sim::Rhythm rhythm_of(const Resolved& r) {
-    return {r.election_max,
-            {"became-leader", "became-leader", "became-leader", "stepped-down", "vote-cast",
-             "truncated", "recovered", "commit-advanced", "log-durable"},
-            {"compacted", "snapshot-installed", "snapshot-sent", "torn-tail-cut", "expiry-proposed",
-             "session-opened", "session-ended", "granted", "queued", "cancel-sent", "hold-ended",
-             "delay-started", "leases-checkpointed", "checkpoint-cleared", "lease-inherited",
-             "renewal-answered", "limit-met", "write-accepted"}};
+    sim::Rhythm rhythm{
+        r.election_max,
+        {"became-leader", "became-leader", "became-leader", "stepped-down", "vote-cast",
+         "truncated", "recovered", "commit-advanced", "log-durable"},
+        {"compacted", "snapshot-installed", "snapshot-sent", "torn-tail-cut", "expiry-proposed",
+         "session-opened", "session-ended", "granted", "queued", "cancel-sent", "hold-ended",
+         "delay-started", "leases-checkpointed", "checkpoint-cleared", "lease-inherited",
+         "renewal-answered", "limit-met", "write-accepted"}};
+    if (!r.has_groups()) return rhythm;
+    for (int i = 0; i < 4; ++i) {
+        rhythm.election_steps.insert(rhythm.election_steps.end(),
+                                     {"members-changed", "transfer-began"});
+        rhythm.rare_steps.insert(
+            rhythm.rare_steps.end(),
+            {"members-changed", "members-changed", "transfer-began", "snapshot-piece-taken"});
+    }
+    return rhythm;
 }
 
 }  // namespace
@@ -194,6 +207,15 @@ Resolved resolve(const Scenario& scenario, std::uint64_t seed, const Vocabulary&
     }
     const auto objection = check(scenario);
     LOCKSTEP_ASSERT(!objection, "{}: {}", objection->key, objection->message);
+    if (scenario.swarm && scenario.swarm->operations > 0) {
+        Scenario listed = scenario;
+        const std::vector<Operation> drawn = draw_operations(scenario, seed);
+        listed.operations.insert(listed.operations.end(), drawn.begin(), drawn.end());
+        listed.swarm->operations = 0;
+        Resolved r = resolve(listed, seed, words);
+        r.drawn.push_back(fmt::format("swarm operations: {} planned", drawn.size()));
+        return r;
+    }
     Resolved r;
     r.seed = seed;
     r.service = scenario.service;
@@ -203,6 +225,10 @@ Resolved resolve(const Scenario& scenario, std::uint64_t seed, const Vocabulary&
     r.rude_clients = rude_names(scenario);
     r.locks = lock_names(scenario);
     r.zones = zone_members(scenario);
+    r.shards = scenario.cluster.shards;
+    r.group_size = group_size_of(scenario);
+    r.spares = spares_of(scenario);
+    r.operations = single_operations(scenario);
     r.service_settings = scenario.service_settings;
     Drawer draw(seed, r.drawn);
     draw_numbers(scenario, draw, r);
@@ -237,6 +263,8 @@ Scenario pinned(const Scenario& scenario, const Resolved& resolved) {
     s.network.client_links = links(resolved.client_link);
     s.run.wire_codec = resolved.wire_codec ? Switch::On : Switch::Off;
     s.faults = resolved.plan;
+    s.operations = resolved.operations;
+    s.cluster.spares = resolved.spares;
     s.swarm.reset();
     return s;
 }

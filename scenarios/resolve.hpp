@@ -80,6 +80,19 @@ struct Resolved {
     std::uint64_t inflight_appends = RaftSettings().inflight_appends;
     std::uint64_t tail_entries = RaftSettings().tail_entries;
     bool audits = false;
+    std::uint64_t snapshot_piece = RaftSettings().snapshot_piece;
+    std::uint64_t large_table = RaftSettings().large_table;
+    std::uint32_t shards = 1;
+    std::uint32_t group_size = 0;
+    std::uint32_t spares = 0;  ///< the last of `servers`
+    /// Listed ones first. If there are any, the process `operator` follows the rude clients.
+    std::vector<Operation> operations{};
+
+    std::uint32_t first_servers() const {
+        return static_cast<std::uint32_t>(servers.size()) - spares;
+    }
+    /// False if all servers are the voters of one group for the whole run.
+    bool has_groups() const { return shards > 1 || spares > 0 || !operations.empty(); }
 };
 
 /// The message kinds and roles of a service at which drawn faults can be aimed. Message kinds are

@@ -1,5 +1,7 @@
 #include "scenarios/scenario.hpp"
 
+#include "scenarios/operations.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -38,8 +40,8 @@ std::vector<std::string> message_names() {
 
 std::vector<std::string> server_names(const Scenario& scenario) {
     std::vector<std::string> names;
-    for (std::uint32_t i = 1; i <= scenario.cluster.servers; ++i)
-        names.push_back(fmt::format("n{}", i));
+    const std::uint32_t count = scenario.cluster.servers + spares_of(scenario);
+    for (std::uint32_t i = 1; i <= count; ++i) names.push_back(fmt::format("n{}", i));
     return names;
 }
 

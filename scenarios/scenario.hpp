@@ -85,6 +85,9 @@ struct Cluster {
     Duration timer_resolution{};
     /// Each process of the service `raft` draws its own limits and thresholds at each start.
     bool mixed_settings = false;
+    std::uint32_t shards = 1;      ///< independent Raft groups
+    std::uint32_t group_size = 0;  ///< the first voters of each group; 0: all servers
+    std::uint32_t spares = 0;  ///< further servers; there is one for each add and replace anyway
     bool operator==(const Cluster&) const = default;
 };
 
@@ -110,6 +113,9 @@ struct RaftSettings {
     std::uint64_t append_entries = 64;        ///< maximum in one append message
     std::uint64_t inflight_appends = 16;      ///< unanswered append messages to one server
     std::uint64_t tail_entries = 10'000;  ///< kept after a snapshot, for servers that are behind
+    std::uint64_t snapshot_piece = 1'048'576;  ///< most bytes of a snapshot in one message
+    std::uint64_t large_table =
+        4'096;  ///< beyond this many sessions and locks, snapshots are rarer
     bool operator==(const RaftSettings&) const = default;
 };
 
@@ -204,7 +210,26 @@ struct Swarm {
     /// Also draws faults that belong together (sim/swarm_patterns.hpp). [draw] then leaves out
     /// combinations of times in which no service could work.
     bool patterns = false;
+    std::uint32_t operations = 0;  ///< each seed draws from one to this many
     bool operator==(const Swarm&) const = default;
+};
+
+enum class OperationKind : std::uint8_t { Add, Remove, Replace, Transfer };
+
+/// Something that an operator does to the service `raft`. It begins when its time has come and all
+/// earlier operations are over.
+struct Operation {
+    OperationKind kind = OperationKind::Add;
+    /// The server to remove or replace, or the next leader: its name, `leader` or `follower`.
+    /// Replace also takes `servers`, for each in turn.
+    std::string aim{};
+    Duration at{};
+    std::uint32_t group = 0;     ///< whose leader is meant, or is to change
+    bool learner = false;        ///< add: the new server is not promoted
+    bool disk_lost = false;      ///< replace: first the server loses all its files
+    bool keeps_running = false;  ///< remove, replace: nobody stops the removed server
+    bool overlaps = false;       ///< it does not wait for the end of earlier operations
+    bool operator==(const Operation&) const = default;
 };
 
 /// A property that this scenario is meant to violate.
@@ -265,13 +290,18 @@ struct Scenario {
     /// marks and shares are not required any more. Not stored in files.
     std::vector<std::string> not_required;
     std::optional<ReproNote> repro;
+    std::vector<Operation> operations{};
 
     bool operator==(const Scenario&) const = default;
 };
 
 /// Upper limits for the sizes in a scenario. Larger runs would take too long.
 namespace limits {
-inline constexpr std::uint32_t servers = 9;
+inline constexpr std::uint32_t servers = 9;       ///< in one group, at first
+inline constexpr std::uint32_t all_servers = 63;  ///< of all groups, with spares
+inline constexpr std::uint32_t spares = 20;
+inline constexpr std::uint32_t shards = 16;
+inline constexpr std::size_t operations = 200;
 inline constexpr std::uint32_t clients = 26;
 inline constexpr std::uint32_t locks = 100'000;
 inline constexpr std::uint32_t resources = 256;  ///< further locks guard nothing
@@ -291,9 +321,9 @@ inline constexpr std::array<const char*, 6> point_names{"before-acquire", "after
 std::optional<std::uint32_t> point_number(std::string_view name);
 
 /// Names of processes and locks, in the order in which the processes are added to the world.
-/// Servers: n1, n2, ... Clients: worker-a, worker-b, ... Resources: `store`, `endpoint` or `row`,
-/// depending on their kind. Locks: `job`. With several locks, resources and locks are numbered:
-/// store-1, store-2, ... and job-1, job-2, ...
+/// Servers, with the spares last: n1, n2, ... Clients: worker-a, worker-b, ... Resources: `store`,
+/// `endpoint` or `row`, depending on their kind. Locks: `job`. With several locks, resources and
+/// locks are numbered: store-1, store-2, ... and job-1, job-2, ...
 std::vector<std::string> server_names(const Scenario& scenario);
 std::vector<std::string> client_names(const Scenario& scenario);
 std::vector<std::string> rude_names(const Scenario& scenario);  ///< rude-a, rude-b, ...

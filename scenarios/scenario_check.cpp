@@ -37,7 +37,8 @@ void Checker::cluster() {
     // Only the program knows which services were built into it, so this checks only the spelling.
     if (s_.service.empty() || !std::all_of(s_.service.begin(), s_.service.end(), plain))
         object("service", fmt::format("found \"{}\"; expected a to z, 0 to 9 and -", s_.service));
-    number("cluster.servers", s_.cluster.servers, 1, limits::servers,
+    number("cluster.servers", s_.cluster.servers, 1,
+           s_.cluster.group_size > 0 ? limits::all_servers : limits::servers,
            s_.cluster.servers == 0 ? ", which cannot form a quorum" : "");
     number("cluster.clients", s_.cluster.clients, 0, limits::clients);
     number("cluster.rude_clients", s_.cluster.rude_clients, 0, limits::clients);
@@ -134,6 +135,8 @@ void Checker::raft() {
     number("raft.append_entries", raft.append_entries, 1, 10'000);
     number("raft.inflight_appends", raft.inflight_appends, 1, 10'000);
     number("raft.tail_entries", raft.tail_entries, 0, 1'000'000);
+    number("raft.snapshot_piece", raft.snapshot_piece, 16, 1'000'000'000);
+    number("raft.large_table", raft.large_table, 0, 1'000'000'000);
 }
 
 void Checker::surroundings() {

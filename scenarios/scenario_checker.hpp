@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/joined.hpp"
+#include "scenarios/operations.hpp"
 #include "scenarios/scenario.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
@@ -33,6 +34,7 @@ public:
 
     std::optional<Objection> run() {
         cluster();
+        if (!first_) first_ = check_groups(s_);
         lease();
         lease_options();
         raft();
@@ -41,6 +43,7 @@ public:
         expectations();
         for (std::size_t i = 0; i < s_.faults.size(); ++i) fault(s_.faults[i], i);
         phases();
+        if (!first_) first_ = check_operations(s_);
         if (s_.repro) repro(*s_.repro);
         return first_;
     }
@@ -104,13 +107,17 @@ private:
     bool is_process(std::string_view name) const {
         if (s_.service != "raft") return aim_of(name).by == sim::Aim::By::Process;
         return one_of(server_names(s_), name) || one_of(client_names(s_), name) ||
-               one_of(rude_names(s_), name) || one_of(resource_names(s_), name);
+               one_of(rude_names(s_), name) || one_of(resource_names(s_), name) ||
+               (name == "operator" && has_operator());
+    }
+    bool has_operator() const {
+        return !s_.operations.empty() || (s_.swarm && s_.swarm->operations > 0);
     }
     std::string processes() const {
         const auto clients = client_names(s_);
-        return fmt::format("n1 to n{}, {}{}", s_.cluster.servers,
+        return fmt::format("n1 to n{}, {}{}{}", s_.cluster.servers + spares_of(s_),
                            clients.empty() ? "" : "worker-a to " + clients.back() + ", ",
-                           joined(resource_names(s_)));
+                           has_operator() ? "operator, " : "", joined(resource_names(s_)));
     }
 
     const Scenario& s_;

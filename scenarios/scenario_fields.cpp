@@ -33,6 +33,9 @@ void visit_scenario(S& s, F&& f) {
     f("cluster.zones", s.cluster.zones);
     f("cluster.timer_resolution", s.cluster.timer_resolution);
     f("cluster.mixed_settings", s.cluster.mixed_settings);
+    f("cluster.shards", s.cluster.shards);
+    f("cluster.group_size", s.cluster.group_size);
+    f("cluster.spares", s.cluster.spares);
     f("lease.ttl", s.lease.ttl);
     f("lease.renew_every", OrAuto{s.lease.renew_every});
     f("lease.drift_bound", s.lease.drift_bound);
@@ -47,6 +50,8 @@ void visit_scenario(S& s, F&& f) {
     f("raft.append_entries", s.raft.append_entries);
     f("raft.inflight_appends", s.raft.inflight_appends);
     f("raft.tail_entries", s.raft.tail_entries);
+    f("raft.snapshot_piece", s.raft.snapshot_piece);
+    f("raft.large_table", s.raft.large_table);
     f("limits.sessions", s.limits.sessions);
     f("limits.locks_per_session", s.limits.locks_per_session);
     f("limits.requests_per_session", s.limits.requests_per_session);
@@ -94,6 +99,19 @@ void visit_swarm(S& s, F&& f) {
     f("swarm.break_clocks", s.break_clocks);
     f("swarm.break_disks", s.break_disks);
     f("swarm.patterns", s.patterns);
+    f("swarm.operations", s.operations);
+}
+
+template <class S, class F>
+void visit_operation(S& s, F&& f) {
+    f("kind", s.kind);
+    f("aim", s.aim);
+    f("at", s.at);
+    f("group", s.group);
+    f("learner", s.learner);
+    f("disk_lost", s.disk_lost);
+    f("keeps_running", s.keeps_running);
+    f("overlaps", s.overlaps);
 }
 
 template <class S, class F>
@@ -188,6 +206,16 @@ std::vector<Field> fields(const Scenario& scenario) {
     return all;
 }
 
+std::vector<Field> operation_fields(const Operation& operation) {
+    std::vector<Field> all;
+    visit_operation(operation, [&all](const char* key, const auto& v) {
+        const std::string text = spelling::text_of(v);
+        if (!text.empty() && text != "false" && text != "0")
+            all.push_back({key, spelling::shape_of(v), text});
+    });
+    return all;
+}
+
 std::optional<std::string> value_of(const Scenario& scenario, std::string_view key) {
     for (Field& field : fields(scenario))
         if (field.key == key) return std::move(field.value);
@@ -202,7 +230,7 @@ std::optional<std::string> value_of(const Scenario& scenario, std::string_view k
 std::optional<std::string> set_value(Scenario& scenario, std::string_view key,
                                      std::string_view text, std::optional<Shape> shape) {
     Setter set{key, text, shape, false, {}, {}};
-    if (key.starts_with("fault.") || key.starts_with("expect."))
+    if (key.starts_with("fault.") || key.starts_with("expect.") || key.starts_with("operation."))
         return fmt::format("the number of the table is missing; write {}[1]{}, for example",
                            key.substr(0, key.find('.')), key.substr(key.find('.')));
     if (const auto place = in_list("fault", key)) {
@@ -213,6 +241,17 @@ std::optional<std::string> set_value(Scenario& scenario, std::string_view key,
         auto error = set_in_fault(scenario.faults[place->first - 1], set);
         if (!set.found) return unknown_key(set.key, set.keys);
         return error && draw_in_fault(scenario, key, text) ? std::nullopt : error;
+    }
+    if (const auto place = in_list("operation", key)) {
+        if (place->first == 0 || place->first > scenario.operations.size())
+            return fmt::format("there is no operation {}; the scenario has {}", place->first,
+                               scenario.operations.size());
+        set.key = place->second;
+        visit_operation(scenario.operations[place->first - 1], set);
+        if (!set.found)
+            return fmt::format("unknown key{} Expected one of {}", did_you_mean(set.key, set.keys),
+                               joined(set.keys));
+        return set.error && draw_in_fault(scenario, key, text) ? std::nullopt : set.error;
     }
     if (const auto place = in_list("expect", key)) {
         if (place->first == 0 || place->first > scenario.expect.size())
@@ -261,7 +300,8 @@ std::optional<std::string> set_value(Scenario& scenario, std::string_view key,
     visit_repro(repro, set);
     if (key.starts_with("repro.") && set.found && !set.error) scenario.repro = repro;
     if (set.found) return set.error;
-    for (const char* list : {"fault", "expect", "properties", "service_settings", "draw"})
+    for (const char* list :
+         {"fault", "operation", "expect", "properties", "service_settings", "draw"})
         set.keys.emplace_back(list);
     return unknown_key(key, set.keys);
 }

@@ -29,7 +29,8 @@ struct Field {
 
 /// Returns all values of the scenario, including defaults, in the order in which they are written.
 std::vector<Field> fields(const Scenario& scenario);
-std::vector<Field> fault_fields(const sim::Fault& fault);  ///< keys without `fault[1].`
+std::vector<Field> fault_fields(const sim::Fault& fault);         ///< keys without `fault[1].`
+std::vector<Field> operation_fields(const Operation& operation);  ///< likewise; no defaults
 
 /// A key that a fault of this kind must have, in addition to `kind` and `aim`.
 struct NeededKey {

@@ -1,6 +1,7 @@
 #include "scenarios/scenario_toml.hpp"
 
 #include "core/base/joined.hpp"
+#include "scenarios/operations.hpp"
 #include "scenarios/scenario_text.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "scenarios/toml_hints.hpp"
@@ -88,6 +89,10 @@ std::string number_text(const Value& value) {
     return plain ? text : fmt::format("{}", value.as_integer());
 }
 
+bool is_list_of_tables(std::string_view key) {
+    return key == "fault" || key == "operation" || key == "expect";
+}
+
 /// Turns a document into a flat list of keys with their values and lines.
 class Flattener {
 public:
@@ -103,13 +108,12 @@ public:
 private:
     void item(const Value& value, const std::string& key) {
         lines[key] = line_of(value);
-        if (value.is_table() && key != "fault" && key != "expect")
-            return table(value.as_table(), key);
+        if (value.is_table() && !is_list_of_tables(key)) return table(value.as_table(), key);
         if (!value.is_array()) return leaf(value, key);
         const auto& array = value.as_array();
         const auto is_text = [](const Value& v) { return v.is_string(); };
         const auto is_table = [](const Value& v) { return v.is_table(); };
-        if (key == "fault" || key == "expect") {
+        if (is_list_of_tables(key)) {
             if (!std::all_of(array.begin(), array.end(), is_table))
                 return refuse(key, "an array of tables");
             lists[key] = array.size();
@@ -120,8 +124,8 @@ private:
         if (!array.empty() && std::all_of(array.begin(), array.end(), is_table)) {
             if (!error)
                 error = Error{
-                    fmt::format("[[{}]]: unknown name for a list of tables; expected [[fault]] "
-                                "or [[expect]]",
+                    fmt::format("[[{}]]: unknown name for a list of tables; expected [[fault]], "
+                                "[[operation]] or [[expect]]",
                                 key),
                     {},
                     lines[key]};
@@ -143,8 +147,7 @@ private:
         entries.back().words = std::move(words);
     }
     void leaf(const Value& value, const std::string& key) {
-        if (key == "fault" || key == "expect")
-            return refuse(key, fmt::format("[[{}]] tables", key));
+        if (is_list_of_tables(key)) return refuse(key, fmt::format("[[{}]] tables", key));
         if (value.is_string()) return add(key, Shape::Text, toml::get<std::string>(value));
         if (value.is_boolean())
             return add(key, Shape::Boolean, value.as_boolean() ? "true" : "false");
@@ -259,6 +262,12 @@ std::optional<Error> refuse_incomplete(const Scenario& scenario, const Flattener
                          {},
                          line_for(file.lines, table + ".when")};
     }
+    for (std::size_t i = 1; i <= scenario.operations.size(); ++i) {
+        const std::string table = fmt::format("operation[{}]", i);
+        if (auto error = lacks(table, "kind", "add, remove, replace or transfer")) return error;
+        if (scenario.operations[i - 1].kind == OperationKind::Add) continue;
+        if (auto error = lacks(table, "aim", "a server, leader or follower")) return error;
+    }
     for (std::size_t i = 1; i <= scenario.expect.size(); ++i)
         if (auto error = lacks(fmt::format("expect[{}]", i), "violated", "a property's id"))
             return error;
@@ -294,6 +303,7 @@ std::optional<Error> fill(Scenario& scenario, Flattener& file) {
                      line_for(file.lines, "fault")};
     scenario.faults.resize(file.lists["fault"]);
     scenario.expect.resize(file.lists["expect"]);
+    scenario.operations.resize(file.lists["operation"]);
     if (file.lines.contains("swarm")) scenario.swarm.emplace();
     for (const Entry& entry : file.entries) {
         const auto& [key, shape, value] = entry.field;
@@ -445,6 +455,11 @@ std::string to_toml(const Scenario& scenario) {
     for (const sim::Fault& fault : scenario.faults) {
         out += fmt::format("\n# {}\n[[fault]]\n", fault.label());
         for (const Field& field : fault_fields(fault))
+            out += fmt::format("{} = {}\n", field.key, written(field));
+    }
+    for (const Operation& operation : scenario.operations) {
+        out += fmt::format("\n# {}\n[[operation]]\n", label(operation));
+        for (const Field& field : operation_fields(operation))
             out += fmt::format("{} = {}\n", field.key, written(field));
     }
     for (const Expectation& expected : scenario.expect) {

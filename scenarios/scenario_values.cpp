@@ -77,6 +77,7 @@ constexpr std::array<std::string_view, 5> mistakes{
     "none", "never-checks", "stops-when-disconnected", "reuses-state", "releases-early"};
 constexpr std::array<std::string_view, 4> resources{"store", "endpoint", "row", "mailer"};
 constexpr std::array<std::string_view, 2> budgets{"recoverable", "unlimited"};
+constexpr std::array<std::string_view, 4> operation_kinds{"add", "remove", "replace", "transfer"};
 constexpr std::array<std::string_view, 3> directions{"both", "out", "in"};
 constexpr std::array<std::string_view, 2> clock_modes{"runs", "frozen"};
 
@@ -186,6 +187,9 @@ Wrong parse(std::string_view text, ResourceKind& to) {
 Wrong parse(std::string_view text, Budget& to) {
     return parse_name(text, budgets, to);
 }
+Wrong parse(std::string_view text, OperationKind& to) {
+    return parse_name(text, operation_kinds, to);
+}
 Wrong parse(std::string_view text, sim::Direction& to) {
     return parse_name(text, directions, to);
 }
@@ -241,6 +245,9 @@ std::string text_of(ResourceKind v) {
 }
 std::string text_of(Budget v) {
     return name_in(budgets, v);
+}
+std::string text_of(OperationKind v) {
+    return name_in(operation_kinds, v);
 }
 std::string text_of(sim::Direction v) {
     return name_in(directions, v);

@@ -34,6 +34,7 @@ Wrong parse(std::string_view text, WorkloadKind& to);
 Wrong parse(std::string_view text, Mistake& to);
 Wrong parse(std::string_view text, ResourceKind& to);
 Wrong parse(std::string_view text, Budget& to);
+Wrong parse(std::string_view text, OperationKind& to);
 Wrong parse(std::string_view text, sim::FaultKind& to);
 Wrong parse(std::string_view text, sim::Direction& to);
 Wrong parse(std::string_view text, sim::ClockMode& to);
@@ -44,6 +45,7 @@ std::string text_of(WorkloadKind v);
 std::string text_of(Mistake v);
 std::string text_of(ResourceKind v);
 std::string text_of(Budget v);
+std::string text_of(OperationKind v);
 std::string text_of(sim::Direction v);
 std::string text_of(sim::ClockMode v);
 

@@ -213,12 +213,16 @@ private:
     /// The payload of the next message. Fill it, and call send_draft at once.
     Payload& draft() { return messages_[messages_.next()].envelope.payload; }
     void send_draft(ProcessId from, ProcessId to);
+    void send(ProcessId from, ProcessId to, Payload&& payload) {
+        draft() = std::move(payload);
+        send_draft(from, to);
+    }
     void arrive(const QueueEntry& entry);
     void meet_cut(QueueEntry entry, std::uint32_t detail);
     void timeout(const QueueEntry& entry);
     void notice(const QueueEntry& entry);
     void on_start(ProcessId p);
-    void on_crash(ProcessId p, CrashKind how);
+    void on_crash(ProcessId p, CrashKind how = CrashKind::Kill);
     void on_freeze(ProcessId p);
     void on_thaw(ProcessId p);
     void refresh_all(ProcessId p);

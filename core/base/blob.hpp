@@ -7,6 +7,12 @@
 
 namespace lockstep {
 
+// g++ loses track of which alternative of a std::variant holds a Blob, and warns about its copies.
+#pragma GCC diagnostic push
+#if !defined(__clang__)
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
+
 /// Immutable bytes with a reference count. The log, the messages and the disk share one encoded
 /// copy. The count is not atomic, because a run has one thread. The hash of the bytes is computed
 /// once, when the blob is created.
@@ -45,5 +51,7 @@ private:
     static void destroy(Rep* rep);
     Rep* rep_ = nullptr;
 };
+
+#pragma GCC diagnostic pop
 
 }  // namespace lockstep

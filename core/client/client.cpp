@@ -20,7 +20,10 @@ LocalTime after(LocalTime now, Duration d) {
 }  // namespace
 
 Client::Client(Config config, Prng prng)
-    : config_(std::move(config)), prng_(prng), nonces_(config_.first_nonce) {
+    : config_(std::move(config)),
+      prng_(prng),
+      nonces_(config_.first_nonce),
+      servers_(config_.servers) {
     LOCKSTEP_ASSERT(!config_.servers.empty(), "client {}", config_.self.value);
     LOCKSTEP_ASSERT(shrink(config_.ttl, config_.drift_bound) > config_.margin,
                     "ttl={} drift_bound={} margin={}", config_.ttl.ns, config_.drift_bound.value,
@@ -248,16 +251,25 @@ void Client::send_pending(Pending& pending, LocalTime now, Effects& effects) {
     const SessionId id = session_->id;
     switch (pending.kind) {
         case Pending::Kind::Acquire:
-            send(wire::Acquire{id, pending.seq, mark(), pending.lock, pending.try_only}, now,
-                 effects);
+            send(wire::Acquire{id, pending.seq, mark(), pending.lock, pending.try_only,
+                               name_of(pending.lock)},
+                 now, effects);
             return;
         case Pending::Kind::Cancel:
-            send(wire::Cancel{id, pending.seq, mark(), pending.lock}, now, effects);
+            send(wire::Cancel{id, pending.seq, mark(), pending.lock, name_of(pending.lock)}, now,
+                 effects);
             return;
         case Pending::Kind::Release:
-            send(wire::Release{id, pending.seq, mark(), pending.lock, pending.token}, now, effects);
+            send(wire::Release{id, pending.seq, mark(), pending.lock, pending.token,
+                               name_of(pending.lock)},
+                 now, effects);
             return;
     }
+}
+
+Blob Client::name_of(LockId lock) const {
+    return lock && lock.value <= config_.lock_names.size() ? config_.lock_names[lock.value - 1]
+                                                           : Blob();
 }
 
 /// True if an earlier release or cancel for the same lock has no answer yet. The acquire must not
@@ -325,9 +337,9 @@ void Client::retarget(NodeId server, LocalTime send_at) {
 }
 
 void Client::try_next_server(LocalTime send_at) {
-    const auto at = std::ranges::find(config_.servers, target_);
-    const auto next = static_cast<std::size_t>(at - config_.servers.begin()) + 1;
-    retarget(config_.servers[next % config_.servers.size()], send_at);
+    const auto at = std::ranges::find(servers_, target_);
+    const auto next = static_cast<std::size_t>(at - servers_.begin()) + 1;
+    retarget(servers_[next % servers_.size()], send_at);
 }
 
 /// Tries the next server if a request must be repeated and the current server has not answered for

@@ -4,9 +4,11 @@
 #include "core/base/prng.hpp"
 #include "core/events/event.hpp"
 #include "core/wire/messages.hpp"
+#include "core/wire/roster.hpp"
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <variant>
 #include <vector>
 
@@ -14,7 +16,7 @@ namespace lockstep::client {
 
 struct Config {
     NodeId self;
-    std::vector<NodeId> servers;
+    std::vector<NodeId> servers;  ///< until the service names others
     Duration ttl = seconds(12);
     Duration renew_every = seconds(4);  ///< reduced by jitter; at most 1/3 of the granted TTL
     std::int64_t jitter_percent = 10;   ///< largest reduction of `renew_every`, `retry_every`
@@ -33,6 +35,9 @@ struct Config {
     /// old nonces again: the service would treat a new Open request as a copy of an old one.
     std::uint64_t first_nonce = 1;
     std::size_t renewals_kept = 16;  ///< answers to older renewals are ignored
+    /// The name of lock k is at k - 1. Must outlive the client. Locks without a name here are known
+    /// to the service by their numbers.
+    std::span<const Blob> lock_names{};
 };
 
 struct Tick {};
@@ -148,6 +153,12 @@ public:
     /// each action that needs the lock. Reports MayActAsked.
     bool may_act(LockId lock, FencingToken token, LocalTime now, Effects& effects);
 
+    /// The servers that the client asks. It learns of changes from their replies. If all of them
+    /// were replaced while it heard from none, the application must call learn().
+    const std::vector<NodeId>& servers() const { return servers_; }
+    /// Does nothing if the client knows of a newer roster.
+    void learn(const wire::Roster& roster, Effects& effects);
+
     /// The id of the session, or zero without a session.
     SessionId session() const { return session_ ? session_->id : SessionId(); }
     /// The deadline of the session. Returns never() without a session.
@@ -226,6 +237,7 @@ private:
     LocalTime deadline_from(LocalTime sent, Duration ttl) const;
     LocalTime hold_until(const Pending& acquire) const;
     RequestSeq mark() const;
+    Blob name_of(LockId lock) const;
     LocalTime retry_at(LocalTime now);
     LocalTime renewal_after(LocalTime sent, Duration ttl);
     void retarget(NodeId server, LocalTime send_at);
@@ -252,6 +264,7 @@ private:
     void lose_session(events::LossReason reason, Effects& effects);
     void end_pending(Effects& effects);
     void heard(NodeId from, LocalTime now);
+    void read_roster(const Blob& roster, Effects& effects);
     Pending* pending(RequestSeq seq);
     void forget(RequestSeq seq);
 
@@ -259,6 +272,8 @@ private:
     Prng prng_;
     std::uint64_t nonces_;
     SendingNo sendings_;
+    std::vector<NodeId> servers_;
+    LogIndex servers_since_;
     NodeId target_;                ///< the presumed leader, to which requests go
     LocalTime target_heard_;       ///< when the target last answered, or was first asked
     LocalTime asked_since_;        ///< a NotLeader before this time answers an older request

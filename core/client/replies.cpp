@@ -15,10 +15,13 @@ using events::Operation;
 
 /// Follows the hint to the leader at once, but only a limited number of times in a row. Otherwise
 /// two servers that each believe the other to be the leader would redirect the client forever.
-void Client::on(NodeId from, const wire::NotLeader& reply, LocalTime now, Effects&) {
+void Client::on(NodeId from, const wire::NotLeader& reply, LocalTime now, Effects& effects) {
+    read_roster(reply.roster, effects);
     if (from != target_ || now < asked_since_) return;  // the answer to an older request
-    const bool known = std::ranges::find(config_.servers, reply.leader) != config_.servers.end();
-    if (known && reply.leader != from && redirects_ < config_.servers.size()) {
+    // Once members have changed, the leader may be a new server that is in no roster yet.
+    const bool known = servers_since_ ? static_cast<bool>(reply.leader)
+                                      : std::ranges::find(servers_, reply.leader) != servers_.end();
+    if (known && reply.leader != from && redirects_ < servers_.size()) {
         ++redirects_;
         retarget(reply.leader, now);
         return;
@@ -86,6 +89,7 @@ bool Client::concerns(NodeId from, const wire::Reply& reply) const {
 
 void Client::on(NodeId from, const wire::OpenReply& reply, LocalTime now, Effects& effects) {
     if (!opening_ || reply.nonce != opening_->nonce) return;
+    read_roster(reply.roster, effects);
     heard(from, now);
     if (reply.status == AnswerStatus::LimitReached) return;  // the client repeats the request later
     // This nonce is used up, so open with a new one. Do not do it at once: a service that refuses
@@ -119,6 +123,7 @@ void Client::on(NodeId from, const wire::KeepAliveReply& reply, LocalTime now, E
     auto& sent = session_->renewals;
     const auto sending = std::ranges::find(sent, reply.sending, &Sending::number);
     if (sending == sent.end()) return;
+    read_roster(reply.roster, effects);
     heard(from, now);
     if (reply.status != AnswerStatus::Ok) {
         session_over(effects);
@@ -261,6 +266,8 @@ void Client::keep_wait_fresh(const Pending& acquire) {
 void Client::granted(Pending& open, LockId lock, FencingToken token, LocalTime now,
                      Effects& effects) {
     LOCKSTEP_ASSERT(open.kind == Pending::Kind::Acquire, "seq={}", open.seq.value);
+    // The service numbers locks with names by itself.
+    if (lock != open.lock && !name_of(open.lock).empty()) lock = open.lock;
     if (lock != open.lock || !token) return;  // not the grant of this request
     const LocalTime until = hold_until(open);
     if (now >= until) {
@@ -312,6 +319,20 @@ void Client::end_pending(Effects& effects) {
             effects.notices.emplace_back(
                 ReleaseDone{open.lock, open.seq, open.token, AnswerStatus::SessionOver});
     }
+}
+
+void Client::read_roster(const Blob& roster, Effects& effects) {
+    if (roster.empty()) return;
+    if (const auto read = wire::decode_roster(roster)) learn(*read, effects);
+}
+
+void Client::learn(const wire::Roster& roster, Effects& effects) {
+    if (roster.since <= servers_since_ || roster.servers.empty()) return;
+    servers_since_ = roster.since;
+    servers_ = roster.servers;
+    events::ServersLearned learned{roster.since, {}};
+    for (const NodeId server : servers_) learned.servers.value |= events::only(server).value;
+    effects.events.emplace_back(learned);
 }
 
 void Client::heard(NodeId from, LocalTime now) {

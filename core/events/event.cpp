@@ -36,8 +36,8 @@ std::size_t kind_of(std::string_view name) {
 }
 
 std::string_view to_string(StepDownReason v) {
-    return pick(v, std::array<std::string_view, 4>{"higher-term", "quorum-lost", "disk-hangs",
-                                                   "cannot-commit"});
+    return pick(v, std::array<std::string_view, 5>{"higher-term", "quorum-lost", "disk-hangs",
+                                                   "cannot-commit", "removed"});
 }
 std::string_view to_string(EndReason v) {
     return pick(v, std::array<std::string_view, 2>{"expired", "closed"});
@@ -74,6 +74,14 @@ std::string_view to_string(LossReason v) {
 }
 std::string_view to_string(WriteOutcome v) {
     return pick(v, std::array<std::string_view, 3>{"accepted", "rejected", "unknown"});
+}
+std::string_view to_string(ChangeKind v) {
+    return pick(v, std::array<std::string_view, 4>{"add-learner", "promote", "remove", "transfer"});
+}
+std::string_view to_string(ChangeStatus v) {
+    return pick(v, std::array<std::string_view, 11>{"done", "begun", "not-leader", "busy", "behind",
+                                                    "no-majority", "not-a-member", "not-a-voter",
+                                                    "id-used", "last-voter", "too-many"});
 }
 
 }  // namespace lockstep::events

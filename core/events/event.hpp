@@ -2,6 +2,7 @@
 
 #include "core/events/client_events.hpp"
 #include "core/events/lock_events.hpp"
+#include "core/events/member_events.hpp"
 #include "core/events/raft_events.hpp"
 #include "core/events/resource_events.hpp"
 
@@ -12,18 +13,18 @@ namespace lockstep::events {
 
 /// All events that servers, clients and resources report. Add new kinds at the end, because their
 /// order is part of the digest.
-using Event =
-    std::variant<BecameLeader, SteppedDown, VoteCast, Recovered, StorageRefused, Appended,
-                 Truncated, CommitAdvanced, Applied, Compacted, SnapshotInstalled, SessionOpened,
-                 Granted, Queued, Refused, Released, Cancelled, SessionEnded, ExpiryProposed,
-                 RenewalAnswered, Answered, OpenSent, RenewalSent, SessionTold, DeadlineMoved,
-                 AcquireCalled, AcquireReturned, GrantTold, MayActAsked, LossTold, CancelSent,
-                 ReleaseCalled, ReleaseReturned, CloseCalled, SessionOverTold, PointReached,
-                 WriteAccepted, WriteRepeated, WriteRejected, ReadAccepted, ReadRejected, WriteSent,
-                 WriteTold, TornTailCut, WriteRecovered, HoldEnded, DelayStarted, DelayEnded,
-                 LeasesCheckpointed, CheckpointCleared, LeaseInherited, RenewalReceived, LimitMet,
-                 LogDurable, StorageFailed, CallAccepted, CallSent, CallTold, CallRecovered,
-                 MarkRecovered, SnapshotSent, WouldRecover, WouldRemember>;
+using Event = std::variant<
+    BecameLeader, SteppedDown, VoteCast, Recovered, StorageRefused, Appended, Truncated,
+    CommitAdvanced, Applied, Compacted, SnapshotInstalled, SessionOpened, Granted, Queued, Refused,
+    Released, Cancelled, SessionEnded, ExpiryProposed, RenewalAnswered, Answered, OpenSent,
+    RenewalSent, SessionTold, DeadlineMoved, AcquireCalled, AcquireReturned, GrantTold, MayActAsked,
+    LossTold, CancelSent, ReleaseCalled, ReleaseReturned, CloseCalled, SessionOverTold,
+    PointReached, WriteAccepted, WriteRepeated, WriteRejected, ReadAccepted, ReadRejected,
+    WriteSent, WriteTold, TornTailCut, WriteRecovered, HoldEnded, DelayStarted, DelayEnded,
+    LeasesCheckpointed, CheckpointCleared, LeaseInherited, RenewalReceived, LimitMet, LogDurable,
+    StorageFailed, CallAccepted, CallSent, CallTold, CallRecovered, MarkRecovered, SnapshotSent,
+    WouldRecover, WouldRemember, MembersChanged, TransferBegan, TransferAborted, ChangeTold,
+    SnapshotPieceTaken, LogMissing, ServersLearned, SessionAwaited>;
 
 inline constexpr std::size_t event_kinds = std::variant_size_v<Event>;
 
@@ -43,6 +44,8 @@ std::string_view to_string(AnswerStatus);
 std::string_view to_string(AcquireOutcome);
 std::string_view to_string(LossReason);
 std::string_view to_string(WriteOutcome);
+std::string_view to_string(ChangeKind);
+std::string_view to_string(ChangeStatus);
 
 /// Converts a field to the 64-bit word that goes into the digest.
 template <class T>

@@ -7,7 +7,13 @@
 /// digests and printers.
 namespace lockstep::events {
 
-enum class StepDownReason : std::uint8_t { HigherTerm, QuorumLost, DiskHangs, CannotCommit };
+enum class StepDownReason : std::uint8_t {
+    HigherTerm,
+    QuorumLost,
+    DiskHangs,
+    CannotCommit,
+    Removed
+};
 
 /// The replica won an election. Its log ends at `last_index`, and `last_hash` is the hash of the
 /// log up to there.

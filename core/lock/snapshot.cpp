@@ -42,6 +42,7 @@ void Table::encode(Writer& out) const {
         out.id(lock.seq);
         out.id(lock.token);
         out.duration(lock.delay);
+        out.blob(lock.name);
         out.varint(lock.queue.size());
         lock.queue.for_each([&](const Waiter& waiter) {
             out.id(waiter.session);
@@ -154,6 +155,8 @@ bool Table::decode_locks(Reader& in) {
         lock.seq = in.id<RequestSeq>();
         lock.token = in.id<FencingToken>();
         lock.delay = in.duration();
+        if (const Blob name = in.blob(); !name.empty() && (!id || !set_name(id, lock, name)))
+            return false;
         if (in.failed() || !lock.token || lock.token.value > applied_.value || lock.delay.ns < 0)
             return false;
         if (lock.delay.ns > 0) {

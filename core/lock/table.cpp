@@ -18,6 +18,13 @@ void Table::apply(const Command& command, LogIndex index, Term entry_term, Outco
         [&](const auto& c) {
             if constexpr (requires { c.term; })
                 if (c.term != entry_term) return;
+            if constexpr (requires { c.name; }) {
+                if (!c.name.empty()) [[unlikely]] {
+                    auto numbered = c;
+                    numbered.lock = number_for(c.name, c.lock);
+                    return on(numbered, out);
+                }
+            }
             on(c, out);
         },
         command);

@@ -12,6 +12,7 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -102,6 +103,9 @@ struct Outcome {
 /// Checkpoints. A checkpoint is the remaining time of a session's lease, for the next leader. It
 /// stays in the state until it is cleared or replaced.
 ///
+/// Names. A request may name its lock as text. Two names never share a lock, whatever numbers their
+/// requests carry. A request without a name means the lock that has its number now.
+///
 /// A lock that is neither held nor delayed is not in the table. So the size of the state depends on
 /// what the sessions have, not on how many locks were ever used.
 class Table {
@@ -111,6 +115,8 @@ public:
 
     /// `limits` apply until the first Configure entry.
     explicit Table(Limits limits = {}) : limits_(limits) {}
+    /// An empty table whose tokens will be above `applied`.
+    static Table after(LogIndex applied);
 
     /// Applies the entry at `index`, which must be the next one.
     void apply(const Command& command, LogIndex index, Term entry_term, Outcome& out);
@@ -154,6 +160,8 @@ public:
         for (const auto& [id, lock] : locks_) visitor(Hold{id, lock.token}, lock.delay);
     }
 
+    /// The number of the lock with this name, or zero if it is neither held nor delayed.
+    LockId number_of(std::string_view name) const;
     /// The holder's session, or zero if the lock is free or delayed.
     SessionId holder(LockId lock) const;
     /// True if a delay is running, during which nobody gets the lock.
@@ -205,6 +213,7 @@ private:
         FencingToken token;
         Duration delay;
         WaitQueue queue;
+        Blob name;
     };
     struct Ended {
         Nonce nonce;
@@ -252,6 +261,11 @@ private:
     void answer_below_mark(const Session& session, Outcome& out) const;
     void cancel_below_mark(const Cancel& c, Session& session, Outcome& out);
 
+    // Names (names.cpp).
+    LockId number_for(const Blob& name, LockId wished) const;
+    bool set_name(LockId id, Lock& lock, const Blob& name);
+    void forget_name(const Lock& lock);
+
     // Hashes of the parts of the state. The state's hash contains their sum (table_hash.cpp).
     static std::uint64_t hash_of(SessionId id, const Session& session);
     static std::uint64_t hash_of(SessionId id, RequestSeq seq, const Kept& kept);
@@ -275,6 +289,8 @@ private:
     std::uint64_t sum_ = 0;
     TreeMap<SessionId, Session> sessions_;
     TreeMap<LockId, Lock> locks_;
+    /// Copied from `locks_`. A key points into its lock's name, which copies of the table share.
+    std::map<std::string_view, LockId> numbers_;
     TreeMap<NodeId, Client> clients_;
     /// Clients without a session. The key is the index at which the client's last session ended.
     std::map<LogIndex, NodeId> idle_;

@@ -38,7 +38,8 @@ std::uint64_t Table::hash_of(SessionId id, RequestSeq seq, const Kept& kept) {
 
 std::uint64_t Table::hash_of(LockId id, const Lock& lock) {
     return hash_words(LockPart, id.value, lock.holder.value, lock.seq.value, lock.token.value,
-                      lock.delay.ns);
+                      lock.delay.ns) +
+           lock.name.hash() * id.value;
 }
 
 std::uint64_t Table::hash_of(LockId id, const Waiter& waiter) {

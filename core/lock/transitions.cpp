@@ -118,6 +118,7 @@ void Table::acquire_new(const Acquire& c, Session& session, Outcome& out) {
                too_many_releases(session)) {
         beyond(events::Limit::LocksPerSession);
     } else if (lock == nullptr) {
+        if (!c.name.empty()) set_name(c.lock, locks_[c.lock], c.name);
         grant(c.lock, c.session, session, c.seq, out);
     } else if (c.try_only) {
         refuse(AnswerStatus::Held, RefusalReason::Held);
@@ -232,6 +233,7 @@ void Table::pass_on(LockId id, Outcome& out) {
 /// must have no holder, and its hash must already be subtracted from the sum.
 void Table::serve(LockId id, Lock& lock, Outcome& out) {
     if (lock.queue.empty()) {
+        if (!lock.name.empty()) forget_name(lock);
         locks_.erase(id);
         return;
     }

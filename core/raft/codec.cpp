@@ -12,12 +12,14 @@ void put(const VoteRequest& m, Writer& out) {
     out.id(m.last_index);
     out.id(m.last_term);
     out.boolean(m.pre);
+    out.boolean(m.transfer);
 }
 void get(Reader& in, VoteRequest& m) {
     m.term = in.id<Term>();
     m.last_index = in.id<LogIndex>();
     m.last_term = in.id<Term>();
     m.pre = in.boolean();
+    m.transfer = in.boolean();
 }
 
 void put(const VoteReply& m, Writer& out) {
@@ -38,6 +40,7 @@ void put(const AppendRequest& m, Writer& out) {
     out.id(m.commit);
     out.varint(m.round);
     encode_entries(m.entries, m.prev_index, out);
+    out.boolean(m.take_over);
 }
 void get(Reader& in, AppendRequest& m) {
     m.term = in.id<Term>();
@@ -46,6 +49,7 @@ void get(Reader& in, AppendRequest& m) {
     m.commit = in.id<LogIndex>();
     m.round = in.varint();
     decode_entries(in, m.prev_index, m.entries);
+    m.take_over = in.boolean();
 }
 
 void put(const AppendReply& m, Writer& out) {
@@ -67,22 +71,30 @@ void put(const SnapshotRequest& m, Writer& out) {
     out.id(m.term);
     out.varint(m.round);
     encode_snapshot(m.snapshot, out);
+    out.varint(m.offset);
+    out.varint(m.total);
 }
 void get(Reader& in, SnapshotRequest& m) {
     m.term = in.id<Term>();
     m.round = in.varint();
     m.snapshot = decode_snapshot(in);
+    m.offset = in.varint();
+    m.total = in.varint();
 }
 
 void put(const SnapshotReply& m, Writer& out) {
     out.id(m.term);
     out.id(m.index);
     out.varint(m.round);
+    out.id(m.incomplete);
+    out.varint(m.bytes);
 }
 void get(Reader& in, SnapshotReply& m) {
     m.term = in.id<Term>();
     m.index = in.id<LogIndex>();
     m.round = in.varint();
+    m.incomplete = in.id<LogIndex>();
+    m.bytes = in.varint();
 }
 
 template <std::size_t... I>
@@ -91,8 +103,8 @@ bool decode_kind(Reader& in, std::size_t kind, Message& message, std::index_sequ
 }
 
 std::string text(const VoteRequest& m) {
-    return fmt::format("{} term={} last={}/{}", m.pre ? "pre-vote" : "vote", m.term.value,
-                       m.last_index.value, m.last_term.value);
+    return fmt::format("{} term={} last={}/{}{}", m.pre ? "pre-vote" : "vote", m.term.value,
+                       m.last_index.value, m.last_term.value, m.transfer ? " transfer" : "");
 }
 std::string text(const VoteReply& m) {
     return fmt::format("{} term={} {}", m.pre ? "pre-vote-reply" : "vote-reply", m.term.value,
@@ -106,7 +118,7 @@ std::string text(const AppendRequest& m) {
         out += fmt::format("{}{}/{}", separator, entry.index.value, entry.term.value);
         separator = ",";
     }
-    return out;
+    return m.take_over ? out + " take-over" : out;
 }
 std::string text(const AppendReply& m) {
     if (m.success)
@@ -116,11 +128,15 @@ std::string text(const AppendReply& m) {
                        m.index.value, m.hint_term.value, m.round);
 }
 std::string text(const SnapshotRequest& m) {
-    return fmt::format("snapshot term={} index={}/{} round={} bytes={}", m.term.value,
+    return fmt::format("snapshot term={} index={}/{} round={} bytes={}{}", m.term.value,
                        m.snapshot.index.value, m.snapshot.term.value, m.round,
-                       m.snapshot.state.size());
+                       m.snapshot.state.size(),
+                       m.total == 0 ? "" : fmt::format(" offset={} total={}", m.offset, m.total));
 }
 std::string text(const SnapshotReply& m) {
+    if (m.incomplete)
+        return fmt::format("snapshot-reply term={} incomplete={} bytes={} round={}", m.term.value,
+                           m.incomplete.value, m.bytes, m.round);
     return fmt::format("snapshot-reply term={} index={} round={}", m.term.value, m.index.value,
                        m.round);
 }
@@ -134,15 +150,18 @@ void encode_entries(std::span<const Entry> entries, LogIndex prev, Writer& out) 
                         prev.value);
         prev = entry.index;
         out.id(entry.term);
+        out.u8(static_cast<std::uint8_t>(entry.kind));
         out.blob(entry.command);
     }
 }
 
 void decode_entries(Reader& in, LogIndex prev, std::vector<Entry>& entries) {
     entries.clear();
-    scan_entries(in, prev, [&](LogIndex index, Term term, std::span<const std::byte> command) {
-        entries.push_back(Entry{index, term, Blob::copy_of(command)});
-    });
+    scan_entries(
+        in, prev,
+        [&](LogIndex index, Term term, std::span<const std::byte> command, EntryKind kind) {
+            entries.push_back(Entry{index, term, Blob::copy_of(command), kind});
+        });
 }
 
 void encode_snapshot(const Snapshot& snapshot, Writer& out) {
@@ -151,6 +170,7 @@ void encode_snapshot(const Snapshot& snapshot, Writer& out) {
     out.u64(snapshot.prefix_hash);
     out.u64(snapshot.state_hash);
     out.blob(snapshot.state);
+    out.blob(snapshot.members);
 }
 
 Snapshot decode_snapshot(Reader& in) {
@@ -160,7 +180,20 @@ Snapshot decode_snapshot(Reader& in) {
     snapshot.prefix_hash = in.u64();
     snapshot.state_hash = in.u64();
     snapshot.state = in.blob();
+    snapshot.members = in.blob();
     return snapshot;
+}
+
+bool has_valid_members(const Entry& entry) {
+    if (entry.kind != EntryKind::Members) return true;
+    const auto members = decode_members(entry.command);
+    return members && members->since == entry.index;
+}
+
+bool has_valid_members(const Snapshot& snapshot) {
+    if (snapshot.members.empty()) return true;
+    const auto members = decode_members(snapshot.members);
+    return members && members->since <= snapshot.index;
 }
 
 void encode(const Message& message, Writer& out) {

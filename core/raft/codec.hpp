@@ -22,23 +22,32 @@ bool decode(Reader& in, Message& message);
 std::string to_string(const Message& message);
 
 /// Encodes the entries of a message or of a record in the log file: first their number, then the
-/// term and command of each. The entries must follow `prev` without a gap.
+/// term, kind and command of each. The entries must follow `prev` without a gap.
 void encode_entries(std::span<const Entry> entries, LogIndex prev, Writer& out);
 void decode_entries(Reader& in, LogIndex prev, std::vector<Entry>& entries);
 
 /// Reads the entries without copying their commands. Calls `take(index, term, command)` for each.
-/// The commands are parts of the bytes that `in` reads.
+/// The commands are parts of the bytes that `in` reads. `take` may have a fourth parameter for the
+/// kind.
 void scan_entries(Reader& in, LogIndex prev, auto&& take) {
     const std::size_t count = in.count();
     if (count > UINT64_MAX - prev.value) in.fail();
     for (std::size_t i = 0; i < count && !in.failed(); ++i) {
         prev = prev.next();
         const auto term = in.id<Term>();
+        const auto kind = in.enumerator<EntryKind>(2);
         const std::span<const std::byte> command = in.raw(in.varint());
-        take(prev, term, command);
+        if constexpr (requires { take(prev, term, command, kind); })
+            take(prev, term, command, kind);
+        else
+            take(prev, term, command);
     }
 }
 void encode_snapshot(const Snapshot& snapshot, Writer& out);
 Snapshot decode_snapshot(Reader& in);
+
+/// False if no leader can have written the members of this entry or snapshot.
+bool has_valid_members(const Entry& entry);
+bool has_valid_members(const Snapshot& snapshot);
 
 }  // namespace lockstep::raft

@@ -10,6 +10,12 @@ namespace lockstep::raft {
 
 void Replica::campaign(Step& s) {
     outbox_.drop_vote_requests();
+    const bool may = may_campaign();
+    outranks_candidate_ = false;
+    if (!may) {
+        become_follower(term(), NodeId(), events::StepDownReason::Removed, s);
+        return;
+    }
     if (disk_hangs(s.now)) {  // its own vote would not become durable
         become_follower(term(), NodeId(), events::StepDownReason::DiskHangs, s);
         return;
@@ -18,23 +24,28 @@ void Replica::campaign(Step& s) {
     PreCandidate candidate{MemberSet(), s.now + timeout};
     candidate.granted.add(self_);
     role_ = candidate;
-    if (candidate.granted.size() >= quorum_of(config_.members.size()))
+    if (!config_.pre_vote || is_elected_by(candidate.granted))
         become_candidate(s);
     else
-        ask_for_votes(true, s);
+        ask_for_votes(true, false, s);
 }
 
-void Replica::become_candidate(Step& s) {
+/// `granted` includes this replica, whose vote counts only if it is a voter.
+bool Replica::is_elected_by(const MemberSet& granted) const {
+    return granted.size() >= quorum_of(voters_.size()) + (votes_ ? 0 : 1);
+}
+
+void Replica::become_candidate(Step& s, bool transfer) {
     set_hard(HardState{term().next(), config_.self}, s);
     const Duration timeout = draw_timeout();
     role_ = Candidate{MemberSet(), s.now + timeout, timeout};
-    ask_for_votes(false, s);
+    ask_for_votes(false, transfer, s);
 }
 
-void Replica::ask_for_votes(bool pre, Step& s) {
+void Replica::ask_for_votes(bool pre, bool transfer, Step& s) {
     const VoteRequest request{pre ? term().next() : term(), log_.last_index(), log_.last_term(),
-                              pre};
-    for (const NodeId member : config_.members) {
+                              pre, transfer};
+    for (const NodeId member : voters_) {
         if (member == config_.self) continue;
         // A request for a pre-vote promises nothing, so it is sent at once. A request for a vote
         // must wait until the new term is durable, because this replica must not forget that term.
@@ -51,7 +62,7 @@ void Replica::count_own_vote(Step& s) {
     // The requests for votes leave only now, and each voter needs a sync of its own.
     candidate.deadline = s.now + candidate.timeout;
     candidate.granted.add(self_);
-    if (candidate.granted.size() >= quorum_of(config_.members.size())) become_leader(s);
+    if (is_elected_by(candidate.granted)) become_leader(s);
 }
 
 /// True if this replica leads or has heard its leader recently. It then refuses all votes. This
@@ -81,11 +92,12 @@ void Replica::give_way(Term to, LocalTime now) {
 }
 
 void Replica::handle(NodeId from, const VoteRequest& request, Step& s) {
-    if (request.term < term() || hears_leader(s.now)) {
+    if (request.term < term() || (hears_leader(s.now) && !request.transfer)) {
         send_when_durable(from, VoteReply{term(), request.pre, false}, PersistId(), s);
         return;
     }
     const bool complete = log_.is_up_to_date(request.last_index, request.last_term);
+    if (!complete) outranks_candidate_ = true;
     if (request.pre) {
         const bool granted = complete && request.term > term();
         if (granted) give_way(request.term, s.now);
@@ -93,8 +105,13 @@ void Replica::handle(NodeId from, const VoteRequest& request, Step& s) {
                           PersistId(), s);
         return;
     }
-    if (request.term > term())
+    if (request.term > term()) {
+        // Without pre-vote, this candidate may have no chance. It must not delay those that have.
+        const bool keeps_timer = !config_.pre_vote && !leads();
+        const LocalTime deadline = wake_at();
         become_follower(request.term, NodeId(), events::StepDownReason::HigherTerm, s);
+        if (keeps_timer) std::get<Follower>(role_).deadline = deadline;
+    }
     const bool granted = complete && (!stored_.hard.vote || stored_.hard.vote == from);
     if (granted) {
         if (!stored_.hard.vote) set_hard(HardState{term(), from}, s);
@@ -105,22 +122,23 @@ void Replica::handle(NodeId from, const VoteRequest& request, Step& s) {
 }
 
 void Replica::handle(NodeId from, const VoteReply& reply, Step& s) {
+    const auto place = place_of(from);
+    if (!place) return;                                   // only voters are asked
     const bool of_pre_vote = reply.pre && reply.granted;  // repeats the request's term: term() + 1
     if (reply.term > term() && !of_pre_vote) {
         become_follower(reply.term, NodeId(), events::StepDownReason::HigherTerm, s);
         return;
     }
     if (!reply.granted) return;
-    const std::size_t quorum = quorum_of(config_.members.size());
     if (auto* asking = std::get_if<PreCandidate>(&role_)) {
         if (!reply.pre || reply.term != term().next()) return;
-        asking->granted.add(*place_of(from));
-        if (asking->granted.size() >= quorum) become_candidate(s);
+        asking->granted.add(*place);
+        if (is_elected_by(asking->granted)) become_candidate(s);
     } else if (auto* candidate = std::get_if<Candidate>(&role_)) {
         if (reply.pre || reply.term != term()) return;
         if (!disk_.done(hard_persist_)) return;  // no vote was requested yet
-        candidate->granted.add(*place_of(from));
-        if (candidate->granted.size() >= quorum) become_leader(s);
+        candidate->granted.add(*place);
+        if (is_elected_by(candidate->granted)) become_leader(s);
     }
 }
 
@@ -130,14 +148,13 @@ void Replica::become_leader(Step& s) {
     const LogIndex last = log_.last_index();
     s.out.events.emplace_back(events::BecameLeader{term(), last, log_.prefix_hash_at(last)});
     Leader& leader = role_.emplace<Leader>();
-    leader.peers.reserve(config_.members.size() - 1);
-    for (const NodeId member : config_.members)
-        if (member != config_.self)
-            leader.peers.emplace_back(member, last.next(), s.now, config_.max_inflight_appends);
+    choose_peers(leader, s.now);
     leader.heartbeat_due = s.now + config_.heartbeat;
     leader.opening = last.next();
     leader.round = 1;
     leader.advanced_at = s.now;
+    leader.committed_lately = leader.opening;
+    leader.sampled_at = s.now;
     // Entries of earlier terms are committed only through this entry, never by counting replicas
     // (§3.6.2).
     append(Entry{leader.opening, term(), config_.opening_command}, s);

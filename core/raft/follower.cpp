@@ -54,6 +54,7 @@ void Replica::handle(NodeId from, AppendRequest& request, Step& s) {
     const LogIndex index = heartbeat ? std::min(last, disk_.durable_index()) : last;
     send_when_durable(from, AppendReply{term(), index, Term(), request.round, true},
                       disk_.needed_for(index), s);
+    if (request.take_over) take_over(last, s);
 }
 
 /// Puts the entries into the log. They follow an entry that agrees with the leader's log. Existing
@@ -74,6 +75,7 @@ void Replica::handle(NodeId from, AppendRequest& request, Step& s) {
         log_.truncate(from, commit_);
         disk_.cut(from.prev());
         s.out.events.emplace_back(events::Truncated{from});
+        if (members().since >= from) follow_members(s);
     }
     entries.erase(entries.begin(), entries.begin() + static_cast<std::ptrdiff_t>(i));
     append(std::move(entries), s);
@@ -100,8 +102,10 @@ void Replica::handle(NodeId from, SnapshotRequest& request, Step& s) {
         // entry is committed.
         if (log_.has(index, request.snapshot.term))
             advance_commit(index, false, s);
-        else
+        else if (request.total == 0 || take_piece(from, request, s))
             install(std::move(request.snapshot), s);
+        else
+            return;
     }
     send_when_durable(from, SnapshotReply{term(), index, request.round}, disk_.needed_for(index),
                       s);
@@ -117,6 +121,8 @@ void Replica::install(Snapshot snapshot, Step& s) {
     s.out.committed.clear();  // the snapshot contains these entries
     log_.reset(std::move(snapshot));
     commit_ = index;
+    if (incoming_.source.second <= index) incoming_.bytes = {};
+    follow_members(s);
     rewrite_file(s);
 }
 

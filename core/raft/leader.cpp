@@ -14,13 +14,14 @@ namespace lockstep::raft {
 [[gnu::always_inline]] inline Peer* Replica::answering_peer(NodeId from, Term reply_term,
                                                             std::uint64_t round, Step& s) {
     if (reply_term > term()) {
+        if (members().find(from) == nullptr) return nullptr;  // a removed server deposes nobody
         become_follower(reply_term, NodeId(), events::StepDownReason::HigherTerm, s);
         return nullptr;
     }
     auto* leader = std::get_if<Leader>(&role_);
     if (leader == nullptr || reply_term < term()) return nullptr;
     const auto peer = std::ranges::find(leader->peers, from, &Peer::id);
-    LOCKSTEP_ASSERT(peer != leader->peers.end(), "from={}", from.value);
+    if (peer == leader->peers.end()) return nullptr;
     if (round > leader->round || peer->before_loss(round)) return nullptr;
     peer->answered(round, leader->round, s.now);
     return &*peer;
@@ -42,7 +43,10 @@ void Replica::handle(NodeId from, const SnapshotReply& reply, Step& s) {
     Peer* peer = answering_peer(from, reply.term, reply.round, s);
     if (peer == nullptr) return;
     auto& leader = std::get<Leader>(role_);
-    agree(leader, *peer, reply.index, s);
+    if (!reply.incomplete)
+        agree(leader, *peer, reply.index, s);
+    else if (peer->took_bytes(reply.incomplete, reply.bytes, s.now))
+        send_piece(leader, *peer, s);
     count_round(leader, s);
 }
 
@@ -59,6 +63,7 @@ void Replica::handle(NodeId from, const SnapshotReply& reply, Step& s) {
         peer.matched_in(leader.round);
         if (awaited) leader.advanced_at = s.now;
         if (index > commit_) commit_by_quorum(leader, s);
+        if (peer.id() == leader.successor) urge_successor(leader, peer, s);
     }
     if (moved && caught_up && commit_ == committed) announce_commit(leader, peer, s);
     if (peer.mode() != Peer::Mode::Snapshot && peer.next() <= log_.last_index())
@@ -103,13 +108,14 @@ void Replica::send_append(const Leader& leader, const Peer& peer, LogIndex prev,
                           std::span<const Entry> entries, Step& s) {
     // Send entries before they are on this leader's own disk. The leader counts itself for a commit
     // only when they are (§10.2.1).
-    s.out.send.emplace_back(peer.id(),
-                            AppendRequest{term(),
-                                          prev,
-                                          prev >= log_.oldest_index() ? log_.term_at(prev) : Term(),
-                                          commit_,
-                                          leader.round,
-                                          {entries.begin(), entries.end()}});
+    s.out.send.emplace_back(
+        peer.id(), AppendRequest{term(),
+                                 prev,
+                                 prev >= log_.oldest_index() ? log_.term_at(prev) : Term(),
+                                 commit_,
+                                 leader.round,
+                                 {entries.begin(), entries.end()},
+                                 peer.id() == leader.successor && prev == log_.last_index()});
 }
 
 bool Replica::answers(const Peer& peer, LocalTime now) const {
@@ -129,9 +135,12 @@ LogIndex Replica::needed_from(LogIndex compacted, LocalTime now) const {
 /// A snapshot is large, so it goes only to a peer that answers. Returns false for other peers.
 bool Replica::send_snapshot(Leader& leader, Peer& peer, Step& s) {
     if (!peer.listens() || !answers(peer, s.now)) return false;
-    const LogIndex index = stored_.snapshot.index;
-    peer.sent_snapshot(index, s.now);
-    s.out.send.push_back(Send{peer.id(), SnapshotRequest{term(), leader.round, stored_.snapshot}});
+    // After a lost piece, finish the older snapshot if the log still follows it.
+    const LogIndex begun = peer.bytes_taken() > 0 ? peer.sending().index : LogIndex();
+    const bool resumes = begun > peer.match() && begun >= log_.oldest_index();
+    peer.sent_snapshot(Snapshot(resumes ? peer.sending() : stored_.snapshot), s.now);
+    const LogIndex index = peer.sending().index;
+    send_piece(leader, peer, s);
     s.out.events.emplace_back(events::SnapshotSent{peer.id(), index, term()});
     return true;
 }
@@ -159,27 +168,29 @@ void Replica::send_heartbeat(Leader& leader, Peer& peer, Step& s) {
 void Replica::start_round(Leader& leader, Step& s) {
     ++leader.round;
     leader.heartbeat_due = s.now + config_.heartbeat;
+    if (s.now - leader.sampled_at >= config_.election_min) {
+        leader.committed_lately = std::max(commit_, leader.opening);
+        leader.sampled_at = s.now;
+    }
     for (Peer& peer : leader.peers) send_heartbeat(leader, peer, s);
-    if (leader.peers.empty()) count_round(leader, s);
+    if (leader.voting == 0) count_round(leader, s);
 }
 
 void Replica::count_round(Leader& leader, Step& s) {
     if (leader.round_acked == leader.round) return;
     QuorumValues<std::uint64_t> acked;
-    acked.add(leader.round);
-    for (const Peer& peer : leader.peers) acked.add(peer.round_acked());
+    if (votes_) acked.add(leader.round);
+    for (const Peer& peer : leader.voters()) acked.add(peer.round_acked());
     const std::uint64_t reached = acked.reached();
-    LOCKSTEP_ASSERT(reached >= leader.round_acked, "reached={} acked={}", reached,
-                    leader.round_acked);
-    if (reached == leader.round_acked) return;
+    if (reached <= leader.round_acked) return;  // a new voter may be behind
     leader.round_acked = reached;
     if (!leader.asked.empty()) answer_asked(leader, s);
 }
 
 void Replica::commit_by_quorum(Leader& leader, Step& s) {
     QuorumValues<LogIndex> matches;
-    matches.add(disk_.durable_index());
-    for (const Peer& peer : leader.peers) matches.add(peer.match());
+    if (votes_) matches.add(disk_.durable_index());
+    for (const Peer& peer : leader.voters()) matches.add(peer.match());
     const LogIndex reached = matches.reached();
     // An entry of an earlier term is committed only by a later entry of this term (figure 3.7).
     if (reached <= commit_ || log_.term_at(reached) != term()) return;
@@ -232,9 +243,14 @@ void Replica::answer_asked(Leader& leader, Step& s) {
 /// could do better, and this leader can at least renew leases.
 bool Replica::still_leads(Leader& leader, Step& s) {
     using events::StepDownReason;
+    if (leader.successor) end_overdue_transfer(leader, s);
+    if (!votes_ && !leader.successor && commit_ >= std::max(members().since, leader.opening)) {
+        become_follower(term(), NodeId(), StepDownReason::Removed, s);
+        return false;
+    }
     QuorumValues<LocalTime> heard;
-    heard.add(s.now);
-    for (const Peer& peer : leader.peers) heard.add(peer.heard_at());
+    if (votes_) heard.add(s.now);
+    for (const Peer& peer : leader.voters()) heard.add(peer.heard_at());
     const bool alone = s.now - heard.reached() >= config_.election_max;
     const bool hangs = disk_hangs(s.now);
     const auto may_store = [&](const Peer& peer) {
@@ -242,8 +258,8 @@ bool Replica::still_leads(Leader& leader, Step& s) {
     };
     const bool stuck = commit_ < log_.last_index() &&
                        s.now - leader.advanced_at >= config_.election_max * 3 &&
-                       std::cmp_greater_equal(std::ranges::count_if(leader.peers, may_store),
-                                              quorum_of(config_.members.size()));
+                       std::cmp_greater_equal(std::ranges::count_if(leader.voters(), may_store),
+                                              quorum_of(voters_.size()));
     if (!alone && !hangs && !stuck) return true;
     become_follower(term(), NodeId(),
                     hangs   ? StepDownReason::DiskHangs

@@ -26,7 +26,8 @@ bool supersede(Message& old, const Message& next) {
     }
     if (const auto* b = std::get_if<SnapshotReply>(&next)) {
         auto* a = std::get_if<SnapshotReply>(&old);
-        if (a == nullptr || a->term != b->term) return false;
+        if (a == nullptr || a->term != b->term || a->incomplete != b->incomplete) return false;
+        a->bytes = b->bytes;
         a->index = std::max(a->index, b->index);
         a->round = std::max(a->round, b->round);
         return true;

@@ -137,6 +137,23 @@ public:
         moved_at_ = now;
         window_.clear();
     }
+    /// The same for the first of several pieces. The leader may take later snapshots meanwhile.
+    void sent_snapshot(const Snapshot& snapshot, LocalTime now) {
+        sent_snapshot(snapshot.index, now);
+        sending_ = snapshot;
+        bytes_taken_ = 0;
+    }
+    const Snapshot& sending() const { return sending_; }
+    std::uint64_t bytes_taken() const { return bytes_taken_; }
+    /// The peer has this many bytes of the snapshot up to `index`. Returns true if that is
+    /// progress. If copies of old answers caused pieces, too, ever more pieces would be in flight.
+    bool took_bytes(LogIndex index, std::uint64_t bytes, LocalTime now) {
+        if (mode_ != Mode::Snapshot || index != snapshot_) return false;
+        if (bytes <= bytes_taken_ || bytes >= sending_.state.size()) return false;
+        bytes_taken_ = bytes;
+        moved_at_ = now;
+        return true;
+    }
 
     /// Switches back to Probe if the messages in flight are probably lost. It assumes this for
     /// appends after `retransmit_after` without progress, and for a snapshot after
@@ -158,6 +175,7 @@ public:
 private:
     void replicate() {
         mode_ = Mode::Replicate;
+        sending_ = Snapshot();
         next_ = match_.next();
         window_.clear();
     }
@@ -175,6 +193,8 @@ private:
     LocalTime heard_at_;
     LocalTime moved_at_;  ///< when match() last rose, or the first append in flight was sent
     InflightWindow window_;
+    Snapshot sending_;               ///< in Snapshot: the whole snapshot
+    std::uint64_t bytes_taken_ = 0;  ///< of its state
 };
 
 }  // namespace lockstep::raft

@@ -2,18 +2,13 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/overloaded.hpp"
+#include "core/raft/codec.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace lockstep::raft {
 namespace {
-
-std::size_t place_in(std::span<const NodeId> members, NodeId id) {
-    const auto it = std::ranges::find(members, id);
-    LOCKSTEP_ASSERT(it != members.end(), "id={} is not a member", id.value);
-    return static_cast<std::size_t>(it - members.begin());
-}
 
 /// No cluster ever counts this far, and counting on from here cannot overflow.
 constexpr std::uint64_t highest_number = std::uint64_t{1} << 62;
@@ -24,7 +19,11 @@ bool well_formed(const auto& message) {
 }
 bool well_formed(const SnapshotRequest& request) {
     return request.term.value < highest_number && request.snapshot.index.value < highest_number &&
-           request.snapshot.term && request.snapshot.term <= request.term;
+           request.snapshot.term && request.snapshot.term <= request.term &&
+           has_valid_members(request.snapshot) &&
+           (request.total == 0 ||
+            (request.offset < request.total &&
+             request.snapshot.state.size() <= request.total - request.offset));
 }
 bool well_formed(const AppendRequest& request) {
     LogIndex index = request.prev_index;
@@ -32,6 +31,7 @@ bool well_formed(const AppendRequest& request) {
     for (const Entry& entry : request.entries) {
         index = index.next();
         if (entry.index != index || entry.term < term) return false;
+        if (entry.kind != EntryKind::Command && !has_valid_members(entry)) return false;
         term = entry.term;
     }
     return term <= request.term && request.term.value < highest_number;
@@ -41,7 +41,7 @@ bool well_formed(const AppendRequest& request) {
 
 Replica::Replica(Config config, Stored stored, Prng prng, LocalTime now, Effects& effects)
     : config_(std::move(config)),
-      self_(place_in(config_.members, config_.self)),
+      memberships_{Membership::of_voters(config_.members)},
       prng_(prng),
       stored_(std::move(stored)),
       log_(stored_),
@@ -50,6 +50,9 @@ Replica::Replica(Config config, Stored stored, Prng prng, LocalTime now, Effects
       last_now_(now),
       retransmit_after_(std::max(config_.heartbeat * 2, config_.election_min / 2)) {
     LOCKSTEP_ASSERT(config_.members.size() <= max_members, "members={}", config_.members.size());
+    LOCKSTEP_ASSERT(config_.members.empty() || members().votes(config_.self),
+                    "id={} is not a member", config_.self.value);
+    LOCKSTEP_ASSERT(config_.max_snapshot_piece > 0, "pieces of snapshots must have a size");
     LOCKSTEP_ASSERT(std::ranges::is_sorted(config_.members, std::ranges::less_equal()) &&
                         std::ranges::adjacent_find(config_.members) == config_.members.end(),
                     "members are not in ascending order");
@@ -67,6 +70,10 @@ Replica::Replica(Config config, Stored stored, Prng prng, LocalTime now, Effects
     const LogIndex last = log_.last_index();
     effects.events.emplace_back(events::Recovered{term(), log_.base_index(), last, log_.last_term(),
                                                   log_.prefix_hash_at(last), stored_.hard.vote});
+    read_members();
+    count_voters();
+    if (!stored_.snapshot.members.empty() || members().since)
+        effects.events.emplace_back(members().event());
 }
 
 void Replica::begin(LocalTime now) {
@@ -114,7 +121,8 @@ void Replica::step(NodeId from, Message&& message, LocalTime now, Effects& effec
 }
 
 [[gnu::always_inline]] inline void Replica::receive(NodeId from, Message& received, Step& s) {
-    if (from == config_.self || !place_of(from)) return;  // a message from another group
+    // A leader or candidate may be a member that this replica has not heard of yet (§4.1).
+    if (!from || from == config_.self) return;
     std::visit(
         [&](auto& message) {
             if (well_formed(message)) handle(from, message, s);
@@ -142,7 +150,7 @@ void Replica::tick(Step& s) {
 std::optional<LogIndex> Replica::propose(Blob command, LocalTime now, Effects& effects) {
     begin(now);
     auto* leader = std::get_if<Leader>(&role_);
-    if (leader == nullptr) return std::nullopt;
+    if (leader == nullptr || leader->successor) return std::nullopt;
     Step s{now, effects};
     if (commit_ == log_.last_index()) leader->advanced_at = now;
     const LogIndex index = log_.last_index().next();
@@ -158,9 +166,11 @@ void Replica::compact(LogIndex index, std::uint64_t state_hash, Blob state, Loca
     LOCKSTEP_ASSERT(index <= commit_, "index={} commit={}", index.value, commit_.value);
     if (index <= log_.base_index()) return;
     Step s{now, effects};
+    const Membership& then = members_at(index);
     log_.compact(Snapshot{index, log_.term_at(index), log_.prefix_hash_at(index), state_hash,
-                          std::move(state)},
+                          std::move(state), then.since ? encode(then) : stored_.snapshot.members},
                  needed_from(index, now));
+    read_members();
     rewrite_file(s);
     s.out.events.emplace_back(events::Compacted{index});
     finish(s);
@@ -219,12 +229,15 @@ void Replica::append(std::vector<Entry>&& entries, Step& s) {
     Persist& persist = open_record(s);
     LOCKSTEP_ASSERT(persist.entries.empty(), "entries={}", persist.entries.size());
     persist.entries.swap(entries);
+    bool has_members = false;
     for (const Entry& entry : persist.entries) {
+        has_members |= entry.kind == EntryKind::Members;
         log_.append(entry);
         s.out.events.emplace_back(
             events::Appended{entry.index, entry.term, log_.prefix_hash_at(entry.index)});
     }
     disk_.covers(log_.last_index());
+    if (has_members) follow_members(s);
 }
 
 void Replica::advance_commit(LogIndex index, bool as_leader, Step& s) {
@@ -282,8 +295,8 @@ Duration Replica::draw_timeout() {
 }
 
 std::optional<std::size_t> Replica::place_of(NodeId id) const {
-    for (std::size_t i = 0; i < config_.members.size(); ++i)
-        if (config_.members[i] == id) return i;
+    for (std::size_t i = 0; i < voters_.size(); ++i)
+        if (voters_[i] == id) return i;
     return std::nullopt;
 }
 

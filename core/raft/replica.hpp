@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 namespace lockstep::raft {
@@ -26,7 +27,7 @@ namespace lockstep::raft {
 /// has made durable only if a disk has lost data. The replica ignores such a message. It does not
 /// assert.
 ///
-/// Source: Ongaro, "Consensus: Bridging Theory and Practice" (2014), chapters 3, 5, 6.4, 9.6,
+/// Source: Ongaro, "Consensus: Bridging Theory and Practice" (2014), chapters 3 to 5, 6.4, 9.6,
 /// 10.2.1. Section numbers (§) in the comments of this folder refer to it.
 class Replica {
 public:
@@ -42,8 +43,24 @@ public:
     void step(NodeId from, Message&& message, LocalTime now, Effects& effects);
 
     /// Appends a command to the log and returns its index. Returns std::nullopt if this replica
-    /// does not lead.
+    /// does not lead, or is handing leadership over.
     std::optional<LogIndex> propose(Blob command, LocalTime now, Effects& effects);
+
+    /// Adds a learner, promotes one, or removes a member. Repeat the call, at whichever replica
+    /// leads, until the status is final. A leader that has removed itself steps down after the
+    /// commit, unless it is asked to transfer leadership first.
+    events::ChangeStatus change(const Change& asked, LocalTime now, Effects& effects);
+
+    /// Begins to hand leadership to a voter. Gives up after an election timeout.
+    events::ChangeStatus transfer(NodeId successor, LocalTime now, Effects& effects);
+    /// Returns what transfer() would, and changes nothing.
+    events::ChangeStatus may_transfer(NodeId successor, LocalTime now) const;
+    /// Returns the voter that could take over soonest, or zero. This replica must lead.
+    NodeId best_successor(LocalTime now) const;
+    bool transfers() const {
+        const auto* leader = std::get_if<Leader>(&role_);
+        return leader != nullptr && leader->successor;
+    }
 
     /// Asks for a confirmation that this replica leads. A majority must acknowledge a round that
     /// begins after this call. The answer comes in Effects::confirmed with the same `context`. If
@@ -76,6 +93,13 @@ public:
     bool committed_in_own_term() const;
     const Stored& stored() const { return stored_; }
     const Log& log() const { return log_; }
+    /// The newest members in the log. They may not be committed.
+    const Membership& members() const { return memberships_.back(); }
+    /// The members after the entry `index`, which must not be below the snapshot.
+    const Membership& members_at(LogIndex index) const;
+    /// The voters of members(), in ascending order.
+    const std::vector<NodeId>& voters() const { return voters_; }
+    bool votes() const { return votes_; }
 
 private:
     /// The time and the effects of one call from outside.
@@ -114,10 +138,11 @@ private:
 
     // election.cpp
     void campaign(Step& s);
-    void become_candidate(Step& s);
+    void become_candidate(Step& s, bool transfer = false);
+    bool is_elected_by(const MemberSet& granted) const;
     void become_leader(Step& s);
     void count_own_vote(Step& s);
-    void ask_for_votes(bool pre, Step& s);
+    void ask_for_votes(bool pre, bool transfer, Step& s);
     bool hears_leader(LocalTime now) const;
     void give_way(Term to, LocalTime now);
     void handle(NodeId from, const VoteRequest& request, Step& s);
@@ -152,8 +177,32 @@ private:
     bool answers(const Peer& peer, LocalTime now) const;
     LogIndex needed_from(LogIndex compacted, LocalTime now) const;
 
+    // membership.cpp
+    void read_members();
+    void count_voters();
+    void follow_members(Step& s);
+    void choose_peers(Leader& leader, LocalTime now);
+    bool may_campaign() const;
+    const Peer* peer_of(NodeId id) const;
+    bool reaches(NodeId id, LocalTime now) const;
+    bool keeps_up(NodeId id, LocalTime now) const;
+
+    // transfer.cpp
+    void urge_successor(const Leader& leader, const Peer& peer, Step& s);
+    void end_overdue_transfer(Leader& leader, Step& s);
+    void take_over(LogIndex leaders_last, Step& s);
+
+    // pieces.cpp
+    void send_piece(const Leader& leader, const Peer& peer, Step& s);
+    bool take_piece(NodeId from, SnapshotRequest& request, Step& s);
+
     const Config config_;
-    const std::size_t self_;  ///< this replica's place among the members
+    /// The members of the snapshot, and then those of each entry that has some. Never empty.
+    std::vector<Membership> memberships_;
+    std::vector<NodeId> voters_;
+    bool votes_ = false;               ///< this replica is one of the voters
+    std::size_t self_ = 0;             ///< its place among them, or Membership::most
+    bool outranks_candidate_ = false;  ///< it has refused a vote because its own log is newer
     Prng prng_;
     Stored stored_;
     Log log_;
@@ -170,6 +219,10 @@ private:
     LocalTime last_now_;
     bool persist_open_ = false;  ///< this step has a Persist: the last in Effects::persist
     Duration retransmit_after_;
+    struct {
+        std::pair<Term, LogIndex> source;  ///< the leader's term, and the snapshot's index
+        std::vector<std::byte> bytes;
+    } incoming_;  ///< the pieces of a snapshot
 };
 
 }  // namespace lockstep::raft

@@ -5,6 +5,7 @@
 #include "core/raft/types.hpp"
 
 #include <cstdint>
+#include <span>
 #include <variant>
 #include <vector>
 
@@ -39,7 +40,7 @@ struct Leader {
         std::uint64_t round;
         LogIndex read_index;
     };
-    std::vector<Peer> peers;
+    std::vector<Peer> peers;  ///< voters first, then learners
     LocalTime heartbeat_due;
     LogIndex opening;               ///< index of this term's first entry
     std::uint64_t round = 0;        ///< last round that was sent
@@ -47,6 +48,14 @@ struct Leader {
     std::vector<Asked> asked;       ///< in ascending order of round
     /// When the next commit last came closer, or nothing was left to commit.
     LocalTime advanced_at{};
+    std::size_t voting = 0;  ///< how many of the peers vote
+    /// The commit index at `sampled_at`, which is at most an election timeout ago.
+    LogIndex committed_lately{};
+    LocalTime sampled_at{};
+    NodeId successor{};  ///< while this is not zero, the leader appends nothing
+    LocalTime transfer_until{};
+
+    std::span<const Peer> voters() const { return {peers.data(), voting}; }
 };
 
 using Role = std::variant<Follower, PreCandidate, Candidate, Leader>;

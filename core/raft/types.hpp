@@ -4,6 +4,7 @@
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
 #include "core/events/event.hpp"
+#include "core/raft/members.hpp"
 
 #include <cstdint>
 #include <variant>
@@ -11,11 +12,18 @@
 
 namespace lockstep::raft {
 
+/// The numbers are a part of the log file and of messages.
+enum class EntryKind : std::uint8_t {
+    Command = 0,  ///< for the state machine
+    Members = 1,  ///< an encoded Membership, which the state machine skips
+};
+
 /// One entry of the log. An empty command is the no-op with which a leader begins its term.
 struct Entry {
     LogIndex index;
     Term term;
     Blob command;
+    EntryKind kind = EntryKind::Command;
 };
 
 /// The current term and vote. They are always written to the disk together.
@@ -32,6 +40,7 @@ struct Snapshot {
     std::uint64_t prefix_hash = 0;
     std::uint64_t state_hash = 0;
     Blob state;
+    Blob members{};  ///< the encoded Membership at `index`; empty: Config::members
 };
 
 /// Everything that a replica keeps on its disk across restarts. `entries` follow the snapshot
@@ -49,6 +58,7 @@ struct VoteRequest {
     LogIndex last_index;
     Term last_term;
     bool pre;
+    bool transfer = false;  ///< the leader has asked for this election
 };
 
 struct VoteReply {
@@ -65,6 +75,7 @@ struct AppendRequest {
     LogIndex commit;
     std::uint64_t round;
     std::vector<Entry> entries;
+    bool take_over = false;  ///< the thesis's TimeoutNow: the receiver shall campaign at once
 };
 
 /// On success, `index` is the last entry that is known to agree with the leader's log and to be
@@ -86,14 +97,21 @@ struct SnapshotRequest {
     Term term;
     std::uint64_t round;
     Snapshot snapshot;
+    /// Unless `total` is zero, `snapshot.state` is only a piece: it begins at this byte of `total`.
+    std::uint64_t offset = 0;
+    std::uint64_t total = 0;
 };
 
 struct SnapshotReply {
     Term term;
     LogIndex index;
     std::uint64_t round;
+    /// Unless zero, the follower has only the first `bytes` of the snapshot with this index.
+    LogIndex incomplete{};
+    std::uint64_t bytes = 0;
 };
 
+/// The places are the numbers of the kinds in the encoding. Never reorder them.
 using Message = std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, SnapshotRequest,
                              SnapshotReply>;
 
@@ -152,7 +170,9 @@ struct Effects {
 
 struct Config {
     NodeId self;
-    std::vector<NodeId> members;  ///< including `self`, in ascending order
+    /// The first voters, including `self`, in ascending order. Members in the log replace them.
+    /// Empty for a replica that waits to be added to a group.
+    std::vector<NodeId> members;
     Duration election_min = seconds(1);
     Duration election_max = seconds(2);
     Duration heartbeat = milliseconds(100);
@@ -167,6 +187,11 @@ struct Config {
     /// When a leader compacts its log, it keeps up to this many replaced entries in memory, for
     /// peers that answer but are behind.
     std::size_t max_tail_entries = 10'000;
+    std::size_t max_snapshot_piece = std::size_t{1} << 20;  ///< in bytes
+    /// Judges a snapshot that came in pieces, before it is stored. Null: every state is valid.
+    bool (*is_state)(const Snapshot&) = nullptr;
+    /// Without pre-votes, a server that was cut off or removed can depose a working leader.
+    bool pre_vote = true;
 };
 
 // --- from the driver to the replica ------------------------------------------------------------

@@ -4,6 +4,8 @@
 #include "core/base/hash.hpp"
 #include "core/raft/codec.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cstring>
 #include <optional>
@@ -12,7 +14,7 @@
 namespace lockstep::raft::wal {
 namespace {
 
-enum class Type : std::uint8_t { Changes = 1, Base = 2, Seal = 3 };
+enum class Type : std::uint8_t { Changes = 1, Base = 2, Seal = 3, Head = 4 };
 
 // All four bytes differ, so two matches in a file cannot overlap.
 constexpr std::uint32_t magic = 0x7061f54c;
@@ -20,13 +22,14 @@ constexpr std::size_t header_size = 4 + 4 + 8 + 1;
 constexpr std::string_view no_first_record =
     "the first record is damaged, or this is not a log file";
 
-std::uint64_t checksum(std::uint32_t length, Type type, std::span<const std::byte> payload) {
-    return hash_bytes(payload, hash_words(length, static_cast<std::uint64_t>(type)));
+std::uint64_t checksum(std::uint32_t length, Type type, std::span<const std::byte> payload,
+                       std::uint64_t salt) {
+    return hash_bytes(payload, hash_words(length, static_cast<std::uint64_t>(type)) ^ salt);
 }
 
 /// Appends a record. `put_payload` writes the payload directly into `out`, and the header is
 /// completed afterwards. So no second buffer is needed.
-void put_record(Type type, Writer& out, auto&& put_payload) {
+void put_record(Type type, std::uint64_t salt, Writer& out, auto&& put_payload) {
     const std::size_t start = out.size();
     out.u64(magic);  // and room for the length
     out.u64(0);
@@ -36,7 +39,7 @@ void put_record(Type type, Writer& out, auto&& put_payload) {
     LOCKSTEP_ASSERT(payload.size() <= UINT32_MAX, "payload of {} bytes", payload.size());
     const auto length = static_cast<std::uint32_t>(payload.size());
     out.u32_at(start + 4, length);
-    out.u64_at(start + 8, checksum(length, type, payload));
+    out.u64_at(start + 8, checksum(length, type, payload, salt));
 }
 
 void put_hard(const HardState& hard, Writer& out) {
@@ -52,8 +55,8 @@ HardState get_hard(Reader& in) {
 }
 
 void put_changes(const HardState* hard, LogIndex truncate_from, std::span<const Entry> entries,
-                 std::uint64_t durable_bytes, Writer& out) {
-    put_record(Type::Changes, out, [&] {
+                 std::uint64_t durable_bytes, std::uint64_t salt, Writer& out) {
+    put_record(Type::Changes, salt, out, [&] {
         out.u64(durable_bytes);
         out.boolean(hard != nullptr);
         if (hard != nullptr) put_hard(*hard, out);
@@ -64,6 +67,17 @@ void put_changes(const HardState* hard, LogIndex truncate_from, std::span<const 
     });
 }
 
+void put_state(const HardState& hard, const Snapshot& snapshot, std::span<const Entry> entries,
+               std::uint64_t salt, Writer& out) {
+    put_record(Type::Base, salt, out, [&] {
+        put_hard(hard, out);
+        encode_snapshot(snapshot, out);
+    });
+    if (!entries.empty()) put_changes(nullptr, LogIndex(), entries, 0, salt, out);
+    put_record(Type::Seal, salt, out,
+               [&] { out.id(entries.empty() ? snapshot.index : entries.back().index); });
+}
+
 struct Record {
     Type type;
     std::span<const std::byte> payload;
@@ -71,27 +85,27 @@ struct Record {
 };
 
 /// Returns the record at the start of `bytes`, or std::nullopt if there is no valid record.
-std::optional<Record> record_at(std::span<const std::byte> bytes) {
+std::optional<Record> record_at(std::span<const std::byte> bytes, std::uint64_t salt = 0) {
     Reader in(bytes);
     if (in.u32() != magic) return std::nullopt;
     const auto length = in.u32();
     const auto sum = in.u64();
     const auto type = static_cast<Type>(in.u8());
     const auto payload = in.raw(length);
-    if (in.failed() || sum != checksum(length, type, payload)) return std::nullopt;
+    if (in.failed() || sum != checksum(length, type, payload, salt)) return std::nullopt;
     return Record{type, payload, header_size + length};
 }
 
 /// Returns how many bytes of the file were durable, according to the valid records in `bytes`. A
 /// record may start at any position. Each Changes record says how many bytes were durable when it
 /// was written, and the highest number counts.
-std::uint64_t durable_according_to(std::span<const std::byte> bytes) {
+std::uint64_t durable_according_to(std::span<const std::byte> bytes, std::uint64_t salt) {
     const auto first = static_cast<std::byte>(magic & 0xff);
     std::uint64_t durable = 0;
     while (bytes.size() >= header_size) {
         const auto it = std::ranges::find(bytes, first);
         bytes = bytes.subspan(static_cast<std::size_t>(it - bytes.begin()));
-        if (const auto record = record_at(bytes)) {
+        if (const auto record = record_at(bytes, salt)) {
             // Base and Seal were durable before the file was renamed into place.
             if (record->type != Type::Changes) return UINT64_MAX;
             durable = std::max(durable, Reader(record->payload).u64());
@@ -110,6 +124,8 @@ public:
         Reader in(record.payload);
         std::string_view wrong = "unknown record type";
         switch (record.type) {
+            case Type::Head:
+                return take_head(in);
             case Type::Changes:
                 wrong = take_changes(in);
                 break;
@@ -125,11 +141,12 @@ public:
         return wrong;
     }
     bool sealed() const { return !open_; }
+    const Head& head() const { return head_; }
 
     Stored finish() {
         stored_.entries.reserve(entries_.size());
-        for (const auto& [index, term, command] : entries_)
-            stored_.entries.push_back(Entry{index, term, Blob::copy_of(command)});
+        for (const auto& [index, term, command, kind] : entries_)
+            stored_.entries.push_back(Entry{index, term, Blob::copy_of(command), kind});
         return std::move(stored_);
     }
 
@@ -146,7 +163,17 @@ private:
         LogIndex index;
         Term term;
         std::span<const std::byte> command;  ///< a part of the file
+        EntryKind kind;
     };
+
+    std::string_view take_head(Reader& in) {
+        if (!at_start_ || open_) return "Head record is not at the start of the file";
+        if (Reader(in).u32() != format_version) return "the file has an unknown format version";
+        (void)read_identity(in, {}, head_.identity);
+        head_.salt = in.u64();
+        open_ = true;
+        return in.done() ? "" : "malformed record";
+    }
 
     std::string_view take_base(Reader& in) {
         if (!at_start_) return "Base record is not at the start of the file";
@@ -155,6 +182,7 @@ private:
         open_ = true;
         if (stored_.snapshot.term > stored_.hard.term)
             return "snapshot has a later term than the replica";
+        if (!has_valid_members(stored_.snapshot)) return "snapshot has invalid members";
         return {};
     }
 
@@ -182,22 +210,28 @@ private:
         }
         const auto prev = in.id<LogIndex>();
         std::string_view wrong;
-        scan_entries(in, prev, [&](LogIndex index, Term term, std::span<const std::byte> command) {
-            if (!wrong.empty()) return;
-            if (index != last_index().next())
-                wrong = "gap in the entries";
-            else if (term < last_term() || term > stored_.hard.term)
-                wrong = "term of an entry is out of range";
-            else
-                entries_.push_back({index, term, command});
-        });
+        scan_entries(
+            in, prev,
+            [&](LogIndex index, Term term, std::span<const std::byte> command, EntryKind kind) {
+                if (!wrong.empty()) return;
+                if (index != last_index().next())
+                    wrong = "gap in the entries";
+                else if (term < last_term() || term > stored_.hard.term)
+                    wrong = "term of an entry is out of range";
+                else if (kind != EntryKind::Command &&
+                         !has_valid_members(Entry{index, term, Blob::copy_of(command), kind}))
+                    wrong = "entry has invalid members";
+                else
+                    entries_.push_back({index, term, command, kind});
+            });
         return in.failed() ? std::string_view() : wrong;
     }
 
     std::vector<ReadEntry> entries_;
     Stored stored_;  ///< without its entries until `finish`
-    bool at_start_ = true;
-    bool open_ = false;  ///< a Base was read, but not yet its Seal
+    Head head_;
+    bool at_start_ = true;  ///< nothing but a Head was read
+    bool open_ = false;     ///< a Head or Base was read, but not yet the Seal
 };
 
 /// True if the bytes can be what a crash left of the first append to an empty file.
@@ -217,7 +251,7 @@ Recovery read(std::span<const std::byte> file, Assembler& assembler) {
     };
     auto rest = file;
     while (!rest.empty()) {
-        const auto record = record_at(rest);
+        const auto record = record_at(rest, assembler.head().salt);
         if (!record) {
             recovery.torn = true;
             break;
@@ -229,9 +263,11 @@ Recovery read(std::span<const std::byte> file, Assembler& assembler) {
         rest = rest.subspan(record->size);
         recovery.valid_bytes += record->size;
     }
+    recovery.head = assembler.head();
     if (recovery.valid_bytes == 0 && !begins_like_append(file)) refuse(no_first_record);
     if (!assembler.sealed()) refuse("rewritten file is incomplete: no Seal record");
-    if (recovery.torn && durable_according_to(rest.subspan(1)) > recovery.valid_bytes)
+    if (recovery.torn &&
+        durable_according_to(rest.subspan(1), recovery.head.salt) > recovery.valid_bytes)
         refuse("damaged record in a durable part of the file");
     if (recovery.refused) recovery.torn = false;
     return recovery;
@@ -240,20 +276,28 @@ Recovery read(std::span<const std::byte> file, Assembler& assembler) {
 }  // namespace
 
 void encode_append(const Persist& persist, Writer& out, std::uint64_t durable_bytes) {
+    encode_append(persist, out, durable_bytes, 0);
+}
+
+void encode_append(const Persist& persist, Writer& out, std::uint64_t durable_bytes,
+                   std::uint64_t salt) {
     LOCKSTEP_ASSERT(!persist.rewrite, "id={}", persist.id.value);
     put_changes(persist.has_hard ? &persist.hard : nullptr, persist.truncate_from, persist.entries,
-                durable_bytes, out);
+                durable_bytes, salt, out);
 }
 
 void encode_file(const HardState& hard, const Snapshot& snapshot, std::span<const Entry> entries,
                  Writer& out) {
-    put_record(Type::Base, out, [&] {
-        put_hard(hard, out);
-        encode_snapshot(snapshot, out);
+    put_state(hard, snapshot, entries, 0, out);
+}
+
+void encode_file(const Head& head, const HardState& hard, const Snapshot& snapshot,
+                 std::span<const Entry> entries, Writer& out) {
+    put_record(Type::Head, 0, out, [&] {
+        encode(head.identity, out);
+        out.u64(head.salt);
     });
-    if (!entries.empty()) put_changes(nullptr, LogIndex(), entries, 0, out);
-    put_record(Type::Seal, out,
-               [&] { out.id(entries.empty() ? snapshot.index : entries.back().index); });
+    put_state(hard, snapshot, entries, head.salt, out);
 }
 
 Recovery recover(std::span<const std::byte> file) {
@@ -266,6 +310,20 @@ Recovery recover(std::span<const std::byte> file) {
 Recovery recover_created(std::span<const std::byte> file) {
     if (!record_at(file)) return {{}, 0, false, true, no_first_record};
     return recover(file);
+}
+
+Recovery recover_own(std::span<const std::byte> file, const Identity& own) {
+    const auto first = record_at(file);
+    if (!first) return recover_created(file);
+    Reader in(first->payload);
+    Identity found;
+    std::string wrong =
+        first->type == Type::Head ? read_identity(in, own, found) : "does not say whose log it is";
+    if (wrong.empty() && found.member != own.member)
+        wrong = fmt::format("belongs to member {}, but this is member {}", found.member.value,
+                            own.member.value);
+    if (wrong.empty()) return recover(file);
+    return {{}, 0, false, true, "the file is not this replica's log", {}, "the log file " + wrong};
 }
 
 Promises promises(std::span<const std::byte> file) {

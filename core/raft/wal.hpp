@@ -1,11 +1,13 @@
 #pragma once
 
 #include "core/base/codec.hpp"
+#include "core/raft/identity.hpp"
 #include "core/raft/types.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
 /// The format of a replica's log file.
@@ -14,9 +16,12 @@
 /// The checksum covers length, type and payload. Each Persist becomes one record and one write, so
 /// a crash leaves all of it or none.
 ///
+///   Head     The first record: the format's version, whose log this is, and a salt for the
+///            checksums of all other records. Without the salt, a client could choose a lock name
+///            that looks like a record, and so make recovery refuse a file after a torn write.
 ///   Changes  Appended to the file. Contains the number of bytes of the file that were durable at
 ///            that time, and any changes: vote and term, truncation, entries.
-///   Base     Vote, term and snapshot. Only at the start of a file.
+///   Base     Vote, term and snapshot. Only at the start of a file, or after its Head.
 ///   Seal     The end of a rewritten file. It is written before the file is renamed into place.
 ///
 /// After a power loss, any sector that was not synced may be missing. So valid records may follow a
@@ -30,6 +35,11 @@
 /// Seal is refused. So is a file that does not begin like a log.
 namespace lockstep::raft::wal {
 
+struct Head {
+    Identity identity;
+    std::uint64_t salt = 0;  ///< draw a new one for each file
+};
+
 /// The content of a log file. An empty file belongs to a new replica.
 struct Recovery {
     Stored stored;
@@ -37,13 +47,21 @@ struct Recovery {
     bool torn = false;              ///< truncate to `valid_bytes`, and sync, before appending
     bool refused = false;           ///< a crash cannot have caused the damage at `valid_bytes`
     std::string_view reason = {};   ///< why the file is refused
+    Head head = {};
+    std::string foreign = {};  ///< if it is refused because of its Head: the reason in full
 };
 
 /// Encodes the record for a Persist without `rewrite`. `durable_bytes` is the number of bytes of
 /// the file that are known to be durable.
 void encode_append(const Persist& persist, Writer& out, std::uint64_t durable_bytes = 0);
+/// The same for a file with a Head.
+void encode_append(const Persist& persist, Writer& out, std::uint64_t durable_bytes,
+                   std::uint64_t salt);
 
 /// Encodes the whole file for a Persist with `rewrite`.
+void encode_file(const Head& head, const HardState& hard, const Snapshot& snapshot,
+                 std::span<const Entry> entries, Writer& out);
+/// The same without a Head. recover_own() refuses such a file.
 void encode_file(const HardState& hard, const Snapshot& snapshot, std::span<const Entry> entries,
                  Writer& out);
 
@@ -52,6 +70,8 @@ Recovery recover(std::span<const std::byte> file);
 /// The same for a file that was created whole, with encode_file. No crash can empty such a file or
 /// tear its first record, so both are refused. Drivers should create their file in this way.
 Recovery recover_created(std::span<const std::byte> file);
+/// Like recover_created, but also refuses a file of another cluster, group or member.
+Recovery recover_own(std::span<const std::byte> file, const Identity& own);
 
 /// What a replica may have promised to others: its vote, and how far its log goes.
 struct Promises {

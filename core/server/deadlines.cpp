@@ -7,7 +7,7 @@ namespace lockstep::server {
 
 LocalTime Server::Leadership::next_due() const {
     return std::min(std::min(leases.next_due(), holds.next_due()),
-                    std::min(delays.next_due(), checkpoint_due));
+                    std::min(delays.next_due(), std::min(checkpoint_due, balance_due)));
 }
 
 /// Starts all timers. A new leader does not know when earlier leaders renewed a lease, so it gives
@@ -34,6 +34,7 @@ void Server::become_ready(LocalTime now, Effects& effects) {
             time_hold(hold, now);
     });
     if (config_.checkpoint_every) lead.checkpoint_due = now + *config_.checkpoint_every;
+    follow_members(now);
 }
 
 /// Starts the timers for everything that an applied entry began, and stops the timers for
@@ -70,6 +71,7 @@ void Server::end_due(LocalTime now, Effects& effects) {
     while (const auto hold = leading_->delays.take_due(now))
         replica_.propose(lock::encode(lock::EndDelay{hold->lock, hold->token, term}), now, raft_);
     if (leading_->checkpoint_due <= now) write_checkpoint(now);
+    if (leading_->balance_due <= now) balance(now);
 }
 
 void Server::expire_due(LocalTime now, Effects& effects) {
@@ -85,12 +87,16 @@ void Server::expire_due(LocalTime now, Effects& effects) {
     }
 }
 
+void Server::write_checkpoint(LocalTime now) {
+    leading_->checkpoint_due = now + *config_.checkpoint_every;
+    propose_checkpoint(now);
+}
+
 /// Writes the remaining time of the leases into the log. Leaves out each session whose
 /// ClearCheckpoint entry is proposed but not applied: this checkpoint would follow that entry in
 /// the log and undo the renewal. Nothing changes in the table for a session that is left out.
-void Server::write_checkpoint(LocalTime now) {
+void Server::propose_checkpoint(LocalTime now) {
     Leadership& lead = *leading_;
-    lead.checkpoint_due = now + *config_.checkpoint_every;
     lock::Checkpoint checkpoint{lead.term, {}};
     lead.leases.for_each([&](SessionId session, LocalTime due) {
         if (!lead.coverage.clearing(session))

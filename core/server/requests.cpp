@@ -96,6 +96,14 @@ void Server::take(NodeId from, const wire::Request& request, LocalTime received,
     // an ended session never comes back. For a client that did not open the session, the session
     // counts as over.
     const auto of_session = [&](const auto& r) {
+        if constexpr (requires { r.name; }) {
+            if (r.name.size() > wire::max_lock_name) {
+                const Operation op = naming(request).operation;
+                return answer(from,
+                              {op, AnswerStatus::LimitReached, r.session, r.seq, r.lock, {}, {}},
+                              effects);
+            }
+        }
         if (table_.belongs(r.session, from)) {
             propose(from, request, received, r, now, effects);
         } else {
@@ -135,6 +143,8 @@ std::optional<LogIndex> Server::propose(NodeId from, const wire::Request& reques
     if (index)
         leading_->proposals.push_back({*index, from, received, request,
                                        std::holds_alternative<lock::ClearCheckpoint>(command)});
+    else if (replica_.transfers())
+        leading_->held.push_back({from, received, request});
     else
         not_leader(from, request, effects);
     return index;
@@ -213,7 +223,7 @@ void Server::answer_renewal(NodeId to, LocalTime received, const wire::Request& 
     }
     const AnswerStatus status = session ? AnswerStatus::Ok : AnswerStatus::SessionOver;
     if (open != nullptr) return answer_opening(to, *open, status, session, effects);
-    wire::KeepAliveReply reply{renewal.session, renewal.sending, status, {}, {}};
+    wire::KeepAliveReply reply{renewal.session, renewal.sending, status, {}, {}, roster_};
     if (session) {
         table_.grants(renewal.session, reply.grants);
         if (table_.hold_max_of(session).ns > 0) table_.waits(renewal.session, reply.waits);
@@ -261,7 +271,7 @@ void Server::answer_opening(NodeId to, const wire::Open& open, AnswerStatus stat
     const Duration hold_max = table_.hold_max_of(session);
     effects.replies.push_back(
         {to, wire::OpenReply{open.nonce, open.sending, status, session, table_.ttl_of(session),
-                             hold_max.ns > 0 ? hold_max : Duration::max()}});
+                             hold_max.ns > 0 ? hold_max : Duration::max(), roster_}});
 }
 
 /// Sends the new grants to the clients that waited for them. If a client has not sent its acquire
@@ -306,8 +316,8 @@ void Server::not_leader(NodeId to, const wire::Request& request, Effects& effect
                         bool outcome_unknown) {
     const NodeId leader = replica_.leader();
     const Naming name = naming(request);
-    effects.replies.push_back(
-        {to, wire::NotLeader{leader, name.operation, name.session, name.seq, outcome_unknown}});
+    effects.replies.push_back({to, wire::NotLeader{leader, name.operation, name.session, name.seq,
+                                                   outcome_unknown, roster_}});
 }
 
 void Server::forget_routes(SessionId session) {

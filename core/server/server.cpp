@@ -8,9 +8,6 @@
 namespace lockstep::server {
 namespace {
 
-/// Sessions and locks. Their snapshot has about 80 KB.
-constexpr std::size_t large_table = 4'096;
-
 template <class T>
 [[gnu::noinline]] void move_each(std::vector<T>& from, std::vector<T>& to) {
     for (T& element : from) to.push_back(std::move(element));
@@ -49,6 +46,7 @@ lock::Table table_of(const raft::Snapshot& snapshot, const lock::Limits& limits)
 raft::Config with_opening(const Config& config) {
     raft::Config raft = config.raft;
     raft.opening_command = lock::encode_settings({config.limits});
+    raft.is_state = is_table;
     return raft;
 }
 
@@ -62,6 +60,7 @@ Server::Server(Config config, raft::Stored stored, Prng prng, LocalTime now, Eff
       replica_(with_opening(config_), std::move(stored), prng, now, raft_) {
     LOCKSTEP_ASSERT(config_.ttl_min.ns > 0 && config_.ttl_min <= config_.ttl_max, "min={} max={}",
                     config_.ttl_min.ns, config_.ttl_max.ns);
+    follow_members(now);
     settle(now, effects);
 }
 
@@ -85,10 +84,19 @@ void Server::step(NodeId from, raft::Message&& message, LocalTime now, Effects& 
 
 [[gnu::always_inline]] inline void Server::end_step(LocalTime now, Effects& effects) {
     settle(now, effects);
-    if (serves() && leading_->next_due() <= now) {
-        end_due(now, effects);
+    if (serves() && (leading_->next_due() <= now || leading_->hands_over)) attend(now, effects);
+}
+
+/// Does what timers have made due, and what has waited for a transfer that failed.
+[[gnu::noinline]] void Server::attend(LocalTime now, Effects& effects) {
+    if (replica_.transfers()) return;
+    if (std::exchange(leading_->hands_over, false)) {
+        take_held(now, effects);
         settle(now, effects);
+        if (!serves()) return;
     }
+    end_due(now, effects);
+    settle(now, effects);
 }
 
 /// False if the message has a command or snapshot that this server does not understand. Once that
@@ -97,17 +105,18 @@ void Server::step(NodeId from, raft::Message&& message, LocalTime now, Effects& 
     if (const auto* append = std::get_if<raft::AppendRequest>(&message)) {
         for (const raft::Entry& entry : append->entries)
             if (!entry.command.empty() && commands_.decode(entry) == nullptr &&
-                !lock::decode_settings(entry.command.bytes()))
+                !lock::decode_settings(entry.command.bytes()) &&
+                entry.kind == raft::EntryKind::Command)
                 return false;
     } else if (const auto* sent = std::get_if<raft::SnapshotRequest>(&message)) {
-        return is_table(sent->snapshot);
+        return sent->total > 0 || is_table(sent->snapshot);
     }
     return true;
 }
 
 [[gnu::flatten]] LocalTime Server::wake_at() const {
     const LocalTime replica = replica_.wake_at();
-    return serves() ? std::min(replica, leading_->next_due()) : replica;
+    return serves() && !leading_->hands_over ? std::min(replica, leading_->next_due()) : replica;
 }
 
 /// Handles the effects of the replica, and the effects that follow from them, until there are none
@@ -118,7 +127,7 @@ void Server::settle(LocalTime now, Effects& effects) {
         move_to_end(raft_.send, effects.to_peers);
         move_to_end(raft_.persist, effects.persist);
         move_to_end(raft_.events, effects.events);
-        if (raft_.install.index) restore();
+        if (raft_.install.index) restore(now);
         if (raft_.committed.empty() && raft_.confirmed.empty()) return;
         take_decisions(now, effects);
     }
@@ -150,25 +159,27 @@ void Server::settle(LocalTime now, Effects& effects) {
     // Handle confirmations after the entries: a confirmed answer must reflect everything that was
     // committed before its request.
     for (const raft::Confirmation& c : confirmed_) on_confirmation(c, now, effects);
-    if (serves() && !leading_->held.empty()) take_held(now, effects);
+    if (serves() && !leading_->held.empty() && !leading_->hands_over) take_held(now, effects);
     if (!committed_.empty()) compact_if_due(now);
     committed_.clear();
     confirmed_.clear();
 }
 
-[[gnu::noinline]] void Server::restore() {
+[[gnu::noinline]] void Server::restore(LocalTime now) {
     const raft::Snapshot snapshot = std::exchange(raft_.install, {});
     LOCKSTEP_ASSERT(snapshot.index > table_.applied(), "index={} applied={}", snapshot.index.value,
                     table_.applied().value);
     LOCKSTEP_ASSERT(!leading_, "term={}", leading_->term.value);
     table_ = table_of(snapshot, config_.limits);
+    follow_members(now);
 }
 
 [[gnu::always_inline]] inline void Server::apply(const raft::Entry& entry, LocalTime now,
                                                  Effects& effects) {
-    if (entry.command.empty()) {
+    if (entry.command.empty() || entry.kind == raft::EntryKind::Members) {
         table_.skip(entry.index);
         outcome_.clear();
+        follow_members(now);
     } else if (const lock::Command* command = commands_.decode(entry)) {
         table_.apply(*command, entry.index, entry.term, outcome_);
     } else {
@@ -195,7 +206,7 @@ void Server::compact_if_due(LocalTime now) {
     const LogIndex first = replica_.first_index();
     if (applied <= first || applied.value - first.value <= config_.snapshot_every) return;
     // A snapshot costs as much as the table is large. Spread that cost over as many entries.
-    if (table_.size() > large_table && applied.value - first.value <= table_.size()) return;
+    if (table_.size() > config_.large_table && applied.value - first.value <= table_.size()) return;
     compact(now);
 }
 

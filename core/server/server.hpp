@@ -21,8 +21,8 @@ struct Config {
     raft::Config raft;
     Duration ttl_min = milliseconds(100);  ///< lower limit for the TTL that a client asks for
     Duration ttl_max = seconds(3600);      ///< upper limit
-    /// Applied entries between two snapshots. A table with more than 4,096 sessions and locks waits
-    /// for at least one entry for each of them.
+    /// Applied entries between two snapshots. A table with more than `large_table` sessions and
+    /// locks waits for at least one entry for each of them.
     std::uint64_t snapshot_every = 2'000;
     /// The longest time for which one grant may be held. Zero means no limit. A session keeps the
     /// value of the leader that opened it, because its client relies on that value.
@@ -37,7 +37,15 @@ struct Config {
     /// Beyond this number, each session may still have one renewal open.
     std::uint64_t pending = 4'096;
     Duration busy_for = milliseconds(100);  ///< how long a client should wait after Busy
+    /// Other leaders hand leadership to this server while it keeps up, which spreads the leaders of
+    /// several groups. If it is no voter, its id chooses one. Zero: any leader stays.
+    NodeId preferred_leader{};
+    std::uint64_t large_table = 4'096;  ///< the snapshot of such a table has about 80 KB
 };
+
+/// The first content of the disk of each of a new group's `members`. Tokens will be above `first`.
+/// A server that joins later starts with an empty raft::Stored, and without raft::Config::members.
+raft::Stored first_state(raft::Membership members, LogIndex first = LogIndex(1));
 
 struct Tick {};
 struct PeerMessage {
@@ -100,6 +108,8 @@ struct Effects {
 ///
 /// A leader that has too many open requests answers new requests with Busy and does not process
 /// them.
+///
+/// While a leader hands leadership over, its timers and all requests that need an entry wait.
 class Server {
 public:
     /// `stored` is the content of the disk. The constructor asserts that its snapshot is a valid
@@ -110,6 +120,10 @@ public:
     void step(Input&& input, LocalTime now, Effects& effects);
     /// The same as step() with PeerMessage, without moving the message.
     void step(NodeId from, raft::Message&& message, LocalTime now, Effects& effects);
+
+    /// An operator's request. It may be repeated at any time, at any server. See
+    /// raft::Replica::change.
+    events::ChangeStatus change(const raft::Change& asked, LocalTime now, Effects& effects);
 
     /// The latest time for the next Tick. An earlier Tick does no harm.
     LocalTime wake_at() const;
@@ -153,9 +167,12 @@ private:
         Timers<lock::Hold> holds;   ///< empty without hold_max
         Timers<lock::Hold> delays;  ///< the key is the previous grant
         LocalTime checkpoint_due = LocalTime::never();
+        LocalTime balance_due = LocalTime::never();  ///< when to see whether another should lead
+        std::int64_t balance_rests = 5;              ///< election timeouts between two such looks
+        bool hands_over = false;  ///< from the start of a transfer until the step that ends it
         std::deque<Proposal> proposals;       ///< in order of index
         std::deque<Unconfirmed> unconfirmed;  ///< in order of context
-        std::vector<Held> held;               ///< requests that wait for `ready`
+        std::vector<Held> held;               ///< requests that wait for `ready`, or for a transfer
         /// Where to send the grant of a queued acquire: to the address that last sent the acquire
         /// to this leader.
         std::map<std::pair<SessionId, RequestSeq>, NodeId> routes;
@@ -173,7 +190,8 @@ private:
     void follow_leadership(Effects& effects);
     void change_leadership(Effects& effects);
     void take_decisions(LocalTime now, Effects& effects);
-    void restore();
+    void restore(LocalTime now);
+    void attend(LocalTime now, Effects& effects);
     void apply(const raft::Entry& entry, LocalTime now, Effects& effects);
     void compact_if_due(LocalTime now);
     void compact(LocalTime now);
@@ -186,6 +204,12 @@ private:
     void end_due(LocalTime now, Effects& effects);
     void expire_due(LocalTime now, Effects& effects);
     void write_checkpoint(LocalTime now);
+    void propose_checkpoint(LocalTime now);
+
+    // handover.cpp
+    events::ChangeStatus hand_over(NodeId successor, LocalTime now);
+    void follow_members(LocalTime now);
+    void balance(LocalTime now);
 
     // requests.cpp
     void on_request(NodeId from, const wire::Request& request, LocalTime now, Effects& effects);
@@ -223,6 +247,7 @@ private:
     CommandCache commands_;
     Writer encoded_;  ///< keeps its memory between proposals
     std::uint64_t last_context_ = 0;
+    Blob roster_;  ///< the applied voters, for clients
 };
 
 }  // namespace lockstep::server

@@ -21,6 +21,11 @@ namespace lockstep::wire {
 template <class M, class Message>
 concept Is = std::same_as<std::remove_const_t<M>, Message>;
 
+/// Visitors that were written for release 157646f do not know this type of field.
+void later_field(auto& f, const char* name, auto& blob) {
+    if constexpr (requires { f(name, blob); }) f(name, blob);
+}
+
 void fields(Is<Open> auto& m, auto&& f) {
     f("nonce", m.nonce);
     f("sending", m.sending);
@@ -40,12 +45,14 @@ void fields(Is<Acquire> auto& m, auto&& f) {
     f("mark", m.mark);
     f("lock", m.lock);
     f("try_only", m.try_only);
+    later_field(f, "name", m.name);
 }
 void fields(Is<Cancel> auto& m, auto&& f) {
     f("session", m.session);
     f("seq", m.seq);
     f("mark", m.mark);
     f("lock", m.lock);
+    later_field(f, "name", m.name);
 }
 void fields(Is<Release> auto& m, auto&& f) {
     f("session", m.session);
@@ -53,6 +60,7 @@ void fields(Is<Release> auto& m, auto&& f) {
     f("mark", m.mark);
     f("lock", m.lock);
     f("token", m.token);
+    later_field(f, "name", m.name);
 }
 void fields(Is<NotLeader> auto& m, auto&& f) {
     f("leader", m.leader);
@@ -60,6 +68,7 @@ void fields(Is<NotLeader> auto& m, auto&& f) {
     f("session", m.session);
     f("seq", m.seq);
     f("outcome_unknown", m.outcome_unknown);
+    later_field(f, "roster", m.roster);
 }
 void fields(Is<OpenReply> auto& m, auto&& f) {
     f("nonce", m.nonce);
@@ -68,6 +77,7 @@ void fields(Is<OpenReply> auto& m, auto&& f) {
     f("session", m.session);
     f("ttl", m.ttl);
     f("hold_max", m.hold_max);
+    later_field(f, "roster", m.roster);
 }
 void fields(Is<HeldGrant> auto& m, auto&& f) {
     f("lock", m.lock);
@@ -80,6 +90,7 @@ void fields(Is<KeepAliveReply> auto& m, auto&& f) {
     f("status", m.status);
     f("grants", m.grants);
     f("waits", m.waits);
+    later_field(f, "roster", m.roster);
 }
 void fields(Is<RequestReply> auto& m, auto&& f) {
     f("operation", m.operation);
@@ -148,6 +159,10 @@ public:
     void operator()(const char*, std::uint64_t v) { out_.varint(v); }
     void operator()(const char*, bool v) { out_.boolean(v); }
     void operator()(const char*, Duration v) { out_.duration(v); }
+    void operator()(const char*, const Blob& v) {
+        if (v.empty()) return out_.u8(0);
+        out_.blob(v);
+    }
     void operator()(const char*, Operation v) { out_.u8(static_cast<std::uint8_t>(v)); }
     void operator()(const char*, AnswerStatus v) { out_.u8(static_cast<std::uint8_t>(v)); }
     void operator()(const char*, const std::vector<HeldGrant>& v) {
@@ -173,6 +188,10 @@ public:
     void operator()(const char*, std::uint64_t& v) { v = in_.varint(); }
     void operator()(const char*, bool& v) { v = in_.boolean(); }
     void operator()(const char*, Duration& v) { v = in_.duration(); }
+    void operator()(const char*, Blob& v) {
+        const std::uint64_t size = in_.varint();
+        v = size == 0 ? Blob() : Blob::copy_of(in_.raw(size));
+    }
     void operator()(const char*, Operation& v) { v = in_.enumerator<Operation>(operations); }
     void operator()(const char*, AnswerStatus& v) { v = in_.enumerator<AnswerStatus>(statuses); }
     void operator()(const char*, std::vector<HeldGrant>& v) {
@@ -203,6 +222,9 @@ public:
     }
     void operator()(const char* name, std::uint64_t v) { print(name, v); }
     void operator()(const char* name, bool v) { print(name, v); }
+    void operator()(const char* name, const Blob& v) {
+        if (!v.empty()) print(name, fmt::format("({} bytes)", v.size()));
+    }
     void operator()(const char* name, Operation v) { print(name, events::to_string(v)); }
     void operator()(const char* name, AnswerStatus v) { print(name, events::to_string(v)); }
     void operator()(const char* name, Duration v) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/blob.hpp"
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
 #include "core/events/lock_events.hpp"
@@ -38,13 +39,20 @@ struct Close {
     RequestSeq seq;
 };
 
+/// A request with a longer name is answered with LimitReached.
+inline constexpr std::size_t max_lock_name = 1'024;
+
 /// `mark`: the client no longer needs the answers to requests with a lower seq.
+///
+/// If `name` is not empty, it alone says which lock is meant, here and in Cancel and Release. The
+/// service gives a lock that is in use a number, `lock` if that is free, and answers with it.
 struct Acquire {
     SessionId session;
     RequestSeq seq;
     RequestSeq mark;
     LockId lock;
     bool try_only;  ///< wait_max = 0: if the lock is held, refuse (`held`) instead of queueing
+    Blob name{};
 };
 
 /// Ends the wait of an earlier acquire. If the lock was granted in the meantime, releases it.
@@ -53,6 +61,7 @@ struct Cancel {
     RequestSeq seq;  ///< of the acquire to cancel
     RequestSeq mark;
     LockId lock;
+    Blob name{};
 };
 
 struct Release {
@@ -61,8 +70,11 @@ struct Release {
     RequestSeq mark;
     LockId lock;
     FencingToken token;
+    Blob name{};
 };
 
+/// In this and all other variants of messages, the places are the numbers of the kinds in the
+/// encoding. Never reorder them.
 using Request = std::variant<Open, KeepAlive, Close, Acquire, Cancel, Release>;
 
 // --- server to client ------------------------------------------------------------------------
@@ -77,6 +89,7 @@ struct NotLeader {
     /// The server put this copy of the request into its log before it stopped leading. The request
     /// may still take effect.
     bool outcome_unknown = false;
+    Blob roster{};  ///< an encoded Roster; empty while the group has its first members
 };
 
 struct OpenReply {
@@ -88,6 +101,7 @@ struct OpenReply {
     /// The service ends each hold of this session after this time. Duration::max(): never. Zero:
     /// the service does not say.
     Duration hold_max{};
+    Blob roster{};  ///< as in NotLeader
 };
 
 struct HeldGrant {
@@ -109,6 +123,7 @@ struct KeepAliveReply {
     AnswerStatus status;  ///< Ok, SessionOver
     std::vector<HeldGrant> grants;
     std::vector<RequestSeq> waits{};
+    Blob roster{};  ///< as in NotLeader
 };
 
 /// The answer to a close, acquire, cancel or release. An acquire that must wait gets two answers:

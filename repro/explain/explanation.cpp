@@ -1,6 +1,7 @@
 #include "repro/explain/explanation.hpp"
 
 #include "repro/explain/causality.hpp"
+#include "repro/explain/one_group.hpp"
 #include "repro/explain/traces.hpp"
 #include <fmt/core.h>
 
@@ -41,6 +42,8 @@ void tell_family(Telling& t) {
         case PropertyId::Raft4:
         case PropertyId::Raft5:
             return tell_logs(t);
+        case PropertyId::Raft9:
+            return tell_facts(t);
         case PropertyId::Raft7:
             return tell_storage(t);
         case PropertyId::Quorum1:
@@ -346,7 +349,9 @@ std::string due_text(const Telling& t) {
 
 Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
                     const properties::Violation& violation) {
-    const Chronicle log(outcome);
+    std::optional<Outcome> of_group;
+    if (violation.group) of_group = seen_by_group(outcome, *violation.group);
+    const Chronicle log(of_group ? *of_group : outcome);
     const Phrases words(log, settings);
     Telling t(log, settings, words, violation);
     Explanation out;

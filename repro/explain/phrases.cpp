@@ -1,5 +1,6 @@
 #include "repro/explain/phrases.hpp"
 
+#include "repro/member_words.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -22,6 +23,21 @@ public:
     }
     std::string operator()(const events::SteppedDown& e) const {
         return fmt::format("steps down as leader of term {}", e.term.value);
+    }
+    std::string operator()(const events::MembersChanged& e) const {
+        return sentence(words_.names(), e);
+    }
+    std::string operator()(const events::TransferBegan& e) const {
+        return sentence(words_.names(), e);
+    }
+    std::string operator()(const events::TransferAborted& e) const {
+        return sentence(words_.names(), e);
+    }
+    std::string operator()(const events::ChangeTold& e) const {
+        return sentence(words_.names(), e);
+    }
+    std::string operator()(const events::LogMissing& e) const {
+        return sentence(words_.names(), e);
     }
     std::string operator()(const events::VoteCast& e) const {
         return fmt::format("votes for {} in term {}", words_.who(e.candidate), e.term.value);

@@ -144,6 +144,30 @@ void tell_discarded_log(Telling& t) {
     t.looks_like = "a recovery that takes an unreadable log file for an incomplete write";
 }
 
+void tell_stale_members(Telling& t) {
+    const sim::ProcessId server = t.log.process(t.at);
+    const Place counted = last_of<events::MembersChanged>(t, server, t.at);
+    const Place installed = last_of<events::SnapshotInstalled>(t, server, t.at);
+    const Place truncated = last_of<events::Truncated>(t, server, t.at);
+    t.step(counted, Rank::Needed);
+    for (const auto& [place, what] :
+         {std::pair{truncated, "a truncation"}, {installed, "a snapshot"}}) {
+        if (place == nowhere || (counted != nowhere && place < counted)) continue;
+        t.step(place, Rank::Needed);
+        t.looks_like = fmt::format("members that outlive {} of their log", what);
+        t.decide(place);
+    }
+}
+
+void tell_hasty_change(Telling& t) {
+    const sim::ProcessId leader = t.log.process(t.at);
+    show_recent<events::BecameLeader>(t, leader);
+    show_recent<events::MembersChanged>(t, leader);
+    show_recent<events::CommitAdvanced>(t, leader);
+    t.looks_like = "a change of members while an earlier one may still be undecided";
+    t.decide(t.at);
+}
+
 struct OwnKind {
     properties::PropertyId id;
     std::string_view kind;
@@ -164,6 +188,9 @@ bool tell_own_kind(Telling& t) {
         {Id::Cost1, "snapshot-to-healthy-server", tell_needless_snapshot},
         {Id::Cost2, "rewrites-queue-up", tell_queued_rewrites},
         {Id::Raft7, "damaged-log-discarded", tell_discarded_log},
+        {Id::Raft9, "members-not-in-log", tell_stale_members},
+        {Id::Raft9, "change-before-own-commit", tell_hasty_change},
+        {Id::Raft9, "two-changes-at-once", tell_hasty_change},
     };
     for (const OwnKind& own : kinds) {
         if (own.id != t.violation.id || own.kind != t.violation.kind) continue;

@@ -228,7 +228,8 @@ void tell_elections(Telling& t) {
     const std::size_t needed = t.settings.servers.size() / 2 + 1;
     // Other services report their leaders, but no votes.
     const bool reports_votes = votes > 0 || t.violation.id == properties::PropertyId::Raft8;
-    if (reports_votes && votes < needed && t.log.event<events::BecameLeader>(t.at) != nullptr) {
+    if (reports_votes && !t.settings.has_groups() && votes < needed &&
+        t.log.event<events::BecameLeader>(t.at) != nullptr) {
         t.pivot =
             fmt::format("{} had only {} of the {} votes that it needed when it became leader.",
                         t.name(t.log.process(t.at)), votes, needed);

@@ -44,6 +44,8 @@ std::vector<std::int64_t> rounder(std::int64_t n, std::int64_t least);
 // The parts of simpler(). Each offers its candidates.
 void without_faults(Candidates& to);
 void without_members(Candidates& to);
+void without_operations(Candidates& to);
+void with_simpler_operations(Candidates& to);
 void with_shorter_horizon(Candidates& to);
 void with_simpler_faults(Candidates& to);
 void with_plainer_settings(Candidates& to);

@@ -1,6 +1,7 @@
 // Offers scenarios with fewer members, with fewer faults, or with a shorter time for faults.
 #include "core/base/assert.hpp"
 #include "harness/server_names.hpp"
+#include "scenarios/operations.hpp"
 
 #include "repro/shrink/candidates.hpp"
 #include <fmt/core.h>
@@ -144,12 +145,20 @@ void fewer_sessions(Candidates& to) {
 
 Scenario without_member(const Scenario& scenario, Member member, std::uint32_t position) {
     Scenario changed = scenario;
-    --count_of(changed, member);
+    if (member == Member::Server) changed.operations = scenario::single_operations(scenario);
+    if (member == Member::Server && position >= scenario.cluster.servers)
+        changed.cluster.spares = scenario::spares_of(scenario) - 1;
+    else
+        --count_of(changed, member);
+    changed.cluster.group_size = std::min(changed.cluster.group_size, changed.cluster.servers);
     changed.cluster.zones = std::min(changed.cluster.zones, changed.cluster.servers);
     const Renaming renaming(names_of(scenario, member), names_of(changed, member), position);
     std::erase_if(changed.faults, [&](sim::Fault& fault) {
         return !renaming.rename(fault) || names_lost_zone(changed, fault);
     });
+    changed.cluster.spares = scenario::spares_of(changed);
+    std::erase_if(changed.operations,
+                  [&](scenario::Operation& operation) { return !renaming.rename(operation.aim); });
     return changed;
 }
 
@@ -158,6 +167,8 @@ Scenario with_horizon(const Scenario& scenario, Duration end) {
     changed.run.faults_for = std::min(end, scenario.run.faults_for);
     const Duration last = changed.run.faults_for;
     std::erase_if(changed.faults, [&](const sim::Fault& fault) { return fault.start >= last; });
+    changed.cluster.spares = scenario::spares_of(scenario);
+    std::erase_if(changed.operations, [&](const auto& operation) { return operation.at >= last; });
     for (sim::Fault& fault : changed.faults)
         if (sim::fields_of(fault.kind).lasts)
             fault.duration = std::min(fault.duration, last - fault.start);

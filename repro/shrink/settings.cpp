@@ -57,6 +57,8 @@ constexpr Plain plain_settings[] = {
          s.raft.append_entries = d.raft.append_entries;
          s.raft.inflight_appends = d.raft.inflight_appends;
          s.raft.tail_entries = d.raft.tail_entries;
+         s.raft.snapshot_piece = d.raft.snapshot_piece;
+         s.raft.large_table = d.raft.large_table;
      }},
     {"elections as by default",
      [](Scenario& s, const Scenario& d) {

@@ -33,12 +33,13 @@ constexpr std::uint64_t free_steps = 1'000'000;
 constexpr int most_slower = 100;
 constexpr std::chrono::seconds free_time{5};
 
-constexpr std::array<Stage, 6> stages{without_faults,        without_members,
-                                      with_shorter_horizon,  with_simpler_faults,
-                                      with_plainer_settings, with_simpler_numbers};
+constexpr std::array<Stage, 8> stages{
+    without_faults,      without_operations,      without_members,       with_shorter_horizon,
+    with_simpler_faults, with_simpler_operations, with_plainer_settings, with_simpler_numbers};
 /// Stages that are also tried with other seeds. Smaller numbers are not: they would fit only the
 /// new seed.
-constexpr std::array<Stage, 2> stages_for_other_seeds{without_faults, without_members};
+constexpr std::array<Stage, 3> stages_for_other_seeds{without_faults, without_operations,
+                                                      without_members};
 
 Duration since_start(sim::SimTime at) {
     return at - sim::SimTime{};

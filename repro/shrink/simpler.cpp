@@ -25,7 +25,7 @@ void add_once(std::vector<std::int64_t>& all, std::int64_t n) {
 }  // namespace
 
 // Every chain of candidates ends. Each candidate lowers one of these, and raises none above it:
-// * the number of faults and of members of the cluster
+// * the number of faults, of operations and of members of the cluster
 // * the rank of a fault's kind, a budget, a link or a workload, and the settings that differ from
 //   their defaults
 // * the width of ranges
@@ -33,9 +33,11 @@ void add_once(std::vector<std::int64_t>& all, std::int64_t n) {
 std::vector<Candidate> simpler(const Scenario& scenario) {
     Candidates candidates(scenario);
     without_faults(candidates);
+    without_operations(candidates);
     without_members(candidates);
     with_shorter_horizon(candidates);
     with_simpler_faults(candidates);
+    with_simpler_operations(candidates);
     with_plainer_settings(candidates);
     with_simpler_numbers(candidates);
     return candidates.take();

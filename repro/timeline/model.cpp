@@ -1,5 +1,7 @@
 #include "repro/timeline/model.hpp"
 
+#include "scenarios/world/recorder.hpp"
+
 #include "repro/timeline/lease_tracks.hpp"
 #include "repro/timeline/process_tracks.hpp"
 
@@ -57,6 +59,15 @@ std::size_t message_of(const Model& model, std::uint64_t number) {
     return static_cast<std::size_t>(found - model.messages.begin());
 }
 
+std::uint32_t shown_group(const Outcome& outcome) {
+    const properties::Violation* first = nullptr;
+    for (const properties::Report& report : outcome.reports)
+        if (report.verdict == properties::Verdict::Violated && report.first->group &&
+            (first == nullptr || report.first->at < first->at))
+            first = &*report.first;
+    return first == nullptr ? 0 : *first->group;
+}
+
 void find_overlaps(Model& model) {
     std::map<LockId, std::vector<const Belief*>> recent;
     for (const Belief& b : model.beliefs) {
@@ -79,11 +90,13 @@ Model model_of(const Outcome& outcome, const scenario::Resolved& settings) {
     LeaseTracks leases(model, log);
     ProcessTracks processes(model, settings);
     MessagePairs messages(model);
+    const std::uint32_t shown = shown_group(outcome);
     const auto both = [&](const LoggedEvent& logged, const auto& variant) {
         std::visit(
             [&](const auto& event) {
                 leases.on(logged.at, logged.process, event);
-                processes.on(logged.at, logged.process, event);
+                if (logged.group == world::no_group || logged.group == shown)
+                    processes.on(logged.at, logged.process, event);
             },
             variant);
     };

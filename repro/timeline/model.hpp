@@ -76,7 +76,7 @@ struct Danger {
 };
 
 struct Role {
-    enum class Kind : std::uint8_t { Follower, Candidate, Leader };
+    enum class Kind : std::uint8_t { Follower, Candidate, Leader, Learner, Outsider };
     ProcessId server;
     Kind kind = Kind::Follower;
     Term term;
@@ -190,5 +190,8 @@ void find_overlaps(Model& model);
 
 /// Returns the index in `messages` of the message with that number, or `messages.size()`.
 std::size_t message_of(const Model& model, std::uint64_t number);
+
+/// With shards, roles and commits are those of one group: that of the first violation, or else 0.
+std::uint32_t shown_group(const Outcome& outcome);
 
 }  // namespace lockstep::harness::timeline

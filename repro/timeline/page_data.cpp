@@ -241,6 +241,7 @@ private:
             run["window"] = {0, us(model_.end)};
         }
         run["tokens"] = settings_.has_tokens;
+        if (settings_.shards > 1) run["groups"] = {settings_.shards, shown_group(outcome_)};
         run["facts"] = options_.history ? shortened(options_.history->facts) : "";
         run["undecided"] = options_.history ? shortened(options_.history->undecided) : "";
         run["processes"] = Json::array();
@@ -385,7 +386,8 @@ private:
 
     void processes(Json& run) const {
         rows(run, "roles", model_.roles, from_to, [](const Role& r) -> Json {
-            static constexpr std::array<const char*, 3> kinds{"follower", "candidate", "leader"};
+            static constexpr std::array<const char*, 5> kinds{"follower", "candidate", "leader",
+                                                              "learner", "outsider"};
             return {r.server.value, us(r.from), us(r.to),
                     kinds.at(static_cast<std::size_t>(r.kind)), exact(r.term)};
         });

@@ -24,6 +24,8 @@ void ProcessTracks::end_role(SimTime at, ProcessId server) {
 }
 
 void ProcessTracks::set_role(SimTime at, ProcessId server, Role::Kind kind, Term term) {
+    const auto non_voter = non_voters_.find(server);
+    if (kind == Role::Kind::Follower && non_voter != non_voters_.end()) kind = non_voter->second;
     const auto now = roles_.find(server);
     if (now != roles_.end()) {
         const Role& role = model_.roles[now->second];
@@ -47,7 +49,18 @@ void ProcessTracks::on(SimTime at, ProcessId p, const events::VoteCast& e) {
 }
 
 void ProcessTracks::on(SimTime at, ProcessId p, const events::Recovered& e) {
+    if (settings_.has_groups() && !e.last_index) non_voters_[p] = Role::Kind::Outsider;
     set_role(at, p, Role::Kind::Follower, e.term);
+}
+
+void ProcessTracks::on(SimTime at, ProcessId p, const events::MembersChanged& e) {
+    const std::uint64_t bit = events::only(p).value;
+    non_voters_[p] = (e.learners.value & bit) != 0 ? Role::Kind::Learner : Role::Kind::Outsider;
+    if ((e.voters.value & bit) != 0) non_voters_.erase(p);
+    const auto now = roles_.find(p);
+    if (now == roles_.end()) return;
+    const Role role = model_.roles[now->second];
+    if (role.kind != Role::Kind::Leader) set_role(at, p, Role::Kind::Follower, role.term);
 }
 
 /// If a candidate appends entries or learns of a commit, it follows a leader. For a leader, these

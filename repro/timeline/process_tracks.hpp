@@ -20,6 +20,7 @@ public:
     void on(SimTime, ProcessId, const events::Recovered&);
     void on(SimTime, ProcessId, const events::Appended&);
     void on(SimTime, ProcessId, const events::CommitAdvanced&);
+    void on(SimTime, ProcessId, const events::MembersChanged&);
 
     void on(SimTime, ProcessId, const sim::ProcessStarted&);
     void on(SimTime, ProcessId, const sim::ProcessStopped&);
@@ -47,6 +48,8 @@ private:
     Model& model_;
     const scenario::Resolved& settings_;
     std::map<ProcessId, std::size_t> roles_;  ///< indexes of the current roles
+    /// Learner or Outsider, for servers that are no voters according to their own logs.
+    std::map<ProcessId, Role::Kind> non_voters_;
     std::map<std::pair<ProcessId, std::uint64_t>, std::size_t> bands_;
     std::map<std::uint32_t, std::size_t> faults_;
     std::optional<std::size_t> fresh_;  ///< index of the fault whose effects are being logged

@@ -30,6 +30,10 @@ std::string_view text_of(Role::Kind kind) {
             return "candidate";
         case Role::Kind::Leader:
             return "leader";
+        case Role::Kind::Learner:
+            return "learner";
+        case Role::Kind::Outsider:
+            return "outsider";
     }
     return "";
 }

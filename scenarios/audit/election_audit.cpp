@@ -16,6 +16,7 @@ void ElectionAudit::expect(const auto& message, LocalTime now) {
     if constexpr (!requires { message.index; }) {
         const std::pair round(message.term, message.round);
         const NodeId leader = message.term == term_ ? replica_.leader() : NodeId();
+        if constexpr (requires { message.take_over; }) expected_.takes_over = message.take_over;
         if (message.term < term_ || round <= newest_round_ || (leader && leader != expected_.from))
             return;
         newest_round_ = round;
@@ -32,7 +33,7 @@ void ElectionAudit::expect(const raft::VoteRequest& request, LocalTime now) {
                                                (!voted || voted == expected_.from));
     const bool complete = std::pair(request.last_term, request.last_index) >=
                           std::pair(replica_.log().last_term(), replica_.last_index());
-    const bool grants = !led && free && complete;
+    const bool grants = (!led || request.transfer) && free && complete;
     expected_.vote = grants;
     expected_.pre = request.pre;
     expected_.same_timer = !grants;
@@ -52,7 +53,7 @@ void ElectionAudit::expect(const raft::VoteReply& reply, LocalTime) {
         reply.pre ? std::holds_alternative<raft::PreCandidate>(replica_.role()) &&
                         reply.term == term_.next()
                   : candidate != nullptr && candidate->granted.size() > 0 && reply.term == term_;
-    expected_.counts = asked && reply.granted;
+    expected_.counts = asked && reply.granted && replica_.members().votes(expected_.from);
     expected_.same_timer = !expected_.counts;
 }
 
@@ -83,7 +84,9 @@ void ElectionAudit::after(const server::Effects& effects, LocalTime now) {
         for (const events::Event& event : effects.events)
             if (const auto* cast = std::get_if<events::VoteCast>(&event))
                 expected_.full_timeout |= cast->term == term_;
-    LOCKSTEP_ASSERT(!expected_.follows || replica_.leader() == expected_.from,
+    const bool took_over =
+        expected_.takes_over && std::holds_alternative<raft::Candidate>(replica_.role());
+    LOCKSTEP_ASSERT(!expected_.follows || took_over || replica_.leader() == expected_.from,
                     "the replica does not follow server {}", expected_.from.value);
     if (durable_ == written_) syncs_since_ = now;
     if (!effects.persist.empty()) written_ = effects.persist.back().id;
@@ -108,9 +111,10 @@ void ElectionAudit::check_count() {
     const bool new_role = replica_.role().index() != role_;
     if (expected_.counts) {
         votes_.insert(expected_.from);
-        LOCKSTEP_ASSERT(new_role == (2 * (votes_.size() + 1) > config_.members.size()),
-                        "the replica {} with {} of {} votes", new_role ? "wins" : "does not win",
-                        votes_.size() + 1, config_.members.size());
+        const std::size_t votes = votes_.size() + (replica_.members().votes(config_.self) ? 1 : 0);
+        const std::size_t voters = replica_.members().voters().size();
+        LOCKSTEP_ASSERT(new_role == (2 * votes > voters), "the replica {} with {} of {} votes",
+                        new_role ? "wins" : "does not win", votes, voters);
     }
     if (new_role) votes_.clear();
 }

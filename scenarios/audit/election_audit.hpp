@@ -24,6 +24,7 @@ private:
         bool follows = false;  ///< `from`
         bool full_timeout = false;
         bool same_timer = false;
+        bool takes_over = false;
         Duration gives_way;   ///< the replica waits this long for the campaign of `from`
         bool counts = false;  ///< the vote of `from`
     };

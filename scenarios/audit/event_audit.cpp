@@ -38,6 +38,13 @@ void EventAudit::after(const server::Effects& effects) {
         server_.table().for_each_session([&](SessionId, Duration, const auto& checkpoint) {
             if (checkpoint) demand<events::LeaseInherited>(effects);
         });
+    if (transfers_ != server_.replica().transfers()) {
+        transfers_ = !transfers_;
+        if (transfers_)
+            demand<events::TransferBegan>(effects);
+        else if (reported_.leads)
+            demand<events::TransferAborted>(effects);
+    }
     check_messages(effects);
 }
 
@@ -62,7 +69,8 @@ void EventAudit::take(const events::Event& event) {
 
 void EventAudit::check_messages(const server::Effects& effects) const {
     for (const raft::Send& send : effects.to_peers)
-        if (std::holds_alternative<raft::SnapshotRequest>(send.message))
+        if (const auto* sent = std::get_if<raft::SnapshotRequest>(&send.message);
+            sent != nullptr && sent->offset == 0)
             demand<events::SnapshotSent>(effects);
     for (const auto& [to, reply] : effects.replies) {
         const auto* opened = std::get_if<wire::OpenReply>(&reply);

@@ -26,6 +26,7 @@ private:
     State reported_;
     LogIndex durable_;     ///< before this step
     bool served_ = false;  ///< before this step
+    bool transfers_ = false;
 };
 
 }  // namespace lockstep::audit

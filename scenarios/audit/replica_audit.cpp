@@ -31,8 +31,7 @@ void ReplicaAudit::before(const server::Input& input) {
     commit_ = replica_.commit_index();
     if (const auto* done = std::get_if<server::Persisted>(&input)) durable_ = done->id;
     if (const auto* reset = std::get_if<server::LinkReset>(&input))
-        if (std::ranges::count(config_.members, reset->peer) > 0)
-            listening_ &= ~bit_of(reset->peer);
+        if (replica_.members().find(reset->peer) != nullptr) listening_ &= ~bit_of(reset->peer);
     if (const auto* received = std::get_if<server::PeerMessage>(&input))
         std::visit([&](const auto& message) { expect(received->from, message); },
                    received->message);
@@ -48,8 +47,8 @@ void ReplicaAudit::expect(NodeId from, const raft::VoteRequest& request) {
     if (!request.pre && !replica_.leader()) expected_.term = request.term;
 }
 
-void ReplicaAudit::expect(NodeId, const raft::VoteReply& reply) {
-    if (!reply.granted) expected_.term = reply.term;
+void ReplicaAudit::expect(NodeId from, const raft::VoteReply& reply) {
+    if (!reply.granted && replica_.members().votes(from)) expected_.term = reply.term;
 }
 
 void ReplicaAudit::expect(NodeId from, const raft::AppendRequest& request) {
@@ -59,6 +58,9 @@ void ReplicaAudit::expect(NodeId from, const raft::AppendRequest& request) {
                       (request.entries.empty() || request.prev_index >= commit_);
     const LogIndex last(request.prev_index.value + request.entries.size());
     if (fits) {
+        // A disk that has stored everything cannot hang.
+        if (request.take_over && last == last_ && replica_.votes() && durable_ == written_)
+            expected_.term = request.term.next();
         expected_.commit = std::min(request.commit, last);
         expected_.reply = {{}, std::min(last, replica_.durable_index()), {}, 0, true};
     } else if (follower && request.prev_index > commit_) {
@@ -74,6 +76,8 @@ void ReplicaAudit::expect(NodeId from, const raft::AppendRequest& request) {
 
 void ReplicaAudit::expect(NodeId from, const raft::SnapshotRequest& request) {
     expected_.term = request.term;
+    if (request.total > 0 && request.term >= replica_.term())
+        return;  // pieces may come in any order
     if (follows(from, request.term)) expected_.commit = request.snapshot.index;
     if (follows(from, request.term) || request.term < replica_.term())
         owed_[kind_of_reply<raft::SnapshotReply>()] |= bit_of(from);
@@ -92,6 +96,7 @@ void ReplicaAudit::expect(NodeId from, const raft::AppendReply& reply) {
 }
 
 void ReplicaAudit::expect(NodeId from, const raft::SnapshotReply& reply) {
+    if (replica_.members().find(from) == nullptr) return;
     expected_.term = reply.term;
     listening_ |= bit_of(from);
     if (reply.term != replica_.term() || reply.round != round_ || reply.index > last_) return;
@@ -111,6 +116,7 @@ void ReplicaAudit::after(const server::Effects& effects, LocalTime now) {
                     "the replica ignores its timer in term {}", hard_.term.value);
     const auto* leader = std::get_if<raft::Leader>(&replica_.role());
     if (leader != nullptr) check_leader(*leader, effects);
+    if (leader != nullptr) check_transfer(*leader, effects, now);
     if (leader != nullptr && leader->round > round_) check_progress(*leader, now);
     if (leader != nullptr && !leader->asked.empty()) {
         const raft::Leader::Asked& newest = leader->asked.back();
@@ -124,7 +130,11 @@ void ReplicaAudit::after(const server::Effects& effects, LocalTime now) {
 void ReplicaAudit::check_sent(const raft::Send& send) {
     owed_[send.message.index()] &= ~bit_of(send.to);
     LOCKSTEP_ASSERT(send.to != config_.self, "server {} sends to itself", send.to.value);
-    if (std::holds_alternative<raft::SnapshotRequest>(send.message)) check_snapshot(send.to);
+    if (const auto* sent = std::get_if<raft::SnapshotRequest>(&send.message)) {
+        LOCKSTEP_ASSERT(sent->snapshot.state.size() <= config_.max_snapshot_piece,
+                        "one message has {} bytes of a snapshot", sent->snapshot.state.size());
+        if (sent->offset == 0) check_snapshot(send.to);
+    }
     if (const auto* reply = std::get_if<raft::AppendReply>(&send.message);
         reply != nullptr && expected_.reply)
         LOCKSTEP_ASSERT(
@@ -170,16 +180,17 @@ void ReplicaAudit::check_snapshot(NodeId to) {
 
 void ReplicaAudit::check_leader(const raft::Leader& leader, const server::Effects& effects) const {
     const LogIndex next = std::max(replica_.commit_index().next(), leader.opening);
-    std::size_t have = replica_.durable_index() >= next ? 1 : 0;
-    std::size_t confirm = leader.round > leader.round_acked ? 1 : 0;
-    for (const raft::Peer& peer : leader.peers) {
+    std::size_t have = replica_.votes() && replica_.durable_index() >= next ? 1 : 0;
+    std::size_t confirm = replica_.votes() && leader.round > leader.round_acked ? 1 : 0;
+    for (const raft::Peer& peer : leader.voters()) {
         have += peer.match() >= next ? 1 : 0;
         confirm += peer.round_acked() > leader.round_acked ? 1 : 0;
-        check_peer(peer, round_ != 0 && leader.round > round_, effects);
     }
-    LOCKSTEP_ASSERT(2 * have <= config_.members.size(),
+    for (const raft::Peer& peer : leader.peers)
+        check_peer(peer, round_ != 0 && leader.round > round_, effects);
+    LOCKSTEP_ASSERT(2 * have <= replica_.voters().size(),
                     "a majority has entry {}, but the leader does not commit it", next.value);
-    LOCKSTEP_ASSERT(2 * confirm <= config_.members.size(),
+    LOCKSTEP_ASSERT(2 * confirm <= replica_.voters().size(),
                     "a majority has answered round {}, but the leader does not count it",
                     leader.round_acked + 1);
     LOCKSTEP_ASSERT(replica_.commit_index() == commit_ || replica_.committed_in_own_term(),
@@ -191,6 +202,27 @@ void ReplicaAudit::check_leader(const raft::Leader& leader, const server::Effect
         "a request waits for round {} without need", leader.asked.front().round);
 }
 
+void ReplicaAudit::check_transfer(const raft::Leader& leader, const server::Effects& effects,
+                                  LocalTime now) {
+    const auto successor = std::ranges::find(leader.peers, leader.successor, &raft::Peer::id);
+    const bool ready = successor != leader.peers.end() && successor->match() == last_;
+    bool urged = false;
+    for (const raft::Send& send : effects.to_peers) {
+        const auto* append = std::get_if<raft::AppendRequest>(&send.message);
+        if (append == nullptr || !append->take_over) continue;
+        LOCKSTEP_ASSERT(send.to == leader.successor && append->prev_index == last_,
+                        "server {} is told to take over without need, or too early", send.to.value);
+        urged = true;
+    }
+    const bool was_ready = std::exchange(successor_ready_, ready);
+    LOCKSTEP_ASSERT(urged || !ready || was_ready,
+                    "server {} has the whole log, and is not told to take over",
+                    leader.successor.value);
+    if (leader.round == round_ || !expected_.nothing_due) return;
+    LOCKSTEP_ASSERT(!leader.successor || now < leader.transfer_until,
+                    "the leader still waits for server {}", leader.successor.value);
+}
+
 /// Called when the leader begins a round.
 void ReplicaAudit::check_progress(const raft::Leader& leader, LocalTime now) {
     const LogIndex commit = replica_.commit_index();
@@ -198,7 +230,9 @@ void ReplicaAudit::check_progress(const raft::Leader& leader, LocalTime now) {
     std::size_t others = 0;  // that could form a majority without this leader
     for (const raft::Peer& peer : leader.peers) {
         progress += std::min(peer.match(), commit.next()).value;
-        others += peer.match() > commit || now - peer.heard_at() > config_.election_max ? 1 : 0;
+        const bool may_store =
+            peer.match() > commit || now - peer.heard_at() > config_.election_max;
+        others += may_store && replica_.members().votes(peer.id()) ? 1 : 0;
     }
     if (std::exchange(progress_, progress) != progress || round_ == 0 || commit == last_)
         stuck_since_ = LocalTime::never();
@@ -207,7 +241,7 @@ void ReplicaAudit::check_progress(const raft::Leader& leader, LocalTime now) {
     // Only a heartbeat must make the leader look.
     if (!expected_.nothing_due || stuck_since_ >= now) return;
     LOCKSTEP_ASSERT(
-        now - stuck_since_ < config_.election_max * 4 || 2 * others <= config_.members.size(),
+        now - stuck_since_ < config_.election_max * 4 || 2 * others <= replica_.voters().size(),
         "the leader stays although it cannot commit entry {}", commit.value + 1);
 }
 

@@ -36,6 +36,7 @@ private:
     void expect(NodeId from, const raft::SnapshotRequest& request);
     void expect(NodeId from, const raft::SnapshotReply& reply);
     bool follows(NodeId from, Term term) const;
+    void check_transfer(const raft::Leader& leader, const server::Effects& effects, LocalTime now);
     void check_sent(const raft::Send& send);
     void check_disk(const server::Effects& effects);
     void check_snapshot(NodeId to);
@@ -57,8 +58,9 @@ private:
     std::uint64_t listening_ = 0;  ///< peers that answered since their last snapshot or reset
     PersistId written_;
     PersistId durable_;
-    LogIndex commit_;          ///< before this step
-    std::uint64_t round_ = 0;  ///< before this step
+    LogIndex commit_;               ///< before this step
+    std::uint64_t round_ = 0;       ///< before this step
+    bool successor_ready_ = false;  ///< before this step, it had the whole log
 };
 
 }  // namespace lockstep::audit

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/wire/codec.hpp"
+#include "core/wire/roster.hpp"
 #include "scenarios/audit/round_trip.hpp"
 
 namespace lockstep::audit {
@@ -47,6 +48,8 @@ void RetryAudit::may_switch(LocalTime now) {
 }
 
 void RetryAudit::take(NodeId from, const wire::NotLeader& reply, LocalTime now) {
+    if (const auto roster = wire::decode_roster(reply.roster))
+        offered_servers_ = std::max(offered_servers_, roster->since);
     const bool certain = target_ && !client_.opening();
     if (certain && from != target_) return;
     may_switch(now);
@@ -99,12 +102,14 @@ void RetryAudit::take(NodeId from, const wire::RequestReply& reply, LocalTime no
 
 void RetryAudit::after(const client::Effects& effects, LocalTime now) {
     follow_calls(effects, now);
+    one_server_ |= client_.servers().size() == 1;
     for (const client::SendRequest& send : effects.send) {
         if (++sent_ % 4 == 0) check_round_trip(send.request);
         if (sent_ % 64 == 0) try_rare_replies(send, now);
         check_target(send, now);
         check_sending(send.request, now);
     }
+    if (!effects.send.empty()) one_server_ = client_.servers().size() == 1;
     hint_ = NodeId();
     offered_ = SessionId();
     const LocalTime wake_at = client_.wake_at();
@@ -116,14 +121,14 @@ void RetryAudit::after(const client::Effects& effects, LocalTime now) {
 /// Runs seldom have these replies, so copies of the client get them.
 void RetryAudit::try_rare_replies(const client::SendRequest& send, LocalTime now) const {
     const RequestKey key = key_of(send.request);
-    if (!session_ || key.session != session_ || config_.servers.size() < 2) return;
+    if (!session_ || key.session != session_ || client_.servers().size() < 2) return;
     client::Effects effects;
     client::Client misled = client_;
     NodeId asked = send.to;
     for (std::size_t hints = 0; hints == 0 || !effects.send.empty(); ++hints) {
-        LOCKSTEP_ASSERT(hints <= config_.servers.size(),
+        LOCKSTEP_ASSERT(hints <= client_.servers().size(),
                         "the client would follow {} hints without a pause", hints);
-        const NodeId other = config_.servers[asked == config_.servers.front() ? 1 : 0];
+        const NodeId other = client_.servers()[asked == client_.servers().front() ? 1 : 0];
         effects.clear();
         misled.step(client::Receive{std::exchange(asked, other),
                                     wire::NotLeader{other, key.operation, key.session, key.seq}},
@@ -149,8 +154,14 @@ void RetryAudit::follow_calls(const client::Effects& effects, LocalTime now) {
             open_[{Operation::Cancel, session_, cancel->seq}] = soon;
         if (const auto* returned = std::get_if<events::AcquireReturned>(&event))
             open_.erase({Operation::Acquire, session_, returned->seq});
+        if (const auto* learned = std::get_if<events::ServersLearned>(&event)) {
+            LOCKSTEP_ASSERT(std::exchange(known_servers_, learned->index) < learned->index,
+                            "the client returns to the servers of entry {}", learned->index.value);
+        }
         told_over |= std::holds_alternative<events::SessionOverTold>(event);
     }
+    LOCKSTEP_ASSERT(known_servers_ >= offered_servers_,
+                    "the client ignores the servers of entry {}", offered_servers_.value);
     if (session_ && !client_.session() && !told_over)
         open_[{Operation::Close, session_}] = {now, soon.latest, now + config_.ttl};
     session_ = client_.session();
@@ -166,7 +177,7 @@ void RetryAudit::follow_calls(const client::Effects& effects, LocalTime now) {
 void RetryAudit::check_target(const client::SendRequest& send, LocalTime now) {
     LOCKSTEP_ASSERT(!hint_ || send.to == hint_, "the client ignores that server {} leads",
                     hint_.value);
-    if (send.to == target_ && config_.servers.size() > 1) return;
+    if (send.to == target_ && !one_server_) return;
     LOCKSTEP_ASSERT(!target_ || send.to == target_ || client_.opening() || now >= stay_until_,
                     "the client leaves server {}, which answers", target_.value);
     target_ = send.to;

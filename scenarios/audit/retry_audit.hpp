@@ -54,7 +54,10 @@ private:
     wire::OpenReply opened_{};  ///< the terms of the session
     LocalTime renewed_at_;      ///< when the newest renewal was sent, or else the first Open
     LocalTime nonce_since_;
-    SendingNo sending_;  ///< of the newest renewal
+    SendingNo sending_;                              ///< of the newest renewal
+    LogIndex offered_servers_;                       ///< the newest roster that a NotLeader had
+    LogIndex known_servers_;                         ///< the roster that the client uses
+    bool one_server_ = config_.servers.size() == 1;  ///< it may have "switched" to the same server
 };
 
 }  // namespace lockstep::audit

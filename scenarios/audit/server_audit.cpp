@@ -2,6 +2,8 @@
 
 #include "core/base/assert.hpp"
 #include "core/wire/codec.hpp"
+#include "core/wire/roster.hpp"
+#include "scenarios/audit/change_audit.hpp"
 #include "scenarios/audit/round_trip.hpp"
 #include "scenarios/audit/strays.hpp"
 #include "scenarios/audit/table_audit.hpp"
@@ -38,11 +40,36 @@ void ServerAudit::before(const server::Input& input, LocalTime now) {
     if (!shares_answer) arrived_ = asked;
 }
 
+void ServerAudit::before(const raft::Change& change, LocalTime now) {
+    before(server::Tick{}, now);
+    owed_status_ = expected_status(server_.replica(), config_.raft, change, now);
+}
+
+void ServerAudit::answered(events::ChangeStatus status) const {
+    LOCKSTEP_ASSERT(status == owed_status_, "the operator is told '{}'; expected '{}'",
+                    events::to_string(status), events::to_string(owed_status_));
+}
+
+void ServerAudit::check_handover(const server::Effects& effects, LocalTime now) {
+    const raft::Replica& replica = server_.replica();
+    for (const events::Event& event : effects.events) {
+        if (std::holds_alternative<events::MembersChanged>(event) ||
+            std::holds_alternative<events::BecameLeader>(event))
+            check_peers(replica, config_.raft);
+        if (std::holds_alternative<events::TransferBegan>(event)) transfer_began_ = now;
+        if (std::holds_alternative<events::TransferAborted>(event))
+            LOCKSTEP_ASSERT(now - transfer_began_ >= config_.raft.election_min,
+                            "the leader gives its successor only {} ns",
+                            (now - transfer_began_).ns);
+    }
+}
+
 void ServerAudit::after(const server::Effects& effects, LocalTime now) {
     replica_.after(effects, now);
     election_.after(effects, now);
     events_.after(effects);
     if (!effects.events.empty()) follow_log(effects);
+    check_handover(effects, now);
     if (arrived_) {
         const Asked asked = *arrived_;
         arrived_.reset();
@@ -115,6 +142,11 @@ void ServerAudit::check_reply(const server::Reply& reply) {
         LOCKSTEP_ASSERT(!server_.replica().leads() && hint->leader == server_.replica().leader(),
                         "the server names leader {}, but knows of {}", hint->leader.value,
                         server_.replica().leader().value);
+        const raft::Membership& members = server_.replica().members_at(server_.table().applied());
+        const auto roster = wire::decode_roster(hint->roster);
+        LOCKSTEP_ASSERT(!members.since || applied_ != server_.table().applied() ||
+                            (roster && roster->servers == members.voters()),
+                        "the server does not tell clients of the members {}", to_string(members));
     } else if (const auto* renewed = std::get_if<wire::KeepAliveReply>(&reply.reply)) {
         if (applied_ == server_.table().applied()) check_renewal(reply.to, *renewed);
     }
@@ -153,8 +185,8 @@ void ServerAudit::check_waiters_told(const server::Effects& effects) {
 void ServerAudit::check_all_answered() {
     const raft::Replica& replica = server_.replica();
     const auto* leader = std::get_if<raft::Leader>(&replica.role());
-    if (leader != nullptr &&
-        (replica.commit_index() < replica.last_index() || !leader->asked.empty()))
+    if (leader != nullptr && (replica.commit_index() < replica.last_index() ||
+                              !leader->asked.empty() || leader->successor))
         return;
     for (const auto& [client, key] : open_) {
         const bool expires =

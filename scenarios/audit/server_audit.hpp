@@ -23,6 +23,9 @@ public:
 
     /// Sometimes gives the server a stray input first.
     void before(const server::Input& input, LocalTime now);
+    /// For an operator's request, call these two around Server::change, and then `after`.
+    void before(const raft::Change& change, LocalTime now);
+    void answered(events::ChangeStatus status) const;
     void after(const server::Effects& effects, LocalTime now);
 
 private:
@@ -34,6 +37,7 @@ private:
     void check_renewal(NodeId to, const wire::KeepAliveReply& reply) const;
     void check_waiters_told(const server::Effects& effects);
     void check_all_answered();
+    void check_handover(const server::Effects& effects, LocalTime now);
 
     server::Server& server_;
     const server::Config& config_;
@@ -49,6 +53,8 @@ private:
     LogIndex applied_;                   ///< before this step
     std::uint64_t hash_;                 ///< of the table after `applied_`
     std::uint64_t steps_ = 0;
+    events::ChangeStatus owed_status_{};
+    LocalTime transfer_began_;
 };
 
 }  // namespace lockstep::audit

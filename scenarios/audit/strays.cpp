@@ -32,6 +32,27 @@ raft::SnapshotRequest snapshot_from(const lock::Table& table, Term term) {
     return {term, 0, {table.applied(), term, 0, table.state_hash(), Blob::copy_of(state.bytes())}};
 }
 
+Blob flawed_members(raft::Membership members, LogIndex index, Prng& luck) {
+    members.since = index;
+    switch (luck.below(5)) {
+        case 0:
+            members.since = index.next();
+            break;
+        case 1:
+            members.members.push_back(members.members.back());
+            break;
+        case 2:
+            members.retired = {members.members.front().id};
+            break;
+        case 3:
+            members.retired.assign(2, members.members.back().id.next());
+            break;
+        default:
+            for (raft::Member& member : members.members) member.votes = false;
+    }
+    return encode(members);
+}
+
 /// Without its flaw, the message would begin a new term.
 raft::Message flawed_append(const raft::Replica& replica, Prng& luck) {
     const Term term = replica.term().next();
@@ -39,7 +60,14 @@ raft::Message flawed_append(const raft::Replica& replica, Prng& luck) {
     raft::AppendRequest request{term, last, replica.log().last_term(),
                                 last, 1,    {{last.next(), term, Blob()}}};
     raft::Entry& entry = request.entries.front();
-    switch (luck.below(6)) {
+    switch (luck.below(8)) {
+        case 5:
+            entry = {entry.index, term, encode(replica.members()), raft::EntryKind::Members};
+            break;
+        case 6:
+            entry = {entry.index, term, flawed_members(replica.members(), entry.index, luck),
+                     raft::EntryKind::Members};
+            break;
         case 0:
             entry.index = entry.index.next();
             break;
@@ -64,7 +92,14 @@ raft::Message flawed_append(const raft::Replica& replica, Prng& luck) {
 raft::Message flawed_snapshot(const server::Server& server, Prng& luck) {
     raft::SnapshotRequest request = snapshot_from(server.table(), server.replica().term().next());
     raft::Snapshot& snapshot = request.snapshot;
-    switch (luck.below(6)) {
+    switch (luck.below(8)) {
+        case 5:
+            snapshot.members = flawed_members(server.replica().members(), snapshot.index, luck);
+            break;
+        case 6:
+            request.total = snapshot.state.size();
+            request.offset = luck.below(2) == 0 ? 1 : request.total + 1;
+            break;
         case 0:
             snapshot.index = snapshot.index.next();
             break;
@@ -91,7 +126,7 @@ raft::Message flawed_snapshot(const server::Server& server, Prng& luck) {
 server::Input against_commit(const raft::Replica& replica) {
     const raft::Log& log = replica.log();
     const LogIndex commit = replica.commit_index();
-    if (!commit) return server::Tick{};
+    if (!commit || !replica.leader()) return server::Tick{};
     raft::AppendRequest request{replica.term(), commit, Term(), commit, 0, {}};
     if (commit > log.base_index() && log.term_at(commit) < replica.term()) {
         request.prev_index = commit.prev();
@@ -120,8 +155,11 @@ server::Input unasked(const raft::Replica& replica, NodeId from, Prng& luck) {
 
 server::Input draw_stray(const server::Server& server, const raft::Config& config, Prng& luck) {
     const raft::Replica& replica = server.replica();
-    const NodeId member = config.members[luck.below(config.members.size())];
-    const NodeId no_peer = luck.below(2) == 0 ? config.self : config.members.back().next();
+    const std::vector<NodeId>& voters = replica.voters();
+    if (voters.empty()) return server::Tick{};
+    const NodeId member = voters[luck.below(voters.size())];
+    const NodeId no_peer =
+        luck.below(2) == 0 ? config.self : replica.members().members.back().id.next();
     const bool second_leader = replica.leader() && replica.leader() != member;
     switch (luck.below(10)) {
         case 0:
@@ -168,7 +206,8 @@ void deliver_stray(server::Server& server, const raft::Config& config, LocalTime
         sent != nullptr ? raft::to_string(sent->message) : "an early tick, an old sync or a reset");
 }
 
-void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply, LocalTime now) {
+void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply, LocalTime now,
+                   bool named_locks) {
     if (client.wake_at() <= now || reply.status == AnswerStatus::SessionOver) return;
     constexpr std::array not_for_acquires{AnswerStatus::Ok, AnswerStatus::Cancelled,
                                           AnswerStatus::NotHeld};
@@ -179,7 +218,7 @@ void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply
     wire::Busy busy{other, reply.session, reply.seq, Nonce(), Duration()};
     if (luck.below(2) == 0) busy = {reply.operation, SessionId(), reply.seq, Nonce(), Duration()};
     const std::uint64_t flaw = luck.below(7);
-    if (flaw == 0 && granted)
+    if (flaw == 0 && granted && !named_locks)
         reply.lock = reply.lock.next();
     else if (flaw == 1 && granted)
         reply.token = FencingToken();
@@ -202,16 +241,43 @@ void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply
     LOCKSTEP_ASSERT(ignored, "the client acts on a stray reply: {}", wire::to_string(stray));
 }
 
+void forge_frame(const server::Frame& frame, const raft::Identity& own, LocalTime now) {
+    Prng luck = luck_at(now);
+    const std::uint64_t flaw = luck.below(256);
+    if (flaw > 6) return;
+    server::Frame forged = frame;
+    if (flaw == 0) ++forged.from.cluster;
+    if (flaw == 1) ++forged.from.group;
+    if (flaw == 2) ++forged.from.groups;
+    if (flaw == 3) forged.from.member = luck.below(2) == 0 ? own.member : NodeId();
+    Writer out;
+    encode(forged, out);
+    if (flaw == 4) out.u32_at(0, raft::format_version + 1);
+    if (flaw == 5) out.u8(0);
+    const auto bytes = flaw == 6 ? out.bytes().first(luck.below(out.size())) : out.bytes();
+    LOCKSTEP_ASSERT(!server::open_frame(bytes, own).ok(),
+                    "the server would accept a foreign frame with: {}",
+                    raft::to_string(frame.message));
+}
+
 void damage_file(const raft::Stored& stored, LocalTime now) {
     Prng luck = luck_at(now);
     Writer out;
     const std::size_t entries = std::min<std::size_t>(stored.entries.size(), 8);
-    raft::wal::encode_file(stored.hard, stored.snapshot, std::span(stored.entries).first(entries),
-                           out);
+    const raft::wal::Head head{{luck.next(), NodeId(1), 0, 2}, luck.next()};
+    raft::wal::encode_file(head, stored.hard, stored.snapshot,
+                           std::span(stored.entries).first(entries), out);
+    raft::Identity other = head.identity;
+    if (luck.below(2) == 0)
+        other.member = NodeId(2);
+    else
+        other.group = 1;
+    LOCKSTEP_ASSERT(raft::wal::recover_own(out.bytes(), other).refused,
+                    "recovery would accept the log of another member or group");
     const std::size_t created = out.size();
-    raft::wal::encode_append({}, out, created);
+    raft::wal::encode_append({}, out, created, head.salt);
     const std::size_t witnessed = out.size();
-    raft::wal::encode_append({}, out, witnessed);
+    raft::wal::encode_append({}, out, witnessed, head.salt);
     std::vector file(out.bytes().begin(), out.bytes().end());
     const bool cut = luck.below(2) == 0;
     const std::size_t at = luck.below(cut ? created : witnessed);
@@ -219,7 +285,7 @@ void damage_file(const raft::Stored& stored, LocalTime now) {
         file.resize(at);
     else
         file[at] ^= std::byte{1} << luck.below(8);
-    LOCKSTEP_ASSERT(raft::wal::recover_created(file).refused,
+    LOCKSTEP_ASSERT(raft::wal::recover_own(file, head.identity).refused,
                     "recovery would accept a log that is {} at byte {} of {}",
                     cut ? "cut" : "damaged", at, out.size());
 }

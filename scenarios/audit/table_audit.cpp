@@ -34,6 +34,15 @@ void compare_lock(const lock::Table& table, const LockModel& model, LockId id) {
                     table.applied().value, id.value);
 }
 
+/// In a run, all clients give a name the same number.
+void check_name(const lock::Table& table, const Blob& name, LockId id) {
+    if (name.empty()) return;
+    const std::string text(reinterpret_cast<const char*>(name.bytes().data()), name.size());
+    const bool in_use = table.holder(id) || table.delayed(id);
+    LOCKSTEP_ASSERT(table.number_of(text) == (in_use ? id : LockId()),
+                    "the table gives lock {} the number {}", text, table.number_of(text).value);
+}
+
 }  // namespace
 
 void compare_states(const lock::Table& table, const LockModel& model) {
@@ -80,7 +89,7 @@ void compare_answers(const lock::Command& command, const lock::Outcome& out,
 
 void TableAudit::applied(const raft::Entry& entry, std::uint64_t before, std::uint64_t after) {
     if (entry.index != table_.applied().next() || before != table_.state_hash()) return;
-    if (entry.command.empty()) {
+    if (entry.command.empty() || entry.kind == raft::EntryKind::Members) {
         table_.skip(entry.index);
     } else if (const auto settings = lock::decode_settings(entry.command.bytes())) {
         table_.configure(*settings, entry.index);
@@ -106,6 +115,7 @@ void TableAudit::apply_command(const raft::Entry& entry) {
     compare_answers(command, outcome_, model_.apply(command, entry.index, entry.term), model_);
     std::visit(
         [&](const auto& c) {
+            if constexpr (requires { c.name; }) check_name(table_, c.name, c.lock);
             if constexpr (requires { c.mark; })
                 LOCKSTEP_ASSERT(outcome_.answer.lock, "the answer to '{}' names no lock",
                                 lock::to_string(command));

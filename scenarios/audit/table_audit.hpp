@@ -13,6 +13,9 @@ void compare_answers(const lock::Command& command, const lock::Outcome& out,
 /// Applies the committed log of a cluster to a lock table and to the model, and compares them.
 class TableAudit {
 public:
+    /// `first` is the index after which the log begins.
+    explicit TableAudit(LogIndex first = {}) : table_(lock::Table::after(first)) {}
+
     /// A server has applied the entry. `before` and `after` are the hashes of its table. Ignores
     /// entries that were audited already, and those of another history, as after a loss of data.
     void applied(const raft::Entry& entry, std::uint64_t before, std::uint64_t after);

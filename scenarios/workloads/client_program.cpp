@@ -43,8 +43,8 @@ void ClientProgram::on_message(sim::Process&, sim::Envelope& message) {
 }
 
 void ClientProgram::on_timer(sim::Process&, sim::TimerId timer) {
-    const auto slot = timer / world::LockClient::timers;
-    if (slot < posts_.size()) posts_[slot]->locks->on_timer(timer);
+    // A client of several groups uses further slots, in steps of the number of workers.
+    posts_[timer / world::LockClient::timers % posts_.size()]->locks->on_timer(timer);
 }
 
 void ClientProgram::on_reset(sim::Process&, sim::ProcessId peer) {

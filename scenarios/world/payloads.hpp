@@ -20,6 +20,7 @@ enum MessageFamily : std::uint16_t {
     ResourceRequestFamily = 0x400,
     ResourceReplyFamily = 0x500,
     StoreFamily = 0x600,  ///< scenarios/services/kv
+    OperatorFamily = 0x700,
     /// Services that are not ours number their messages from here on.
     GuestFamily = 0x1000,
 };

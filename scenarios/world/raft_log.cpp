@@ -1,17 +1,14 @@
 #include "scenarios/world/raft_log.hpp"
 
-#include "core/raft/wal.hpp"
+#include "core/base/hash.hpp"
 #include "sim/disk.hpp"
 
 #include <bit>
-#include <string_view>
 #include <utility>
 
 namespace lockstep::world {
 namespace {
 
-constexpr std::string_view log_file = "log";
-constexpr std::string_view new_log_file = "log.new";
 // look_at_disk reads the whole log, which is slow. So it runs only while the log is short: after
 // the 8th, the 16th and the 32nd sync of a file, and while the file is replaced.
 constexpr std::uint32_t first_look = 8;
@@ -20,29 +17,49 @@ constexpr std::uint64_t short_log = 16'384;  ///< bytes
 
 }  // namespace
 
+RaftLog::RaftLog(sim::Process& process, Report report, OnDurable on_durable,
+                 const raft::Identity& identity)
+    : process_(process),
+      report_(std::move(report)),
+      on_durable_(std::move(on_durable)),
+      file_(identity.groups == 1 ? "log" : "log-" + std::to_string(identity.group)),
+      new_file_(file_ + ".new"),
+      head_{identity, hash_words(identity.cluster, identity.member.value, identity.group)} {}
+
+void RaftLog::open(std::function<void(raft::Stored)> ready) {
+    open(std::move(ready), raft::Stored());
+}
+
+std::string RaftLog::refusal_of(std::span<const std::byte> content) const {
+    const auto recovery = raft::wal::recover_own(content, head_.identity);
+    return recovery.foreign.empty() ? std::string(recovery.reason) : recovery.foreign;
+}
+
 // If the process was killed, its last data may be only in the page cache: the end of the log, or
 // the new name of a log file that was just replaced. But the replica assumes that everything it
 // reads is durable. So this function first cuts off an incomplete last record, and then syncs the
 // file and the directory.
-void RaftLog::open(std::function<void(raft::Stored)> ready) {
+void RaftLog::open(std::function<void(raft::Stored)> ready, std::optional<raft::Stored> first) {
     sim::Disk& disk = process_.disk();
-    if (!disk.exists(log_file)) {
-        raft::wal::encode_file({}, {}, {}, encoded_);
-        disk.install(log_file, encoded_.bytes());
-        return begin({}, ready);
+    if (!disk.exists(file_)) {
+        if (!first) return report_(events::LogMissing{});
+        raft::wal::encode_file(head_, first->hard, first->snapshot, first->entries, encoded_);
+        disk.install(file_, encoded_.bytes());
+        return begin(*std::move(first), ready);
     }
-    auto recovery = raft::wal::recover_created(disk.read(log_file));
+    auto recovery = raft::wal::recover_own(disk.read(file_), head_.identity);
     if (recovery.refused) {
         report_(events::StorageRefused{recovery.valid_bytes});
         return;
     }
-    if (disk.exists(new_log_file)) disk.remove(new_log_file);
+    head_ = recovery.head;
+    if (disk.exists(new_file_)) disk.remove(new_file_);
     if (recovery.torn) {
         report_(events::TornTailCut{recovery.valid_bytes});
-        disk.truncate(log_file, recovery.valid_bytes);
+        disk.truncate(file_, recovery.valid_bytes);
     }
-    disk.sync(log_file, [this, stored = std::move(recovery.stored),
-                         ready = std::move(ready)](bool ok) mutable {
+    disk.sync(file_, [this, stored = std::move(recovery.stored),
+                      ready = std::move(ready)](bool ok) mutable {
         if (!ok) return storage_failed(false);
         process_.disk().sync_dir(
             [this, stored = std::move(stored), ready = std::move(ready)](bool named) mutable {
@@ -53,7 +70,7 @@ void RaftLog::open(std::function<void(raft::Stored)> ready) {
 }
 
 void RaftLog::begin(raft::Stored stored, const std::function<void(raft::Stored)>& ready) {
-    durable_bytes_ = process_.disk().size(log_file);
+    durable_bytes_ = process_.disk().size(file_);
     ready(std::move(stored));
 }
 
@@ -73,16 +90,18 @@ void RaftLog::write(std::span<const raft::Persist> requests) {
     for (const raft::Persist& persist : requests) {
         const bool hold = rewriting_ || persist.rewrite || !held_.empty();
         encoded_.clear();
+        if (persist.rewrite) head_.salt = hash_words(head_.salt, process_.life());
         if (persist.rewrite)
-            raft::wal::encode_file(persist.hard, persist.snapshot, persist.entries, encoded_);
+            raft::wal::encode_file(head_, persist.hard, persist.snapshot, persist.entries,
+                                   encoded_);
         else  // 0 if held: the new file has no durable bytes yet
-            raft::wal::encode_append(persist, encoded_, hold ? 0 : durable_bytes_);
+            raft::wal::encode_append(persist, encoded_, hold ? 0 : durable_bytes_, head_.salt);
         // A rewrite contains everything that still waits. Only the current rewrite must finish.
         if (persist.rewrite) held_.resize(rewriting_ ? 1 : 0);
         if (hold) {
             const auto bytes = encoded_.bytes();
             held_.push_back(Job{persist.id, persist.rewrite, {bytes.begin(), bytes.end()}});
-        } else if (process_.disk().append(log_file, encoded_.bytes())) {
+        } else if (process_.disk().append(file_, encoded_.bytes())) {
             written_ = persist.id;
         } else {
             return storage_failed(true);
@@ -95,17 +114,17 @@ void RaftLog::write(std::span<const raft::Persist> requests) {
 // Appends the records that were held back before the next rewrite, and begins that rewrite.
 void RaftLog::write_rewrite() {
     while (!held_.empty() && !held_.front().rewrite) {
-        if (!process_.disk().append(log_file, held_.front().bytes)) return storage_failed(true);
+        if (!process_.disk().append(file_, held_.front().bytes)) return storage_failed(true);
         written_ = held_.front().id;
         held_.pop_front();
     }
     if (held_.empty()) return;
     rewriting_ = true;
     sim::Disk& disk = process_.disk();
-    if (!disk.append(new_log_file, held_.front().bytes)) return storage_failed(true);
-    disk.sync(new_log_file, [this](bool ok) {
+    if (!disk.append(new_file_, held_.front().bytes)) return storage_failed(true);
+    disk.sync(new_file_, [this](bool ok) {
         if (!ok) return storage_failed(false);
-        process_.disk().rename(new_log_file, log_file);
+        process_.disk().rename(new_file_, file_);
         process_.disk().sync_dir([this](bool named) {
             if (!named) return storage_failed(false);
             on_rewritten();
@@ -118,7 +137,7 @@ void RaftLog::on_rewritten() {
     held_.pop_front();
     rewriting_ = false;
     written_ = id;
-    durable_bytes_ = process_.disk().size(log_file);
+    durable_bytes_ = process_.disk().size(file_);
     write_rewrite();
     sync();
     durable(id, true);
@@ -127,9 +146,9 @@ void RaftLog::on_rewritten() {
 void RaftLog::sync() {
     if (syncing_ || rewriting_ || failed_ || !written_) return;
     syncing_ = true;
-    syncing_bytes_ = process_.disk().size(log_file);
+    syncing_bytes_ = process_.disk().size(file_);
     // With a third capture, std::function would allocate.
-    process_.disk().sync(log_file, [this, covers = written_](bool ok) {
+    process_.disk().sync(file_, [this, covers = written_](bool ok) {
         if (!ok) return storage_failed(false);
         syncing_ = false;
         // The condition is false if a rewrite has replaced the file meanwhile.
@@ -148,14 +167,14 @@ void RaftLog::durable(PersistId id, bool rewritten) {
     on_durable_(id);
     syncs_ = rewritten ? 0 : syncs_ + 1;
     const bool due = syncs_ >= first_look && syncs_ <= last_look && std::has_single_bit(syncs_);
-    const bool replaced = rewriting_ && process_.disk().durable_size(log_file) <= short_log;
+    const bool replaced = rewriting_ && process_.disk().durable_size(file_) <= short_log;
     if (rewritten || replaced || due) look_at_disk();
 }
 
 /// Reports what the server would recover from the disk now. This catches a server that answers
 /// before its data is durable, without a crash at the right moment.
 void RaftLog::look_at_disk() {
-    const auto content = process_.disk().durable_content(log_file);
+    const auto content = process_.disk().durable_content(file_);
     if (!content || failed_) return;
     const raft::wal::Promises found = raft::wal::promises(*content);
     report_(events::WouldRecover{found.hard.term, found.hard.vote, found.last_index,

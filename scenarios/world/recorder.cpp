@@ -36,12 +36,12 @@ void Recorder::add(Observer& observer) {
         if (!observer.ignores_kind(kind)) by_kind_[kind].push_back(&observer);
 }
 
-void Recorder::emit(sim::ProcessId process, const events::Event& event) {
+void Recorder::emit(sim::ProcessId process, const events::Event& event, std::uint32_t group) {
     LOCKSTEP_ASSERT(world_ != nullptr,
                     "process {} reported an event before Recorder::attach was called",
                     process.value);
     world_->fold(fold_fields(event.index(), process, event));
-    const Stamp at = stamp(world_->now(), process);
+    const Stamp at{world_->now(), process, ++ordinal_, group};
     count(at.at);
     for (Observer* observer : by_kind_[event.index()]) observer->on_event(at, event);
 }

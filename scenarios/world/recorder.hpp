@@ -14,11 +14,15 @@
 
 namespace lockstep::world {
 
+/// In place of a Raft group: the run has no shards, or the event concerns no single group.
+inline constexpr std::uint32_t no_group = UINT32_MAX;
+
 /// When and where something happened. `ordinal` counts the events of a run from 1.
 struct Stamp {
     sim::SimTime at;
     sim::ProcessId process;
     std::uint64_t ordinal = 0;
+    std::uint32_t group = no_group;
 };
 
 /// Receives every event of a run, in order. Observers are properties, marks, the resolver of roles,
@@ -59,7 +63,10 @@ public:
     /// Observers receive each event in the order in which they were added.
     void add(Observer& observer);
 
-    void emit(sim::ProcessId process, const events::Event& event);
+    void emit(sim::ProcessId process, const events::Event& event) {
+        emit(process, event, no_group);
+    }
+    void emit(sim::ProcessId process, const events::Event& event, std::uint32_t group);
 
     /// Notes are for logs that people read. They are not events and not part of the digest. A run
     /// must not depend on whether they are kept.

@@ -204,6 +204,7 @@ const Pairs& pairs() {
         made.merge(service_pairs());
         made.merge(time_pairs());
         made.merge(effort_pairs());
+        made.merge(member_pairs());
         return made;
     }();
     return all;

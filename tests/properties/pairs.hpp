@@ -25,6 +25,8 @@ Pairs service_pairs();
 Pairs time_pairs();
 /// Those of effort in proportion, and of what a steady majority owes.
 Pairs effort_pairs();
+/// Those of groups whose members change.
+Pairs member_pairs();
 
 /// A lock delay, a longest hold and a checkpoint interval of a second each.
 Setup with_options();

@@ -76,6 +76,7 @@ void ClientWorld::receive(NodeId from, wire::Reply reply) {
 
 void ClientWorld::answer(const client::SendRequest& sent, std::uint32_t how) {
     if (how % 8 == 7) {
+        if (how / 8 % 5 == 4) named_leader_ = NodeId(4);
         receive(sent.to, wire::NotLeader{NodeId(how / 8 % 5), Operation::Acquire, session_, {}});
         return;
     }
@@ -267,7 +268,7 @@ void ClientWorld::check_state() const {
 }
 
 void ClientWorld::see(const client::SendRequest& send) {
-    RC_ASSERT(std::ranges::find(config_.servers, send.to) != config_.servers.end());
+    RC_ASSERT((send.to == named_leader_ || std::ranges::count(config_.servers, send.to) > 0));
     sent_.push_back(send);
     if (const auto* open = std::get_if<wire::Open>(&send.request)) {
         RC_ASSERT((sent_at_.empty() || sent_at_.rbegin()->first < open->sending));

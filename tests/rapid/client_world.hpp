@@ -78,6 +78,7 @@ private:
     std::set<Request> open_;
     std::set<Request> queued_;  ///< the mark may pass these
     std::uint64_t next_token_ = 1'000;
+    NodeId named_leader_;  ///< a server that is not in the settings, but was said to lead
 };
 
 }  // namespace lockstep::test::clients

@@ -18,6 +18,10 @@ public:
     void operator()(const char*, std::uint64_t& v) { v = number<std::uint64_t>(); }
     void operator()(const char*, bool& v) { v = *rc::gen::arbitrary<bool>(); }
     void operator()(const char*, Duration& v) { v.ns = number<std::int64_t>(); }
+    void operator()(const char*, Blob& v) {
+        const auto text = *rc::gen::arbitrary<std::string>();
+        v = text.empty() ? Blob() : Blob::copy_of(std::as_bytes(std::span(text)));
+    }
     void operator()(const char*, Operation& v) {
         v = static_cast<Operation>(*rc::gen::inRange(0, 6));
     }

@@ -114,7 +114,7 @@ function layout() {
     add({ kind: "lock", lock, label: name, sub: depth ? "holder, waiters" : "holder", depth, inner: 20 + depth * 14 });
   });
   for (const id of idsOf("client")) {
-    if (!shown(id)) continue;
+    if (!shown(id) || (processName(id) === "operator" && choice.messages !== "all")) continue;
     const parts = clientParts(id);
     add({ kind: "client", id, label: processName(id), sub: run.grants.length ? "believes / granted" : "believes", parts,
           inner: parts.reduce((sum, part) => sum + part.height, 0) });
@@ -125,7 +125,7 @@ function layout() {
   const clock = (id) => (clockOf.has(id) ? 20 : 0);
   for (const id of idsOf("server")) {
     if (shown(id) || choice.messages === "all") {
-      add({ kind: "server", id, label: processName(id), sub: run.roles.length ? "role, commit" : "", inner: 34 + clock(id) });
+      add({ kind: "server", id, label: processName(id), sub: run.groups ? "in group " + run.groups[1] : run.roles.length ? "role, commit" : "", inner: 34 + clock(id) });
     }
   }
   const hidden = run.processes.length - rows.filter((row) => row.id).length;

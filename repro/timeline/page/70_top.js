@@ -2,7 +2,7 @@
 
 function howMany(kind) {
   // The probe is not a client of the scenario: it checks the locks at the end.
-  const count = run.processes.filter((p) => p.kind === kind && p.name !== "probe").length;
+  const count = run.processes.filter((p) => p.kind === kind && p.name !== "probe" && p.name !== "operator").length;
   return count + " " + kind + (count === 1 ? "" : "s");
 }
 
@@ -11,7 +11,8 @@ function drawTop() {
   $("title").textContent = run.title;
   $("facts").textContent = run.facts || "seed " + run.seed + " · " + seconds(run.end, run.end % 1e6 ? 3 : 0) + " simulated" +
       (run.healed ? " · faults end at " + seconds(run.healed, run.healed % 1e6 ? 3 : 0) : "") +
-      " · " + howMany("server") + ", " + howMany("client");
+      " · " + howMany("server") + ", " + howMany("client") +
+      (run.groups ? " · " + run.groups[0] + " shards; the servers' rows show group " + run.groups[1] : "");
   drawVerdict();
   drawWhy();
   $("command").textContent = run.command;
@@ -131,6 +132,8 @@ function drawLegend() {
   entry(run.writes.some((w) => w[5] === "repeated"), (p) => svg(p, "circle", { cx: 17, cy: 10, r: 4, class: "write-repeated" }), "repeated write, applied only once");
   entry(run.roles.length, box("role leader"), "leader");
   entry(run.roles.some((r) => r[3] === "candidate"), box("role candidate"), "candidate");
+  entry(run.roles.some((r) => r[3] === "learner"), box("role learner"), "learner");
+  entry(run.roles.some((r) => r[3] === "outsider"), box("role outsider"), "not a member");
   entry(run.commits.length, (p) => svg(p, "path", { d: "M1 16H10V11H20V5H33", class: "commit-line" }), "commit index");
   entry(run.messageChain.length, (p) => (svg(p, "path", { d: "M2 16L26 6", class: "message strong" }), svg(p, "path", { d: "M33 3l-9 0l3 6z", class: "arrow strong" })), "message that led to the violation");
   entry(run.messages.some((m) => m[3] === null), (p) => (svg(p, "path", { d: "M2 16L20 8", class: "message lost" }), svg(p, "path", { d: "M18 4l8 8m0 -8l-8 8", class: "lost-cross" })), "message that was not received");

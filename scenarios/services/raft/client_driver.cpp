@@ -29,14 +29,37 @@ ClientDriver::ClientDriver(sim::Process& process, world::Recorder& recorder, sim
 
 /// The audits refer to the old client, so an audited driver must stay where it is.
 ClientDriver::ClientDriver(ClientDriver&&) = default;
+ClientDriver::ClientDriver(const ClientDriver& other)
+    : client(other.client),
+      effects(other.effects),
+      process_(other.process_),
+      recorder_(other.recorder_),
+      timer_(other.timer_),
+      holds_(other.holds_),
+      route_(other.route_),
+      directory_(other.directory_) {}
 ClientDriver::~ClientDriver() = default;
 
+void ClientDriver::join(Route route, const wire::Roster& directory) {
+    route_ = route;
+    directory_ = &directory;
+}
+
+void ClientDriver::look_up_servers() {
+    if (effects.send.empty()) return;
+    unanswered_since_ = std::min(unanswered_since_, now());
+    if (now() - unanswered_since_ >= seconds(1)) client.learn(*directory_, effects);
+}
+
 void ClientDriver::step(client::Input&& input) {
+    if (const auto* received = std::get_if<client::Receive>(&input))
+        if (!std::holds_alternative<wire::NotLeader>(received->reply))
+            unanswered_since_ = LocalTime::never();
     if (audits_) {
         if (const auto* received = std::get_if<client::Receive>(&input)) {
             audits_->reply = received->reply;
             if (const auto* answer = std::get_if<wire::RequestReply>(&received->reply))
-                audit::deliver_stray(client, received->from, *answer, now());
+                audit::deliver_stray(client, received->from, *answer, now(), directory_ != nullptr);
         }
         audits_->retries.before(input, now());
     }
@@ -44,8 +67,9 @@ void ClientDriver::step(client::Input&& input) {
 }
 
 void ClientDriver::carry_out() {
+    if (directory_ != nullptr) look_up_servers();
     for (const auto& event : effects.events) {
-        recorder_.emit(process_.id(), event);
+        recorder_.emit(process_.id(), event, route_.group);
         watch(event);
     }
     if (audits_) {
@@ -53,7 +77,7 @@ void ClientDriver::carry_out() {
         audits_->retries.after(effects, now());
         audits_->reply.reset();
     }
-    for (auto& send : effects.send) process_.send_value(send.to, std::move(send.request));
+    for (auto& send : effects.send) route_.send(process_, send.to, std::move(send.request));
     process_.set_timer(timer_, client.wake_at());
 }
 

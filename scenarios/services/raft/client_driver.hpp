@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/client/client.hpp"
+#include "scenarios/services/raft/route.hpp"
 #include "scenarios/world/recorder.hpp"
 
 #include <cstdint>
@@ -16,10 +17,16 @@ class ClientDriver {
 public:
     ClientDriver(sim::Process& process, world::Recorder& recorder, sim::TimerId timer,
                  client::Config config, bool audited = false);
+    ClientDriver(const ClientDriver& other);  ///< the copy has no audits
     ClientDriver(ClientDriver&&);
     ~ClientDriver();
 
     LocalTime now() const { return process_.now(); }
+    sim::TimerId timer() const { return timer_; }
+    const Route& route() const { return route_; }
+    /// Makes this a client of one group. If it gets no answers for a second, it reads `directory`,
+    /// as a real client would ask DNS again.
+    void join(Route route, const wire::Roster& directory);
     /// Passes the input to `client`.
     void step(client::Input&& input);
     /// Carries out everything that the last call of `client` put into `effects`, except the
@@ -34,6 +41,7 @@ private:
     struct Audits;
 
     void watch(const events::Event& event);
+    void look_up_servers();
     void forget_hold(std::uint64_t key);
 
     sim::Process& process_;
@@ -41,6 +49,9 @@ private:
     const sim::TimerId timer_;
     std::vector<std::uint64_t> holds_;  ///< keys of the grants whose deadlines the world watches
     std::unique_ptr<Audits> audits_;    ///< null without run.audits
+    Route route_;
+    const wire::Roster* directory_ = nullptr;
+    LocalTime unanswered_since_ = LocalTime::never();
 };
 
 }  // namespace lockstep::services

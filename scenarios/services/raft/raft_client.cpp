@@ -12,10 +12,19 @@ RaftClient::RaftClient(sim::Process& process, world::Recorder& recorder, world::
       driver_(process, recorder, slot.first_timer(), std::move(config), audited) {}
 
 void RaftClient::open() {
+    open_until(LocalTime::never());
+}
+
+void RaftClient::open_until(LocalTime deadline) {
     while (!session_) {
-        driver_.client.open(process_.now(), driver_.effects);
+        if (!driver_.client.opening()) driver_.client.open(process_.now(), driver_.effects);
         pump();
-        while (!session_ && driver_.client.opening()) process_.wait(changed_);
+        while (!session_ && driver_.client.opening()) {
+            if (deadline == LocalTime::never())
+                process_.wait(changed_);
+            else if (!process_.wait_until(changed_, deadline))
+                return;
+        }
     }
 }
 
@@ -71,10 +80,9 @@ void RaftClient::close() {
 }
 
 bool RaftClient::on_message(sim::Envelope& message) {
-    if (!message.payload.holds<wire::Reply>()) return false;
-    wire::Reply& reply = message.payload.get<wire::Reply>();
-    if (!driver_.client.concerns(message.from, reply)) return false;
-    step(client::Receive{message.from, std::move(reply)});
+    auto* reply = driver_.route().take<wire::Reply>(message.payload);
+    if (reply == nullptr || !driver_.client.concerns(message.from, *reply)) return false;
+    step(client::Receive{message.from, std::move(*reply)});
     return true;
 }
 

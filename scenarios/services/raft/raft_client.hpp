@@ -16,7 +16,13 @@ public:
     RaftClient(sim::Process& process, world::Recorder& recorder, world::ClientSlot slot,
                client::Config config, bool audited = false);
 
+    /// See ClientDriver::join.
+    void join(Route route, const wire::Roster& directory) { driver_.join(route, directory); }
+    sim::TimerId timer() const { return driver_.timer(); }
+
     void open() override;
+    /// Like open(), but stops waiting at the deadline. The session may still open later.
+    void open_until(LocalTime deadline);
     bool has_session() const override;
     world::Acquired acquire(LockId lock, Duration wait_max) override;
     bool may_act(LockId lock) override;

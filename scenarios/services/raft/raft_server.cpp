@@ -1,7 +1,9 @@
 #include "scenarios/services/raft/raft_server.hpp"
 
-#include "core/raft/wal.hpp"
+#include "core/server/frame.hpp"
 #include "scenarios/audit/server_audit.hpp"
+#include "scenarios/audit/strays.hpp"
+#include "scenarios/services/raft/groups.hpp"
 #include "scenarios/world/raft_payload.hpp"
 
 #include <functional>
@@ -10,15 +12,14 @@
 namespace lockstep::services {
 namespace {
 
-constexpr sim::TimerId wake_timer = 0;
-
 /// If the event says that the log file is refused, returns the reason that recovery gives.
-std::string_view refusal_behind(const events::Event& event, const sim::Disk& disk) {
+std::string refusal_behind(const events::Event& event, const sim::Disk& disk,
+                           const world::RaftLog& log) {
     if (std::holds_alternative<events::StorageRefused>(event))
-        return raft::wal::recover_created(disk.read("log")).reason;
+        return log.refusal_of(disk.read(log.file()));
     const auto* would = std::get_if<events::WouldRecover>(&event);
     if (would == nullptr || !would->refused) return {};
-    return raft::wal::recover_created(disk.durable_content("log").value()).reason;
+    return log.refusal_of(disk.durable_content(log.file()).value());
 }
 
 /// True for events that come from applying an entry. They are the same on every replica.
@@ -40,22 +41,27 @@ bool made_by_applying(const events::Event& event) {
 }  // namespace
 
 RaftServer::RaftServer(sim::Process& process, world::Recorder& recorder, FirstApplier& applier,
-                       server::Config config, audit::TableAudit* audited)
+                       server::Config config, audit::TableAudit* audited, const Groups* groups,
+                       std::uint32_t group)
     : process_(process),
       recorder_(recorder),
       applier_(applier),
       config_(std::move(config)),
+      groups_(groups),
+      identity_(groups != nullptr ? groups->identity(process.id(), group)
+                                  : raft::Identity{0, process.id()}),
+      route_(groups != nullptr ? groups->route(group) : Route()),
       log_(process, std::bind_front(&RaftServer::emit, this),
-           std::bind_front(&RaftServer::on_durable, this)),
+           std::bind_front(&RaftServer::on_durable, this), identity_),
       table_audit_(audited) {}
 
 RaftServer::~RaftServer() = default;
 
 void RaftServer::emit(const events::Event& event) {
     if (recorder_.keeps_notes())
-        if (const auto reason = refusal_behind(event, process_.disk()); !reason.empty())
+        if (const auto reason = refusal_behind(event, process_.disk(), log_); !reason.empty())
             recorder_.note(process_.id(), "cannot read its log file: {}", reason);
-    recorder_.emit(process_.id(), event);
+    recorder_.emit(process_.id(), event, route_.group);
 }
 
 void RaftServer::on_durable(PersistId id) {
@@ -63,7 +69,9 @@ void RaftServer::on_durable(PersistId id) {
 }
 
 void RaftServer::start(sim::Process&) {
-    log_.open([this](raft::Stored stored) { begin(std::move(stored)); });
+    log_.open([this](raft::Stored stored) { begin(std::move(stored)); },
+              groups_ != nullptr ? groups_->first_state(identity_.member, identity_.group)
+                                 : raft::Stored());
 }
 
 void RaftServer::begin(raft::Stored stored) {
@@ -84,9 +92,41 @@ void RaftServer::on_message(sim::Process&, sim::Envelope& message) {
         server_->step(message.from, std::move(message.payload.get<raft::Message>()), process_.now(),
                       effects_);
         pump();
-    } else if (message.payload.holds<wire::Request>()) {
+    } else if (auto* request = route_.take<wire::Request>(message.payload)) {
         step(server::Input(std::in_place_type<server::ClientRequest>, message.from,
-                           message.payload.get<wire::Request>()));
+                           std::move(*request)));
+    } else if (message.payload.holds<Framed>()) {
+        on_frame(message.payload.get<Framed>());
+    } else if (const auto* change = route_.take<ChangeRequest>(message.payload)) {
+        on_change(message.from, *change);
+    }
+}
+
+void RaftServer::on_frame(const Framed& framed) {
+    auto frame = server::open_frame(framed.bytes.bytes(), identity_);
+    LOCKSTEP_ASSERT(frame.ok(), "the server refuses a member of its own group: {}",
+                    frame.error().message);
+    if (audit_) audit::forge_frame(frame.value(), identity_, process_.now());
+    step(server::PeerMessage{frame.value().from.member, std::move(frame.value().message)});
+}
+
+void RaftServer::on_change(NodeId from, const ChangeRequest& request) {
+    if (!server_ || log_.failed()) return;
+    if (audit_) audit_->before(request.change, process_.now());
+    const events::ChangeStatus status = server_->change(request.change, process_.now(), effects_);
+    if (audit_) audit_->answered(status);
+    const raft::Replica& replica = server_->replica();
+    process_.send_value(from, ChangeReply{request.number, status, replica.leader(),
+                                          encode(replica.members_at(replica.commit_index()))});
+    pump();
+}
+
+void RaftServer::send_frames() {
+    for (raft::Send& send : std::exchange(effects_.to_peers, {})) {
+        const std::uint16_t kind = sim::PayloadTraits<raft::Message>::kind_of(send.message);
+        frame_.clear();
+        encode(server::Frame{identity_, std::move(send.message)}, frame_);
+        process_.send_value(send.to, Framed{identity_.group, kind, Blob::copy_of(frame_.bytes())});
     }
 }
 
@@ -108,11 +148,12 @@ void RaftServer::step(server::Input&& input) {
 void RaftServer::pump() {
     report();
     if (audit_) audit_->after(effects_, process_.now());
+    if (groups_ != nullptr) send_frames();
     for (auto& send : effects_.to_peers) process_.send_value(send.to, std::move(send.message));
-    for (auto& reply : effects_.replies) process_.send_value(reply.to, std::move(reply.reply));
+    for (auto& reply : effects_.replies) route_.send(process_, reply.to, std::move(reply.reply));
     if (!effects_.persist.empty()) log_.write(effects_.persist);
     effects_.clear();
-    process_.set_timer(wake_timer, server_->wake_at());
+    process_.set_timer(identity_.group, server_->wake_at());
 }
 
 [[gnu::always_inline]] inline void RaftServer::report() {
@@ -120,7 +161,7 @@ void RaftServer::pump() {
     for (const auto& event : effects_.events) {
         if (const auto* applied = std::get_if<events::Applied>(&event))
             first = applier_.first(*applied);
-        if (first || !made_by_applying(event)) recorder_.emit(process_.id(), event);
+        if (first || !made_by_applying(event)) recorder_.emit(process_.id(), event, route_.group);
     }
 }
 

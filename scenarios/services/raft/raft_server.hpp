@@ -2,6 +2,7 @@
 
 #include "core/server/server.hpp"
 #include "scenarios/services/raft/raft_service.hpp"
+#include "scenarios/services/raft/route.hpp"
 #include "scenarios/world/raft_log.hpp"
 
 #include <optional>
@@ -11,9 +12,14 @@ namespace lockstep::services {
 /// Runs one lock server in a simulated process, with the process's disk, network and timers.
 class RaftServer final : public sim::Program {
 public:
+    /// With `groups`, it is this process's server of `group`. It then uses the timer with that
+    /// number, and talks to its peers in frames.
     RaftServer(sim::Process& process, world::Recorder& recorder, FirstApplier& applier,
-               server::Config config, audit::TableAudit* audited = nullptr);
+               server::Config config, audit::TableAudit* audited = nullptr,
+               const Groups* groups = nullptr, std::uint32_t group = 0);
     ~RaftServer() override;
+
+    bool failed() const { return log_.failed(); }
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
@@ -23,6 +29,9 @@ public:
 private:
     void begin(raft::Stored stored);
     void step(server::Input&& input);
+    void on_frame(const Framed& framed);
+    void on_change(NodeId from, const ChangeRequest& request);
+    void send_frames();
     void pump();
     void report();
     void emit(const events::Event& event);
@@ -32,6 +41,10 @@ private:
     world::Recorder& recorder_;
     FirstApplier& applier_;
     server::Config config_;
+    const Groups* groups_;
+    const raft::Identity identity_;
+    const Route route_;
+    Writer frame_;  ///< keeps its memory between messages
     /// std::nullopt while the log is read, or if the log was refused because it is damaged.
     std::optional<server::Server> server_;
     server::Effects effects_;

@@ -3,9 +3,13 @@
 #include "core/base/assert.hpp"
 #include "core/base/hash.hpp"
 #include "scenarios/audit/table_audit.hpp"
+#include "scenarios/services/raft/groups.hpp"
 #include "scenarios/services/raft/raft_client.hpp"
+#include "scenarios/services/raft/raft_host.hpp"
 #include "scenarios/services/raft/raft_server.hpp"
 #include "scenarios/services/raft/rude_client.hpp"
+#include "scenarios/services/raft/sharded_client.hpp"
+#include "sim/disk.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -45,11 +49,7 @@ void mix_settings(client::Config& config, Prng luck) {
 }  // namespace
 
 RaftService::RaftService(const scenario::Resolved& settings, world::Recorder& recorder)
-    : settings_(settings),
-      recorder_(recorder),
-      applier_(std::max<std::uint64_t>(
-          settings.snapshot_every,
-          settings.locks.size() + settings.clients.size() * settings.sessions)) {
+    : settings_(settings), recorder_(recorder) {
     for (std::uint32_t i = 1; i <= settings.servers.size(); ++i) members_.push_back(NodeId(i));
     server_.raft.members = members_;
     server_.raft.election_min = settings.election_min;
@@ -69,23 +69,54 @@ RaftService::RaftService(const scenario::Resolved& settings, world::Recorder& re
     server_.limits.idle_clients = settings.limits.idle_clients;
     server_.raft.max_inflight_appends = settings.inflight_appends;
     server_.raft.max_tail_entries = settings.tail_entries;
-    if (settings.audits) table_audit_ = std::make_unique<audit::TableAudit>();
+    server_.raft.max_snapshot_piece = settings.snapshot_piece;
+    server_.large_table = settings.large_table;
+    if (settings.has_groups()) groups_ = std::make_unique<Groups>(settings);
+    const std::uint64_t log = std::max<std::uint64_t>(
+        settings.snapshot_every,
+        settings.locks.size() + settings.clients.size() * settings.sessions);
+    for (std::uint32_t group = 0; group < settings.shards; ++group) {
+        const LogIndex first = groups_ ? Groups::first_index(group) : LogIndex();
+        shards_.push_back({FirstApplier(log),
+                           settings.audits ? std::make_unique<audit::TableAudit>(first) : nullptr});
+    }
 }
 
 RaftService::~RaftService() = default;
 
-std::unique_ptr<sim::Program> RaftService::make_server(sim::Process& process, std::size_t) {
+server::Config RaftService::server_config(const sim::Process& process) const {
     server::Config config = server_;
     config.raft.self = process.id();
     if (settings_.mixed_settings) mix_settings(config, settings_.ttl, own_luck(settings_, process));
-    return std::make_unique<RaftServer>(process, recorder_, applier_, std::move(config),
-                                        table_audit_.get());
+    return config;
 }
 
-client::Config RaftService::client_config(const sim::Process& process, std::uint32_t slot) const {
+std::unique_ptr<sim::Program> RaftService::make_server(sim::Process& process, std::size_t) {
+    server::Config config = server_config(process);
+    if (!groups_)
+        return std::make_unique<RaftServer>(process, recorder_, shards_[0].applier,
+                                            std::move(config), shards_[0].table_audit.get());
+    // A power loss may bring a removed file back, so this is done at each start.
+    if (groups_->has_lost_disk(process.id()))
+        for (const std::string& file : process.disk().files()) process.disk().remove(file);
+    config.raft.members.clear();
+    std::vector<std::unique_ptr<RaftServer>> servers(shards_.size());
+    for (std::uint32_t group = 0; group < shards_.size(); ++group) {
+        if (!groups_->hosts(process.id(), group)) continue;
+        config.preferred_leader = (*groups_)[group].preferred_leader;
+        servers[group] =
+            std::make_unique<RaftServer>(process, recorder_, shards_[group].applier, config,
+                                         shards_[group].table_audit.get(), groups_.get(), group);
+    }
+    return std::make_unique<RaftHost>(std::move(servers));
+}
+
+client::Config RaftService::client_config(const sim::Process& process, std::uint32_t slot,
+                                          std::uint32_t group) const {
     client::Config config;
     config.self = process.id();
-    config.servers = members_;
+    config.servers = groups_ ? (*groups_)[group].directory.servers : members_;
+    if (groups_) config.lock_names = groups_->lock_names();
     config.ttl = settings_.ttl;
     config.renew_every = settings_.renew_every;
     config.drift_bound = settings_.drift_bound;
@@ -101,36 +132,57 @@ client::Config RaftService::client_config(const sim::Process& process, std::uint
 
 std::unique_ptr<world::LockClient> RaftService::make_client(sim::Process& process,
                                                             world::ClientSlot slot) {
-    return std::make_unique<RaftClient>(process, recorder_, slot,
-                                        client_config(process, slot.index), settings_.audits);
+    const auto make = [this, &process, slot](std::uint32_t group) {
+        const world::ClientSlot timers{slot.index + group * settings_.sessions};
+        auto client = std::make_unique<RaftClient>(process, recorder_, timers,
+                                                   client_config(process, slot.index, group),
+                                                   settings_.audits);
+        if (groups_) client->join(groups_->route(group), (*groups_)[group].directory);
+        return client;
+    };
+    if (shards_.size() == 1) return make(0);
+    return std::make_unique<ShardedClient>(process, recorder_, *groups_, settings_.ttl, make);
 }
 
 std::unique_ptr<sim::Program> RaftService::make_rude_client(sim::Process& process,
                                                             const bool& stopping) {
-    return std::make_unique<RudeClient>(process, recorder_, client_config(process, 0),
-                                        static_cast<std::uint32_t>(settings_.locks.size()),
-                                        stopping, settings_.mixed_settings, settings_.audits);
+    const auto locks = static_cast<std::uint32_t>(settings_.locks.size());
+    const std::uint32_t group =
+        groups_ ? groups_->group_of(LockId(1 + process.id().value % locks)) : 0;
+    auto client =
+        std::make_unique<RudeClient>(process, recorder_, client_config(process, 0, group), locks,
+                                     stopping, settings_.mixed_settings, settings_.audits);
+    if (groups_)
+        client->join(groups_->route(group), (*groups_)[group].directory, (*groups_)[group].locks);
+    return client;
 }
 
 std::optional<sim::ProcessId> RaftService::who_is(std::string_view role) const {
+    const sim::ProcessId leader = leader_of(0);
     if (role == "leader") {
-        if (!leader_) return std::nullopt;
-        return leader_;
+        if (!leader) return std::nullopt;
+        return leader;
     }
-    if (role == "follower") {  // the next running server after the leader
+    if (role == "follower") {  // the next running voter after the leader
         const auto servers = static_cast<std::uint32_t>(settings_.servers.size());
-        for (std::uint32_t i = 0; leader_ && i + 1 < servers; ++i) {
-            const sim::ProcessId next((leader_.value + i) % servers + 1);
+        for (std::uint32_t i = 0; leader && i + 1 < servers; ++i) {
+            const sim::ProcessId next((leader.value + i) % servers + 1);
+            if (groups_ && !(*groups_)[0].known.votes(next)) continue;
             const bool* down = down_.find(next);
             if (down == nullptr || !*down) return next;
         }
         return std::nullopt;
     }
     const LockView* view = nullptr;
+    std::uint32_t lowest = world::no_group;  // the group of `view`
     for (const auto& [id, lock] : locks_) {
         const bool has =
             role == "holder" ? static_cast<bool>(lock.holder.session) : !lock.waiters.empty();
-        if (has && (view == nullptr || lock.holder.token > view->holder.token)) view = &lock;
+        const std::uint32_t group = groups_ ? groups_->group_of(id) : 0;
+        if (!has || (view != nullptr && group > lowest)) continue;
+        if (view == nullptr || group < lowest || lock.holder.token > view->holder.token)
+            view = &lock;
+        lowest = group;
     }
     if (view == nullptr) return std::nullopt;
     if (role == "holder") return client_of(view->holder.session);
@@ -139,13 +191,14 @@ std::optional<sim::ProcessId> RaftService::who_is(std::string_view role) const {
 }
 
 void RaftService::on_event(const world::Stamp& stamp, const events::Event& event) {
+    Shard& shard = shards_[stamp.group == world::no_group ? 0 : stamp.group];
     if (const auto* became = std::get_if<events::BecameLeader>(&event)) {
-        if (became->term > leader_term_) {
-            leader_term_ = became->term;
-            leader_ = stamp.process;
+        if (became->term > shard.leader_term) {
+            shard.leader_term = became->term;
+            shard.leader = stamp.process;
         }
     } else if (const auto* stepped = std::get_if<events::SteppedDown>(&event)) {
-        if (stamp.process == leader_ && stepped->term >= leader_term_) leader_ = sim::ProcessId();
+        if (stamp.process == shard.leader && stepped->term >= shard.leader_term) shard.leader = {};
     } else if (const auto* opened = std::get_if<events::SessionOpened>(&event)) {
         sessions_[opened->session] = opened->client;
     } else if (const auto* granted = std::get_if<events::Granted>(&event)) {
@@ -176,7 +229,8 @@ void RaftService::on_world_event(const world::Stamp& stamp, const sim::WorldEven
     if (std::holds_alternative<sim::ProcessStarted>(event)) down_[stamp.process] = false;
     if (!std::holds_alternative<sim::ProcessStopped>(event)) return;
     down_[stamp.process] = true;
-    if (stamp.process == leader_) leader_ = sim::ProcessId();
+    for (Shard& shard : shards_)
+        if (stamp.process == shard.leader) shard.leader = {};
 }
 
 void RaftService::on(const events::Granted& e) {

@@ -17,6 +17,8 @@ class TableAudit;
 
 namespace lockstep::services {
 
+class Groups;
+
 /// Decides which replica's lock events are recorded. Every replica produces the same events when it
 /// applies an entry. The events of an index are recorded from the replica that applies it first.
 /// The other replicas are compared by hash.
@@ -61,6 +63,10 @@ public:
     std::unique_ptr<sim::Program> make_rude_client(sim::Process& process,
                                                    const bool& stopping) override;
     std::optional<sim::ProcessId> who_is(std::string_view role) const override;
+    /// Zero if the group has none.
+    sim::ProcessId leader_of(std::uint32_t group) const { return shards_[group].leader; }
+    /// Null unless Resolved::has_groups().
+    Groups* groups() const { return groups_.get(); }
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
@@ -80,7 +86,16 @@ private:
         std::deque<Waiter> waiters;
     };
 
-    client::Config client_config(const sim::Process& process, std::uint32_t slot) const;
+    struct Shard {
+        FirstApplier applier;
+        std::unique_ptr<audit::TableAudit> table_audit;  ///< null without run.audits
+        Term leader_term{};
+        sim::ProcessId leader{};
+    };
+
+    server::Config server_config(const sim::Process& process) const;
+    client::Config client_config(const sim::Process& process, std::uint32_t slot,
+                                 std::uint32_t group = 0) const;
     void on(const events::Granted& e);
     void on(const events::SessionEnded& e);
     void leave_queue(LockId lock, SessionId session, RequestSeq seq);
@@ -90,10 +105,8 @@ private:
     world::Recorder& recorder_;
     server::Config server_;
     std::vector<NodeId> members_;
-    FirstApplier applier_;
-    std::unique_ptr<audit::TableAudit> table_audit_;  ///< null without run.audits
-    Term leader_term_;
-    sim::ProcessId leader_;
+    std::unique_ptr<Groups> groups_;
+    std::vector<Shard> shards_;           ///< by group
     FlatMap<sim::ProcessId, bool> down_;  ///< true for servers that are not running
     FlatMap<SessionId, NodeId> sessions_;
     FlatMap<LockId, LockView> locks_;

@@ -29,20 +29,26 @@ std::uint64_t draw_left_out(Prng& luck) {
 RudeClient::RudeClient(sim::Process& process, world::Recorder& recorder, client::Config config,
                        std::uint32_t locks, const bool& stopping, bool has_habits, bool audited)
     : process_(process),
-      servers_(config.servers),
-      locks_(locks),
       stopping_(stopping),
       driver_(process, recorder, client_timer, std::move(config), audited),
       luck_(process.prng().next()),
-      left_out_(has_habits ? draw_left_out(luck_) : 0) {}
+      left_out_(has_habits ? draw_left_out(luck_) : 0) {
+    for (std::uint32_t lock = 1; lock <= locks; ++lock) locks_.emplace_back(lock);
+}
+
+void RudeClient::join(Route route, const wire::Roster& directory, std::vector<LockId> locks) {
+    driver_.join(route, directory);
+    locks_ = std::move(locks);
+}
 
 void RudeClient::start(sim::Process&) {
     process_.set_timer(act_timer, process_.now() + luck_.between(Duration{}, longest_rest));
 }
 
 void RudeClient::on_message(sim::Process&, sim::Envelope& message) {
-    if (!message.payload.holds<wire::Reply>()) return;
-    driver_.step(client::Receive{message.from, std::move(message.payload.get<wire::Reply>())});
+    auto* reply = driver_.route().take<wire::Reply>(message.payload);
+    if (reply == nullptr) return;
+    driver_.step(client::Receive{message.from, std::move(*reply)});
     pump();
 }
 
@@ -96,7 +102,7 @@ void RudeClient::act() {
 
 /// May also ask for a lock that this client holds or waits for.
 void RudeClient::ask_for_lock() {
-    const LockId lock(static_cast<std::uint32_t>(1 + luck_.below(locks_)));
+    const LockId lock = locks_[luck_.below(locks_.size())];
     const Duration shortly = luck_.between(milliseconds(1), milliseconds(100));
     const Duration long_wait = luck_.between(milliseconds(100), seconds(4));
     const Duration waits[] = {Duration{}, shortly, long_wait, Duration::max()};
@@ -123,21 +129,22 @@ void RudeClient::release_old_grant() {
     if (ended_.session != driver_.client.session()) return;
     const RequestSeq seq(own_requests + ++strange_requests_);
     const wire::Release release{ended_.session, seq, RequestSeq(1), ended_.lock, ended_.token};
-    for (const NodeId server : servers_) send(server, release);
+    for (const NodeId server : driver_.client.servers()) send(server, release);
 }
 
 /// Sends an old request again, as if the network had kept a copy for seconds.
 void RudeClient::repeat_request() {
     if (sent_.empty()) return;
     const wire::Request& request = sent_[luck_.below(sent_.size())];
-    send(servers_[luck_.below(servers_.size())], request);
+    const std::vector<NodeId>& servers = driver_.client.servers();
+    send(servers[luck_.below(servers.size())], request);
 }
 
 /// Sends a request for a session that this client has not opened. Another client will probably open
 /// it soon, because a session's number is the index of its log entry.
 void RudeClient::name_strange_session() {
     const SessionId session(latest_.value + 1 + luck_.below(64));
-    const LockId lock(static_cast<std::uint32_t>(1 + luck_.below(locks_)));
+    const LockId lock = locks_[luck_.below(locks_.size())];
     const RequestSeq seq(++strange_requests_);
     if (named_.size() == sessions_kept) named_.pop_front();
     named_.push_back(session);
@@ -149,11 +156,12 @@ void RudeClient::name_strange_session() {
         wire::Cancel{session, seq, RequestSeq(1), lock},
         wire::Release{session, seq, RequestSeq(1), lock, FencingToken(session.value)}};
     const wire::Request& request = requests[luck_.below(std::size(requests))];
-    for (const NodeId server : servers_) send(server, request);  // one of the servers is the leader
+    for (const NodeId server : driver_.client.servers())
+        send(server, request);  // one of the servers is the leader
 }
 
 void RudeClient::send(NodeId to, const wire::Request& request) {
-    process_.send(to, sim::Payload::make(wire::Request(request)));
+    driver_.route().send(process_, to, wire::Request(request));
 }
 
 void RudeClient::pump() {

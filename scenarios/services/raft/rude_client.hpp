@@ -23,6 +23,9 @@ public:
                std::uint32_t locks, const bool& stopping, bool has_habits = false,
                bool audited = false);
 
+    /// Keeps to one group, which has these locks. See ClientDriver::join.
+    void join(Route route, const wire::Roster& directory, std::vector<LockId> locks);
+
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
     void on_timer(sim::Process& process, sim::TimerId timer) override;
@@ -39,8 +42,7 @@ private:
     void send(NodeId to, const wire::Request& request);
 
     sim::Process& process_;
-    const std::vector<NodeId> servers_;
-    const std::uint32_t locks_;
+    std::vector<LockId> locks_;
     const bool& stopping_;
     ClientDriver driver_;
     Prng luck_;

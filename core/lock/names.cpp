@@ -1,0 +1,44 @@
+#include "core/lock/table.hpp"
+
+/// Locks with names. A name keeps its number only while its lock is in the table.
+namespace lockstep::lock {
+namespace {
+
+std::string_view text_of(const Blob& name) {
+    return {reinterpret_cast<const char*>(name.bytes().data()), name.size()};
+}
+
+}  // namespace
+
+Table Table::after(LogIndex applied) {
+    Table table;
+    table.applied_ = applied;
+    return table;
+}
+
+LockId Table::number_of(std::string_view name) const {
+    const auto found = numbers_.find(name);
+    return found == numbers_.end() ? LockId() : found->second;
+}
+
+/// Returns the number that the name has, or else `wished` if it is free. Many clients wish for the
+/// same few numbers, so the search for another one starts at the name's hash.
+LockId Table::number_for(const Blob& name, LockId wished) const {
+    if (const LockId known = number_of(text_of(name))) return known;
+    if (!wished || locks_.contains(wished))
+        wished = LockId(static_cast<std::uint32_t>(name.hash()));
+    while (!wished || locks_.contains(wished)) wished = wished.next();
+    return wished;
+}
+
+/// Returns false if another lock has this name.
+bool Table::set_name(LockId id, Lock& lock, const Blob& name) {
+    lock.name = name;
+    return numbers_.emplace(text_of(lock.name), id).second;
+}
+
+void Table::forget_name(const Lock& lock) {
+    numbers_.erase(text_of(lock.name));
+}
+
+}  // namespace lockstep::lock

@@ -1,0 +1,74 @@
+#include "core/base/assert.hpp"
+#include "core/server/server.hpp"
+#include "core/wire/roster.hpp"
+
+#include <algorithm>
+
+/// What a server adds to Raft's changes of members and of leaders.
+namespace lockstep::server {
+
+using events::ChangeStatus;
+
+raft::Stored first_state(raft::Membership members, LogIndex first) {
+    LOCKSTEP_ASSERT(first && !members.since, "first={} since={}", first.value, members.since.value);
+    LOCKSTEP_ASSERT(raft::decode_members(encode(members)), "members={}", to_string(members));
+    const lock::Table table = lock::Table::after(first);
+    Writer state;
+    table.encode(state);
+    return {{Term(1), NodeId()},
+            {first, Term(1), 0, table.state_hash(), Blob::copy_of(state.bytes()), encode(members)},
+            {}};
+}
+
+ChangeStatus Server::change(const raft::Change& asked, LocalTime now, Effects& effects) {
+    if (replica_.members().since < asked.after) {
+        step(Tick{}, now, effects);
+        return ChangeStatus::NotLeader;
+    }
+    const ChangeStatus status = asked.kind == events::ChangeKind::Transfer
+                                    ? hand_over(asked.server, now)
+                                    : replica_.change(asked, now, raft_);
+    step(Tick{}, now, effects);
+    return status;
+}
+
+/// Without the checkpoint, the successor would give each lease its full time again. Frequent
+/// transfers would then keep the lock of a dead client taken for ever.
+ChangeStatus Server::hand_over(NodeId successor, LocalTime now) {
+    const ChangeStatus status = replica_.may_transfer(successor, now);
+    if (status != ChangeStatus::Begun) return status;
+    propose_checkpoint(now);
+    leading_->hands_over = true;
+    return replica_.transfer(successor, now, raft_);
+}
+
+/// Call this when the applied members may have changed.
+void Server::follow_members(LocalTime now) {
+    const raft::Membership& members = replica_.members_at(table_.applied());
+    if (members.since) roster_ = wire::encode(wire::Roster{members.since, members.voters()});
+    if (!serves()) return;
+    if (!members.votes(config_.raft.self))
+        leading_->balance_due = now;
+    else if (config_.preferred_leader)
+        leading_->balance_due = now + config_.raft.election_max * 5;
+}
+
+/// A removed leader makes way for any voter, and any other leader for the preferred one.
+void Server::balance(LocalTime now) {
+    Leadership& lead = *leading_;
+    if (!replica_.votes()) {
+        lead.balance_due = LocalTime::never();
+        hand_over(replica_.best_successor(now), now);
+        return;
+    }
+    const std::vector<NodeId>& voters = replica_.voters();
+    NodeId preferred = config_.preferred_leader;
+    if (!replica_.members().votes(preferred)) preferred = voters[preferred.value % voters.size()];
+    // A successor would begin each lock delay again.
+    const bool began = lead.delays.size() == 0 && hand_over(preferred, now) == ChangeStatus::Begun;
+    // A transfer that fails keeps clients waiting, so the next one comes later.
+    if (began) lead.balance_rests = std::min<std::int64_t>(lead.balance_rests * 2, 1'000);
+    lead.balance_due = now + config_.raft.election_max * lead.balance_rests;
+}
+
+}  // namespace lockstep::server

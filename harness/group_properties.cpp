@@ -1,0 +1,76 @@
+#include "harness/group_properties.hpp"
+
+#include "scenarios/services/raft/groups.hpp"
+
+#include <fmt/core.h>
+
+#include <tuple>
+
+namespace lockstep::harness {
+namespace {
+
+/// Violations without an excuse come first, and of those the earliest.
+bool matters_more(const properties::Violation& a, const properties::Violation& b) {
+    return std::tuple(a.excused_by.has_value(), a.at, a.ordinal) <
+           std::tuple(b.excused_by.has_value(), b.at, b.ordinal);
+}
+
+void add_report(properties::Report& sum, const properties::Report& more) {
+    sum.violations += more.violations;
+    sum.checks += more.checks;
+    const bool worse = more.first ? !sum.first || matters_more(*more.first, *sum.first)
+                                  : sum.verdict == properties::Verdict::NotExercised;
+    if (worse) {
+        sum.first = more.first;
+        sum.verdict = more.verdict;
+    }
+    // A property has not held if the checker of one group gave up.
+    sum.forgone = sum.forgone || more.forgone;
+    if (sum.forgone) sum.checks = 0;
+    if (sum.forgone && !sum.first) sum.verdict = properties::Verdict::NotExercised;
+}
+
+}  // namespace
+
+GroupProperties::GroupProperties(const properties::Setup& setup,
+                                 const scenario::Resolved& settings) {
+    if (!settings.has_groups()) {
+        suites_.emplace_back(setup);
+        return;
+    }
+    const services::Groups groups(settings);
+    for (std::uint32_t group = 0; group < groups.size(); ++group) {
+        properties::Setup own = setup;
+        own.groups = groups.size();
+        own.first_voters = groups[group].first.event().voters;
+        std::erase_if(own.roster, [&](const properties::Setup::Process& process) {
+            return process.kind == sim::ProcessKind::Server && !groups.hosts(process.id, group);
+        });
+        suites_.emplace_back(own);
+    }
+}
+
+void GroupProperties::finish(sim::SimTime end) {
+    for (properties::Suite& suite : suites_) suite.finish(end);
+}
+
+std::vector<properties::Report> GroupProperties::reports() const {
+    if (suites_.size() == 1) return suites_.front().reports();
+    std::vector<properties::Report> all;
+    for (std::uint32_t group = 0; group < suites_.size(); ++group) {
+        std::vector<properties::Report> own = suites_[group].reports();
+        for (properties::Report& report : own) {
+            // Resources are judged with the first group, whichever group has their lock.
+            const bool of_resource = report.id == properties::PropertyId::Fence1 ||
+                                     report.id == properties::PropertyId::Fence2;
+            if (!report.first || of_resource) continue;
+            report.first->group = group;
+            report.first->evidence = fmt::format("in group {}, {}", group, report.first->evidence);
+        }
+        for (std::size_t i = 0; i < all.size(); ++i) add_report(all[i], own[i]);
+        if (all.empty()) all = std::move(own);
+    }
+    return all;
+}
+
+}  // namespace lockstep::harness

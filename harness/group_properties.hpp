@@ -1,0 +1,32 @@
+#pragma once
+
+#include "properties/suite.hpp"
+#include "scenarios/resolve.hpp"
+#include "scenarios/world/recorder.hpp"
+
+#include <vector>
+
+namespace lockstep::harness {
+
+/// Judges each Raft group of a run by itself. All groups see what happens to processes and links.
+/// Events of resources concern no group, and go to the first.
+class GroupProperties final : public world::Observer {
+public:
+    /// `setup` describes the whole run.
+    GroupProperties(const properties::Setup& setup, const scenario::Resolved& settings);
+
+    void on_event(const world::Stamp& s, const events::Event& event) override {
+        suites_[s.group == world::no_group ? 0 : s.group].on({s.at, s.process, s.ordinal}, event);
+    }
+    void on_world_event(const world::Stamp& s, const sim::WorldEvent& event) override {
+        for (properties::Suite& suite : suites_) suite.on({s.at, s.process, s.ordinal}, event);
+    }
+    void finish(sim::SimTime end);
+    /// One report for each property, with the worst verdict of any group.
+    std::vector<properties::Report> reports() const;
+
+private:
+    std::vector<properties::Suite> suites_;  ///< by group
+};
+
+}  // namespace lockstep::harness
