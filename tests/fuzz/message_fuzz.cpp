@@ -3,7 +3,10 @@
 #include "core/lock/command.hpp"
 #include "core/lock/table.hpp"
 #include "core/raft/codec.hpp"
+#include "core/raft/members.hpp"
+#include "core/server/frame.hpp"
 #include "core/wire/codec.hpp"
+#include "core/wire/roster.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 #include <algorithm>
@@ -42,6 +45,51 @@ void raft_message(std::span<const std::byte> bytes) {
         });
 }
 
+/// The receiver is of the cluster and group that the frame names, if the frame has an identity.
+void frame(std::span<const std::byte> bytes) {
+    Reader in(bytes);
+    raft::Identity own;
+    (void)raft::read_identity(in, {}, own);
+    own.member = NodeId(1);
+    const auto opened = server::open_frame(bytes, own);
+    if (!opened) {
+        fuzz::demand(!opened.error().message.empty(), "a frame is refused for no reason");
+        return;
+    }
+    const NodeId sender = opened.value().from.member;
+    fuzz::demand(sender && sender != own.member, "a frame from nobody, or from its receiver");
+    Writer out;
+    server::encode(opened.value(), out);
+    fuzz::demand(std::ranges::equal(out.bytes(), bytes), "another spelling of a frame");
+    ++own.cluster;
+    fuzz::demand(!server::open_frame(bytes, own), "two clusters accept one frame");
+}
+
+/// No change turns valid members into invalid ones.
+void members(std::span<const std::byte> bytes) {
+    const auto read = raft::decode_members(Blob::copy_of(bytes));
+    if (!read) return;
+    fuzz::demand(std::ranges::equal(raft::encode(*read).bytes(), bytes),
+                 "another spelling of members");
+    using enum events::ChangeKind;
+    for (const auto kind : {AddLearner, Promote, Remove}) {
+        for (const NodeId server : {NodeId(), NodeId(2), read->members.back().id}) {
+            raft::Membership next = *read;
+            (void)raft::apply({kind, server}, next);
+            fuzz::demand(raft::decode_members(raft::encode(next)) == next,
+                         "a change gives invalid members");
+        }
+    }
+}
+
+void roster(std::span<const std::byte> bytes) {
+    const auto read = wire::decode_roster(Blob::copy_of(bytes));
+    if (!read) return;
+    fuzz::demand(!read->servers.empty(), "a roster without servers");
+    fuzz::demand(std::ranges::equal(wire::encode(*read).bytes(), bytes),
+                 "another spelling of a roster");
+}
+
 void command(std::span<const std::byte> bytes) {
     lock::Command command;
     if (!lock::decode(bytes, command)) return;
@@ -75,7 +123,9 @@ void table(std::span<const std::byte> bytes) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     if (size == 0) return 0;
     const auto bytes = fuzz::bytes_of(data + 1, size - 1);
-    switch (data[0] % 7) {
+    // The inputs in the corpus must keep their decoders, so later decoders take single bytes.
+    const bool later = data[0] >= 7 && data[0] <= 9;
+    switch (later ? data[0] : data[0] % 7) {
         case 0:
             wire_message<wire::Request>(bytes);
             break;
@@ -94,8 +144,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         case 5:
             command(bytes);
             break;
-        default:
+        case 6:
             table(bytes);
+            break;
+        case 7:
+            frame(bytes);
+            break;
+        case 8:
+            members(bytes);
+            break;
+        default:
+            roster(bytes);
     }
     return 0;
 }

@@ -51,6 +51,27 @@ std::optional<std::string> option(const std::vector<std::string>& words, std::st
     return std::nullopt;
 }
 
+std::string names_of(events::ServerSet servers) {
+    std::string names;
+    for (std::uint32_t id = 1; id < 64; ++id)
+        if ((servers.value & events::only(NodeId(id)).value) != 0)
+            names += (names.empty() ? "" : ",") + name_of(NodeId(id));
+    return names.empty() ? "none" : names;
+}
+
+std::string text_of(const raft::Entry& entry) {
+    if (entry.kind == raft::EntryKind::Command) return text_of(entry.command);
+    return "{" + raft::to_string(raft::decode_members(entry.command).value()) + "}";
+}
+
+std::optional<events::ChangeKind> change_of(std::string_view verb) {
+    if (verb == "add") return events::ChangeKind::AddLearner;
+    if (verb == "promote") return events::ChangeKind::Promote;
+    if (verb == "remove") return events::ChangeKind::Remove;
+    if (verb == "transfer") return events::ChangeKind::Transfer;
+    return std::nullopt;
+}
+
 std::string text_of(const events::Event& event) {
     return std::visit(
         [](const auto& e) {
@@ -61,6 +82,8 @@ std::string text_of(const events::Event& event) {
                     text += fmt::format(" {}={}", name, events::to_string(field));
                 else if constexpr (std::is_same_v<std::decay_t<decltype(field)>, NodeId>)
                     text += fmt::format(" {}={}", name, name_of(field));
+                else if constexpr (std::is_same_v<std::decay_t<decltype(field)>, events::ServerSet>)
+                    text += fmt::format(" {}={}", name, names_of(field));
                 else
                     text += fmt::format(" {}={}", name, events::word_of(field));
             });
@@ -72,6 +95,8 @@ std::string text_of(const events::Event& event) {
 bool matters(const events::Event& event) {
     return std::holds_alternative<events::BecameLeader>(event) ||
            std::holds_alternative<events::SteppedDown>(event) ||
+           std::holds_alternative<events::MembersChanged>(event) ||
+           std::holds_alternative<events::TransferAborted>(event) ||
            std::holds_alternative<events::Truncated>(event) ||
            std::holds_alternative<events::CommitAdvanced>(event) ||
            std::holds_alternative<events::SnapshotInstalled>(event);
@@ -80,11 +105,19 @@ bool matters(const events::Event& event) {
 }  // namespace
 
 std::string Conversation::command(std::string_view line) {
-    const auto words = split(line);
+    auto words = split(line);
     if (words.empty()) throw std::invalid_argument("an empty command");
     out_.clear();
-    brief_ = false;
-    const std::string& verb = words[0];
+    const bool briefly = words[0] == "briefly";
+    brief_ = briefly;
+    if (briefly) words.erase(words.begin());
+    obey(words);
+    if (briefly) settle();
+    return std::exchange(out_, {});
+}
+
+void Conversation::obey(const std::vector<std::string>& words) {
+    const std::string& verb = words.at(0);
     const auto count = [&](std::size_t place) {
         return words.size() > place ? std::stoul(words[place]) : std::size_t{1'000'000};
     };
@@ -97,7 +130,11 @@ std::string Conversation::command(std::string_view line) {
     else if (verb == "time")
         now_ = now_ + duration_of(words.at(1));
     else if (verb == "heal")
-        for (Node& node : nodes_) node.cut = false;
+        heal();
+    else if (verb == "split")
+        split_off(words);
+    else if (verb == "join")
+        join(words.at(1));
     else if (verb == "reset")
         reset(words.at(1));
     else if (verb == "persist")
@@ -109,13 +146,18 @@ std::string Conversation::command(std::string_view line) {
         run(node_of(verb), duration_of(words[2]));
     else
         on_node(node_of(words.at(1)), words);
-    return std::exchange(out_, {});
 }
 
 void Conversation::on_node(Node& node, const std::vector<std::string>& words) {
     const std::string& verb = words[0];
     if (verb == "given")
         given(node, words);
+    else if (const auto kind = change_of(verb))
+        change(node, *kind, node_of(words.at(2)).id);
+    else if (verb == "elect")
+        elect(node);
+    else if (verb == "members")
+        tell(name_of(node.id) + ": {" + raft::to_string(node.replica.value().members()) + "}");
     else if (verb == "cut")
         node.cut = true;
     else if (verb == "disk")
@@ -131,7 +173,8 @@ void Conversation::on_node(Node& node, const std::vector<std::string>& words) {
         tell_state(node);
     else if (verb == "propose") {
         const auto index = node.replica.value().propose(blob_of(words.at(2)), now_, effects_);
-        if (!index) tell(fmt::format("{}: does not lead", name_of(node.id)));
+        if (!index)
+            tell(name_of(node.id) + (node.replica->leads() ? ": hands over" : ": does not lead"));
         take_effects(node);
     } else if (verb == "confirm") {
         node.replica.value().confirm(std::stoull(words.at(2)), now_, effects_);
@@ -145,11 +188,52 @@ void Conversation::on_node(Node& node, const std::vector<std::string>& words) {
         throw std::invalid_argument("unknown command '" + verb + "'");
 }
 
+void Conversation::change(Node& node, events::ChangeKind kind, NodeId server) {
+    raft::Replica& replica = node.replica.value();
+    const auto status = kind == events::ChangeKind::Transfer
+                            ? replica.transfer(server, now_, effects_)
+                            : replica.change({kind, server}, now_, effects_);
+    tell(fmt::format("{}: answers {}", name_of(node.id), events::to_string(status)));
+    take_effects(node);
+}
+
+void Conversation::elect(Node& node) {
+    brief_ = true;
+    now_ = now_ + config_.election_max;
+    step(node, raft::Tick());
+    settle();
+    if (!node.replica.value().leads()) throw std::runtime_error(name_of(node.id) + " has not won");
+}
+
+void Conversation::join(const std::string& name) {
+    const NodeId id(static_cast<std::uint32_t>(nodes_.size() + 1));
+    if (name != name_of(id)) throw std::invalid_argument("the next server is " + name_of(id));
+    Node& node = nodes_.emplace_back();
+    node.id = id;
+    node.joined = true;
+    brief_ = true;
+    start(node);
+}
+
+void Conversation::split_off(const std::vector<std::string>& words) {
+    ++splits_;
+    for (std::size_t i = 1; i < words.size(); ++i) node_of(words[i]).side = splits_;
+}
+
+void Conversation::heal() {
+    for (Node& node : nodes_) {
+        node.cut = false;
+        node.side = 0;
+    }
+}
+
 void Conversation::cluster(const std::vector<std::string>& words) {
     const auto size = std::stoul(option(words, "n").value());
     config_ = raft::Config();
     if (const auto n = option(words, "entries")) config_.max_entries_per_append = std::stoul(*n);
     if (const auto n = option(words, "inflight")) config_.max_inflight_appends = std::stoul(*n);
+    if (const auto n = option(words, "piece")) config_.max_snapshot_piece = std::stoul(*n);
+    config_.pre_vote = option(words, "prevote") != "off";
     config_.max_tail_entries = std::stoul(option(words, "tail").value_or("0"));
     config_.announce_commits = option(words, "announce").has_value();
     nodes_.clear();
@@ -187,6 +271,7 @@ void Conversation::start(Node& node) {
     node.writes.clear();
     raft::Config config = config_;
     config.self = node.id;
+    if (node.joined) config.members.clear();
     node.replica.emplace(std::move(config), std::move(recovery.stored),
                          Prng(node.id.value * 1'000 + node.lives++), now_, effects_);
     take_effects(node);
@@ -264,7 +349,8 @@ void Conversation::on_letters(const std::string& verb, const std::string& link, 
 
 void Conversation::deliver(Letter letter) {
     Node& to = node_of(name_of(letter.to));
-    if (to.cut || node_of(name_of(letter.from)).cut) return;
+    const Node& from = node_of(name_of(letter.from));
+    if (to.cut || from.cut || to.side != from.side) return;
     step(to, raft::Receive{letter.from, std::move(letter.message)});
 }
 
@@ -305,7 +391,7 @@ void Conversation::tell_log(const Node& node) {
                             stored.snapshot.term.value, text_of(stored.snapshot.state));
     for (const auto& entry : stored.entries)
         line += fmt::format(" {}/{}{}{}", entry.index.value, entry.term.value,
-                            entry.command.empty() ? "" : ":", text_of(entry.command));
+                            entry.command.empty() ? "" : ":", text_of(entry));
     tell(line + fmt::format(" | commit={} durable={}", replica.commit_index().value,
                             replica.durable_index().value));
 }

@@ -27,7 +27,7 @@ std::vector<std::filesystem::path> conversations() {
 // LOCKSTEP_UPDATE_GOLDEN=1 the files are rewritten instead of compared.
 TEST_CASE("raft: conversations") {
     const auto files = conversations();
-    REQUIRE(files.size() >= 14);
+    REQUIRE(files.size() >= 47);
     for (const auto& file : files) {
         DYNAMIC_SECTION(file.stem().string()) {
             std::stringstream expected;
