@@ -9,6 +9,7 @@ foreach(source IN LISTS sources)
   list(APPEND programs bench_${name})
 endforeach()
 target_link_libraries(bench_lease_model PRIVATE lockstep_lease_known)
+target_link_libraries(bench_election_downtime PRIVATE lockstep_lease)
 add_custom_target(benches DEPENDS ${programs})
 
 # Built for comparison if libsimgrid-dev is installed. Debian has only a shared library, and the
