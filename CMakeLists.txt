@@ -104,6 +104,7 @@ lockstep_library(history history lockstep::timeline)
 include(cmake/simdjson.cmake)
 lockstep_library(live history/live lockstep::history Threads::Threads)
 target_link_libraries(lockstep_live PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+lockstep_library(adapter history/adapter lockstep::live lockstep::gate)
 lockstep_library(lease lease lockstep::logs)
 target_compile_definitions(lockstep_lease PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lockstep_lease PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
@@ -118,7 +119,7 @@ file(GLOB command_line cli/cli_main.cpp cli/completion.cpp cli/option_checks.cpp
 set_source_files_properties(${command_line} PROPERTIES UNITY_GROUP command_line)
 
 # The whole program except main(), for programs that test your own service.
-lockstep_library(cli cli lockstep::live lockstep::timeline lockstep::gate lockstep::compare
+lockstep_library(cli cli lockstep::adapter lockstep::timeline lockstep::gate lockstep::compare
   lockstep::lease_known)
 target_compile_definitions(lockstep_cli PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lockstep_cli PRIVATE $<BUILD_INTERFACE:CLI11::CLI11>)
@@ -135,7 +136,7 @@ lockstep_link_time_optimised(lockstep_base lockstep_sim)
 
 # Optimising instrumented code takes minutes, and these builds hardly run the libraries below.
 if(LOCKSTEP_SANITIZE)
-  set(cold cli compare gate shrink explain timeline repro live lease lease_known)
+  set(cold cli compare gate shrink explain timeline repro live adapter lease lease_known)
   if(LOCKSTEP_FUZZ)
     list(APPEND cold harness world workloads services_kv services_raft services_redis sim)
   else()

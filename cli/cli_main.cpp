@@ -7,6 +7,7 @@
 #include "harness/worker.hpp"
 #include "scenarios/scenario_fields.hpp"
 
+#include "history/adapter/job.hpp"
 #include "text/text.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/core.h>
@@ -184,6 +185,7 @@ int lockstep::cli_main(int argc, char** argv) {
     ::signal(SIGXFSZ, SIG_IGN);
     try {
         const std::string_view path = argc > 0 ? argv[0] : "";
+        if (adapter::is_job(path)) return adapter::run_job(path);
         harness::begin_program(std::string(path.substr(path.rfind('/') + 1)));
         const int code = dispatch(argc, argv);
         // If a full disk cuts off a table, report an error. Otherwise the table would look

@@ -3,6 +3,8 @@
 #include "core/base/result.hpp"
 #include "harness/judge.hpp"
 
+#include "history/adapter/arguments.hpp"
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -98,6 +100,7 @@ struct LiveArguments {
     bool against_model = false;
     std::string history;   ///< file; empty: in .lockstep/live
     std::string markdown;  ///< file for the table
+    adapter::Arguments library;
 };
 ExitCode live(const LiveArguments& arguments);
 

@@ -5,6 +5,7 @@
 #include "properties/property.hpp"
 #include "scenarios/scenario_fields.hpp"
 
+#include "history/adapter/command.hpp"
 #include "history/live/cluster.hpp"
 #include <fmt/core.h>
 
@@ -79,6 +80,8 @@ std::string options_arm(const CLI::App& command) {
 Words live_services() {
     Words names;
     for (const live::Service& service : live::services()) names.emplace_back(service.name);
+    for (const std::string& name : adapter::server_names())
+        if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
     return names;
 }
 
@@ -102,7 +105,7 @@ std::string arguments_arm(const CLI::App& command) {
 
 // Placeholders: {0} the name of the shell function, {1} the program, {2} commands, {3} scenarios,
 // {4} keys of --set, {5} options with values, {6} options of each command, {7} arguments of each
-// command.
+// command, {8} situations of `live`.
 constexpr const char* script = R"(# Completion of {1} for bash, written by `{1} completion bash`.
 _{0}_paths() {{
     local path
@@ -126,6 +129,7 @@ _{0}() {{
         --wire-codec) COMPREPLY=($(compgen -W 'on off' -- "$word")); return ;;
         --aim) COMPREPLY=($(compgen -W 'leader server holder client' -- "$word")); return ;;
         --workload) COMPREPLY=($(compgen -W 'counter election cron' -- "$word")); return ;;
+        --situation | --expect) COMPREPLY=($(compgen -W '{8}' -- "$word")); return ;;
         --out | --to | --regressions)
             _{0}_paths -d -- "$word"
             return ;;
@@ -192,7 +196,7 @@ std::string completion(const CLI::App& app, const std::string& shell) {
            fmt::format(fmt::runtime(script), function, program, joined(names, " "),
                        joined(scenario_names(), " "), joined(set_keys(), " "),
                        joined(valued, " | "), arms(commands, options_arm),
-                       arms(commands, arguments_arm)) +
+                       arms(commands, arguments_arm), joined(adapter::situation_names(), " ")) +
            after;
 }
 

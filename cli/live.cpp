@@ -3,6 +3,7 @@
 #include "cli/live_common.hpp"
 #include "harness/stop_signals.hpp"
 
+#include "history/adapter/command.hpp"
 #include "history/timeline.hpp"
 #include "text/paths.hpp"
 #include "text/text.hpp"
@@ -26,18 +27,6 @@
 #include <vector>
 
 namespace lockstep::cli {
-
-std::optional<std::string> installed(const std::string& program) {
-    if (program.front() == '/')
-        return ::access(program.c_str(), R_OK) == 0 ? std::optional(program) : std::nullopt;
-    const char* const path = std::getenv("PATH");
-    std::istringstream folders(path == nullptr ? "" : path);
-    for (std::string folder; std::getline(folders, folder, ':');) {
-        const std::string file = folder + "/" + program;
-        if (::access(file.c_str(), X_OK) == 0) return file;
-    }
-    return std::nullopt;
-}
 
 Result<std::string> live_folder() {
     const std::string folder = ".lockstep/live";
@@ -201,6 +190,10 @@ Result<Target> find_target(const LiveArguments& arguments) {
     const auto service =
         std::find_if(services.begin(), services.end(),
                      [&](const live::Service& one) { return one.name == arguments.service; });
+    if (service == services.end() && adapter::knows_server(arguments.service))
+        return error_of(fmt::format(
+            "Lockstep has no client of its own for {}; add --adapter COMMAND or --wrapper COMMAND",
+            arguments.service));
     if (service == services.end())
         return error_of(
             fmt::format("found service '{}'; expected etcd, redis, redis-failover or zookeeper",
@@ -361,9 +354,23 @@ ExitCode test_one(const LiveArguments& arguments, const live::TestOptions& optio
     return live_code(score);
 }
 
+ExitCode test_library(const LiveArguments& arguments) {
+    const harness::StopSignals signals;
+    const auto code = adapter::test_library(
+        {arguments.library, arguments.service, arguments.server, span_of(arguments.ttl),
+         arguments.library.patience.empty() ? Duration{} : span_of(arguments.library.patience),
+         arguments.runs.value_or(1)});
+    return code ? code.value() : live_error(code.error());
+}
+
 }  // namespace
 
 ExitCode live(const LiveArguments& arguments) {
+    if (adapter::is_about_library(arguments.library)) return test_library(arguments);
+    // A settings file may name these reports for all commands.
+    if (!arguments.library.json.empty() || !arguments.library.junit.empty())
+        fmt::print(stderr,
+                   "live: --json and --junit write nothing without --adapter or --wrapper\n");
     live::TestOptions options;
     options.fault = named(arguments.faults, fault_kinds);
     const bool elsewhere = !arguments.endpoints.empty();

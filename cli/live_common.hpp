@@ -11,8 +11,8 @@
 /// What the parts of `lockstep live` share.
 namespace lockstep::cli {
 
-/// Returns the path of an installed program, or nothing.
-std::optional<std::string> installed(const std::string& program);
+using live::installed;
+
 /// Returns the folder for results, .lockstep/live, and creates it.
 Result<std::string> live_folder();
 /// Creates a new file in that folder: NAME-1.jsonl, NAME-2.jsonl and so on. Returns its path.

@@ -7,10 +7,57 @@
 #include <string>
 
 namespace lockstep::cli {
+namespace {
+
+/// Adds the options that test a user's library. Call this after all other options were added.
+void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
+    constexpr const char* group = "Your own library";
+    const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
+        return command.add_option(name, value, help)->type_name(type)->group(group);
+    };
+    CLI::Option* const adapter = add("--adapter", arguments.adapter, "COMMAND",
+                                     "Tests a library through a program that you write");
+    CLI::Option* const wrapper =
+        add("--wrapper", arguments.wrapper, "COMMAND",
+            "Tests a command that runs {job} under {lock} at {host}:{port}, for {ttl} s");
+    const auto not_empty = [](const std::string& text) {
+        return std::string(text.empty() ? "found nothing; expected a command" : "");
+    };
+    adapter->check(not_empty);
+    wrapper->check(not_empty)->excludes(adapter);
+    for (const char* other :
+         {"--faults", "--aim", "--fault-for", "--extra", "--run-for", "--workload", "--clients",
+          "--careful", "--fencing", "--against-model", "--history", "--markdown", "--endpoints"})
+        command.get_option(other)->excludes(adapter)->excludes(wrapper);
+    add("--situation", arguments.situations, "NAME,...", "Runs only these situations")
+        ->delimiter(',')
+        ->allow_extra_args(false);
+    add("--expect", arguments.expected, "NAME[=RESULT],...", "Situations that are known to fail")
+        ->delimiter(',')
+        ->allow_extra_args(false);
+    add("--patience", arguments.patience, "SPAN",
+        "How long to wait for a grant or an answer (default: fits the server)")
+        ->check(wall_time());
+    add("--parallel", arguments.parallel, "N", "Situations at the same time (default 12)")
+        ->check(CLI::Range(1, 64));
+    add("--server-command", arguments.server_command, "COMMAND",
+        "Starts any other server, on {host}:{port} and with its data in {dir}")
+        ->excludes(command.get_option("--server"));
+    add("--server-ready", arguments.server_ready, "COMMAND",
+        "Succeeds when that server is ready (default: its port is open)");
+    command
+        .add_flag("--no-lease", arguments.no_lease,
+                  "The locks of that server last as long as their connection")
+        ->group(group);
+    add("--json", arguments.json, "FILE", "Writes the results as JSON; - for stdout");
+    add("--junit", arguments.junit, "FILE", "Writes the results as JUnit XML; - for stdout");
+}
+
+}  // namespace
 
 void add_live(CLI::App& app, LiveArguments& arguments) {
     CLI::App* command =
-        app.add_subcommand("live", "Tests a real lock service on this machine, with faults");
+        app.add_subcommand("live", "Tests a real lock service or library on this machine");
     const auto text = [&](const char* name, std::string& value, const char* type,
                           const char* help) {
         return command->add_option(name, value, help)->type_name(type);
@@ -19,7 +66,8 @@ void add_live(CLI::App& app, LiveArguments& arguments) {
         text(name, value, "SPAN", help)->check(wall_time());
     };
     text("service", arguments.service, "SERVICE",
-         "etcd, redis, redis-failover or zookeeper (default: all, with all faults)");
+         "etcd, redis, redis-failover or zookeeper (default: all, with all faults). For your own "
+         "library also consul, postgres or pgbouncer");
     text("--server", arguments.server, "PATH",
          "Server program to test (default: the installed one)");
     text("--faults", arguments.faults, "NAME", "Fault to inject (default pause)")
@@ -82,6 +130,7 @@ void add_live(CLI::App& app, LiveArguments& arguments) {
         ->needs(endpoints);
     command->add_flag("--yes", arguments.yes, "Also if the service has data of others")
         ->needs(endpoints);
+    add_library_options(*command, arguments.library);
     command->footer(
         "Starts the servers and clients on this machine, causes faults, and judges what the\n"
         "clients saw. Everything that was started ends with the command.\n"
@@ -92,6 +141,8 @@ void add_live(CLI::App& app, LiveArguments& arguments) {
         "  lockstep live etcd --careful --runs 20\n"
         "  lockstep live redis --faults crash-kill\n"
         "  lockstep live zookeeper --faults cut --aim holder\n"
+        "  lockstep live redis --adapter 'node my-lock.js'\n"
+        "  lockstep live etcd --wrapper 'etcdctl --endpoints {host}:{port} lock {lock} -- {job}'\n"
         "  lockstep live etcd --server ./my-etcd --runs 10\n"
         "  lockstep live etcd --endpoints https://etcd.staging:2379 --cacert ca.pem");
 }

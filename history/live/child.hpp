@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <string>
 #include <sys/types.h>
 #include <vector>
@@ -13,6 +14,21 @@ namespace lockstep::live {
 /// Waits until the process has ended. Returns its status, as waitpid does.
 int wait_for(pid_t process);
 
+/// How to start a program. The descriptors stay the caller's.
+struct Launch {
+    std::vector<std::string> command;
+    std::vector<std::string> environment = {};  ///< NAME=VALUE, in addition to that of this process
+    int input = -1;                             ///< negative: /dev/null
+    int output = -1;
+    int errors = -1;
+    /// Runs the program in "/" as this user and group, which needs root. The kernel then no longer
+    /// kills it with this process, so start it below a Child::keeper.
+    std::optional<uid_t> user = {};
+};
+
+/// Returns the path of an installed program, or nothing.
+std::optional<std::string> installed(const std::string& program);
+
 /// A process that this one has started. The kernel kills it when this process ends in any way, also
 /// after SIGKILL. Start it from the main thread: the kernel watches the thread, not the process.
 class Child {
@@ -21,8 +37,15 @@ public:
     /// Runs a program. Its output is appended to the file `log`.
     static Result<Child> program(const std::vector<std::string>& command,
                                  const std::filesystem::path& log);
+    static Result<Child> program(const Launch& launch);
     /// Runs the function in a copy of this process, and exits with what it returns.
     static Child function(const std::function<int()>& body);
+    /// Like function(), below a second process that kills all that the function has started,
+    /// however deep or detached. It does so when the function ends, when this process ends, and on
+    /// kill().
+    static Child keeper(const std::function<int()>& body);
+    /// Like function(), but the new process outlives this one if this one is killed.
+    static Child survivor(const std::function<int()>& body);
 
     ~Child() { kill(); }
     Child(Child&& other) noexcept;
@@ -32,6 +55,12 @@ public:
 
     /// False if the process has ended, or if there never was one.
     bool is_running();
+    /// Zero once the end of the process has been noticed.
+    pid_t id() const { return pid_; }
+    /// How the process ended, as waitpid says it. Valid after is_running() was false, or wait().
+    int status() const { return status_; }
+    /// Waits until the process ends by itself, and returns status().
+    int wait();
     /// Stops the process until resume(). It cannot notice this.
     void pause() const;
     void resume() const;
@@ -39,14 +68,15 @@ public:
     void ask_to_end() const;
     /// Kills the process, and returns when it is gone.
     void kill();
+    /// Sends the signal to the process and to those that it has started in its group.
+    void signal(int number) const;
 
 private:
     explicit Child(pid_t pid) : pid_(pid) {}
 
-    /// Sends the signal to the process and to those that it has started.
-    void signal(int number) const;
-
     pid_t pid_ = 0;  ///< zero: none
+    int status_ = 0;
+    bool is_keeper_ = false;
 };
 
 }  // namespace lockstep::live

@@ -102,14 +102,14 @@ std::optional<Error> Cluster::start(const std::function<bool()>& stop, Duration 
 std::uint16_t free_port() {
     static std::set<std::uint16_t> given;
     for (;;) {
-        const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        const Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
         sockaddr_in address{};
         address.sin_family = AF_INET;
         address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
         socklen_t size = sizeof address;
         auto* const any = reinterpret_cast<sockaddr*>(&address);
-        const bool found = ::bind(socket, any, size) == 0 && ::getsockname(socket, any, &size) == 0;
-        ::close(socket);
+        const bool found =
+            ::bind(socket.get(), any, size) == 0 && ::getsockname(socket.get(), any, &size) == 0;
         if (!found) return 0;  // the server will say why
         if (given.insert(ntohs(address.sin_port)).second) return ntohs(address.sin_port);
     }

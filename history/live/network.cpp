@@ -39,12 +39,6 @@ struct LinkState {
     Duration extra{};
 };
 
-/// Returns the result of a system call, or throws if the call failed.
-int checked(int result, const char* what) {
-    if (result < 0) throw std::system_error(errno, std::generic_category(), what);
-    return result;
-}
-
 /// Returns when the router has confirmed the new state.
 void set_links(int control, const LinkState& state) {
     char confirmed = 0;
@@ -58,12 +52,13 @@ void set_links(int control, const LinkState& state) {
 /// Passes packets from one machine to another.
 class Router {
 public:
-    Router(int control, const std::vector<int>& interfaces)
+    Router(int control, const std::vector<Descriptor>& interfaces)
         : control_(control), interfaces_(interfaces), links_(interfaces.size()) {}
 
     int run() {
         std::vector<pollfd> ends{{control_, POLLIN, 0}};
-        for (const int interface : interfaces_) ends.push_back({interface, POLLIN, 0});
+        for (const Descriptor& interface : interfaces_)
+            ends.push_back({interface.get(), POLLIN, 0});
         for (;;) {
             ::poll(ends.data(), ends.size(), wait_ms());
             if (ends.front().revents != 0) {
@@ -98,7 +93,7 @@ private:
 
     void receive(std::size_t from) {
         std::vector<char> bytes(longest_packet);
-        const ssize_t size = ::read(interfaces_[from], bytes.data(), bytes.size());
+        const ssize_t size = ::read(interfaces_[from].get(), bytes.data(), bytes.size());
         constexpr ssize_t header = 20;
         if (size < header || (bytes[0] & 0xf0) != 0x40) return;  // only IPv4
         bytes.resize(static_cast<std::size_t>(size));
@@ -115,12 +110,12 @@ private:
             const Packet& packet = packets_.top();
             // A full queue loses the packet, as in any network.
             [[maybe_unused]] const ssize_t written =
-                ::write(interfaces_[packet.to], packet.bytes.data(), packet.bytes.size());
+                ::write(interfaces_[packet.to].get(), packet.bytes.data(), packet.bytes.size());
         }
     }
 
     int control_;
-    const std::vector<int>& interfaces_;
+    const std::vector<Descriptor>& interfaces_;
     std::vector<LinkState> links_;
     std::priority_queue<Packet> packets_;
     std::uint64_t packets_so_far_ = 0;
@@ -156,23 +151,22 @@ bool start_interface(int socket, const char* name, std::optional<std::uint32_t> 
 }
 
 /// Gives the network namespace of this process an interface. Its packets can be read from and
-/// written to the result. Negative: that is not allowed.
-int make_interface(std::uint32_t address) {
-    const int packets = ::open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK);
+/// written to the result. None: that is not allowed.
+Descriptor make_interface(std::uint32_t address) {
+    Descriptor packets(::open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK));
     ifreq request{};
     std::strcpy(request.ifr_name, "net0");
     request.ifr_flags = IFF_TUN | IFF_NO_PI;
-    if (packets < 0 || ::ioctl(packets, TUNSETIFF, &request) != 0) return -1;
-    const int socket = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    const bool started = socket >= 0 && start_interface(socket, "lo", std::nullopt) &&
-                         start_interface(socket, "net0", address);
-    ::close(socket);
-    if (!started) ::close(packets);
-    return started ? packets : -1;
+    if (!packets || ::ioctl(packets.get(), TUNSETIFF, &request) != 0) return {};
+    const Descriptor socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    if (!socket || !start_interface(socket.get(), "lo", std::nullopt) ||
+        !start_interface(socket.get(), "net0", address))
+        return {};
+    return packets;
 }
 
-int this_namespace() {
-    return ::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
+Descriptor this_namespace() {
+    return Descriptor(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC));
 }
 
 }  // namespace
@@ -185,14 +179,12 @@ std::string why_no_tun(int error) {
 }
 
 std::string why_no_networks() {
-    const int device = ::open("/dev/net/tun", O_RDWR | O_CLOEXEC);
-    if (device < 0) return why_no_tun(errno);
-    ::close(device);
+    if (!Descriptor(::open("/dev/net/tun", O_RDWR | O_CLOEXEC))) return why_no_tun(errno);
     // Tries it in another process: after half a success, this one would have no network.
-    const pid_t pid = ::fork();
-    if (pid == 0) ::_exit(enter_new_namespace() && make_interface(first_address) >= 0 ? 0 : errno);
-    if (pid < 0) return std::strerror(errno);
-    const int status = wait_for(pid);
+    Child trial = Child::function(
+        [] { return enter_new_namespace() && make_interface(first_address) ? 0 : errno; });
+    if (trial.id() == 0) return std::strerror(errno);
+    const int status = trial.wait();
     return status == 0 ? ""
                        : fmt::format(
                              "cannot set up a network namespace: {}. In a container, try --cap-add "
@@ -205,29 +197,26 @@ Network::Network(std::size_t machines) : home_(this_namespace()) {
 }
 
 Network::~Network() {
-    if (!is_shared()) ::setns(home_, CLONE_NEWNET);
-    for (const int one : namespaces_) ::close(one);
-    ::close(control_);
-    ::close(home_);
+    if (!is_shared()) ::setns(home_.get(), CLONE_NEWNET);
 }
 
 void Network::build(std::size_t machines) {
-    std::vector<int> interfaces;
+    std::vector<Descriptor> interfaces;
     for (std::uint32_t i = 0; i < machines; ++i) {
         checked(enter_new_namespace() ? 0 : -1, "cannot make a network namespace");
-        namespaces_.push_back(checked(this_namespace(), "cannot open a network namespace"));
-        interfaces.push_back(
-            checked(make_interface(first_address + i), "cannot make a network interface"));
+        checked(namespaces_.emplace_back(this_namespace()).get(),
+                "cannot open a network namespace");
+        checked(interfaces.emplace_back(make_interface(first_address + i)).get(),
+                "cannot make a network interface");
     }
-    std::array<int, 2> pipe{-1, -1};
-    checked(::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pipe.data()), "socketpair");
-    control_ = pipe[1];
+    std::array<int, 2> pair{-1, -1};
+    checked(::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair.data()), "socketpair");
+    const Descriptor routers_end(pair[0]);
+    control_ = Descriptor(pair[1]);
     router_ = Child::function([&] {
-        ::close(control_);
-        return Router(pipe[0], interfaces).run();
+        control_.close();
+        return Router(routers_end.get(), interfaces).run();
     });
-    ::close(pipe[0]);
-    for (const int interface : interfaces) ::close(interface);
     enter(0);
 }
 
@@ -237,16 +226,16 @@ std::string Network::address(std::size_t machine) const {
 
 void Network::enter(std::size_t machine) const {
     if (!is_shared())
-        checked(::setns(namespaces_[machine], CLONE_NEWNET),
+        checked(::setns(namespaces_[machine].get(), CLONE_NEWNET),
                 "cannot enter a network namespace (setns)");
 }
 
 void Network::cut(std::size_t machine) const {
-    set_links(control_, {machine, true, {}});
+    set_links(control_.get(), {machine, true, {}});
 }
 
 void Network::delay(std::size_t machine, Duration extra) const {
-    set_links(control_, {machine, false, extra});
+    set_links(control_.get(), {machine, false, extra});
 }
 
 void Network::heal(std::size_t machine) const {

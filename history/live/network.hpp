@@ -4,6 +4,7 @@
 #include "core/base/time.hpp"
 
 #include "history/live/child.hpp"
+#include "history/live/descriptor.hpp"
 
 #include <cstddef>
 #include <string>
@@ -50,9 +51,9 @@ public:
 private:
     void build(std::size_t machines);
 
-    int home_ = -1;                ///< the namespace that this process had before
-    std::vector<int> namespaces_;  ///< of each machine
-    int control_ = -1;             ///< socket to the process that passes the packets on
+    Descriptor home_;                     ///< the namespace that this process had before
+    std::vector<Descriptor> namespaces_;  ///< of each machine
+    Descriptor control_;                  ///< socket to the process that passes the packets on
     Child router_;
 };
 

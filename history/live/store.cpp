@@ -84,52 +84,50 @@ private:
 
 }  // namespace
 
-Result<int> listen_at(const std::filesystem::path& socket) {
+Result<Descriptor> listen_at(const std::filesystem::path& socket) {
     if (socket.string().size() >= sizeof sockaddr_un{}.sun_path)
         return Error{"this path is too long for a socket; set TMPDIR to a shorter one", socket};
-    const int listener = ::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+    Descriptor listener(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
     const sockaddr_un address = address_of(socket);
     constexpr int waiting = 64;
-    if (::bind(listener, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-        ::listen(listener, waiting) != 0)
+    if (::bind(listener.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+        ::listen(listener.get(), waiting) != 0)
         return Error{std::strerror(errno), socket};
     return listener;
 }
 
 int serve_store(int listener, resource::Machine store, const std::filesystem::path& log) {
     StoreServer server(std::move(store), log);
-    std::vector<pollfd> sockets{{listener, POLLIN, 0}};
+    std::vector<Descriptor> clients;
     for (;;) {
+        std::vector<pollfd> sockets{{listener, POLLIN, 0}};
+        for (const Descriptor& client : clients) sockets.push_back({client.get(), POLLIN, 0});
         if (::poll(sockets.data(), sockets.size(), -1) < 0) continue;
         for (std::size_t i = 1; i < sockets.size(); ++i) {
             if (sockets[i].revents == 0) continue;
             wire::ResourceRequest request;
-            if (receive_message(sockets[i].fd, request) &&
-                send_message(sockets[i].fd, server.decide(request)))
-                continue;
-            ::close(sockets[i].fd);
-            sockets[i].fd = -1;
+            if (!receive_message(sockets[i].fd, request) ||
+                !send_message(sockets[i].fd, server.decide(request)))
+                clients[i - 1].close();
         }
-        std::erase_if(sockets, [](const pollfd& socket) { return socket.fd < 0; });
+        std::erase_if(clients, [](const Descriptor& client) { return !client; });
         if (sockets.front().revents != 0)
-            sockets.push_back({::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC), POLLIN, 0});
+            clients.emplace_back(::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC));
     }
 }
 
-StoreClient::StoreClient(const std::filesystem::path& socket)
-    : socket_(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0)) {
+Descriptor connect_at(const std::filesystem::path& socket) {
+    Descriptor connection(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
     const sockaddr_un address = address_of(socket);
-    if (::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
+    if (::connect(connection.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) !=
+        0)
         throw std::runtime_error(socket.string() + ": " + std::strerror(errno));
-}
-
-StoreClient::~StoreClient() {
-    ::close(socket_);
+    return connection;
 }
 
 wire::ResourceReply StoreClient::call(const wire::ResourceRequest& request) const {
     wire::ResourceReply reply;
-    if (!send_message(socket_, request) || !receive_message(socket_, reply))
+    if (!send_message(socket_.get(), request) || !receive_message(socket_.get(), reply))
         throw std::runtime_error("the store has gone");
     return reply;
 }

@@ -4,6 +4,8 @@
 #include "core/resource/machine.hpp"
 #include "core/wire/messages.hpp"
 
+#include "history/live/descriptor.hpp"
+
 #include <cstdint>
 #include <filesystem>
 #include <optional>
@@ -13,7 +15,9 @@
 namespace lockstep::live {
 
 /// Creates the socket of the store. Call this before the store and its clients start.
-Result<int> listen_at(const std::filesystem::path& socket);
+Result<Descriptor> listen_at(const std::filesystem::path& socket);
+/// Connects to a socket of listen_at(). Throws std::runtime_error if nobody listens.
+Descriptor connect_at(const std::filesystem::path& socket);
 
 /// Serves requests until the process is killed.
 int serve_store(int listener, resource::Machine store, const std::filesystem::path& log);
@@ -21,10 +25,7 @@ int serve_store(int listener, resource::Machine store, const std::filesystem::pa
 /// A connection to the store. For one thread. Throws std::runtime_error if the store is gone.
 class StoreClient {
 public:
-    explicit StoreClient(const std::filesystem::path& socket);
-    ~StoreClient();
-    StoreClient(const StoreClient&) = delete;
-    StoreClient& operator=(const StoreClient&) = delete;
+    explicit StoreClient(const std::filesystem::path& socket) : socket_(connect_at(socket)) {}
 
     wire::ReadReply read(FencingToken token);
     wire::WriteReply write(const wire::Write& write);
@@ -32,7 +33,7 @@ public:
 private:
     wire::ResourceReply call(const wire::ResourceRequest& request) const;
 
-    int socket_ = -1;
+    Descriptor socket_;
     std::uint64_t operations_ = 0;
 };
 

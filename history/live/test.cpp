@@ -3,13 +3,13 @@
 #include "history/json_writer.hpp"
 #include "history/live/client_news.hpp"
 #include "history/live/clock.hpp"
+#include "history/live/descriptor.hpp"
 #include "history/live/strength.hpp"
 #include "history/live/work_folder.hpp"
 #include "history/live/worker.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -58,22 +58,15 @@ public:
           options_(options),
           folder_(folder),
           takeover_(takeover),
-          gate_(folder) {
-        if (::pipe2(writers_.data(), O_CLOEXEC) != 0) throw std::runtime_error("pipe");
-    }
-    ~Test() {
-        for (const int end : writers_) ::close(end);
-    }
-    Test(const Test&) = delete;
-    Test& operator=(const Test&) = delete;
+          gate_(folder) {}
 
     std::optional<Error> start(const std::function<bool()>& stop) {
         if (auto error = cluster_.start(stop)) return error;
-        const auto listener = listen_at(socket());
+        auto listener = listen_at(socket());
         if (!listener) return listener.error();
         store_ = Child::function(
-            [&] { return serve_store(listener.value(), empty_store(), store_log()); });
-        ::close(listener.value());
+            [&] { return serve_store(listener.value().get(), empty_store(), store_log()); });
+        listener.value().close();
         for (std::size_t i = 0; i < options_.clients; ++i)
             start_client(cluster_.servers().size() + 1 + i);
         return std::nullopt;
@@ -179,7 +172,7 @@ private:
         const WorkerOptions options{client,
                                     socket(),
                                     folder_ / fmt::format("client-{}", client + 1),
-                                    writers_[1],
+                                    writers_.writer.get(),
                                     options_.lock,
                                     options_.workload,
                                     options_.lock.careful && options_.fault == FaultKind::Pause &&
@@ -211,7 +204,7 @@ private:
 
     /// Waits a moment for news from a client.
     void listen() {
-        const auto news = ClientNews::receive(writers_[0]);
+        const auto news = ClientNews::receive(writers_.reader.get());
         if (!news) return;
         lease_ = std::max(lease_, news->lease);
         if (news->kind == ClientNews::Kind::Waits) holder_ = news->client;
@@ -342,7 +335,7 @@ private:
     const std::filesystem::path& folder_;
     const Duration takeover_;
     const WorkGate gate_;
-    std::array<int, 2> writers_{};
+    const Pipe writers_;
     Child store_;
     std::vector<Client> clients_;
     std::vector<InjectedFault> faults_;

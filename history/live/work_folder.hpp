@@ -2,8 +2,11 @@
 
 #include "core/base/result.hpp"
 
+#include "history/live/child.hpp"
+#include "history/live/descriptor.hpp"
+
 #include <filesystem>
-#include <sys/types.h>
+#include <utility>
 
 namespace lockstep::live {
 
@@ -15,7 +18,7 @@ public:
     static Result<WorkFolder> make();
     /// Removes the folder. The processes that were started must have ended before.
     ~WorkFolder();
-    WorkFolder(WorkFolder&& other) noexcept;
+    WorkFolder(WorkFolder&& other) noexcept = default;
     WorkFolder(const WorkFolder&) = delete;
     WorkFolder& operator=(const WorkFolder&) = delete;
     WorkFolder& operator=(WorkFolder&&) = delete;
@@ -23,12 +26,12 @@ public:
     const std::filesystem::path& path() const { return path_; }
 
 private:
-    WorkFolder(std::filesystem::path path, int pipe, pid_t remover)
-        : path_(std::move(path)), pipe_(pipe), remover_(remover) {}
+    WorkFolder(std::filesystem::path path, Descriptor pipe, Child remover)
+        : path_(std::move(path)), pipe_(std::move(pipe)), remover_(std::move(remover)) {}
 
     std::filesystem::path path_;
-    int pipe_ = -1;
-    pid_t remover_ = 0;
+    Descriptor pipe_;
+    Child remover_;
 };
 
 }  // namespace lockstep::live

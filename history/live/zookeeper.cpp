@@ -36,7 +36,8 @@ std::string ask(const std::string& endpoint, const std::string& word, Duration t
     if (colon == endpoint.npos || ::getaddrinfo(endpoint.substr(0, colon).c_str(),
                                                 endpoint.c_str() + colon + 1, &wanted, &found) != 0)
         return "";
-    const int socket = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const Descriptor connection(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    const int socket = connection.get();
     const timeval wait{timeout.ns / 1'000'000'000, timeout.ns % 1'000'000'000 / 1'000};
     ::setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
     ::setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof wait);  // also for connecting
@@ -47,7 +48,6 @@ std::string ask(const std::string& endpoint, const std::string& word, Duration t
         for (ssize_t n; (n = ::recv(socket, block.data(), block.size(), 0)) > 0;)
             answer.append(block.data(), static_cast<std::size_t>(n));
     }
-    ::close(socket);
     ::freeaddrinfo(found);
     return answer;
 }

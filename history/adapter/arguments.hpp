@@ -1,0 +1,26 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+/// Tests a user's lock library (`lockstep live --adapter`, `--wrapper`): leads real clients through
+/// short situations with faults, and judges what they believed.
+namespace lockstep::adapter {
+
+/// The options of `lockstep live` that only these tests have.
+struct Arguments {
+    std::string adapter;                  ///< a command of the shell
+    std::string wrapper;                  ///< a command of the shell, with placeholders
+    std::vector<std::string> situations;  ///< empty: all
+    std::vector<std::string> expected;    ///< NAME or NAME=RESULT
+    std::string patience;                 ///< empty: fits the server
+    std::uint64_t parallel = 12;
+    std::string server_command;
+    std::string server_ready;
+    bool no_lease = false;
+    std::string json;  ///< file; "-": standard output
+    std::string junit;
+};
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,108 @@
+#include "history/adapter/trial.hpp"
+
+#include "history/adapter/history_file.hpp"
+#include "history/adapter/judge.hpp"
+#include "history/adapter/shell.hpp"
+#include "history/adapter/stage.hpp"
+#include <fmt/core.h>
+
+#include <csignal>
+#include <exception>
+#include <fstream>
+#include <iomanip>
+
+namespace lockstep::adapter {
+namespace {
+
+Verdict play(const Trial& trial, Stage& stage) {
+    try {
+        if (trial.situation->trap && trial.target)
+            return disturb_message(stage, *trial.situation->trap, *trial.target);
+        return trial.situation->script(stage);
+    } catch (const Curtain& curtain) {
+        return curtain.verdict;
+    }
+}
+
+/// True for the results that a correct library gets, too, if the machine does not let it run.
+bool may_come_from_stall(Outcome outcome) {
+    return outcome == Outcome::DidNotHit || outcome == Outcome::LostWithoutNeed ||
+           outcome == Outcome::ReleasedAnothers;
+}
+
+void judge(const Trial& trial, Stage& stage, TrialResult& result) {
+    Verdict& verdict = result.verdict;
+    verdict = play(trial, stage);
+    const std::string around = stage.close();
+    const Trace& trace = stage.trace();
+    const Setup& setup = stage.setup();
+    if (!around.empty() && !is_failure(verdict.outcome))
+        verdict = {Outcome::DidNotHit,
+                   around + " went around the proxy: it must use only LOCK_HOST and LOCK_PORT"};
+    Verdict overlaps = judge_holds(trace, setup);
+    // The checker has the last word on safety. The trace only explains its finding better.
+    const Verdict checked = check_history(trace, setup, trial.stem);
+    if (!is_failure(overlaps.outcome)) overlaps = checked;
+    if (is_failure(overlaps.outcome)) verdict.add(overlaps);
+    result.may_be_chance = trace.stall > setup.ttl / 4 && may_come_from_stall(verdict.outcome);
+    if (result.may_be_chance)
+        verdict = {Outcome::DidNotHit,
+                   fmt::format("the machine stalled for {}, so this proves nothing: {}",
+                               rough_text(trace.stall), verdict.text)};
+}
+
+}  // namespace
+
+TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesystem::path& folder) {
+    std::signal(SIGPIPE, SIG_IGN);
+    TrialResult result;
+    try {
+        Stage stage(setup, folder, trial.stem + ".log");
+        result.may_be_chance = true;  // another process may have taken the server's port
+        stage.start_clients(0);
+        result.may_be_chance = false;
+        result.version = stage.server().version();
+        const bool has_witness = trial.target && trial.target->phase == Phase::Release;
+        stage.start_clients(trial.situation == nullptr ? 2
+                            : has_witness              ? 3
+                                                       : trial.situation->clients);
+        std::ofstream(folder / "started").flush();
+        if (trial.situation == nullptr)
+            result.survey = take_survey(stage);
+        else
+            judge(trial, stage, result);
+    } catch (const Curtain& curtain) {
+        result.error = curtain.verdict.text + " at its first grant\n" + curtain.verdict.details;
+    } catch (const std::exception& error) {
+        result.error = error.what();
+    }
+    return result;
+}
+
+bool save_result(const TrialResult& result, const std::filesystem::path& file) {
+    std::ofstream out(file);
+    for (const std::string& text :
+         {result.error, result.verdict.text, result.verdict.details, result.version})
+        out << std::quoted(text) << '\n';
+    out << name_of(result.verdict.outcome) << ' ' << result.may_be_chance << ' '
+        << result.survey.takeover.ns;
+    for (const auto& counts : result.survey.messages) out << ' ' << counts[0] << ' ' << counts[1];
+    return static_cast<bool>(out << std::endl);
+}
+
+std::optional<TrialResult> load_result(const std::filesystem::path& file) {
+    TrialResult result;
+    std::ifstream in(file);
+    for (std::string* text :
+         {&result.error, &result.verdict.text, &result.verdict.details, &result.version})
+        in >> std::quoted(*text);
+    std::string name;
+    in >> name >> result.may_be_chance >> result.survey.takeover.ns;
+    for (auto& counts : result.survey.messages) in >> counts[0] >> counts[1];
+    const std::optional<Outcome> outcome = outcome_named(name);
+    if (!in || !outcome) return std::nullopt;
+    result.verdict.outcome = *outcome;
+    return result;
+}
+
+}  // namespace lockstep::adapter
