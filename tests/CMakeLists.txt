@@ -1,4 +1,4 @@
-# Four test binaries. Their files are compiled together, as most of the time goes into headers.
+# The test binaries. Their files are compiled together, as most of the time goes into headers.
 find_package(Catch2 REQUIRED)
 find_package(rapidcheck REQUIRED)
 
@@ -61,9 +61,12 @@ list(FILTER all_sources EXCLUDE REGEX "/tests/(support|fuzz|planted|released)/")
 set(rapid_sources "")
 set(core_sources "")
 set(runs_sources "")
+set(adapter_sources "")
 foreach(source IN LISTS all_sources)
   if(source MATCHES "/tests/rapid/")
     list(APPEND rapid_sources ${source})
+  elseif(source MATCHES "/tests/history/adapter/")
+    list(APPEND adapter_sources ${source})
   elseif(source MATCHES "/tests/(core|sim|properties|layout|text|scenarios/workloads)/")
     list(APPEND core_sources ${source})
   else()
@@ -75,11 +78,14 @@ lockstep_tests(tests_core "${core_sources}" lockstep::harness)
 # What the generators drive and the hand-written schedules drive, too.
 list(APPEND rapid_sources ${PROJECT_SOURCE_DIR}/tests/core/raft/random_cluster.cpp)
 lockstep_tests(tests_rapid "${rapid_sources}" lockstep::shrink rapidcheck)
-lockstep_tests(tests_runs "${runs_sources}" lockstep::adapter lockstep::history lockstep::timeline lockstep::gate
+lockstep_tests(tests_runs "${runs_sources}" lockstep::live lockstep::history lockstep::timeline lockstep::gate
   lockstep::compare lockstep_lease_known)
 if(TARGET tests_runs)
   add_dependencies(tests_runs lockstep)
 endif()
+
+lockstep_tests(tests_adapter "${adapter_sources}" lockstep::adapter)
+add_dependencies(tests_adapter lockstep)
 
 file(GLOB released_sources CONFIGURE_DEPENDS released/*_test.cpp)
 lockstep_tests(tests_released "${released_sources}" lockstep::repro)

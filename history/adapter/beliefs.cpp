@@ -5,7 +5,8 @@
 namespace lockstep::adapter {
 
 bool Beliefs::is_excused(const Hold& hold, Time time) const {
-    const Duration notice = time_to_notice + trace_.stall * 2;
+    // The limit keeps the excuse shorter than the time for which a stale holder is observed.
+    const Duration notice = time_to_notice + std::min(trace_.stall * 2, setup_.ttl);
     return std::ranges::any_of(trace_.faults, [&](const Fault& fault) {
         if (!fault.hits(hold.client) || time < fault.from) return false;
         const Time over = std::min(fault.to, trace_.end);

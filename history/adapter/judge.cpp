@@ -34,10 +34,11 @@ Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const 
     const bool until_end = last + still_confirming.ns + trace.stall.ns > end;
     const bool stopped = hold.ending == Hold::Ending::Told || hold.ending == Hold::Ending::Died;
     if (until_end && !stopped) return {Outcome::NeverTold, job + "still not told " + after(end)};
-    if (fault->kind == Fault::Kind::Cut && last > fault->to - still_confirming.ns)
+    const bool is_cut = fault->kind == Fault::Kind::Cut;
+    if ((is_cut || fault->kind == Fault::Kind::Delay) && last > fault->to - still_confirming.ns)
         return {Outcome::ToldLate,
-                fmt::format("{}still not told {}; told only when the cut had ended", job,
-                            after(fault->to))};
+                fmt::format("{}still not told {}; told only when the {} had ended", job,
+                            after(fault->to), is_cut ? "cut" : "delay")};
     if (!until_end) return {Outcome::ToldLate, "still confirmed the lock " + after(last)};
     return {Outcome::ToldLate,
             (hold.ending == Hold::Ending::Told ? "told " : "crashed ") + after(end)};

@@ -124,6 +124,8 @@ Verdict disturb_message(Stage& stage, Trap trap, const Target& target) {
     stage.record_trap(a, trap);
     if (target.phase != Phase::Release) b.acquire();
     const bool moved = stage.is_granted(b, setup.lease * 5 / 4 + seconds(1));
+    // The delay goes on, so that a holder that waits for its renewal shows whether it knows.
+    if (moved) stage.wait([&] { return !a.holds(); }, std::max(setup.ttl, time_to_notice));
     if (moved && target.phase == Phase::Release) {
         stage.client(2).acquire();
         stage.trace().stale_release = live::now_ns();

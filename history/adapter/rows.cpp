@@ -46,7 +46,8 @@ const char* advice_for(const Situation& situation, Outcome outcome, bool is_wrap
             break;
         case Outcome::DidNotHit:
             return "This is not a pass. Use LOCK_HOST, LOCK_PORT and LOCK_TTL_MS. Raise --patience "
-                   "for a longer lease, and --ttl on a busy machine.";
+                   "for a longer lease, and --ttl on a busy machine. If your own server has no "
+                   "leases, add --no-lease.";
         case Outcome::LostWithoutNeed:
             return "Renew the lock while you hold it, about three times in each TTL, and do not "
                    "count "

@@ -64,10 +64,11 @@ Verdict calm(Stage& stage) {
     for (const std::size_t giver : {0U, 1U}) {
         Client& from = stage.client(giver);
         Client& to = stage.client(1 - giver);
+        if (to.is_gone()) break;
         stage.queue(to);
         stage.release(from);
         stage.await_grant(to);
-        if (!from.is_gone()) slowest = std::max(slowest, {to.hold().granted - from.hold().ended});
+        slowest = std::max(slowest, {to.hold().granted - from.hold().ended});
     }
     stage.release(stage.client(0));
     return unless_lost(stage, "the lock moved within " + rough_text(slowest));

@@ -139,6 +139,9 @@ void Stage::release(Client& client) {
         wait([&] { return !client.holds() || client.confirmed_since(trace_.holds.back().granted); },
              time_to_notice);
     }
+    // A client that exits when it is told has not crashed in its release.
+    if (client.owes_release() && client.hold().ending == Hold::Ending::Told)
+        dwell({client.hold().ended + shortest_hold.ns - now_ns()});
     client.release();
     if (!wait([&] { return !client.owes_release(); }, setup_.patience)) stuck();
 }

@@ -24,10 +24,14 @@ Verdict play(const Trial& trial, Stage& stage) {
     }
 }
 
-/// True for the results that a correct library gets, too, if the machine does not let it run.
-bool may_come_from_stall(Outcome outcome) {
-    return outcome == Outcome::DidNotHit || outcome == Outcome::LostWithoutNeed ||
-           outcome == Outcome::ReleasedAnothers;
+/// True if the outcome may be the machine's doing, because it did not let the processes run.
+bool may_come_from_stall(Outcome outcome, Duration stall, Duration ttl) {
+    if (outcome == Outcome::NeverTold || outcome == Outcome::Crashed) return false;
+    // A short stall makes a renewal late. A long one is a pause that nobody has recorded.
+    const bool needs_renewals = outcome == Outcome::DidNotHit ||
+                                outcome == Outcome::LostWithoutNeed ||
+                                outcome == Outcome::ReleasedAnothers;
+    return stall > (needs_renewals ? ttl / 4 : ttl * 3 / 4);
 }
 
 void judge(const Trial& trial, Stage& stage, TrialResult& result) {
@@ -44,11 +48,11 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     const Verdict checked = check_history(trace, setup, trial.stem);
     if (!is_failure(overlaps.outcome)) overlaps = checked;
     if (is_failure(overlaps.outcome)) verdict.add(overlaps);
-    result.may_be_chance = trace.stall > setup.ttl / 4 && may_come_from_stall(verdict.outcome);
+    result.may_be_chance = may_come_from_stall(verdict.outcome, trace.stall, setup.ttl);
     if (result.may_be_chance)
         verdict = {Outcome::DidNotHit,
-                   fmt::format("the machine stalled for {}, so this proves nothing: {}",
-                               rough_text(trace.stall), verdict.text)};
+                   fmt::format("the machine stalled for {}, so the result `{}` proves nothing",
+                               rough_text(trace.stall), words_of(verdict.outcome))};
 }
 
 }  // namespace

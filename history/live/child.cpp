@@ -85,6 +85,7 @@ int keep(const std::function<int()>& body) {
     sigset_t before;
     ::sigfillset(&all);
     ::sigprocmask(SIG_BLOCK, &all, &before);
+    std::signal(SIGCHLD, SIG_DFL);  // an ignored one would never come
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     ::prctl(PR_SET_NAME, "live-keeper");  // so that it outlives `killall -9 lockstep`
