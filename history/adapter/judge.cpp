@@ -15,7 +15,7 @@ constexpr Duration still_confirming = milliseconds(500);
 Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const Hold& next,
                 Time last) {
     const Fault* const fault =
-        Beliefs(trace, setup).fault_of(hold.client, hold.asked, next.granted);
+        Beliefs(trace, setup).fault_of(hold.client, hold.granted, next.granted);
     if (fault == nullptr)
         return {Outcome::TwoHolders,
                 fmt::format(

@@ -29,6 +29,9 @@ const char* advice_for_late_holder(const Situation& situation, bool is_wrapper) 
 }
 
 const char* advice_for_two_holders(const Situation& situation) {
+    if (situation.trap && situation.trap->loses)
+        return "After a broken connection, nobody knows whether the request was carried out. Do "
+               "not take that for a grant, and repeat only requests that may arrive twice.";
     if (std::string_view(situation.name) == "waiter-paused" || situation.trap)
         return "A grant may be over when it arrives. Count the lease from when the request was "
                "sent, "

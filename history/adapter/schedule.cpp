@@ -33,9 +33,12 @@ public:
 
     std::optional<Error> run() {
         while (!harness::StopSignals::caught() && count(State::Done) < slots_.size()) {
-            for (std::size_t i = 0; i < slots_.size(); ++i) {
-                if (slots_[i].state == State::Waiting && has_room()) start(i);
+            for (std::size_t i = 0; i < slots_.size(); ++i)
                 if (auto error = look_after(i)) return error;
+            for (std::size_t i = 0; i < slots_.size(); ++i) {
+                if (slots_[i].state != State::Waiting) continue;
+                if (!has_room()) break;
+                start(i);
             }
             live::sleep_for(milliseconds(20));
         }

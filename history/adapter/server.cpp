@@ -78,7 +78,7 @@ void Server::watch(Poller& poller) const {
 }
 
 void Server::fail(const std::string& why) const {
-    throw Refusal(why + "\n" + transcript_.last_lines(server_speaker));
+    throw ServerFailure(why + "\n" + transcript_.last_lines(server_speaker));
 }
 
 void Server::pump() {

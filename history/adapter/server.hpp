@@ -4,6 +4,7 @@
 #include "history/adapter/output.hpp"
 #include "history/adapter/server_kinds.hpp"
 #include "history/adapter/setup.hpp"
+#include "history/adapter/shell.hpp"
 #include "history/adapter/transcript.hpp"
 #include "history/live/child.hpp"
 
@@ -13,6 +14,11 @@
 #include <vector>
 
 namespace lockstep::adapter {
+
+/// The server has ended or does not start. Another process may just have taken its port.
+struct ServerFailure : Refusal {
+    using Refusal::Refusal;
+};
 
 /// The server of one situation. No function waits for it, so the clients go on while it starts.
 class Server {
@@ -25,7 +31,7 @@ public:
     /// Kills the server if it runs, and begins to start it, with the files that it has left.
     void restart();
     void watch(Poller& poller) const;
-    /// Goes on with the start. Throws Refusal if the server has ended or takes too long.
+    /// Goes on with the start. Throws ServerFailure if the server has ended or takes too long.
     void pump();
     bool is_ready() const { return ready_steps_ == steps_.size(); }
 

@@ -62,14 +62,12 @@ TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesys
     TrialResult result;
     try {
         Stage stage(setup, folder, trial.stem + ".log");
-        result.may_be_chance = true;  // another process may have taken the server's port
-        stage.start_clients(0);
-        result.may_be_chance = false;
-        result.version = stage.server().version();
+
         const bool has_witness = trial.target && trial.target->phase == Phase::Release;
         stage.start_clients(trial.situation == nullptr ? 2
                             : has_witness              ? 3
                                                        : trial.situation->clients);
+        result.version = stage.server().version();
         std::ofstream(folder / "started").flush();
         if (trial.situation == nullptr)
             result.survey = take_survey(stage);
@@ -77,6 +75,9 @@ TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesys
             judge(trial, stage, result);
     } catch (const Curtain& curtain) {
         result.error = curtain.verdict.text + " at its first grant\n" + curtain.verdict.details;
+    } catch (const ServerFailure& failure) {
+        result.error = failure.what();
+        result.may_be_chance = true;
     } catch (const std::exception& error) {
         result.error = error.what();
     }

@@ -106,7 +106,7 @@ TEST_CASE("adapter: correct clients pass all other situations") {
          "long-hold,holder-paused-free,waiter-paused,holder-killed,connection-reset,waiter-reset,"
          "request-delayed,reply-delayed,request-lost,reply-lost",
          "passed"},
-        {"wrapper {job}", "holder-paused,waiter-paused,holder-cut-off", "passed"},
+        {"wrapper {job}", "holder-paused,waiter-paused,holder-cut-off", "passed", "--ttl 5s"},
     });
 }
 

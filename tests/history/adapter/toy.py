@@ -92,18 +92,18 @@ class Lock:
             if token and time.monotonic() < sent + self.ttl / 2:
                 break
             time.sleep(0.1)
-        self.grant = {"until": sent + self.ttl * 0.9, "over": False}
+        self.grant = {"until": sent + self.ttl * 0.8, "over": False}
         if "no-renewal" not in self.flaws:
             threading.Thread(target=self.renew, args=(self.owner, self.grant), daemon=True).start()
         return 7 if "same-token" in self.flaws else token
 
     def renew(self, owner, grant):
-        while not time.sleep(self.ttl / 4) and self.holds(grant):
+        while not time.sleep(self.ttl / 6) and self.holds(grant):
             sent = time.monotonic()
             # retakes: a renewal also takes a lock that is free
             answer = self.renewals.ask("take" if "retakes" in self.flaws else "renew", owner, self.lease)
             if answer:
-                grant["until"] = sent + self.ttl * 0.9
+                grant["until"] = sent + self.ttl * 0.8
             elif answer == 0 and "deaf" not in self.flaws:  # deaf: ignores a refused renewal
                 grant["over"] = True
 
