@@ -24,7 +24,7 @@ Client::Client(std::size_t number, const Setup& setup, const std::uint16_t& serv
     : number_(number),
       name_(client_name(number)),
       check_every_(std::clamp(setup.ttl / 20, milliseconds(20), milliseconds(100))),
-      server_port_(server_port),
+
       trace_(trace),
       transcript_(transcript),
       proxy_(server_port) {
@@ -109,6 +109,7 @@ void Client::hear(const Message& message) {
         case Message::Kind::Suspended:
         case Message::Kind::Resumed:
             suspended_ = message.kind == Message::Kind::Suspended;
+            if (holding_ && suspended_) trace_.holds[hold_].is_in_doubt = true;
             return;
         case Message::Kind::Ended:
             // To exit is a common and safe way to react to a loss.
@@ -129,8 +130,10 @@ void Client::replied(const Message& message) {
     call.answer = message.answer;
     if (call.verb == Verb::Check) {
         if (call.answer == Answer::No) end_hold(Hold::Ending::Told);
-        if (call.answer == Answer::Ok && holding_ && !suspended_)
-            trace_.holds[hold_].confirmations.push_back(call);
+        if (!holding_) return;
+        Hold& hold = trace_.holds[hold_];
+        hold.is_in_doubt = call.answer != Answer::Ok || suspended_;
+        if (!hold.is_in_doubt) hold.confirmations.push_back(call);
         return;
     }
     if (call.verb == Verb::Acquire && call.answer == Answer::Ok) return granted(call, message);
@@ -185,10 +188,6 @@ void Client::kill() {
 
 bool Client::confirmed_since(Time time) const {
     return holding_ && !hold().confirmations.empty() && hold().confirmations.back().asked >= time;
-}
-
-void Client::look_for_direct_connection() {
-    if (is_connected_to(server_port_, driver_->processes())) went_around_ = true;
 }
 
 std::string Client::last_lines() const {

@@ -14,6 +14,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <sys/types.h>
+#include <vector>
 
 namespace lockstep::adapter {
 
@@ -65,9 +67,9 @@ public:
     std::size_t refusals() const { return refusals_; }
     std::size_t unknowns() const { return unknowns_; }
 
-    /// True if the client was seen to reach the lock without its proxy.
+    /// True if the client got the lock without sending a byte through its proxy.
     bool went_around() const { return went_around_; }
-    void look_for_direct_connection();
+    std::vector<pid_t> processes() const { return driver_->processes(); }
     std::string last_lines() const;
 
 private:
@@ -81,7 +83,7 @@ private:
     const std::size_t number_;
     const std::string name_;
     const Duration check_every_;
-    const std::uint16_t& server_port_;
+
     Trace& trace_;
     Transcript& transcript_;
     Proxy proxy_;

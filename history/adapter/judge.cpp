@@ -33,7 +33,8 @@ Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const 
     const Time end = std::min(hold.ended, trace.end);
     const bool until_end = last + still_confirming.ns + trace.stall.ns > end;
     const bool stopped = hold.ending == Hold::Ending::Told || hold.ending == Hold::Ending::Died;
-    if (until_end && !stopped) return {Outcome::NeverTold, job + "still not told " + after(end)};
+    if (!stopped && !hold.is_in_doubt)
+        return {Outcome::NeverTold, job + "still not told " + after(until_end ? end : last)};
     const bool is_cut = fault->kind == Fault::Kind::Cut;
     if ((is_cut || fault->kind == Fault::Kind::Delay) && last > fault->to - still_confirming.ns)
         return {Outcome::ToldLate,

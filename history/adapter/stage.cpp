@@ -6,6 +6,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 namespace lockstep::adapter {
 namespace {
@@ -34,7 +36,6 @@ Stage::Stage(const Setup& setup, const std::filesystem::path& folder,
       server_(setup, folder / "server", transcript_) {}
 
 void Stage::turn() {
-    const Time began = now_ns();
     for (Client& client : clients_) client.ask();
     Poller poller;
     server_.watch(poller);
@@ -42,8 +43,9 @@ void Stage::turn() {
     poller.wait(longest_turn);
     server_.pump();
     for (Client& client : clients_) client.pump(poller);
+    const Time before = std::exchange(last_turn_, now_ns());
     if (!trace_.holds.empty())
-        trace_.stall = std::max(trace_.stall, Duration{now_ns() - began} - longest_turn);
+        trace_.stall = std::max(trace_.stall, Duration{last_turn_ - before} - longest_turn);
     for (const Client& client : clients_) {
         if (client.crash().empty()) continue;
         if (trace_.holds.empty() && trace_.faults.empty())
@@ -107,7 +109,6 @@ void Stage::take(Client& client) {
     if (!wait([&] { return !client.holds() || client.confirmed_since(0); }, setup_.patience))
         refuse(client, fmt::format("has not answered `check` with ok or no after {}. {}",
                                    rough_text(setup_.patience), flush_hint));
-    client.look_for_direct_connection();
 }
 
 void Stage::queue(Client& client) {
@@ -176,7 +177,10 @@ void Stage::drain() {
 
 void Stage::finish(Client& witness) {
     heal();
-    for (Client& client : clients_) client.look_for_direct_connection();
+    std::vector<pid_t> processes;
+    for (const Client& client : clients_)
+        for (const pid_t process : client.processes()) processes.push_back(process);
+    has_direct_connection_ = is_connected_to(server_.port(), processes);
     drain();
     witness.acquire();
     drain();
@@ -268,12 +272,12 @@ void Stage::heal() {
     }
 }
 
-std::string Stage::close() {
-    std::string around;
+bool Stage::close() {
+    bool around = has_direct_connection_;
     for (const Client& client : clients_) {
         if (const auto& call = client.open_call(); call && call->verb != Verb::Check)
             trace_.calls.push_back(*call);
-        if (client.went_around() && around.empty()) around = client.name();
+        around = around || client.went_around();
     }
     trace_.end = now_ns();
     return around;

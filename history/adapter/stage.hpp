@@ -72,8 +72,8 @@ public:
     /// Ends all pauses, cuts and delays.
     void heal();
 
-    /// Completes the trace. Returns the name of a client that went around its proxy, or "".
-    std::string close();
+    /// Completes the trace. Returns true if a client went around its proxy.
+    bool close();
 
 private:
     void turn();
@@ -88,6 +88,8 @@ private:
     Transcript transcript_;
     Server server_;
     std::deque<Client> clients_;
+    Time last_turn_ = 0;
+    bool has_direct_connection_ = false;
 };
 
 }  // namespace lockstep::adapter

@@ -41,6 +41,7 @@ struct Hold {
     std::vector<Call> confirmations = {};  ///< the checks that were answered ok before `ended`
     Time ended = never;
     Ending ending = Ending::None;
+    bool is_in_doubt = false;  ///< the last check was answered, but not with ok
 };
 
 struct Fault {

@@ -37,12 +37,12 @@ bool may_come_from_stall(Outcome outcome, Duration stall, Duration ttl) {
 void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     Verdict& verdict = result.verdict;
     verdict = play(trial, stage);
-    const std::string around = stage.close();
+    const bool around = stage.close();
     const Trace& trace = stage.trace();
     const Setup& setup = stage.setup();
-    if (!around.empty() && !is_failure(verdict.outcome))
+    if (around && !is_failure(verdict.outcome))
         verdict = {Outcome::DidNotHit,
-                   around + " went around the proxy: it must use only LOCK_HOST and LOCK_PORT"};
+                   "a client went around the proxy: it must use only LOCK_HOST and LOCK_PORT"};
     Verdict overlaps = judge_holds(trace, setup);
     // The checker has the last word on safety. The trace only explains its finding better.
     const Verdict checked = check_history(trace, setup, trial.stem);

@@ -7,12 +7,40 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <map>
 #include <string>
 #include <system_error>
 #include <unistd.h>
 
 namespace lockstep::live {
+namespace {
+
+/// Returns the names in the folder that are numbers. The folder may vanish at any time.
+std::vector<pid_t> ids_in(const std::string& folder) {
+    std::vector<pid_t> ids;
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
+         entry.increment(error))
+        if (const pid_t id = std::atoi(entry->path().filename().c_str()); id > 0) ids.push_back(id);
+    return ids;
+}
+
+std::vector<pid_t> children_of(pid_t process) {
+    // Not every kernel lists children. Asking each process for its parent is much slower.
+    if (::access("/proc/thread-self/children", R_OK) != 0) {
+        std::vector<pid_t> all = ids_in("/proc");
+        std::erase_if(all, [&](pid_t id) { return parent_of(id) != process; });
+        return all;
+    }
+    std::vector<pid_t> children;
+    const std::string threads = "/proc/" + std::to_string(process) + "/task/";
+    for (const pid_t thread : ids_in(threads)) {
+        std::ifstream list(threads + std::to_string(thread) + "/children");
+        for (pid_t child = 0; list >> child;) children.push_back(child);
+    }
+    return children;
+}
+
+}  // namespace
 
 pid_t parent_of(pid_t process) {
     std::string line;
@@ -25,18 +53,10 @@ pid_t parent_of(pid_t process) {
 }
 
 std::vector<pid_t> descendants_of(pid_t process) {
-    std::multimap<pid_t, pid_t> children;
-    std::error_code error;
-    for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
-         entry.increment(error))
-        if (const pid_t id = std::atoi(entry->path().filename().c_str()); id > 0)
-            children.emplace(parent_of(id), id);
     std::vector<pid_t> found{process};
-    for (std::size_t i = 0; i < found.size(); ++i) {
-        const auto [first, last] = children.equal_range(found[i]);
-        for (auto child = first; child != last; ++child) found.push_back(child->second);
-        children.erase(first, last);
-    }
+    for (std::size_t i = 0; i < found.size(); ++i)
+        for (const pid_t child : children_of(found[i]))
+            if (std::ranges::find(found, child) == found.end()) found.push_back(child);
     found.erase(found.begin());
     return found;
 }

@@ -108,6 +108,13 @@ TEST_CASE("adapter-rules: after a pause, a holder has one second to find out") {
         story.end(0, 4'150);
         CHECK(story.verdict().outcome == Outcome::ToldLate);
     }
+    SECTION("never, however long after the last check the release comes") {
+        story.confirm(0, 10'000, 10'001);
+        story.end(0, 12'000, Hold::Ending::Released);
+        CHECK(story.verdict().outcome == Outcome::NeverTold);
+        story.trace.holds[0].is_in_doubt = true;
+        CHECK(story.verdict().outcome == Outcome::ToldLate);
+    }
     SECTION("never, even if the machine stalls") {
         story.trace.stall = seconds(60);
         story.confirm(0, 10'950, 10'951);
