@@ -2,9 +2,9 @@
 
 #include "history/live/descriptor.hpp"
 #include "history/live/process_tree.hpp"
+#include "history/live/shared_memory.hpp"
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -13,11 +13,9 @@
 #include <ctime>
 #include <exception>
 #include <fcntl.h>
-#include <fstream>
 #include <grp.h>
 #include <sstream>
 #include <sys/prctl.h>
-#include <sys/shm.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <utility>
@@ -64,21 +62,6 @@ Error error_of(const std::string& what) {
     ::_exit(cannot_start);
 }
 
-/// Removes the System V memory that these processes have made. It would stay until the next boot,
-/// and PostgreSQL always has some.
-void remove_shared_memory(const std::vector<pid_t>& makers, std::time_t since) {
-    std::ifstream table("/proc/sysvipc/shm");
-    for (std::string line; std::getline(table, line);) {
-        std::string key;
-        int id = 0;
-        shmid_ds segment{};
-        if (std::istringstream(line) >> key >> id && ::shmctl(id, IPC_STAT, &segment) == 0 &&
-            segment.shm_nattch == 0 && segment.shm_ctime >= since &&
-            std::ranges::find(makers, segment.shm_cpid) != makers.end())
-            ::shmctl(id, IPC_RMID, nullptr);
-    }
-}
-
 /// The life of a keeper. Returns the exit code of the function, or 1 if it did not return.
 int keep(const std::function<int()>& body) {
     sigset_t all;
@@ -107,9 +90,14 @@ int keep(const std::function<int()>& body) {
         }
     }
     const bool returned = !worker.is_running() && WIFEXITED(worker.status());
+    worker.pause();  // so that it starts nothing more
+    const std::vector<pid_t> left = descendants_of(::getpid());
+    for (const pid_t id : left) ::kill(id, SIGSTOP);
+    const std::vector<std::string> files = shared_files_of(left);
     worker.kill();
     for (const pid_t id : kill_descendants()) gone.push_back(id);
-    remove_shared_memory(gone, began);
+    for (const std::string& file : files) ::unlink(file.c_str());
+    remove_segments_of(gone, began);
     return returned ? WEXITSTATUS(worker.status()) : 1;
 }
 
