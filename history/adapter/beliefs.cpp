@@ -40,7 +40,9 @@ std::vector<Call> Beliefs::counted(const Hold& hold) const {
 }
 
 bool Beliefs::is_real(const Hold& hold) const {
-    return fault_of(hold.client, hold.asked, hold.granted) == nullptr || !counted(hold).empty();
+    const Fault* const fault = fault_of(hold.client, hold.asked, hold.granted);
+    // A waiter is paused while another client holds, so it can still look at its grant afterwards.
+    return fault == nullptr || fault->kind == Fault::Kind::Pause || !counted(hold).empty();
 }
 
 const Hold* Beliefs::successor(const Hold& hold) const {

@@ -21,7 +21,7 @@ public:
     bool is_excused(const Hold& hold, Time time) const;
     /// The confirmations that are not excused.
     std::vector<Call> counted(const Hold& hold) const;
-    /// False for a grant that a fault has delayed, and that the client never confirmed. Such a
+    /// False for a grant that the network has delayed, and that the client never confirmed. Such a
     /// delay is like a pause right before a write, which no library can prevent.
     bool is_real(const Hold& hold) const;
     /// The first real grant to another client after this one. Null if there is none.

@@ -36,7 +36,8 @@ Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const 
     if (!stopped && !hold.is_in_doubt)
         return {Outcome::NeverTold, job + "still not told " + after(until_end ? end : last)};
     const bool is_cut = fault->kind == Fault::Kind::Cut;
-    if ((is_cut || fault->kind == Fault::Kind::Delay) && last > fault->to - still_confirming.ns)
+    if ((is_cut || fault->kind == Fault::Kind::Delay) && end > fault->to &&
+        last > fault->to - still_confirming.ns)
         return {Outcome::ToldLate,
                 fmt::format("{}still not told {}; told only when the {} had ended", job,
                             after(fault->to), is_cut ? "cut" : "delay")};

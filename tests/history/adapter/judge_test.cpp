@@ -86,7 +86,7 @@ TEST_CASE("adapter-rules: only a check that was asked after the next grant count
 
 TEST_CASE("adapter-rules: a cut excuses nothing") {
     HandTrace story;
-    story.fault(Fault::Kind::Cut, 0, 500, 10'000);
+    story.fault(Fault::Kind::Cut, 0, 500, 2'551);
     story.grant(1, 200, 2'500);
     story.confirm(0, 2'501, 2'502);
     story.end(0, 2'550);
@@ -147,6 +147,8 @@ TEST_CASE("adapter-rules: a second grant counts, unless it was delayed and is ne
     story.end(1, 5'003);
     CHECK(story.verdict().outcome == Outcome::TwoHolders);
     story.fault(Fault::Kind::Pause, 1, 300, 4'999);
+    CHECK(story.verdict().outcome == Outcome::TwoHolders);
+    story.trace.faults[0].kind = Fault::Kind::Delay;
     CHECK(story.verdict().outcome == Outcome::Passed);
     story.confirm(1, 5'001, 5'002);
     CHECK(story.verdict().outcome == Outcome::TwoHolders);
