@@ -218,7 +218,7 @@ Verdict reset_waiter(Stage& stage) {
 }
 
 Verdict restart(Stage& stage) {
-    Client& a = stage.client(0);
+    const Client& a = stage.client(0);
     hold_and_wait(stage);
     stage.restart_server();
     // The old clients may never connect again.

@@ -92,7 +92,7 @@ bool save_result(const TrialResult& result, const std::filesystem::path& file) {
     out << name_of(result.verdict.outcome) << ' ' << result.may_be_chance << ' '
         << result.survey.takeover.ns;
     for (const auto& counts : result.survey.messages) out << ' ' << counts[0] << ' ' << counts[1];
-    return static_cast<bool>(out << std::endl);
+    return static_cast<bool>((out << '\n').flush());
 }
 
 std::optional<TrialResult> load_result(const std::filesystem::path& file) {
