@@ -9,7 +9,7 @@
 namespace lockstep::cli {
 namespace {
 
-/// Adds the options that test a user's library. Call this after all other options were added.
+/// Call this after all other options were added.
 void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
     constexpr const char* group = "Your own library";
     const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
@@ -25,10 +25,15 @@ void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
     };
     adapter->check(not_empty);
     wrapper->check(not_empty)->excludes(adapter);
-    for (const char* other :
-         {"--faults", "--aim", "--fault-for", "--extra", "--run-for", "--workload", "--clients",
-          "--careful", "--fencing", "--against-model", "--history", "--markdown", "--endpoints"})
-        command.get_option(other)->excludes(adapter)->excludes(wrapper);
+    // Option::excludes would list all of these in the help.
+    command.final_callback([&command, adapter, wrapper] {
+        const CLI::Option* const given = adapter->count() > 0 ? adapter : wrapper;
+        for (const char* other : {"--faults", "--aim", "--fault-for", "--extra", "--run-for",
+                                  "--workload", "--clients", "--careful", "--fencing",
+                                  "--against-model", "--history", "--markdown", "--endpoints"})
+            if (given->count() > 0 && command.count(other) > 0)
+                throw CLI::ExcludesError(given->get_name(), other);
+    });
     add("--situation", arguments.situations, "NAME,...", "Runs only these situations")
         ->delimiter(',')
         ->allow_extra_args(false);

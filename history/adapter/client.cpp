@@ -74,6 +74,7 @@ void Client::ask() {
 
 void Client::send(Verb verb) {
     if (verb == Verb::Release) end_hold(Hold::Ending::Released);
+    may_exit_ = false;
     transcript_.add(name_, fmt::format("> {}", name_of(verb)));
     open_ = Call{number_, verb, live::now_ns()};
     if (verb == Verb::Check) last_check_ = open_->asked;
@@ -105,6 +106,8 @@ void Client::hear(const Message& message) {
         case Message::Kind::Reply:
             return replied(message);
         case Message::Kind::Lost:
+            // After a fault, the news may come while a release is under way.
+            if (!trace_.faults.empty() && grants_ > 0 && !wants_) may_exit_ = true;
             return end_hold(Hold::Ending::Told);
         case Message::Kind::Suspended:
         case Message::Kind::Resumed:
@@ -112,10 +115,7 @@ void Client::hear(const Message& message) {
             if (holding_ && suspended_) trace_.holds[hold_].is_in_doubt = true;
             return;
         case Message::Kind::Ended:
-            // To exit is a common and safe way to react to a loss.
-            if (!owes_release_ || hold().ending != Hold::Ending::Told ||
-                open_.value_or(Call{}).verb == Verb::Release)
-                crash_ = message.text;
+            if (!may_exit_) crash_ = message.text;
             return kill();
     }
 }
@@ -164,6 +164,7 @@ void Client::end_hold(Hold::Ending ending) {
     holding_ = false;
     trace_.holds[hold_].ended = live::now_ns();
     trace_.holds[hold_].ending = ending;
+    if (ending == Hold::Ending::Told) may_exit_ = true;
 }
 
 void Client::pause() {

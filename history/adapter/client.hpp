@@ -93,6 +93,8 @@ private:
     bool paused_ = false;
     bool gone_ = false;
     std::string crash_;
+    /// True from a loss until the next question. To exit is a common and safe way to react.
+    bool may_exit_ = false;
     bool wants_ = false;
     bool holding_ = false;  ///< implies `owes_release_`
     bool suspended_ = false;
