@@ -141,8 +141,10 @@ void Stage::release(Client& client) {
              time_to_notice);
     }
     // A client that exits when it is told has not crashed in its release.
-    if (client.owes_release() && client.hold().ending == Hold::Ending::Told)
-        dwell({client.hold().ended + shortest_hold.ns - now_ns()});
+    if (client.owes_release() && client.hold().ending == Hold::Ending::Told) {
+        wait([&] { return !client.open_call(); }, time_to_notice);
+        dwell(shortest_hold);
+    }
     client.release();
     if (!wait([&] { return !client.owes_release(); }, setup_.patience)) stuck();
 }
