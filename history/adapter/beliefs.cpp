@@ -41,8 +41,11 @@ std::vector<Call> Beliefs::counted(const Hold& hold) const {
 
 bool Beliefs::is_real(const Hold& hold) const {
     const Fault* const fault = fault_of(hold.client, hold.asked, hold.granted);
-    // A waiter is paused while another client holds, so it can still look at its grant afterwards.
-    return fault == nullptr || fault->kind == Fault::Kind::Pause || !counted(hold).empty();
+    if (fault == nullptr || !counted(hold).empty()) return true;
+    // Only a fault that has ended can have held the grant back, and a broken connection holds
+    // nothing back. A paused waiter can still look at its grant when it goes on.
+    const bool stalls = fault->kind == Fault::Kind::Cut || fault->kind == Fault::Kind::Delay;
+    return stalls ? hold.granted < fault->to : fault->kind != Fault::Kind::Restart;
 }
 
 const Hold* Beliefs::successor(const Hold& hold) const {

@@ -154,6 +154,22 @@ TEST_CASE("adapter-rules: a second grant counts, unless it was delayed and is ne
     CHECK(story.verdict().outcome == Outcome::TwoHolders);
 }
 
+TEST_CASE("adapter-rules: an error that is taken for a grant counts without a confirmation") {
+    for (const auto& [kind, over, outcome] :
+         {std::tuple(Fault::Kind::Reset, 4'000, Outcome::TwoHolders),
+          std::tuple(Fault::Kind::Loss, 4'000, Outcome::TwoHolders),
+          std::tuple(Fault::Kind::Cut, 6'000, Outcome::TwoHolders),
+          std::tuple(Fault::Kind::Delay, 6'000, Outcome::TwoHolders),
+          std::tuple(Fault::Kind::Cut, 4'999, Outcome::Passed)}) {
+        HandTrace story;
+        story.fault(kind, 1, 4'000, over);
+        story.grant(1, 200, 5'000);
+        story.confirm(0, 5'001, 5'002);
+        story.end(1, 5'003);
+        CHECK(story.verdict().outcome == outcome);
+    }
+}
+
 TEST_CASE("adapter-rules: a late release is not blamed for a lease that has expired") {
     HandTrace story;
     story.fault(Fault::Kind::Pause, 0, 500, 2'600);
