@@ -212,6 +212,8 @@ Verdict reset_waiter(Stage& stage) {
     if (!stage.reset(b)) return {Outcome::DidNotHit, "client-b had no connection to reset"};
     // The release comes while b cannot hear of it.
     stage.cut(b);
+    // A library that takes the error for a grant must get to say so while a still holds the lock.
+    stage.is_granted(b, std::min(time_to_notice, stage.setup().ttl / 4));
     stage.release(a);
     stage.finish(a);
     return {Outcome::Passed, b.grants() > 0 ? "got the lock afterwards" : "reported the error"};

@@ -95,6 +95,7 @@ TEST_CASE("adapter: each situation catches a flaw") {
         {"adapter fragile", "connection-reset,waiter-reset,reply-lost:acquire-1", "crashed"},
         {"adapter drops-any", "request-delayed:release-1", "released-anothers-lock"},
         {"adapter optimist", "request-lost:acquire-1", "two-holders"},
+        {"adapter optimist slow trusts-old-grant", "waiter-reset", "two-holders", "--ttl 4s"},
         {"wrapper {job} no-deadline", "holder-cut-off", "told-late"},
     });
 }

@@ -89,6 +89,7 @@ class Lock:
                 sent = time.monotonic()
             if "no-lock" in self.flaws or (token is None and "optimist" in self.flaws):  # takes no for yes
                 token = token or 1
+                time.sleep(0.05 if "slow" in self.flaws else 0)  # slow: says so only after a moment
             if token and time.monotonic() < sent + self.ttl / 2:
                 break
             time.sleep(0.1)
