@@ -140,7 +140,18 @@ private:
         slot.state = State::Done;
         slot.work.verdict = result->verdict;
         version_ = result->version;
-        if (slot.work.trial.situation != nullptr) return std::nullopt;
+        if (const Situation* const situation = slot.work.trial.situation) {
+            // These situations must outlast the lease, so they prove nothing if it is unknown.
+            if (situation->needs_survey && lease_is_unknown_ &&
+                slot.work.verdict.outcome == Outcome::Passed)
+                slot.work.verdict = {
+                    Outcome::DidNotHit,
+                    fmt::format("the lease is unknown: nobody got a dead holder's lock within {}",
+                                rough_text(setup_.patience))};
+            return std::nullopt;
+        }
+        lease_is_unknown_ =
+            setup_.expiry != Expiry::Connection && result->survey.takeover == Duration{};
         setup_.lease = std::max(setup_.ttl, result->survey.takeover);
         surveyed_ = true;
         add_trials(&result->survey);
@@ -153,6 +164,7 @@ private:
     const std::size_t cores_ = std::max(2U, std::thread::hardware_concurrency());
     std::deque<Slot> slots_;
     bool surveyed_ = false;
+    bool lease_is_unknown_ = false;
     std::string version_;
 };
 

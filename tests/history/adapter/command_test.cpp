@@ -91,6 +91,7 @@ TEST_CASE("adapter: each situation catches a flaw") {
         {"adapter no-deadline", "holder-cut-off,request-delayed:renew-1", "told-late"},
         {"adapter no-expiry", "holder-killed", "stuck"},
         {"adapter no-expiry", "holder-paused", "did-not-hit"},
+        {"adapter no-expiry no-renewal no-deadline", "long-hold", "did-not-hit"},
         {"adapter no-expiry", "holder-paused", "blocks", "--no-lease"},
         {"adapter fragile", "connection-reset,waiter-reset,reply-lost:acquire-1", "crashed"},
         {"adapter drops-any", "request-delayed:release-1", "released-anothers-lock"},
