@@ -61,6 +61,12 @@ Verdict harm_of_stale_release(const Trace& trace, const Setup& setup) {
         const Duration age{lost - hold.granted};
         if (lost < trace.stale_release || (age > setup.ttl * 4 / 5 && age < setup.lease * 6 / 5))
             continue;
+        // If the lock had been deleted, the client that waits for it would have got it soon.
+        if (!overtaken && next != nullptr &&
+            Duration{next->granted - trace.stale_release} > setup.ttl * 4 / 5)
+            return {Outcome::LostWithoutNeed,
+                    fmt::format("{} lost the lock after {}, although the lock stayed taken",
+                                client_name(hold.client), rough_text(age))};
         return {Outcome::ReleasedAnothers,
                 fmt::format("{} lost the lock {} after the late release of {}",
                             client_name(hold.client), rough_text({lost - trace.stale_release}),

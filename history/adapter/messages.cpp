@@ -134,7 +134,9 @@ Verdict disturb_message(Stage& stage, Trap trap, const Target& target) {
     if (moved) {
         // Now a gets its late answer, or repeats its request, while b holds the lock.
         const Duration span = target.phase == Phase::Release ? setup.ttl : time_to_notice;
-        stage.wait([&] { return !b.holds(); }, span);
+        const bool is_lost = stage.wait([&] { return !b.holds(); }, span);
+        // Before b releases, c shows whether the lock is really gone.
+        if (is_lost && target.phase == Phase::Release) stage.is_granted(stage.client(2), setup.ttl);
         if (a.holds() && a.hold().granted < b.hold().granted) stage.observe(a);
     }
     stage.finish(b);

@@ -121,7 +121,9 @@ Verdict late_release(Stage& stage) {
         stage.trace().stale_release = live::now_ns();
         stage.heal();
         stage.release(a);
-        stage.wait([&] { return !b.holds(); }, stage.setup().ttl);
+        // Before b releases, c shows whether the lock is really gone.
+        if (stage.wait([&] { return !b.holds(); }, stage.setup().ttl))
+            stage.is_granted(stage.client(2), stage.setup().ttl);
     }
     stage.finish(b);
     return moved ? Verdict{Outcome::Passed, "the next holder kept its lock"}

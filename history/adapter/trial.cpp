@@ -46,7 +46,7 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     Verdict overlaps = judge_holds(trace, setup);
     // The checker has the last word on safety. The trace only explains its finding better.
     const Verdict checked = check_history(trace, setup, trial.stem);
-    if (!is_failure(overlaps.outcome)) overlaps = checked;
+    if (overlaps.outcome <= Outcome::LostWithoutNeed) overlaps.add(checked);
     if (is_failure(overlaps.outcome)) verdict.add(overlaps);
     result.may_be_chance = may_come_from_stall(verdict.outcome, trace.stall, setup.ttl);
     if (result.may_be_chance)

@@ -182,6 +182,20 @@ TEST_CASE("adapter-rules: a late release is not blamed for a lease that has expi
     CHECK(story.verdict().outcome == Outcome::Passed);
 }
 
+TEST_CASE("adapter-rules: a late release is not blamed if the lock stayed taken") {
+    for (const auto& [granted, outcome] : {std::tuple(2'800, Outcome::ReleasedAnothers),
+                                           std::tuple(4'600, Outcome::LostWithoutNeed)}) {
+        HandTrace story;
+        story.fault(Fault::Kind::Pause, 0, 500, 2'600);
+        story.grant(1, 200, 2'500);
+        story.end(0, 2'550, Hold::Ending::Released);
+        story.trace.stale_release = at_ms(2'600);
+        story.end(1, 2'601);
+        story.grant(2, 2'550, granted);
+        CHECK(judge_holds(story.trace, story.setup).outcome == outcome);
+    }
+}
+
 TEST_CASE("adapter-rules: tokens must rise") {
     HandTrace story;
     story.end(0, 500, Hold::Ending::Released);
