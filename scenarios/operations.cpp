@@ -106,7 +106,8 @@ std::vector<Operation> draw_operations(const Scenario& scenario, std::uint64_t s
     auto joined =
         static_cast<std::uint32_t>(std::ranges::count_if(single_operations(scenario), needs_spare));
     std::uint32_t voters = group_size_of(scenario);
-    std::vector<Operation> drawn(1 + luck.below(scenario.swarm.value().operations));
+    if (!scenario.swarm || scenario.swarm->operations == 0) return {};
+    std::vector<Operation> drawn(1 + luck.below(scenario.swarm->operations));
     const bool overlaps = luck.below(3) == 0;
     const std::int64_t window = std::max<std::int64_t>(1, scenario.run.faults_for.ns / 1'000'000);
     Duration at;

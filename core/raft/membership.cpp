@@ -22,9 +22,12 @@ const Membership& Replica::members_at(LogIndex index) const {
 void Replica::read_members() {
     if (const auto base = decode_members(stored_.snapshot.members)) memberships_.front() = *base;
     memberships_.resize(1);
-    for (const Entry& entry : stored_.entries)
-        if (entry.kind == EntryKind::Members)
-            memberships_.push_back(decode_members(entry.command).value());
+    for (const Entry& entry : stored_.entries) {
+        if (entry.kind != EntryKind::Members) continue;
+        const auto read = decode_members(entry.command);
+        LOCKSTEP_ASSERT(read.has_value(), "index={}", entry.index.value);
+        memberships_.push_back(*read);
+    }
 }
 
 void Replica::count_voters() {

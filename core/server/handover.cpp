@@ -11,6 +11,7 @@ using events::ChangeStatus;
 
 raft::Stored first_state(raft::Membership members, LogIndex first) {
     LOCKSTEP_ASSERT(first && !members.since, "first={} since={}", first.value, members.since.value);
+    std::ranges::stable_sort(members.members, {}, &raft::Member::id);
     LOCKSTEP_ASSERT(raft::decode_members(encode(members)), "members={}", to_string(members));
     const lock::Table table = lock::Table::after(first);
     Writer state;
@@ -38,7 +39,7 @@ ChangeStatus Server::hand_over(NodeId successor, LocalTime now) {
     const ChangeStatus status = replica_.may_transfer(successor, now);
     if (status != ChangeStatus::Begun) return status;
     propose_checkpoint(now);
-    leading_->hands_over = true;
+    if (leading_) leading_->hands_over = true;
     return replica_.transfer(successor, now, raft_);
 }
 
@@ -46,7 +47,7 @@ ChangeStatus Server::hand_over(NodeId successor, LocalTime now) {
 void Server::follow_members(LocalTime now) {
     const raft::Membership& members = replica_.members_at(table_.applied());
     if (members.since) roster_ = wire::encode(wire::Roster{members.since, members.voters()});
-    if (!serves()) return;
+    if (!serves() || !leading_) return;
     if (!members.votes(config_.raft.self))
         leading_->balance_due = now;
     else if (config_.preferred_leader)
@@ -55,6 +56,7 @@ void Server::follow_members(LocalTime now) {
 
 /// A removed leader makes way for any voter, and any other leader for the preferred one.
 void Server::balance(LocalTime now) {
+    if (!leading_) return;
     Leadership& lead = *leading_;
     if (!replica_.votes()) {
         lead.balance_due = LocalTime::never();

@@ -5,6 +5,8 @@
 #include "core/wire/roster.hpp"
 #include "scenarios/audit/round_trip.hpp"
 
+#include <algorithm>
+
 namespace lockstep::audit {
 
 using events::AnswerStatus;
@@ -54,6 +56,8 @@ void RetryAudit::take(NodeId from, const wire::NotLeader& reply, LocalTime now) 
     if (certain && from != target_) return;
     may_switch(now);
     if (std::exchange(redirected_, true) || !certain || !reply.leader) return;
+    const bool members_change = known_servers_ || offered_servers_;
+    if (!members_change && std::ranges::count(client_.servers(), reply.leader) == 0) return;
     hint_ = reply.leader;
     for (auto& [key, request] : open_) request.latest = now;
 }
