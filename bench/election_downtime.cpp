@@ -21,6 +21,7 @@
 #include <cstdio>
 #include <fstream>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -29,9 +30,8 @@
 #include <variant>
 #include <vector>
 
+namespace lockstep {
 namespace {
-
-using namespace lockstep;
 
 /// A range of election timeouts, and the median downtime that the thesis measured with it.
 struct Range {
@@ -88,8 +88,8 @@ public:
             config.self = NodeId(id);
             raft::Stored stored{{Term(1), old_leader}, {}, {{LogIndex(1), Term(1), Blob()}}};
             if (id <= 2) stored.entries.push_back({LogIndex(2), Term(1), Blob()});
-            server(config.self)
-                .replica.emplace(config, std::move(stored), Prng(prng_.next()), now_, effects_);
+            server(config.self).replica = std::make_unique<raft::Replica>(
+                config, std::move(stored), Prng(prng_.next()), now_, effects_);
             send(old_leader,
                  {config.self, raft::AppendRequest{Term(1), LogIndex(1), Term(1), {}, 1, {}}});
         }
@@ -116,7 +116,7 @@ private:
     static constexpr NodeId old_leader{5};
 
     struct Server {
-        std::optional<raft::Replica> replica;
+        std::unique_ptr<raft::Replica> replica;
         PersistId written;
         bool syncs = false;
     };
@@ -171,7 +171,8 @@ double median_ms(const Range& range, const Disk& disk) {
     for (std::uint64_t seed = 1; seed <= trials; ++seed)
         downtimes.push_back(Trial(range, disk, seed).downtime());
     std::ranges::sort(downtimes);
-    return static_cast<double>(downtimes[trials / 2 - 1].ns + downtimes[trials / 2].ns) / 2e6;
+    const std::size_t middle = trials / 2;
+    return static_cast<double>(downtimes[middle - 1].ns + downtimes[middle].ns) / 2e6;
 }
 
 std::string name_of(const Range& range) {
@@ -226,9 +227,7 @@ std::string plot(std::span<const Medians> all) {
     return lease::svg_of(canvas, right + 144, bottom + 54, title, true);
 }
 
-}  // namespace
-
-int main(int argc, char** argv) {
+int measure(int argc, char** argv) {
     if (argc > 2 || (argc == 2 && argv[1][0] == '-')) {
         std::fputs("usage: bench_election_downtime [PLOT.svg]\n", stderr);
         return 2;
@@ -247,4 +246,12 @@ int main(int argc, char** argv) {
         fmt::print(stderr, "cannot write {}\n", argv[1]);
         return 1;
     }
+    return 0;
+}
+
+}  // namespace
+}  // namespace lockstep
+
+int main(int argc, char** argv) {
+    return lockstep::measure(argc, argv);
 }

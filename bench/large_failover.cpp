@@ -11,9 +11,8 @@
 #include <deque>
 #include <variant>
 
+namespace lockstep {
 namespace {
-
-using namespace lockstep;
 
 constexpr std::uint32_t machines = 200;
 constexpr std::uint32_t sessions_each = 50;
@@ -85,9 +84,7 @@ private:
     std::deque<services::ClientDriver> drivers_;
 };
 
-}  // namespace
-
-int main() {
+int measure() {
     scenario::Scenario scenario;
     scenario.limits.sessions = 20'000;
     const scenario::Resolved settings = scenario::resolve(scenario, 1);
@@ -120,4 +117,11 @@ int main() {
                tally.elections - elections, tally.losses, tally.ended);
     const bool survived = ran && tally.elections > elections && tally.losses + tally.ended == 0;
     return survived && held == machines * sessions_each * locks_each ? 0 : 1;
+}
+
+}  // namespace
+}  // namespace lockstep
+
+int main() {
+    return lockstep::measure();
 }

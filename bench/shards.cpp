@@ -1,5 +1,6 @@
-// Grants in a simulated second with 1, 2, 4 and 8 groups, each on three servers of its own. Links
-// carry 1 Mbit/s, so that the links of one leader to its followers are the bottleneck.
+// Grants in a simulated second with 1, 2, 4 and 8 groups, each on three servers of its own. A
+// leader has at most 16 entries on the way to a follower, whose sync takes 5 ms. That limits each
+// group.
 //   bench_shards SHARDS
 #include "harness/run.hpp"
 #include "scenarios/world/recorder.hpp"
@@ -9,9 +10,8 @@
 #include <string>
 #include <variant>
 
+namespace lockstep {
 namespace {
-
-using namespace lockstep;
 
 constexpr Duration warm_up = seconds(5);
 constexpr Duration measured = seconds(3);
@@ -25,18 +25,19 @@ public:
     std::int64_t grants = 0;
 };
 
-}  // namespace
-
-int main(int argc, char** argv) {
+int measure(std::uint32_t shards) {
     scenario::Scenario s;
     s.name = "bench-shards";
-    s.cluster.shards = argc > 1 ? static_cast<std::uint32_t>(std::stoul(argv[1])) : 1;
+    s.cluster.shards = shards;
     s.cluster.group_size = 3;
     s.cluster.servers = 3 * s.cluster.shards;
+    s.cluster.spares = 1;  // so that a single group also sends frames and the names of locks
     s.cluster.clients = 26;
     s.cluster.sessions = 20;
     s.cluster.locks = 20'000;
-    s.network.per_kib = milliseconds(8);
+    s.raft.append_entries = 8;
+    s.raft.inflight_appends = 2;
+    s.disk.sync = {milliseconds(4), milliseconds(6)};
     s.workload.think = s.workload.hold = {Duration{}, Duration{}};
     GrantCounter counter;
     harness::RunOptions options;
@@ -48,4 +49,11 @@ int main(int argc, char** argv) {
     fmt::print("grants_per_s={} held={}\n", counter.grants * seconds(1).ns / measured.ns,
                held ? 1 : 0);
     return held ? 0 : 1;
+}
+
+}  // namespace
+}  // namespace lockstep
+
+int main(int argc, char** argv) {
+    return lockstep::measure(argc > 1 ? static_cast<std::uint32_t>(std::stoul(argv[1])) : 1);
 }
