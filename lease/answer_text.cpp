@@ -298,8 +298,8 @@ private:
                 return fmt::format("no, {}", value);
             case Met::NotSeen:
                 return fmt::format(
-                    "{} in the simulation, but up to {} is possible; simulate a longer --span",
-                    value, amount_text(want, judged.most));
+                    "{} in the simulation, but {} is possible; simulate a longer --span", value,
+                    std::isinf(judged.most) ? "more" : "up to " + amount_text(want, judged.most));
             case Met::NotInTheData:
                 break;
         }

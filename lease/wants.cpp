@@ -129,6 +129,7 @@ std::string full_name(std::string name) {
         std::string_view name;
     };
     static constexpr Short shorts[] = {{"no holder", "without holder"},
+                                       {"stopped working", "stood down"},
                                        {"graceful", "release takeover"},
                                        {"crash", "crash takeover"},
                                        {"release", "release takeover"}};

@@ -70,6 +70,7 @@ TEST_CASE("wants: a bound is read in the unit of its figure") {
     CHECK(parse_want("without holder < 0.1%").value().at_most == Approx(0.001));
     CHECK(parse_want("renewals < 500").value().at_most == Approx(500));
     // Tables have less room for names.
+    CHECK(parse_want("stopped working < 1/month").value().metric->name == "stood down");
     CHECK(parse_want("no holder < 1%").value().metric->name == "without holder");
     CHECK(parse_want("graceful p99 < 1s").value().metric->name == "release takeover p99");
 }
