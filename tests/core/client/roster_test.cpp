@@ -90,7 +90,7 @@ TEST_CASE("client: a roster that is not newer, or is malformed, changes nothing"
 TEST_CASE("client: it follows a hint to a leader that is in no roster, and comes back") {
     ClientDriver d;
     d.open();
-    d.receive(d.target(), turned_away(NodeId(7), Blob()));
+    d.receive(d.target(), turned_away(NodeId(7), roster_of(5, {NodeId(1), NodeId(2), NodeId(3)})));
     CHECK(d.target() == NodeId(7));
     d.sleep();
     d.sleep();
