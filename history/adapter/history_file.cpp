@@ -51,7 +51,7 @@ const char* answer_name(Answer answer) {
 
 class HistoryLines {
 public:
-    HistoryLines(const Trace& trace, const Setup& setup) : trace_(trace), beliefs_(trace, setup) {
+    HistoryLines(const Trace& trace, const Setup& setup) : beliefs_(trace, setup) {
         for (const Fault& fault : trace.faults) {
             const std::string process =
                 fault.kind == Fault::Kind::Restart ? "server" : client_name(fault.client);
@@ -125,7 +125,6 @@ private:
         }
     }
 
-    const Trace& trace_;
     const Beliefs beliefs_;
     std::multimap<Time, std::string> lines_;  ///< those of one time stay in their order
     std::multimap<Time, const Hold*> updates_;
