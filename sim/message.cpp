@@ -145,7 +145,10 @@ void Network::send_datagram(Link& link, std::uint32_t slot, std::uint64_t luck) 
     }
     Duration takes = draw_delay(link, luck);
     if (link.model.per_kib.ns > 0) takes += transmit(link, message.envelope.payload);
-    if (takes > link.model.delay.max + LinkHiccup::noticeable) tell_hiccup(link, Duration{});
+    if (takes > link.model.delay.max + LinkHiccup::noticeable) {
+        tell_hiccup(link, Duration{});
+        link.last_arrival = std::max(link.last_arrival, world_.now_ + takes);
+    }
     if (link.reorder_ppm > 0 && chance(link.reorder_ppm, draw(luck, Reorder)))
         takes += link.model.delay.max + up_to(link.model.delay.max * 3, draw(luck, ReorderBy));
     message.arrives = world_.now_ + takes;

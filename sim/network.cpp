@@ -141,7 +141,9 @@ SimTime Network::latest_arrival() const {
 
 SimTime Network::latest_arrival(ProcessId from, ProcessId to) const {
     const Link& of = link(from, to);
-    return of.first == Link::none ? world_.now() : std::max(world_.now(), of.last_arrival);
+    // Of datagrams, only the noticeably late ones are recorded.
+    const bool idle = of.model.mode == LinkMode::Ordered && of.first == Link::none;
+    return idle ? world_.now() : std::max(world_.now(), of.last_arrival);
 }
 
 // Cuts.

@@ -98,6 +98,21 @@ TEST_CASE("fault: what is sent into a black hole is gone, and nobody is told, th
     }
 }
 
+TEST_CASE("fault: a link is troubled until its delayed messages have arrived") {
+    for (const LinkMode mode : {LinkMode::Ordered, LinkMode::Datagram}) {
+        Fault delay = outward(make(FaultKind::Delay, seconds(1), seconds(1)));
+        delay.amount = seconds(3);
+        Three w({delay}, mode);
+        w.run_to(1'500);
+        w.send(a, b, 1);
+        w.run_to(4'500);
+        CHECK(w.troubles() == "1>2 on");
+        w.run_to(4'502);
+        CHECK(w.said() == Lines{"b got 1"});
+        CHECK(w.troubles() == "1>2 off");
+    }
+}
+
 TEST_CASE("fault: a black hole that is healed lets through what is sent from then on") {
     Three w({make(FaultKind::BlackHole, seconds(1), seconds(50))});
     w.run_to(1'500);
