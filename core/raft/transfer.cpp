@@ -15,6 +15,10 @@ ChangeStatus Replica::may_transfer(NodeId successor, LocalTime now) const {
     if (members().find(successor) == nullptr) return ChangeStatus::NotAMember;
     if (!members().votes(successor)) return ChangeStatus::NotAVoter;
     if (successor == config_.self) return ChangeStatus::Done;
+    // Clients wait during a transfer. An operator who retries must leave them time in between.
+    const bool aborted = leader->transfer_until != LocalTime{};
+    if (aborted && now < leader->transfer_until + config_.election_max * 2)
+        return ChangeStatus::Busy;
     return keeps_up(successor, now) ? ChangeStatus::Begun : ChangeStatus::Behind;
 }
 

@@ -67,13 +67,14 @@ void Server::on_request(NodeId from, const wire::Request& request, LocalTime now
     const std::uint64_t backlog = replica_.last_index().value - replica_.commit_index().value;
     if (backlog > config_.raft.max_inflight_appends * config_.raft.max_entries_per_append) {
         const Naming name = naming(request);
-        const auto is_first = [&](const Proposal& p) {
+        const auto is_first = [&](const auto& p) {
             if (p.from != from || p.request.index() != request.index()) return false;
             const Naming first = naming(p.request);
             return first.seq == name.seq && first.session == name.session;
         };
         if (name.seq && table_.belongs(name.session, from) &&
-            std::ranges::any_of(leading_->proposals, is_first))
+            (std::ranges::any_of(leading_->proposals, is_first) ||
+             (leading_->ready && std::ranges::any_of(leading_->held, is_first))))
             return;
     }
     if (!admit(from, request)) {

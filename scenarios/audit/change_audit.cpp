@@ -46,6 +46,10 @@ ChangeStatus expected_status(const raft::Replica& replica, const raft::Config& c
     if (!transfer && (leader->successor || !replica.members().votes(config.self)))
         return ChangeStatus::Busy;
 
+    if (transfer && leader->transfer_until != LocalTime{} &&
+        now - leader->transfer_until < config.election_max * 2)
+        return ChangeStatus::Busy;
+
     std::set<NodeId> reached{config.self};
     bool keeps_up = false;
     const Duration silence = std::max(config.heartbeat * 2, config.election_min / 2);
