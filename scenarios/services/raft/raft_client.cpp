@@ -17,8 +17,10 @@ void RaftClient::open() {
 
 void RaftClient::open_until(LocalTime deadline) {
     while (!session_) {
-        if (!driver_.client.opening()) driver_.client.open(process_.now(), driver_.effects);
-        pump();
+        if (!driver_.client.opening()) {
+            driver_.client.open(process_.now(), driver_.effects);
+            pump();
+        }
         while (!session_ && driver_.client.opening()) {
             if (deadline == LocalTime::never())
                 process_.wait(changed_);
