@@ -1,0 +1,45 @@
+#include "serve/common/time.hpp"
+
+#include "serve/common/failure.hpp"
+#include "text/text.hpp"
+#include <fmt/core.h>
+
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <cstdlib>
+#include <ctime>
+#include <system_error>
+#include <utility>
+
+namespace lockstep::serve {
+
+LocalTime boot_time() {
+    timespec now{};
+    // Without this clock, no lease is safe.
+    if (clock_gettime(CLOCK_BOOTTIME, &now) != 0) std::abort();
+    return LocalTime{seconds(now.tv_sec).ns + now.tv_nsec};
+}
+
+Result<Duration> parse_duration(std::string_view option, std::string_view text) {
+    constexpr std::array<std::pair<std::string_view, double>, 5> units = {
+        {{"ms", 1e6}, {"s", 1e9}, {"m", 60e9}, {"min", 60e9}, {"h", 3600e9}}};
+    constexpr double year = 366 * 24 * 3600e9;
+    if (text == "0") return Duration{};
+    double number = 0;
+    const char* const end = text.data() + text.size();
+    const auto [rest, problem] =
+        std::from_chars(text.data(), end, number, std::chars_format::fixed);
+    if (problem == std::errc{} && number >= 0) {
+        for (const auto& [name, ns] : units) {
+            if (std::string_view(rest, end) == name && number * ns <= year)
+                return Duration{std::llround(number * ns)};
+        }
+    }
+    return failure(fmt::format(
+        "{} is \"{}\"; expected a duration with a unit and of at most a year, such as 500ms, 30s, "
+        "5m or 1h",
+        option, harness::printable(text)));
+}
+
+}  // namespace lockstep::serve
