@@ -176,6 +176,10 @@ include(cmake/live_clients.cmake)
 file(CONFIGURE OUTPUT include/lockstep/lockstep.hpp CONTENT "#include \"cli/lockstep.hpp\"\n")
 target_include_directories(lockstep_cli INTERFACE $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
 
+if(PROJECT_IS_TOP_LEVEL AND CURL_FOUND)
+  add_subdirectory(serve)
+endif()
+
 if(LOCKSTEP_INSTALL)
   include(cmake/install.cmake)
 endif()

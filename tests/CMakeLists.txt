@@ -56,7 +56,7 @@ function(lockstep_tests name sources)
 endfunction()
 
 file(GLOB_RECURSE all_sources CONFIGURE_DEPENDS *.cpp)
-list(FILTER all_sources EXCLUDE REGEX "/tests/(support|fuzz|planted|released)/")
+list(FILTER all_sources EXCLUDE REGEX "/tests/(support|fuzz|planted|released|serve)/")
 
 set(rapid_sources "")
 set(core_sources "")
@@ -93,4 +93,16 @@ add_dependencies(tests_released lockstep)
 find_library(LOCKSTEP_YAML yaml-cpp)
 if(LOCKSTEP_YAML)
   target_link_libraries(tests_released PRIVATE ${LOCKSTEP_YAML})
+endif()
+
+# Tests of lockstepd and lockstepctl, with real processes: one group for each file.
+if(TARGET lockstepd)
+  file(GLOB_RECURSE serve_tests CONFIGURE_DEPENDS serve/*_test.py)
+  foreach(source IN LISTS serve_tests)
+    string(REGEX REPLACE ".*/tests/serve/(.*)_test.py" "\\1" name ${source})
+    string(REPLACE "/" "." name tests_serve.${name})
+    add_test(NAME ${name} COMMAND /usr/bin/python3 -B ${source})
+    set_tests_properties(${name} PROPERTIES TIMEOUT 600 ENVIRONMENT
+      "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/serve;LOCKSTEP_BUILD=${PROJECT_BINARY_DIR}")
+  endforeach()
 endif()

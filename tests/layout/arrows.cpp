@@ -33,6 +33,9 @@ const std::vector<Arrows>& arrows() {
         {"scenarios/services", {"scenarios/services/kv"}},
         {"scenarios/workloads", {"scenarios/world"}},
         {"text", {"core/base"}},
+        {"serve/common", {"text"}},
+        {"serve/daemon", {"serve/common", "core/node"}},
+        {"serve/ctl", {"serve/common"}},
         {"harness", {"text", "properties", "scenarios/services", "scenarios/workloads"}},
         {"repro", {"harness"}},
         {"repro/shrink", {"repro"}},
@@ -49,7 +52,7 @@ const std::vector<Arrows>& arrows() {
         {"cli", {"history/adapter", "repro/timeline", "gate", "compare", "lease/known"}},
         {"bench", {"cli", "lease/known"}},
         {"bench/simgrid", {}},
-        {"tests", {"cli", "lease/known"}},
+        {"tests", {"serve/daemon", "serve/ctl", "cli", "lease/known"}},
     };
     return all;
 }
@@ -140,6 +143,8 @@ constexpr std::array<std::string_view, 2> world_for_properties = {"sim/world_eve
 
 std::optional<std::string> objection_to_guest(std::string_view path, std::string_view name) {
     if (is_standard(name)) return std::nullopt;
+    // Sockets, files and clocks are the whole job of serve/.
+    if (path.starts_with("serve/") && !name.starts_with("fmt/")) return std::nullopt;
     for (const Guest& guest : guests()) {
         if (!name.starts_with(guest.header)) continue;
         if (std::ranges::any_of(guest.rooms,

@@ -1,0 +1,45 @@
+# lockstepd and lockstepctl. They link shared libraries in every preset, so that OpenSSL gets the
+# system's security updates.
+set(CMAKE_FIND_LIBRARY_SUFFIXES .so)
+find_package(OpenSSL 3 QUIET)
+find_package(spdlog QUIET)
+find_library(LOCKSTEP_EVENT event_core)
+find_library(LOCKSTEP_PROMETHEUS prometheus-cpp-core)
+if(NOT OpenSSL_FOUND OR NOT spdlog_FOUND OR NOT LOCKSTEP_EVENT OR NOT LOCKSTEP_PROMETHEUS)
+  message(STATUS "lockstepd and lockstepctl are left out: they need libevent, OpenSSL, spdlog and "
+    "prometheus-cpp. To install these, type: script/bootstrap --serve")
+  return()
+endif()
+
+# serve_library(FOLDER LINKS...): makes the target serve_FOLDER, which is not installed.
+function(serve_library folder)
+  file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
+  list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
+  if(NOT sources)
+    add_library(serve_${folder} INTERFACE)
+    target_link_libraries(serve_${folder} INTERFACE ${ARGN})
+    return()
+  endif()
+  if(LOCKSTEP_UNITY)
+    lockstep_unity_files(sources serve_${folder} 20 ${sources})
+  endif()
+  add_library(serve_${folder} STATIC ${sources})
+  target_link_libraries(serve_${folder} PUBLIC ${ARGN})
+endfunction()
+
+function(serve_program name folder)
+  if(NOT EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/main.cpp)
+    return()
+  endif()
+  add_executable(${name} ${folder}/main.cpp)
+  target_link_libraries(${name} PRIVATE serve_${folder} CLI11::CLI11)
+  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+endfunction()
+
+add_compile_definitions(LOCKSTEP_VERSION="${PROJECT_VERSION}")
+serve_library(common lockstep::text nlohmann_json::nlohmann_json OpenSSL::SSL CURL::libcurl)
+serve_library(daemon serve_common lockstep::server $<TARGET_NAME_IF_EXISTS:lockstep_node> ${LOCKSTEP_EVENT} ${LOCKSTEP_PROMETHEUS}
+  spdlog::spdlog Boost::headers Threads::Threads)
+serve_library(ctl serve_common Threads::Threads)
+serve_program(lockstepd daemon)
+serve_program(lockstepctl ctl)
