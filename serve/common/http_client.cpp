@@ -60,6 +60,8 @@ public:
                 header("Idempotency-Key: " + call.idempotency_key)) &&
                set(CURLOPT_URL, (server + call.target).c_str()) && set(CURLOPT_PATH_AS_IS, 1L) &&
                set(CURLOPT_PROXY, "") && set(CURLOPT_NOSIGNAL, 1L) &&
+               set(CURLOPT_TCP_KEEPALIVE, 1L) &&
+               set(CURLOPT_QUICK_EXIT, 1L) &&  // or a timeout would wait for a slow DNS server
                set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1}) &&
                set(CURLOPT_HTTPHEADER, headers_) && set(CURLOPT_ERRORBUFFER, reason_.data()) &&
                (call.method == "GET" || set(CURLOPT_POSTFIELDS, call.body.c_str())) &&

@@ -1,0 +1,47 @@
+#pragma once
+
+#include "serve/common/tls.hpp"
+#include "serve/ctl/failure.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+/// The commands of lockstepctl. Each throws Failure if it cannot do its work.
+namespace lockstep::ctl {
+
+/// The command line, as it was typed.
+struct Options {
+    std::string servers = "127.0.0.1:7400";
+    serve::TlsFiles tls;
+    std::string timeout = "10s";
+    bool json = false;
+
+    std::string name;  ///< of a lock
+    std::string lease = "10s";
+    std::optional<std::string> wait;
+    std::optional<std::string> grace;
+    std::optional<std::string> client_id;
+    std::vector<std::string> command;
+    std::span<char*> arguments;  ///< of main()
+
+    std::string prefix;
+    std::uint32_t member = 0;
+    std::optional<std::uint32_t> group;
+    std::string file;
+    bool force = false;
+};
+
+/// Returns the exit code, which is usually the job's.
+int run_under_lock(const Options& options);
+
+Exit show_status(const Options& options);
+void show_locks(const Options& options);
+void add_member(const Options& options);
+void remove_member(const Options& options);
+void transfer_leadership(const Options& options);
+void write_backup(const Options& options);
+
+}  // namespace lockstep::ctl

@@ -1,0 +1,184 @@
+// The guardian is the job's parent. It uses no network and prints nothing, so nothing can keep it
+// from its deadline.
+#include "serve/common/time.hpp"
+#include "serve/ctl/descendants.hpp"
+#include "serve/ctl/failure.hpp"
+#include "serve/ctl/guardian_protocol.hpp"
+#include "serve/ctl/output.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <exception>
+#include <fcntl.h>
+#include <optional>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <utility>
+
+namespace lockstep::ctl {
+namespace {
+
+constexpr Duration between_kills = milliseconds(5);
+constexpr Duration time_for_leftovers = seconds(1);
+
+/// Takes another name and command line, so that a `pkill` or `pkill -f` of the wrapper or of the
+/// job spares the guardian.
+void rename_guardian(std::span<char*> arguments) {
+    constexpr const char* name = "lock-guardian";
+    checked(prctl(PR_SET_NAME, name), "prctl");
+    const std::size_t room = std::strlen(arguments.front());
+    for (char* const word : arguments) std::memset(word, 0, std::strlen(word));
+    std::memcpy(arguments.front(), name, std::min(room, std::strlen(name)));
+}
+
+[[noreturn]] void become_job(const Job& job, const Order& start, int gate) {
+    std::vector<std::string> words = job.command;
+    std::vector<char*> pointers(words.size() + 1);
+    std::ranges::transform(words, pointers.begin(), [](std::string& word) { return word.data(); });
+    char go = 0;
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || read(gate, &go, 1) != 1 ||
+        setenv("LOCKSTEP_FENCING_TOKEN", std::to_string(start.token).c_str(), 1) != 0 ||
+        setenv("LOCKSTEP_LOCK", job.lock.c_str(), 1) != 0 ||
+        sigprocmask(SIG_SETMASK, &job.blocked_signals, nullptr) != 0)
+        _exit(static_cast<int>(Exit::System));
+    // This process may have been paused since the grant.
+    if (serve::boot_time() >= start.schedule.terminate) _exit(static_cast<int>(Exit::Lost));
+    execvp(pointers.front(), pointers.data());
+    const int reason = errno;
+    note(serve::system_failure("cannot run " + words.front(), reason).message);
+    _exit(reason == ENOENT ? 127 : 126);
+}
+
+/// The job stays in the wrapper's process group, and so keeps the terminal. The guardian leaves
+/// that group and its session before the job runs, so a signal to either spares it.
+pid_t start_job(const Job& job, const Order& start) {
+    std::array<int, 2> ends{};
+    checked(pipe2(ends.data(), O_CLOEXEC), "pipe");
+    const serve::Descriptor gate(ends[0]);
+    serve::Descriptor opener(ends[1]);
+    const pid_t child = checked(fork(), "fork");
+    if (child == 0) {
+        opener.close();
+        become_job(job, start, gate.get());
+    }
+    checked(setsid(), "setsid");
+    checked(write(opener.get(), "!", 1), "write");
+    return child;
+}
+
+class Watch {
+public:
+    Watch(const Job& job, serve::Descriptor& wrapper, const Waker& waker, const Order& start)
+        : wrapper_(wrapper),
+          waker_(waker),
+          grace_(job.grace),
+          schedule_(start.schedule),
+          group_(getpgrp()),
+          job_(start_job(job, start)) {}
+
+    Outcome until_all_are_gone() {
+        while (true) {
+            while (waker_.next_signal()) {
+            }
+            take_orders();
+            if (!reap()) return outcome_;
+            waker_.sleep_until(enforce(), wrapper_.get());
+        }
+    }
+
+private:
+    void take_orders() {
+        while (wrapper_) {
+            Order order;
+            const ssize_t size = recv(wrapper_.get(), &order, sizeof order, MSG_DONTWAIT);
+            if (size < 0 && errno == EAGAIN) return;
+            if (size != sizeof order) {  // the wrapper has died
+                wrapper_.close();
+                stop_at_ = serve::boot_time();
+            } else if (order.kind == Order::Kind::Extend) {
+                schedule_ = order.schedule;
+            } else if (job_ != 0 && !(order.signal.from_terminal && getpgid(job_) == group_)) {
+                static_cast<void>(kill(job_, order.signal.number));  // fails for another user's job
+            }
+        }
+    }
+
+    /// Returns false if no descendant is left.
+    bool reap() {
+        int status = 0;
+        pid_t child = 0;
+        while ((child = waitpid(-1, &status, WNOHANG | __WALL)) > 0) {
+            if (child != job_) continue;
+            job_ = 0;
+            outcome_.exit_code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+            const LocalTime now = serve::boot_time();
+            if (now >= schedule_.terminate) outcome_.ran_out = true;
+            // What is left may be about to end, such as the `tee` of a process substitution.
+            stop_at_ = std::min(stop_at_, now + time_for_leftovers);
+        }
+        if (child < 0 && errno != ECHILD) checked(-1, "waitpid");
+        return child == 0;
+    }
+
+    /// Sends the signals that are due. Returns the time of the next ones.
+    LocalTime enforce() {
+        const LocalTime now = serve::boot_time();
+        const LocalTime terminate = std::min(stop_at_, schedule_.terminate);
+        if (!kill_at_) {
+            if (now < terminate) return terminate;
+            (job_ != 0 ? outcome_.ran_out : outcome_.left_processes) = true;
+            kill_at_ = std::min(now + grace_, schedule_.kill);
+            if (now < *kill_at_) {
+                signal_descendants(SIGTERM);
+                signal_descendants(SIGCONT);  // a stopped process cannot handle SIGTERM
+            }
+        }
+        if (now < *kill_at_) return *kill_at_;
+        signal_descendants(SIGKILL);
+        // A process that cannot be killed must not keep the guardian busy.
+        return now + std::clamp(now - *kill_at_, between_kills, seconds(1));
+    }
+
+    serve::Descriptor& wrapper_;
+    const Waker& waker_;
+    Duration grace_;
+    Schedule schedule_;
+    pid_t group_;                             ///< of the wrapper
+    pid_t job_;                               ///< 0 once it has ended
+    LocalTime stop_at_ = LocalTime::never();  ///< for reasons other than the lease
+    std::optional<LocalTime> kill_at_;        ///< once it is set, no renewal saves the job
+    Outcome outcome_;
+};
+
+void guard(const Job& job, serve::Descriptor& wrapper) {
+    sigset_t all;
+    sigfillset(&all);
+    const Waker waker(all);
+    rename_guardian(job.arguments);
+    adopt_orphans();
+    Order start;
+    if (recv(wrapper.get(), &start, sizeof start, 0) != sizeof start) return;
+    const Outcome outcome = Watch(job, wrapper, waker, start).until_all_are_gone();
+    // This fails only if the wrapper has died.
+    static_cast<void>(send(wrapper.get(), &outcome, sizeof outcome, MSG_NOSIGNAL));
+}
+
+}  // namespace
+
+void run_guardian(const Job& job, serve::Descriptor wrapper) {
+    try {
+        guard(job, wrapper);
+        _exit(0);
+    } catch (const std::exception& error) {
+        signal_descendants(SIGKILL);
+        note(error.what());
+        _exit(static_cast<int>(Exit::System));
+    }
+}
+
+}  // namespace lockstep::ctl

@@ -1,0 +1,152 @@
+#include "serve/ctl/commands.hpp"
+#include "serve/ctl/failure.hpp"
+#include "serve/ctl/output.hpp"
+#include <CLI/CLI.hpp>
+
+#include <algorithm>
+#include <cstddef>
+#include <exception>
+#include <fcntl.h>
+#include <span>
+#include <string>
+#include <string_view>
+#include <unistd.h>
+
+namespace lockstep::ctl {
+namespace {
+
+constexpr const char* exit_codes = R"(Exit codes:
+   0  done                                   71  a system call failed
+   1  refused, or a member is not healthy    75  lock: held by another client
+   2  wrong usage                            76  lock: lost, and the job was stopped
+  69  no server or no leader answered        77  credentials were refused
+Otherwise, `lock` returns the job's exit code: 128+N after signal N, and 126 or 127 if the
+job could not be started.)";
+
+void add_access_options(CLI::App& app, Options& options) {
+    const auto add = [&](const char* name, std::string& value, const char* type, const char* help) {
+        return app.add_option(name, value, help)->type_name(type);
+    };
+    add("--server", options.servers, "URL,...", "Servers to try (default 127.0.0.1:7400)")
+        ->envname("LOCKSTEP_SERVER");
+    add("--tls-cert", options.tls.cert, "FILE", "Your certificate")->envname("LOCKSTEP_TLS_CERT");
+    add("--tls-key", options.tls.key, "FILE", "Its key")->envname("LOCKSTEP_TLS_KEY");
+    add("--tls-ca", options.tls.ca, "FILE", "The authority of the servers' certificates")
+        ->envname("LOCKSTEP_TLS_CA");
+    add("--timeout", options.timeout, "TIME", "How long to try if no server answers (default 10s)");
+}
+
+void add_lock_command(CLI::App& app, Options& options) {
+    CLI::App& lock = *app.add_subcommand("lock", "Run a job under a lock: lock NAME -- COMMAND...");
+    lock.add_option("NAME", options.name, "The lock")->required();
+    lock.add_option("--lease", options.lease, "How long the lock outlives its holder (default 10s)")
+        ->type_name("TIME");
+    lock.add_option("--wait", options.wait,
+                    "How long to wait for it; 0: not at all (default: "
+                    "no limit)")
+        ->type_name("TIME");
+    lock.add_option("--grace", options.grace,
+                    "From SIGTERM to SIGKILL (default: a tenth of the lease, at most 5s)")
+        ->type_name("TIME");
+    lock.add_option("--client-id", options.client_id, "The holder's label (default HOST:PID)");
+    lock.footer(std::string("The job gets LOCKSTEP_FENCING_TOKEN and LOCKSTEP_LOCK. It is stopped "
+                            "with all its children\nbefore the lease can end. For --server and "
+                            "TLS, see lockstepctl --help.\n\n") +
+                exit_codes);
+}
+
+void add_other_commands(CLI::App& app, Options& options) {
+    app.add_subcommand("status", "Ask each member for its state")
+        ->add_flag("--json", options.json, "Print JSON");
+    CLI::App& locks = *app.add_subcommand("locks", "List held locks, or one lock with its waiters");
+    CLI::Option* const name = locks.add_option("NAME", options.name, "Only this lock");
+    locks.add_option("--prefix", options.prefix, "Only names that begin so")->excludes(name);
+    locks.add_flag("--json", options.json, "Print JSON");
+
+    const auto add_id = [&](CLI::App* command) {
+        command->add_option("ID", options.member, "The member, as `status` shows it")->required();
+        return command;
+    };
+    CLI::App& member = *app.add_subcommand("member", "Add or remove a member");
+    member.require_subcommand(1);
+    add_id(member.add_subcommand("add", "Make a voter of a server that ran `lockstepd join`"));
+    add_id(member.add_subcommand("remove", "Remove a member for good"));
+    add_id(app.add_subcommand("leader", "Hand leadership to a member"))
+        ->add_option("--shard", options.group, "Only this shard, counted from 0");
+
+    CLI::App& backup = *app.add_subcommand("backup", "Write a file for `lockstepd restore`");
+    backup.add_option("FILE", options.file, "A new file, or - for standard output")->required();
+    backup.add_flag("--force", options.force, "Replace FILE");
+}
+
+int run_command(const CLI::App& app, const Options& options) {
+    if (app.got_subcommand("lock")) return run_under_lock(options);
+    if (!options.command.empty()) throw Failure(Exit::Usage, "only `lock` takes -- COMMAND");
+    if (app.got_subcommand("status")) return static_cast<int>(show_status(options));
+    if (app.got_subcommand("locks"))
+        show_locks(options);
+    else if (app.got_subcommand("leader"))
+        transfer_leadership(options);
+    else if (app.got_subcommand("backup"))
+        write_backup(options);
+    else if (!app.got_subcommand("member"))
+        throw Failure(Exit::Usage, "a command is missing; type: lockstepctl --help");
+    else if (app.get_subcommand("member")->got_subcommand("add"))
+        add_member(options);
+    else
+        remove_member(options);
+    return 0;
+}
+
+/// Keeps a socket from getting the number of a closed standard stream, and with it our messages.
+void occupy_standard_streams() {
+    for (int stream = 0; stream <= STDERR_FILENO; ++stream)
+        if (fcntl(stream, F_GETFD) < 0) checked(open("/dev/null", O_RDONLY | O_CLOEXEC), "open");
+}
+
+int run(std::span<char*> arguments) {
+    occupy_standard_streams();
+    Options options;
+    options.arguments = arguments;
+    const auto dashes =
+        std::ranges::find_if(arguments, [](std::string_view word) { return word == "--"; });
+    if (dashes != arguments.end()) options.command.assign(dashes + 1, arguments.end());
+
+    CLI::App app("Runs jobs under the locks of lockstepd, and operates its cluster.",
+                 "lockstepctl");
+    app.fallthrough()->require_subcommand(0, 1);
+    app.set_version_flag("--version", "lockstepctl " LOCKSTEP_VERSION);
+    add_access_options(app, options);
+    add_lock_command(app, options);
+    add_other_commands(app, options);
+    app.footer(exit_codes);
+    try {
+        app.parse(static_cast<int>(dashes - arguments.begin()), arguments.data());
+    } catch (const CLI::ParseError& error) {
+        if (error.get_exit_code() == 0) return app.exit(error);
+        throw Failure(Exit::Usage,
+                      std::string(error.what()) +
+                          (app.got_subcommand("lock")
+                               ? "; expected: lockstepctl lock [OPTIONS] NAME -- COMMAND..."
+                               : "; type: lockstepctl --help"));
+    }
+    return run_command(app, options);
+}
+
+}  // namespace
+}  // namespace lockstep::ctl
+
+int main(int count, char** arguments) {
+    namespace ctl = lockstep::ctl;
+    try {
+        return ctl::run({arguments, static_cast<std::size_t>(count)});
+    } catch (const ctl::Failure& failure) {
+        ctl::note(failure.what());
+        return static_cast<int>(failure.code());
+    } catch (const std::exception& error) {
+        // What is left comes from reading JSON that lacks a member.
+        ctl::note(std::string("unexpected answer; check that --server names a lockstepd: ") +
+                  error.what());
+        return static_cast<int>(ctl::Exit::Unavailable);
+    }
+}

@@ -1,0 +1,89 @@
+#include "serve/ctl/service.hpp"
+
+#include "serve/common/time.hpp"
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+namespace lockstep::ctl {
+
+using Problem = serve::HttpAnswer::Problem;
+
+Access access_in(const Options& options) {
+    const Duration timeout = valid(serve::parse_duration("--timeout", options.timeout));
+    if (timeout < milliseconds(1))
+        throw Failure(Exit::Usage, "--timeout is too short; expected a duration such as 10s");
+    return {valid(serve::parse_servers(options.servers, options.tls)), options.tls, timeout};
+}
+
+Failure Reply::failure() const {
+    const std::string text = server + ": " + reason;
+    if (problem == Problem::Credentials || status == 401 || status == 403)
+        return {Exit::Credentials, text + "; check --tls-cert, --tls-key and --tls-ca"};
+    if (status == 0)
+        return {Exit::Unavailable,
+                text + "; check that lockstepd runs there, or name other servers with --server"};
+    if (is_transient()) return {Exit::Unavailable, text + "; check: lockstepctl status"};
+    return {status == 400 || status == 413 || status == 414 ? Exit::Usage : Exit::Refused, reason};
+}
+
+Service::Service(Access access)
+    : access_(std::move(access)), client_(valid(serve::HttpClient::open(access_.tls))) {}
+
+Reply Service::attempt_at(const std::string& server, const serve::HttpCall& call,
+                          const serve::HttpClient::Interruption& interruption) {
+    const serve::HttpAnswer answer = client_.call(server, call, interruption);
+    Reply reply{server, answer.problem};
+    if (answer.problem != Problem::None) {
+        reply.reason = answer.body;
+        return reply;
+    }
+    Json body = Json::parse(answer.body, nullptr, false);
+    if (!body.is_object()) {
+        reply.problem = Problem::Unknown;
+        reply.reason = fmt::format("the answer (status {}) is not from lockstepd", answer.status);
+        return reply;
+    }
+    const auto error = body.find("error");
+    reply.reason = error != body.end() && error->is_string()
+                       ? error->get<std::string>()
+                       : fmt::format("unexpected answer with status {}", answer.status);
+    reply.status = answer.status;
+    reply.body = std::move(body);
+    return reply;
+}
+
+Reply Service::attempt(const serve::HttpCall& call,
+                       const serve::HttpClient::Interruption& interruption) {
+    Reply reply = attempt_at(server(), call, interruption);
+    if (reply.is_transient()) current_ = (current_ + 1) % access_.servers.size();
+    return reply;
+}
+
+Json Service::get(const std::string& target) {
+    const LocalTime end = serve::boot_time() + access_.timeout;
+    // Longer than the 4 s after which a server without a leader says so.
+    const serve::HttpCall call{"GET", target, {}, {}, std::min(access_.timeout, seconds(5))};
+    while (true) {
+        Reply best;
+        bool may_recover = false;
+        for (std::size_t i = 0; i < access_.servers.size(); ++i) {
+            Reply reply = attempt(call);
+            if (reply.status == 200) return std::move(reply.body);
+            if (!reply.is_transient()) throw reply.failure();
+            may_recover = may_recover || reply.status != 0;
+            if (best.status == 0 && best.problem != Problem::Credentials) best = std::move(reply);
+        }
+        if (!may_recover || serve::boot_time() >= end) throw best.failure();
+        std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    }
+}
+
+std::string json_text(const Json& value, int indent) {
+    return value.dump(indent, ' ', false, Json::error_handler_t::replace);
+}
+
+}  // namespace lockstep::ctl

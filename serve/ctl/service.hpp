@@ -1,0 +1,66 @@
+#pragma once
+
+#include "core/base/time.hpp"
+
+#include "serve/common/http_client.hpp"
+#include "serve/common/tls.hpp"
+#include "serve/ctl/commands.hpp"
+#include "serve/ctl/failure.hpp"
+#include <nlohmann/json.hpp>
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+namespace lockstep::ctl {
+
+using Json = nlohmann::ordered_json;
+
+/// The options that all commands have.
+struct Access {
+    std::vector<std::string> servers;
+    serve::TlsFiles tls;
+    Duration timeout;  ///< for how long to try while no server answers
+};
+
+Access access_in(const Options& options);
+
+struct Reply {
+    std::string server;
+    serve::HttpAnswer::Problem problem = serve::HttpAnswer::Problem::None;
+    int status = 0;  ///< 0 if no answer came, or one that is not a JSON object
+    Json body = Json::object();
+    std::string reason{};  ///< why this is no success
+
+    /// True if another server or a later attempt may give a better answer.
+    bool is_transient() const { return status == 0 || status == 408 || status >= 500; }
+    /// What to tell the user if this is the last answer.
+    Failure failure() const;
+};
+
+/// The servers of one cluster. Calls go to one server until it fails, and then to the next.
+class Service {
+public:
+    explicit Service(Access access);
+
+    const Access& access() const { return access_; }
+    const std::string& server() const { return access_.servers[current_]; }
+
+    /// Calls the current server once. Moves on to the next one if the reply is transient.
+    Reply attempt(const serve::HttpCall& call,
+                  const serve::HttpClient::Interruption& interruption = {});
+    Reply attempt_at(const std::string& server, const serve::HttpCall& call,
+                     const serve::HttpClient::Interruption& interruption = {});
+    /// Tries all servers until the timeout, and returns the body of a 200. Throws otherwise.
+    Json get(const std::string& target);
+
+private:
+    Access access_;
+    serve::HttpClient client_;
+    std::size_t current_ = 0;
+};
+
+/// Replaces bytes that are not UTF-8. An `indent` of -1 gives one line.
+std::string json_text(const Json& value, int indent = -1);
+
+}  // namespace lockstep::ctl
