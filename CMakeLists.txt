@@ -48,6 +48,8 @@ lockstep_library(lock core/lock lockstep::wire)
 lockstep_library(client core/client lockstep::wire)
 lockstep_library(resource core/resource lockstep::wire)
 lockstep_library(server core/server lockstep::raft lockstep::lock)
+lockstep_library(node core/node lockstep::server)
+target_link_libraries(lockstep_node PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(sim sim lockstep::base Boost::context)
 lockstep_library(properties properties lockstep::events lockstep::sim)
 lockstep_library(text text lockstep::base)
@@ -127,7 +129,7 @@ lockstep_embed_text(lockstep_cli docs/properties.md cli/commands.hpp cli::proper
 
 # Lets an exploration notice when the core reads an empty optional, or past the end of a vector.
 if(NOT LOCKSTEP_LTO)
-  foreach(name IN ITEMS raft lock client resource server)
+  foreach(name IN ITEMS raft lock client resource server node)
     target_compile_definitions(lockstep_${name} PRIVATE _GLIBCXX_ASSERTIONS)
   endforeach()
 endif()
@@ -149,7 +151,7 @@ endif()
 
 # The libraries are installed under these names (cmake/install.cmake).
 lockstep_umbrella(core lockstep::base lockstep::events lockstep::wire lockstep::raft lockstep::lock
-  lockstep::client lockstep::resource lockstep::server)
+  lockstep::client lockstep::resource lockstep::server lockstep::node)
 lockstep_umbrella(scenarios lockstep::scenario lockstep::world lockstep::services_raft
   lockstep::services_kv lockstep::services_redis lockstep::services_redlock
   lockstep::services_zookeeper lockstep::services_etcd lockstep::services_consul

@@ -21,6 +21,15 @@ LockId Table::number_of(std::string_view name) const {
     return found == numbers_.end() ? LockId() : found->second;
 }
 
+LockId Table::number_of(const Blob& name) const {
+    return number_of(text_of(name));
+}
+
+Blob Table::name_of(LockId id) const {
+    const Lock* lock = locks_.find(id);
+    return lock == nullptr ? Blob() : lock->name;
+}
+
 /// Returns the number that the name has, or else `wished` if it is free. Many clients wish for the
 /// same few numbers, so the search for another one starts at the name's hash.
 LockId Table::number_for(const Blob& name, LockId wished) const {

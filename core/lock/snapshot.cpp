@@ -62,6 +62,7 @@ void Table::encode(Writer& out) const {
             out.id(ended.at);
         }
     }
+    if (!callers_.empty()) callers_.encode(out);
 }
 
 std::optional<Table> Table::decode(std::span<const std::byte> bytes, Limits limits) {
@@ -70,7 +71,7 @@ std::optional<Table> Table::decode(std::span<const std::byte> bytes, Limits limi
     table.applied_ = in.id<LogIndex>();
     if (in.boolean()) table.set_limits(decode_limits(in));
     if (!table.decode_sessions(in) || !table.decode_locks(in) || !table.decode_ended(in) ||
-        !in.done() || !table.kept_agree())
+        !table.decode_callers(in) || !in.done() || !table.kept_agree())
         return std::nullopt;
     return table;
 }
@@ -217,6 +218,14 @@ bool Table::decode_ended(Reader& in) {
         if (client.live.empty() && !idle_.emplace(at, id).second) return false;
     }
     return !in.failed();
+}
+
+/// A table without callers ends before this part.
+bool Table::decode_callers(Reader& in) {
+    if (in.done()) return true;
+    bool valid = callers_.decode(in);
+    callers_.for_each([&](SessionId id) { valid = valid && live(id); });
+    return valid;
 }
 
 /// True if the kept answers agree with the holders and queues of the locks.

@@ -209,6 +209,11 @@ SessionId Table::holder(LockId id) const {
     return lock == nullptr ? SessionId() : lock->holder;
 }
 
+FencingToken Table::token_of(LockId id) const {
+    const Lock* lock = locks_.find(id);
+    return lock == nullptr || !lock->holder ? FencingToken() : lock->token;
+}
+
 bool Table::delayed(LockId id) const {
     const Lock* lock = locks_.find(id);
     return lock != nullptr && lock->delay.ns > 0;

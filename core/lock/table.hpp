@@ -4,7 +4,9 @@
 #include "core/base/flat_map.hpp"
 #include "core/base/tree_map.hpp"
 #include "core/events/event.hpp"
+#include "core/lock/callers.hpp"
 #include "core/lock/command.hpp"
+#include "core/lock/order.hpp"
 #include "core/lock/wait_queue.hpp"
 #include "core/wire/messages.hpp"
 
@@ -120,6 +122,8 @@ public:
 
     /// Applies the entry at `index`, which must be the next one.
     void apply(const Command& command, LogIndex index, Term entry_term, Outcome& out);
+    /// The same for an order. Of `out.answer`, only status, session and token say something.
+    void apply(const Order& order, LogIndex index, Outcome& out);
     void configure(const Configure& settings, LogIndex index);
     /// Skips an entry that contains no command.
     void skip(LogIndex index);
@@ -162,12 +166,41 @@ public:
 
     /// The number of the lock with this name, or zero if it is neither held nor delayed.
     LockId number_of(std::string_view name) const;
+    LockId number_of(const Blob& name) const;
+    /// Empty if the lock has no name or is not in the table.
+    Blob name_of(LockId lock) const;
+    /// Calls visitor(std::string_view name, LockId) in the order of the names, beginning at `from`,
+    /// until it returns false.
+    template <class Visitor>
+    void for_each_name(std::string_view from, Visitor&& visitor) const {
+        auto named = numbers_.lower_bound(from);
+        while (named != numbers_.end() && visitor(named->first, named->second)) ++named;
+    }
+    /// The holder's token, or zero if the lock is free or delayed.
+    FencingToken token_of(LockId lock) const;
     /// The holder's session, or zero if the lock is free or delayed.
     SessionId holder(LockId lock) const;
     /// True if a delay is running, during which nobody gets the lock.
     bool delayed(LockId lock) const;
     /// The number of sessions that wait for the lock.
     std::size_t waiters(LockId lock) const;
+    /// Calls visitor(const Waiter&) in the order of the lock's queue.
+    template <class Visitor>
+    void for_each_waiter(LockId id, Visitor&& visitor) const {
+        if (const Lock* lock = locks_.find(id)) lock->queue.for_each(visitor);
+    }
+
+    const Callers& callers() const { return callers_; }
+    /// The client that opened the session, or zero if the session is over.
+    NodeId client_of(SessionId session) const;
+    // These three return zero unless the session has the order's caller.
+    /// The order's session, if an Open order has opened it.
+    SessionId shared_session(const Order& order) const;
+    /// The session that holds the order's lock under the order's token.
+    SessionId holding_session(const Order& order) const;
+    /// The session that holds or waits for the order's lock because of the order's key. Without a
+    /// lock, the session that the key has opened.
+    SessionId keyed_session(const Order& order) const;
 
     /// Writes the complete state, including sessions, answers and queues.
     void encode(Writer& out) const;
@@ -261,6 +294,15 @@ private:
     void answer_below_mark(const Session& session, Outcome& out) const;
     void cancel_below_mark(const Cancel& c, Session& session, Outcome& out);
 
+    // Orders (orders.cpp).
+    SessionId open_for(const Order& order, bool shared, Outcome& out);
+    void open_shared(const Order& order, Outcome& out);
+    void acquire_for(const Order& order, Outcome& out);
+    void withdraw_for(const Order& order, Outcome& out);
+    void release_for(const Order& order, Outcome& out);
+    void answer_repeat(const Order& order, SessionId id, Outcome& out) const;
+    void forget_lock(Keyed what, Outcome& out);
+
     // Names (names.cpp).
     LockId number_for(const Blob& name, LockId wished) const;
     bool set_name(LockId id, Lock& lock, const Blob& name);
@@ -280,6 +322,7 @@ private:
     bool decode_locks(Reader& in);
     bool decode_queue(Reader& in, LockId id, Lock& lock);
     bool decode_ended(Reader& in);
+    bool decode_callers(Reader& in);
     static bool may_be_kept(const Kept& kept);
     bool kept_agree() const;
 
@@ -294,6 +337,7 @@ private:
     TreeMap<NodeId, Client> clients_;
     /// Clients without a session. The key is the index at which the client's last session ended.
     std::map<LogIndex, NodeId> idle_;
+    Callers callers_;  ///< only of live sessions
 };
 
 }  // namespace lockstep::lock

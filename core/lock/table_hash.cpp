@@ -20,7 +20,7 @@ enum PartKind : std::uint64_t {
 }  // namespace
 
 std::uint64_t Table::state_hash() const {
-    return hash_words(applied_.value, sum_);
+    return hash_words(applied_.value, sum_ + callers_.hash());
 }
 
 std::uint64_t Table::hash_of(SessionId id, const Session& session) {

@@ -272,6 +272,7 @@ void Table::end_session(SessionId id, Term term, events::EndReason reason, Durat
     remember_ended(session.client, session.nonce);
     const TreeMap<LockId, Grant> held = std::move(session.grants);
     sessions_.erase(id);
+    callers_.remove(id);
     out.ended = id;
     out.events.push_back(events::SessionEnded{id, applied_, term, reason});
     for (const auto& [lock, grant] : held) {

@@ -5,12 +5,17 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace lockstep::node {
 
 inline constexpr std::uint32_t max_groups = 64;
 /// Tokens stay below this number, so that JavaScript reads them exactly.
 inline constexpr std::uint64_t token_limit = std::uint64_t{1} << 53;
+/// No setting may allow a longer lease or wait. Adding it to a time cannot overflow.
+inline constexpr Duration longest_lease = seconds(31'536'000);
+/// The lock whose delay keeps a restored cluster quiet. No resource key has a control character.
+inline constexpr std::string_view quiet_lock = "\1quiet";
 
 /// The settings of lockstepd. Each held lock has a session of its own, so there may be many.
 server::Config default_server_config();

@@ -19,7 +19,7 @@ struct Now {
 /// What the driver must do after a step. It may collect the effects of many steps, so that it
 /// sends and syncs once for all of them, and must then clear this object.
 struct Effects {
-    /// For Node::on_frame of another member. Frames may be lost, repeated and reordered.
+    /// For Node::on_frame of another member. A frame may be lost or late, but must not be repeated.
     struct Frame {
         NodeId to;
         Blob bytes;

@@ -88,6 +88,16 @@ std::string to_string(const Membership& membership) {
     return text;
 }
 
+namespace {
+
+events::ChangeStatus move_to(const std::string& address, Member& member) {
+    if (address.empty() || address == member.address) return events::ChangeStatus::Done;
+    member.address = address;
+    return events::ChangeStatus::Begun;
+}
+
+}  // namespace
+
 events::ChangeStatus apply(const Change& change, Membership& now) {
     using events::ChangeKind;
     using events::ChangeStatus;
@@ -96,7 +106,7 @@ events::ChangeStatus apply(const Change& change, Membership& now) {
     const bool present = place != now.members.end() && place->id == id;
     const bool retired = std::ranges::binary_search(now.retired, id);
     if (change.kind == ChangeKind::AddLearner) {
-        if (present) return ChangeStatus::Done;
+        if (present) return move_to(change.address, *place);
         if (retired || !id) return ChangeStatus::IdUsed;
         if (now.members.size() >= Membership::most) return ChangeStatus::TooMany;
         now.members.insert(place, {id, false, change.address});

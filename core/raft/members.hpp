@@ -46,7 +46,7 @@ std::string to_string(const Membership& membership);
 struct Change {
     events::ChangeKind kind = events::ChangeKind::AddLearner;
     NodeId server;
-    std::string address{};  ///< of a new learner
+    std::string address{};  ///< of a new learner; for a member, AddLearner changes only this
     /// The newest Membership::since that the caller has seen committed. A leader with older members
     /// has been deposed without knowing it, and must not give a final answer.
     LogIndex after{};

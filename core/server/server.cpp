@@ -105,6 +105,7 @@ void Server::step(NodeId from, raft::Message&& message, LocalTime now, Effects& 
     if (const auto* append = std::get_if<raft::AppendRequest>(&message)) {
         for (const raft::Entry& entry : append->entries)
             if (!entry.command.empty() && commands_.decode(entry) == nullptr &&
+                !lock::decode_order(entry.command.bytes()) &&
                 !lock::decode_settings(entry.command.bytes()) &&
                 entry.kind == raft::EntryKind::Command)
                 return false;
@@ -112,6 +113,15 @@ void Server::step(NodeId from, raft::Message&& message, LocalTime now, Effects& 
         return sent->total > 0 || is_table(sent->snapshot);
     }
     return true;
+}
+
+std::optional<LogIndex> Server::submit(const lock::Order& order, LocalTime now, Effects& effects) {
+    if (!serves()) return std::nullopt;
+    encoded_.clear();
+    lock::encode(order, encoded_);
+    const auto index = replica_.propose(Blob::copy_of(encoded_.bytes()), now, raft_);
+    end_step(now, effects);
+    return index;
 }
 
 [[gnu::flatten]] LocalTime Server::wake_at() const {
@@ -183,10 +193,7 @@ void Server::settle(LocalTime now, Effects& effects) {
     } else if (const lock::Command* command = commands_.decode(entry)) {
         table_.apply(*command, entry.index, entry.term, outcome_);
     } else {
-        const auto settings = lock::decode_settings(entry.command.bytes());
-        LOCKSTEP_ASSERT(settings, "index={} bytes={}", entry.index.value, entry.command.size());
-        table_.configure(*settings, entry.index);
-        outcome_.clear();
+        apply_other(entry, effects);
     }
     effects.events.emplace_back(events::Applied{entry.index, entry.term, table_.state_hash()});
     for (const events::Event& event : outcome_.events) effects.events.push_back(event);
@@ -199,6 +206,21 @@ void Server::settle(LocalTime now, Effects& effects) {
     } else if (entry.term == leading_->term) {
         become_ready(now, effects);
     }
+}
+
+/// Applies an entry with an order or with settings.
+[[gnu::noinline]] void Server::apply_other(const raft::Entry& entry, Effects& effects) {
+    if (const auto order = lock::decode_order(entry.command.bytes())) {
+        table_.apply(*order, entry.index, outcome_);
+        if (serves())
+            effects.decisions.push_back(
+                {entry.index, outcome_.answer, bool(outcome_.opened), outcome_.ttl});
+        return;
+    }
+    const auto settings = lock::decode_settings(entry.command.bytes());
+    LOCKSTEP_ASSERT(settings, "index={} bytes={}", entry.index.value, entry.command.size());
+    table_.configure(*settings, entry.index);
+    outcome_.clear();
 }
 
 void Server::compact_if_due(LocalTime now) {

@@ -43,7 +43,7 @@ struct Config {
     std::uint64_t large_table = 4'096;  ///< the snapshot of such a table has about 80 KB
 };
 
-/// The first content of the disk of each of a new group's `members`. Tokens will be above `first`.
+/// Returns the log with which each founding member of a group starts. Tokens will be above `first`.
 /// A server that joins later starts with an empty raft::Stored, and without raft::Config::members.
 raft::Stored first_state(raft::Membership members, LogIndex first = LogIndex(1));
 
@@ -70,6 +70,14 @@ struct Reply {
     wire::Reply reply;
 };
 
+/// The result of an order that this leader has submitted.
+struct Decision {
+    LogIndex index;
+    wire::RequestReply answer;
+    bool opened = false;  ///< the session is new, so its lease has only just begun
+    Duration ttl{};       ///< of a new session
+};
+
 /// What the driver must do after a step: send messages, write to the disk, report events. The
 /// caller reuses this object for each step and clears it in between.
 struct Effects {
@@ -77,11 +85,13 @@ struct Effects {
     std::vector<Reply> replies;
     std::vector<raft::Persist> persist;
     std::vector<events::Event> events;
+    std::vector<Decision> decisions{};
     void clear() {
         to_peers.clear();
         replies.clear();
         persist.clear();
         events.clear();
+        decisions.clear();
     }
 };
 
@@ -120,6 +130,10 @@ public:
     void step(Input&& input, LocalTime now, Effects& effects);
     /// The same as step() with PeerMessage, without moving the message.
     void step(NodeId from, raft::Message&& message, LocalTime now, Effects& effects);
+
+    /// Appends an order to the log, and returns its index. Its Decision follows unless this server
+    /// stops leading first. Returns std::nullopt if it does not serve, or hands leadership over.
+    std::optional<LogIndex> submit(const lock::Order& order, LocalTime now, Effects& effects);
 
     /// An operator's request. It may be repeated at any time, at any server. See
     /// raft::Replica::change.
@@ -193,6 +207,7 @@ private:
     void restore(LocalTime now);
     void attend(LocalTime now, Effects& effects);
     void apply(const raft::Entry& entry, LocalTime now, Effects& effects);
+    void apply_other(const raft::Entry& entry, Effects& effects);
     void compact_if_due(LocalTime now);
     void compact(LocalTime now);
     bool can_apply(const raft::Message& message);

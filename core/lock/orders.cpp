@@ -1,0 +1,130 @@
+#include "core/lock/table.hpp"
+
+/// Carries out orders with the commands of table.cpp. The index of an order's entry serves as its
+/// nonce, its request number and its mark, so a session keeps the answer of one order only.
+namespace lockstep::lock {
+
+using events::AnswerStatus;
+
+void Table::apply(const Order& order, LogIndex index, Outcome& out) {
+    skip(index);
+    out.clear();
+    switch (order.kind) {
+        case Order::Kind::Open:
+            return open_shared(order, out);
+        case Order::Kind::Close:
+            return on(Close{shared_session(order), RequestSeq(index.value)}, out);
+        case Order::Kind::Acquire:
+            return acquire_for(order, out);
+        case Order::Kind::Withdraw:
+        case Order::Kind::Abandon:
+            return withdraw_for(order, out);
+        case Order::Kind::Release:
+            return release_for(order, out);
+    }
+}
+
+SessionId Table::shared_session(const Order& order) const {
+    const Callers::Caller* caller = callers_.find(order.session);
+    const bool found = caller != nullptr && caller->shared && caller->label == order.caller;
+    return found ? order.session : SessionId();
+}
+
+SessionId Table::holding_session(const Order& order) const {
+    const Lock* lock = locks_.find(number_of(order.name));
+    if (lock == nullptr || lock->token != order.token) return {};
+    const Callers::Caller* caller = callers_.find(lock->holder);
+    return caller != nullptr && caller->label == order.caller ? lock->holder : SessionId();
+}
+
+// Keys are hashes, so an order for another lock or of another caller may have the same one.
+SessionId Table::keyed_session(const Order& order) const {
+    const Keyed known = callers_.find_key(order.key);
+    const Session* session = sessions_.find(known.session);
+    if (session == nullptr || callers_.find(known.session)->label != order.caller) return {};
+    if (order.name.empty()) return known.lock ? SessionId() : known.session;
+    const bool has = session->grants.contains(known.lock) || session->waits.contains(known.lock);
+    return has && known.lock == number_of(order.name) ? known.session : SessionId();
+}
+
+/// Answers with the current state of the wait or grant of a session that keyed_session() found.
+void Table::answer_repeat(const Order& order, SessionId id, Outcome& out) const {
+    out.answer.session = id;
+    out.answer.lock = number_of(order.name);
+    const Grant* held = sessions_.find(id)->grants.find(out.answer.lock);
+    out.answer.status = held != nullptr ? AnswerStatus::Granted : AnswerStatus::Queued;
+    if (held != nullptr) out.answer.token = held->token;
+}
+
+SessionId Table::open_for(const Order& order, bool shared, Outcome& out) {
+    on(Open{Nonce(applied_.value), order.ttl, order.via}, out);
+    if (out.opened) callers_.add(out.opened, order.caller, shared);
+    return out.opened;
+}
+
+void Table::open_shared(const Order& order, Outcome& out) {
+    if (callers_.find_key(order.key).session) {
+        out.answer.session = keyed_session(order);
+        out.answer.status = out.answer.session ? AnswerStatus::Ok : AnswerStatus::SessionOver;
+    } else if (const SessionId id = open_for(order, true, out)) {
+        callers_.set_key({id, LockId()}, order.key);
+    }
+}
+
+void Table::acquire_for(const Order& order, Outcome& out) {
+    out.answer.status = AnswerStatus::Held;
+    if (order.name.empty()) return;
+    if (callers_.find_key(order.key).session) {
+        if (const SessionId known = keyed_session(order)) answer_repeat(order, known, out);
+        return;
+    }
+    const LockId lock = number_for(order.name, LockId());
+    if (!order.session && !order.waits && locks_.contains(lock)) return;
+    const SessionId id = order.session ? shared_session(order) : open_for(order, false, out);
+    if (!id && !order.session) return;  // too many sessions
+    const RequestSeq seq(applied_.value);
+    on(Acquire{id, seq, seq, lock, !order.waits, order.name}, out);
+    if (out.answer.status == AnswerStatus::Granted || out.answer.status == AnswerStatus::Queued)
+        callers_.set_key({id, lock}, order.key);
+    else if (!order.session)
+        forget_lock({id, lock}, out);
+}
+
+void Table::withdraw_for(const Order& order, Outcome& out) {
+    out.answer.status = AnswerStatus::Cancelled;
+    const SessionId id = order.name.empty() ? SessionId() : keyed_session(order);
+    if (!id) return;
+    const Session& session = *sessions_.find(id);
+    const LockId lock = number_of(order.name);
+    const Grant* held = session.grants.find(lock);
+    if (held != nullptr && order.kind == Order::Kind::Withdraw)
+        return answer_repeat(order, id, out);
+    const RequestSeq seq = held != nullptr ? held->seq : session.waits.find(lock)->seq;
+    on(Cancel{id, seq, session.mark, lock}, out);
+    forget_lock({id, lock}, out);
+}
+
+void Table::release_for(const Order& order, Outcome& out) {
+    out.answer.status = AnswerStatus::NotHeld;
+    const SessionId id = holding_session(order);
+    if (!id) return;
+    const LockId lock = number_of(order.name);
+    const RequestSeq seq(applied_.value);
+    on(Release{id, seq, seq, lock, order.token}, out);
+    forget_lock({id, lock}, out);
+}
+
+/// Call this when the session neither holds the lock nor waits for it any more.
+void Table::forget_lock(Keyed what, Outcome& out) {
+    if (callers_.find(what.session)->shared)
+        callers_.forget_key(what);
+    else
+        end_session(what.session, Term(), events::EndReason::Closed, Duration(), out);
+}
+
+NodeId Table::client_of(SessionId id) const {
+    const Session* session = sessions_.find(id);
+    return session == nullptr ? NodeId() : session->client;
+}
+
+}  // namespace lockstep::lock

@@ -1,0 +1,79 @@
+#pragma once
+
+#include "core/node/ask.hpp"
+#include "core/node/config.hpp"
+#include "core/node/effects.hpp"
+#include "core/node/http.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+/// The mapping between HTTP and what the gateway does: parse.cpp one way, render.cpp the other.
+namespace lockstep::node {
+
+enum class Verb : std::uint8_t {
+    Acquire,
+    Renew,
+    Release,
+    Show,
+    List,
+    OpenSession,
+    RenewSession,
+    CloseSession,
+    Health,
+    Status,
+    Join,
+    Promote,
+    Remove,
+    Transfer,
+    Backup,
+    Move,  ///< the node's own call, to correct its address
+};
+
+/// A valid request.
+struct Intent {
+    Verb verb = Verb::Health;
+    Blob name{};  ///< of the lock; for a list, the prefix
+    Blob caller{};
+    std::string idempotency_key{};
+    FencingToken token{};
+    Duration ttl{};
+    Duration wait{};
+    std::vector<SessionId> sessions{};  ///< one for each group, or none
+    std::string after{};
+    std::uint32_t limit = 0;
+    NodeId member{};
+    std::string address{};
+    std::optional<std::uint32_t> group{};
+};
+
+/// How a call ended.
+struct Ending {
+    enum class Kind : std::uint8_t {
+        Answered,  ///< see the replies
+        NoLeader,  ///< nothing was done, as for the next two
+        Overloaded,
+        Stopping,
+        Unknown,  ///< it may have been done, or may still take effect
+    };
+    Kind kind = Kind::Answered;
+    std::vector<Reply> replies{};  ///< one for each group that the call concerns
+    Duration lease_age{};          ///< the lease began at most this long ago
+    Duration waited{};             ///< from the call's arrival until then, if it was queued
+};
+
+/// Returns the refusal unless the request is valid and its role allows it.
+std::variant<Intent, Response> parse(const Request& request, const Config& config);
+
+Response render(const Intent& intent, const Ending& ending, const Config& config, Now now);
+/// Like error_response, but with the call's name and with `"acquired":false` or the like.
+Response refusal(Verb verb, int status, std::string_view message);
+Response render_health(std::string_view trouble);
+Response render_status(const Config& config, std::span<const server::Server* const> groups);
+
+}  // namespace lockstep::node

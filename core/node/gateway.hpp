@@ -1,0 +1,134 @@
+#pragma once
+
+#include "core/base/prng.hpp"
+#include "core/node/ask.hpp"
+#include "core/node/call.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+namespace lockstep::node {
+
+/// Takes calls to their end: asks the leaders, follows changes of leaders, waits in queues, and
+/// times out. gateway.cpp delivers asks, and steps.cpp decides what to ask.
+///
+/// A refusal is final only if no other sending of the call can still take effect. Otherwise the
+/// call ends as unknown.
+class Gateway {
+public:
+    /// What this node's replica knows about a group.
+    struct View {
+        NodeId leader;
+        Term term;
+        const raft::Membership* committed = nullptr;  ///< valid until the replica's next step
+    };
+    struct Finished {
+        CallId id;
+        Intent intent;
+        Ending ending;
+    };
+
+    /// Asks go to `mail`, also those for this node itself.
+    Gateway(const Config& config, Prng prng, std::vector<Letter>& mail);
+
+    /// Call this at the start, and after each step of the group's replica.
+    void follow(std::uint32_t group, const View& view, LocalTime now);
+    void begin(CallId id, Intent intent, LocalTime now);
+    void on_reply(Reply reply, LocalTime now);
+    void on_wake(Wake wake, LocalTime now);
+    void on_hangup(CallId id, LocalTime now);
+    void on_link_reset(NodeId peer, LocalTime now);
+    void tick(LocalTime now);
+    LocalTime wake_at() const {
+        return alarms_.empty() ? LocalTime::never() : alarms_.begin()->first;
+    }
+    /// Ends all waits, and refuses new calls.
+    void stop(LocalTime now);
+
+    std::uint64_t key_of(CallId id) const;
+    std::size_t open() const { return calls_.size(); }
+    std::size_t waiting() const { return waiters_.size(); }
+
+    std::vector<Finished> finished;  ///< the owner answers these calls, and clears the vector
+
+private:
+    struct Sending {
+        std::uint64_t id;
+        LocalTime at;
+        Term term;
+    };
+    /// A call's business with one group.
+    struct Part {
+        std::uint32_t group = 0;
+        Ask ask{};
+        LocalTime due{};  ///< for the next sending; never, if only a new leader can cause one
+        std::vector<Sending> unanswered{};  ///< of `ask`
+        Term doubt{};  ///< the highest term of an acquire that an earlier step left unanswered
+        Reply last{};  ///< the newest reply
+        LocalTime answered_sending{};  ///< when the ask of `last` was sent
+        bool done = false;
+
+        bool awaits_later_reply() const {
+            return !unanswered.empty() && unanswered.back().id > last.id;
+        }
+    };
+    struct Call {
+        CallId id;
+        Intent intent;
+        LocalTime received;
+        LocalTime deadline{};
+        LocalTime wait_until{};
+        LocalTime alarm = LocalTime::never();
+        std::uint64_t key = 0;
+        std::vector<Part> parts{};
+        bool acted = false;    ///< a leader has changed something for it
+        bool queued = false;   ///< it has been in the lock's queue
+        bool resting = false;  ///< it is in the queue, and no ask is under way
+        bool woken = false;    ///< a Wake came during the current ask
+        bool hung_up = false;
+        std::optional<Ending::Kind> end{};
+
+        /// True if nobody can learn of its grant. With an Idempotency-Key, a repeat may have.
+        bool is_abandoned() const { return hung_up && intent.idempotency_key.empty(); }
+    };
+
+    // gateway.cpp
+    std::optional<Ending::Kind> refuse(const Intent& intent) const;
+    void advance(Call& call, LocalTime now);
+    void send(Call& call, Part& part, LocalTime now);
+    void forget_sendings(Part& part);
+    void resend(std::uint32_t group, LocalTime now);
+    void end_wait(Call& call, LocalTime now);
+    void finish(Call& call, Ending::Kind kind, LocalTime now);
+    Ending::Kind giving_up(const Call& call, Ending::Kind unless_acted) const;
+
+    // steps.cpp
+    void plan(Call& call, LocalTime now);
+    Ask first_ask(const Call& call, std::uint32_t group) const;
+    void next_ask(Part& part, Ask::Kind kind, LocalTime due);
+    void on_not_now(Call& call, Part& part, LocalTime now);
+    void on_acquire_reply(Call& call, Part& part, Term term, LocalTime now);
+    void ask_about_wait(Call& call, Ask::Kind kind, lock::Order::Kind order, LocalTime now);
+    void wake(Call& call, LocalTime now);
+    void on_change_reply(Call& call, Part& part, LocalTime now);
+    void on_other_reply(Call& call, Part& part, LocalTime now);
+    bool is_committed(const Part& part) const;
+    Duration pause() const { return config_.server.raft.heartbeat / 4; }
+
+    const Config& config_;
+    Prng prng_;
+    std::vector<Letter>& mail_;
+    std::vector<View> views_;
+    std::map<CallId, Call> calls_;
+    std::map<std::uint64_t, std::pair<CallId, std::size_t>> asked_;  ///< each unanswered sending
+    std::set<std::pair<LocalTime, CallId>> alarms_;
+    std::set<std::pair<std::uint64_t, CallId>> waiters_;  ///< calls that were queued, by their key
+    std::uint64_t last_ask_;  ///< begins at random, so that no reply to an earlier life matches
+    bool stopping_ = false;
+};
+
+}  // namespace lockstep::node

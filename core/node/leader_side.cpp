@@ -1,0 +1,231 @@
+#include "core/node/leader_side.hpp"
+
+#include "core/node/views.hpp"
+
+#include <algorithm>
+
+namespace lockstep::node {
+namespace {
+
+using events::AnswerStatus;
+using events::ChangeStatus;
+using Status = Reply::Status;
+
+Status status_of(const server::Decision& decision) {
+    switch (decision.answer.status) {
+        case AnswerStatus::Ok:
+            if (decision.answer.operation != events::Operation::Open) return Status::Done;
+            [[fallthrough]];
+        case AnswerStatus::Granted:
+            return decision.opened ? Status::Done : Status::Unrenewed;
+        case AnswerStatus::Queued:
+            return decision.opened ? Status::Queued : Status::Unrenewed;
+        case AnswerStatus::Held:
+        case AnswerStatus::AlreadyHeld:
+        case AnswerStatus::AlreadyWaiting:
+            return Status::Taken;
+        case AnswerStatus::SessionOver:
+            return Status::SessionOver;
+        case AnswerStatus::LimitReached:
+            return Status::LimitReached;
+        default:
+            return Status::Gone;
+    }
+}
+
+NodeId unused_id(const raft::Membership& members) {
+    const NodeId retired = members.retired.empty() ? NodeId() : members.retired.back();
+    return std::max(members.members.back().id, retired).next();
+}
+
+}  // namespace
+
+void LeaderSide::on_ask(NodeId from, Ask ask, LocalTime now) {
+    if (!server_.serves() || ask.term != term_) return send(from, {ask.id, Status::Later});
+    switch (ask.kind) {
+        case Ask::Kind::Order:
+            return order(from, ask, now);
+        case Ask::Kind::Change:
+        case Ask::Kind::Join:
+        case Ask::Kind::Move:
+            return send(from, change(ask, now));
+        default:
+            return confirm(from, std::move(ask), now);
+    }
+}
+
+void LeaderSide::follow(LocalTime now) {
+    // These may step the server again, which appends to the vectors.
+    std::size_t decisions = 0;
+    std::size_t replies = 0;
+    std::size_t seen = 0;
+    while (true) {
+        if (decisions < effects_.decisions.size()) {
+            decide(effects_.decisions[decisions++]);
+        } else if (replies < effects_.replies.size()) {
+            const wire::Reply reply = std::move(effects_.replies[replies++].reply);
+            if (const auto* confirmed = std::get_if<wire::KeepAliveReply>(&reply))
+                on_confirmed(*confirmed, now);
+        } else if (term_ && seen < effects_.events.size()) {
+            const events::Event event = effects_.events[seen++];
+            if (const auto* granted = std::get_if<events::Granted>(&event))
+                wake(granted->session, granted->lock, granted->lock);
+            else if (const auto* cancelled = std::get_if<events::Cancelled>(&event))
+                wake(cancelled->session, cancelled->lock, cancelled->lock);
+            else if (const auto* ended = std::get_if<events::SessionEnded>(&event))
+                on_session_ended(ended->session, now);
+        } else {
+            break;
+        }
+    }
+    effects_.decisions.clear();
+    effects_.replies.clear();
+
+    const Term term = server_.replica().leads() ? server_.replica().term() : Term();
+    if (std::exchange(term_, term) == term) return;
+    ordered_.clear();
+    confirming_.clear();
+    waiting_.clear();
+}
+
+void LeaderSide::order(NodeId from, const Ask& ask, LocalTime now) {
+    using Kind = lock::Order::Kind;
+    const bool takes = ask.order.kind == Kind::Acquire || ask.order.kind == Kind::Open;
+    if (ordered_.size() >= config_.server.pending * (takes ? 1 : 2))
+        return send(from, {ask.id, Status::Overloaded});
+    if (ask.order.kind == Kind::Acquire && table().number_of(quiet_lock))
+        return send(from, {ask.id, Status::Quiet});
+    if (const auto index = server_.submit(ask.order, now, effects_))
+        ordered_.push_back({*index, from, ask.id, ask.order.key});
+    else
+        send(from, {ask.id, Status::Later});
+}
+
+void LeaderSide::decide(const server::Decision& decision) {
+    if (ordered_.empty() || ordered_.front().index != decision.index) return;
+    const Ordered ordered = ordered_.front();
+    ordered_.pop_front();
+    const wire::RequestReply& answer = decision.answer;
+    const Status status = status_of(decision);
+    if (status == Status::Queued)
+        waiting_[{answer.session, answer.lock, ordered.from}] = ordered.key;
+    send(ordered.from, {ordered.id, status, answer.session, answer.token, decision.ttl});
+}
+
+/// The server confirms its leadership before it answers any renewal, even one of session zero.
+void LeaderSide::confirm(NodeId from, Ask ask, LocalTime now) {
+    const SessionId session = session_to_renew(ask);
+    last_sending_ = last_sending_.next();
+    const NodeId client = session ? table().client_of(session) : config_.self;
+    const std::size_t before = effects_.replies.size();
+    server_.step(server::ClientRequest{client, wire::KeepAlive{session, last_sending_}}, now,
+                 effects_);
+    const bool busy = effects_.replies.size() > before &&
+                      std::holds_alternative<wire::Busy>(effects_.replies[before].reply);
+    if (busy) return send(from, {ask.id, Status::Overloaded});
+    confirming_.emplace(std::pair(session, last_sending_), Confirming{from, std::move(ask)});
+}
+
+void LeaderSide::on_confirmed(const wire::KeepAliveReply& confirmed, LocalTime now) {
+    auto found = confirming_.extract({confirmed.session, confirmed.sending});
+    if (found.empty()) return;
+    auto& [from, ask] = found.mapped();
+    // The table may have changed meanwhile: a waiter has got its lock, or a holder has lost it.
+    const SessionId renewed =
+        confirmed.status == AnswerStatus::Ok ? confirmed.session : SessionId();
+    const SessionId needed = session_to_renew(ask);
+    if (needed && needed != renewed)
+        confirm(from, std::move(ask), now);
+    else
+        send(from, read(from, ask));
+}
+
+/// The server never answers the renewal of a session whose expiry it has proposed. An ended session
+/// does not return, so its asks need only a read now.
+void LeaderSide::on_session_ended(SessionId session, LocalTime now) {
+    wake(session, LockId(), LockId(UINT32_MAX));
+    while (true) {
+        const auto open = confirming_.lower_bound({session, SendingNo()});
+        if (open == confirming_.end() || open->first.first != session) return;
+        auto found = confirming_.extract(open);
+        confirm(found.mapped().from, std::move(found.mapped().ask), now);
+    }
+}
+
+/// A waiting call must not keep a shared session alive: its caller may be dead, and hold others.
+SessionId LeaderSide::session_to_renew(const Ask& ask) const {
+    if (ask.kind == Ask::Kind::RenewGrant) return table().holding_session(ask.order);
+    if (ask.kind == Ask::Kind::RenewSession) return table().shared_session(ask.order);
+    if (ask.kind != Ask::Kind::Await) return {};
+    const SessionId session = table().keyed_session(ask.order);
+    const bool holds = table().holder(table().number_of(ask.order.name)) == session;
+    return holds || !ask.order.session ? session : SessionId();
+}
+
+Reply LeaderSide::read(NodeId from, const Ask& ask) {
+    Reply reply{ask.id, Status::Done};
+    if (ask.kind == Ask::Kind::Show) {
+        reply.locks.push_back(show_lock(table(), text_of(ask.order.name)));
+    } else if (ask.kind == Ask::Kind::List) {
+        reply.locks = list_locks(table(), text_of(ask.order.name), ask.after, ask.limit);
+    } else if (ask.kind == Ask::Kind::Position) {
+        reply.token = FencingToken(table().applied().value);
+    } else if (ask.kind == Ask::Kind::RenewSession) {
+        reply.session = table().shared_session(ask.order);
+        if (!reply.session) reply.status = Status::SessionOver;
+        reply.locks = locks_of(table(), reply.session);
+    } else {
+        const bool awaits = ask.kind == Ask::Kind::Await;
+        const LockId lock = table().number_of(ask.order.name);
+        reply.session =
+            awaits ? table().keyed_session(ask.order) : table().holding_session(ask.order);
+        if (!reply.session) {
+            reply.status = Status::Gone;
+        } else if (table().holder(lock) == reply.session) {
+            reply.token = table().token_of(lock);
+        } else {
+            reply.status = Status::Queued;
+            waiting_[{reply.session, lock, from}] = ask.order.key;
+        }
+    }
+    reply.ttl = table().ttl_of(reply.session);
+    return reply;
+}
+
+Reply LeaderSide::change(const Ask& ask, LocalTime now) {
+    const raft::Membership& members = server_.replica().members();
+    raft::Change asked = ask.change;
+    const auto answer = [&](Status status, ChangeStatus change, NodeId member) {
+        return Reply{.id = ask.id, .status = status, .change = change, .member = member};
+    };
+    if (members.since < asked.after) return {ask.id, Status::Later};
+    if (ask.kind == Ask::Kind::Join) {
+        if (members.since > server_.replica().commit_index()) return {ask.id, Status::Later};
+        for (const raft::Member& member : members.members) {
+            if (member.address == asked.address) return answer(Status::AddressTaken, {}, member.id);
+            if (member.address.empty()) return answer(Status::NoAddress, {}, member.id);
+        }
+        asked.server = unused_id(members);
+    } else if (asked.kind == events::ChangeKind::AddLearner) {
+        const raft::Member* known = members.find(asked.server);
+        if (ask.kind == Ask::Kind::Move && known == nullptr)
+            return answer(Status::Changing, ChangeStatus::NotAMember, asked.server);
+        // Another server has got this id, after the entry that first named it was lost.
+        if (ask.kind == Ask::Kind::Change && known != nullptr && known->address != asked.address)
+            return answer(Status::Changing, ChangeStatus::IdUsed, asked.server);
+    }
+    return answer(Status::Changing, server_.change(asked, now, effects_), asked.server);
+}
+
+void LeaderSide::wake(SessionId session, LockId first, LockId last) {
+    auto wait = waiting_.lower_bound({session, first, NodeId()});
+    const auto end = waiting_.upper_bound({session, last, NodeId(UINT32_MAX)});
+    for (; wait != end; wait = waiting_.erase(wait))
+        mail_.push_back({std::get<NodeId>(wait->first), group_, Wake{wait->second}});
+}
+
+void LeaderSide::send(NodeId to, Reply reply) {
+    mail_.push_back({to, group_, std::move(reply)});
+}
+
+}  // namespace lockstep::node

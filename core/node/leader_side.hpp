@@ -1,0 +1,72 @@
+#pragma once
+
+#include "core/node/ask.hpp"
+#include "core/node/config.hpp"
+#include "core/server/server.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+namespace lockstep::node {
+
+/// Answers the asks for one group while this node leads it. It has no timers: the node that took
+/// the call repeats an ask, and gives it up.
+///
+/// An order is answered when its entry is applied. All other asks about locks are answered from the
+/// table, after a majority has confirmed that this node still leads.
+class LeaderSide {
+public:
+    /// Steps of `server` put their effects into `effects`. Replies and wakes go to `mail`.
+    LeaderSide(const Config& config, std::uint32_t group, server::Server& server,
+               server::Effects& effects, std::vector<Letter>& mail)
+        : config_(config), group_(group), server_(server), effects_(effects), mail_(mail) {}
+
+    void on_ask(NodeId from, Ask ask, LocalTime now);
+    /// Call this after each step of the server, also after on_ask(). It takes the replies and
+    /// decisions from `effects`, and reads the events.
+    void follow(LocalTime now);
+
+private:
+    struct Ordered {
+        LogIndex index;
+        NodeId from;
+        std::uint64_t id;
+        std::uint64_t key;
+    };
+    struct Confirming {
+        NodeId from;
+        Ask ask;
+    };
+
+    void order(NodeId from, const Ask& ask, LocalTime now);
+    void decide(const server::Decision& decision);
+    void confirm(NodeId from, Ask ask, LocalTime now);
+    void on_confirmed(const wire::KeepAliveReply& confirmed, LocalTime now);
+    void on_session_ended(SessionId session, LocalTime now);
+    SessionId session_to_renew(const Ask& ask) const;
+    Reply read(NodeId from, const Ask& ask);
+    Reply change(const Ask& ask, LocalTime now);
+    void wake(SessionId session, LockId first, LockId last);
+    void send(NodeId to, Reply reply);
+    const lock::Table& table() const { return server_.table(); }
+
+    const Config& config_;
+    const std::uint32_t group_;
+    server::Server& server_;
+    server::Effects& effects_;
+    std::vector<Letter>& mail_;
+
+    Term term_;                    ///< in which this node leads, or zero; then the rest is empty
+    std::deque<Ordered> ordered_;  ///< in order of index
+    /// By the session that is being renewed, which is zero for a mere read.
+    std::map<std::pair<SessionId, SendingNo>, Confirming> confirming_;
+    /// The nodes that have a caller for a wait, with the key of its acquire.
+    std::map<std::tuple<SessionId, LockId, NodeId>, std::uint64_t> waiting_;
+    SendingNo last_sending_;
+};
+
+}  // namespace lockstep::node

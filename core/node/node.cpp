@@ -1,0 +1,307 @@
+#include "core/node/node.hpp"
+
+#include "core/base/assert.hpp"
+#include "core/base/overloaded.hpp"
+#include "core/node/call.hpp"
+#include "core/node/gateway.hpp"
+#include "core/node/leader_side.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+namespace lockstep::node {
+namespace {
+
+server::Config config_of(const Config& config, std::uint32_t group) {
+    server::Config own = config.server;
+    own.raft.self = config.self;
+    own.preferred_leader = config.groups > 1 ? NodeId(group + 1) : NodeId();
+    return own;
+}
+
+/// A sole voter need not wait for a leader's heartbeat. So it starts as if it had waited already.
+LocalTime start_of(const Config& config, const raft::Stored& stored, LocalTime now) {
+    Blob newest = stored.snapshot.members;
+    for (const raft::Entry& entry : stored.entries)
+        if (entry.kind == raft::EntryKind::Members) newest = entry.command;
+    const auto members = raft::decode_members(newest);
+    const bool alone = members && members->voters() == std::vector{config.self};
+    return alone ? now - config.server.raft.election_max : now;
+}
+
+struct Group {
+    Group(const Config& config, std::uint32_t number, raft::Stored stored, Prng prng,
+          LocalTime start, std::vector<Letter>& mail)
+        : server(config_of(config, number), std::move(stored), prng, start, effects),
+          leader_side(config, number, server, effects, mail) {}
+
+    server::Effects effects;
+    server::Server server;
+    LeaderSide leader_side;
+    LogIndex address_checked;  ///< the members in which this node has last looked for its address
+    bool moving = false;       ///< a call to correct the address is open
+    bool led = false;          ///< it has begun to hand this group over, because it leaves
+};
+
+/// The node's own calls have numbers that no driver reaches.
+CallId move_call(std::uint32_t group) {
+    return CallId(UINT64_MAX - group);
+}
+
+}  // namespace
+
+struct Node::Parts {
+    Parts(Config settings, Prng prng) : config(std::move(settings)), gateway(config, prng, mail) {}
+
+    /// Call this after each step of a group's server.
+    void collect(std::uint32_t number, Now now, Effects& effects);
+    void check_address(std::uint32_t number, Now now);
+    void deliver(Letter&& letter, Now now, Effects& effects);
+    /// Ends each step of the node. Passes letters on until none is left, and answers calls.
+    void settle(Now now, Effects& effects);
+    void post(const Letter& letter, Effects& effects);
+    void hand_over(Now now, Effects& effects);
+    std::string trouble() const;
+
+    const Config config;
+    std::vector<Letter> mail;  ///< to any member, including this one
+    std::vector<Letter> sorting;
+    Gateway gateway;
+    std::deque<Group> groups;
+    Writer frame;
+    bool leaving = false;
+    LocalTime hand_over_at = LocalTime::never();
+};
+
+void Node::Parts::collect(std::uint32_t number, Now now, Effects& effects) {
+    Group& group = groups[number];
+    group.leader_side.follow(now.local);
+    for (raft::Send& send : group.effects.to_peers)
+        post({send.to, number, std::move(send.message)}, effects);
+    for (raft::Persist& persist : group.effects.persist)
+        effects.writes.push_back({number, std::move(persist)});
+    for (const events::Event& event : group.effects.events)
+        effects.reports.push_back({number, event});
+    group.effects.clear();
+
+    const raft::Replica& replica = group.server.replica();
+    gateway.follow(number,
+                   {replica.leader(), replica.term(), &replica.members_at(replica.commit_index())},
+                   now.local);
+    check_address(number, now);
+}
+
+void Node::Parts::check_address(std::uint32_t number, Now now) {
+    Group& group = groups[number];
+    const raft::Membership& members = group.server.replica().members();
+    const LogIndex version = members.since.next();
+    if (group.moving || std::exchange(group.address_checked, version) == version) return;
+    const raft::Member* own = members.find(config.self);
+    if (own == nullptr || config.address.empty() || own->address == config.address) return;
+    group.moving = true;
+    gateway.begin(
+        move_call(number),
+        {.verb = Verb::Move, .member = config.self, .address = config.address, .group = number},
+        now.local);
+}
+
+void Node::Parts::deliver(Letter&& letter, Now now, Effects& effects) {
+    Group& group = groups[letter.group];
+    std::visit(Overloaded{
+                   [&](raft::Message& message) {
+                       group.server.step(letter.peer, std::move(message), now.local, group.effects);
+                       collect(letter.group, now, effects);
+                   },
+                   [&](Ask& ask) {
+                       group.leader_side.on_ask(letter.peer, std::move(ask), now.local);
+                       collect(letter.group, now, effects);
+                   },
+                   [&](Reply& reply) { gateway.on_reply(std::move(reply), now.local); },
+                   [&](Wake& wake) { gateway.on_wake(wake, now.local); },
+               },
+               letter.content);
+}
+
+void Node::Parts::settle(Now now, Effects& effects) {
+    while (!mail.empty()) {
+        sorting.swap(mail);
+        for (Letter& letter : sorting) {
+            if (letter.peer == config.self)
+                deliver(std::move(letter), now, effects);
+            else
+                post(letter, effects);
+        }
+        sorting.clear();
+    }
+    for (const auto& [id, intent, ending] : gateway.finished) {
+        if (intent.verb == Verb::Move)
+            groups[intent.group.value_or(0)].moving = false;
+        else
+            effects.answers.push_back({id, render(intent, ending, config, now)});
+    }
+    gateway.finished.clear();
+}
+
+void Node::Parts::post(const Letter& letter, Effects& effects) {
+    frame.clear();
+    encode(letter, config, frame);
+    effects.frames.push_back({letter.peer, Blob::copy_of(frame.bytes())});
+}
+
+void Node::Parts::hand_over(Now now, Effects& effects) {
+    hand_over_at = now.local + config.server.raft.heartbeat / 4;
+    for (std::uint32_t number = 0; number < config.groups; ++number) {
+        Group& group = groups[number];
+        const raft::Replica& replica = group.server.replica();
+        if (!replica.leads() || replica.transfers()) continue;
+        const NodeId successor = replica.best_successor(now.local);
+        group.led = bool(successor);
+        if (!successor) continue;
+        group.server.change({events::ChangeKind::Transfer, successor}, now.local, group.effects);
+        collect(number, now, effects);
+    }
+}
+
+std::string Node::Parts::trouble() const {
+    if (leaving) return "this server is stopping";
+    for (std::uint32_t number = 0; number < config.groups; ++number) {
+        const server::Server& server = groups[number].server;
+        if (!server.replica().leader() || (server.replica().leads() && !server.serves()))
+            return fmt::format("this server knows no leader of shard {}", number);
+    }
+    return {};
+}
+
+Node::Node(Config config, std::vector<raft::Stored> stored, Prng prng, Now now, Effects& effects)
+    : parts_(std::make_unique<Parts>(std::move(config), Prng(prng.next()))) {
+    const Config& own = parts_->config;
+    LOCKSTEP_ASSERT(own.groups > 0 && own.groups <= max_groups && stored.size() == own.groups,
+                    "groups={} logs={}", own.groups, stored.size());
+    LOCKSTEP_ASSERT(own.server.ttl_max <= longest_lease && own.wait_max <= longest_lease,
+                    "lease={} wait={}", own.server.ttl_max.ns, own.wait_max.ns);
+    for (std::uint32_t number = 0; number < own.groups; ++number) {
+        const LocalTime start = start_of(own, stored[number], now.local);
+        parts_->groups.emplace_back(own, number, std::move(stored[number]), Prng(prng.next()),
+                                    start, parts_->mail);
+        parts_->collect(number, now, effects);
+    }
+    tick(now, effects);
+}
+
+Node::~Node() = default;
+
+void Node::on_request(CallId call, const Request& request, Now now, Effects& effects) {
+    auto parsed = parse(request, config());
+    auto* intent = std::get_if<Intent>(&parsed);
+    if (intent == nullptr) {
+        effects.answers.push_back({call, std::get<Response>(std::move(parsed))});
+    } else if (intent->verb == Verb::Health) {
+        effects.answers.push_back({call, render_health(parts_->trouble())});
+    } else if (intent->verb == Verb::Status) {
+        std::vector<const server::Server*> servers;
+        servers.reserve(config().groups);
+        for (const Group& group : parts_->groups) servers.push_back(&group.server);
+        effects.answers.push_back({call, render_status(config(), servers)});
+    } else {
+        parts_->gateway.begin(call, std::move(*intent), now.local);
+        parts_->settle(now, effects);
+    }
+}
+
+void Node::on_hangup(CallId call, Now now, Effects& effects) {
+    parts_->gateway.on_hangup(call, now.local);
+    parts_->settle(now, effects);
+}
+
+std::string Node::on_frame(std::span<const std::byte> bytes, Now now, Effects& effects) {
+    auto letter = open_letter(bytes, config());
+    if (!letter) return letter.error().message;
+    parts_->deliver(std::move(letter).value(), now, effects);
+    parts_->settle(now, effects);
+    return {};
+}
+
+void Node::on_link_reset(NodeId peer, Now now, Effects& effects) {
+    for (std::uint32_t number = 0; number < config().groups; ++number) {
+        Group& group = parts_->groups[number];
+        group.server.step(server::LinkReset{peer}, now.local, group.effects);
+        parts_->collect(number, now, effects);
+    }
+    parts_->gateway.on_link_reset(peer, now.local);
+    parts_->settle(now, effects);
+}
+
+void Node::on_persisted(std::uint32_t number, PersistId id, Now now, Effects& effects) {
+    Group& group = parts_->groups[number];
+    group.server.step(server::Persisted{id}, now.local, group.effects);
+    parts_->collect(number, now, effects);
+    parts_->settle(now, effects);
+}
+
+void Node::tick(Now now, Effects& effects) {
+    for (std::uint32_t number = 0; number < config().groups; ++number) {
+        Group& group = parts_->groups[number];
+        if (group.server.wake_at() > now.local) continue;
+        group.server.step(server::Tick{}, now.local, group.effects);
+        parts_->collect(number, now, effects);
+    }
+    if (parts_->hand_over_at <= now.local) parts_->hand_over(now, effects);
+    parts_->gateway.tick(now.local);
+    parts_->settle(now, effects);
+}
+
+LocalTime Node::wake_at() const {
+    LocalTime first = std::min(parts_->gateway.wake_at(), parts_->hand_over_at);
+    for (const Group& group : parts_->groups) first = std::min(first, group.server.wake_at());
+    return first;
+}
+
+void Node::leave(Now now, Effects& effects) {
+    parts_->leaving = true;
+    parts_->gateway.stop(now.local);
+    parts_->settle(now, effects);
+    parts_->hand_over(now, effects);
+    parts_->settle(now, effects);
+}
+
+// The successor may need this node's vote, so the node stays until it has heard of a new leader.
+bool Node::has_left() const {
+    return parts_->leaving && open_calls() == 0 &&
+           std::ranges::none_of(parts_->groups, [](const Group& group) {
+               const raft::Replica& replica = group.server.replica();
+               return group.led && (replica.leads() || !replica.leader());
+           });
+}
+
+const Config& Node::config() const {
+    return parts_->config;
+}
+
+const server::Server& Node::server(std::uint32_t group) const {
+    return parts_->groups[group].server;
+}
+
+std::string Node::address_of(NodeId member) const {
+    for (const Group& group : parts_->groups) {
+        const raft::Member* found = group.server.replica().members().find(member);
+        if (found != nullptr && !found->address.empty()) return found->address;
+    }
+    return {};
+}
+
+std::uint64_t Node::key_of(CallId call) const {
+    return parts_->gateway.key_of(call);
+}
+
+std::size_t Node::open_calls() const {
+    return parts_->gateway.open();
+}
+
+std::size_t Node::waiting_calls() const {
+    return parts_->gateway.waiting();
+}
+
+}  // namespace lockstep::node

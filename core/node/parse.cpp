@@ -1,0 +1,295 @@
+#include "core/node/call.hpp"
+#include "core/node/target.hpp"
+#include "core/node/views.hpp"
+#include "core/wire/messages.hpp"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <utility>
+
+namespace lockstep::node {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+struct Route {
+    std::string_view method;
+    std::array<std::string_view, 4> path;  ///< "*" stands for any segment
+    Verb verb;
+    Role role;
+};
+
+constexpr std::array routes{
+    Route{"POST", {"locks", "*", "acquire"}, Verb::Acquire, Role::Client},
+    Route{"POST", {"locks", "*", "renew"}, Verb::Renew, Role::Client},
+    Route{"DELETE", {"locks", "*"}, Verb::Release, Role::Client},
+    Route{"GET", {"locks", "*"}, Verb::Show, Role::Client},
+    Route{"GET", {"locks"}, Verb::List, Role::Client},
+    Route{"POST", {"sessions"}, Verb::OpenSession, Role::Client},
+    Route{"POST", {"sessions", "*", "renew"}, Verb::RenewSession, Role::Client},
+    Route{"DELETE", {"sessions", "*"}, Verb::CloseSession, Role::Client},
+    Route{"GET", {"health"}, Verb::Health, Role::Stranger},
+    Route{"GET", {"cluster"}, Verb::Status, Role::Admin},
+    Route{"POST", {"cluster", "members"}, Verb::Join, Role::Admin},
+    Route{"POST", {"cluster", "members", "*", "promote"}, Verb::Promote, Role::Admin},
+    Route{"DELETE", {"cluster", "members", "*"}, Verb::Remove, Role::Admin},
+    Route{"POST", {"cluster", "leader"}, Verb::Transfer, Role::Admin},
+    Route{"GET", {"cluster", "backup"}, Verb::Backup, Role::Admin},
+};
+
+bool has_path(const Route& route, const std::vector<std::string>& segments) {
+    const auto* const end = std::ranges::find(route.path, "");
+    return std::equal(route.path.begin(), end, segments.begin(), segments.end(),
+                      [](std::string_view a, std::string_view b) { return a == "*" || a == b; });
+}
+
+std::optional<std::uint64_t> number_in(std::string_view text) {
+    std::uint64_t number = 0;
+    const char* const end = text.data() + text.size();
+    const auto [stop, error] = std::from_chars(text.data(), end, number);
+    if (error != std::errc() || stop != end) return std::nullopt;
+    return number;
+}
+
+/// Some languages write every number with a fraction, so 30000.0 counts.
+std::optional<std::uint64_t> whole_number(const Json& value) {
+    if (value.is_number_unsigned()) return value.get<std::uint64_t>();
+    if (!value.is_number_float()) return std::nullopt;
+    const auto real = value.get<double>();
+    if (real < 0 || real >= static_cast<double>(token_limit) || std::floor(real) < real)
+        return std::nullopt;
+    return static_cast<std::uint64_t>(real);
+}
+
+/// True for UTF-8 without ASCII's control characters.
+bool is_plain_text(const std::string& text) {
+    const auto any = [&](auto is) { return std::ranges::any_of(text, is); };
+    if (any([](unsigned char c) { return c < 0x20 || c == 0x7f; })) return false;
+    if (!any([](unsigned char c) { return c >= 0x80; })) return true;
+    const Json json = text;
+    return json.dump(-1, ' ', false, Json::error_handler_t::ignore) ==
+           json.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+/// Reads the members of the body and the parameters of the query. Keeps the first complaint.
+class Fields {
+public:
+    Fields(std::string_view body, const Target& target) : target_(target) {
+        if (body.empty()) return;
+        body_ = Json::parse(body, nullptr, false);
+        // The parser takes a NUL for the end of the text.
+        if (!body_.is_object() || body.find('\0') != std::string_view::npos)
+            complain(R"(the body is not a JSON object; expected {"clientId":"worker-7", ...})");
+    }
+
+    const std::string& complaint() const { return complaint_; }
+    void complain(std::string message) {
+        if (complaint_.empty()) complaint_ = std::move(message);
+    }
+    bool has(std::string_view name) const {
+        return in_body(name) != nullptr || in_query(name) != nullptr;
+    }
+
+    std::string text(std::string_view name, std::size_t longest, std::size_t shortest = 1) {
+        const Json* member = in_body(name);
+        const std::string* value = in_query(name);
+        if (member != nullptr) {
+            const auto* own = member->get_ptr<const std::string*>();
+            if (own != nullptr && value != nullptr && *own != *value) disagree(name);
+            value = own;
+        }
+        return checked(name, value, longest, shortest);
+    }
+
+    std::string checked(std::string_view name, const std::string* value, std::size_t longest,
+                        std::size_t shortest = 1) {
+        if (value != nullptr && value->size() >= shortest && value->size() <= longest &&
+            is_plain_text(*value))
+            return *value;
+        complain(fmt::format(
+            "{} is {}; expected a string of {} to {} bytes, in UTF-8 and without "
+            "control characters",
+            name, value != nullptr || has(name) ? "invalid" : "missing", shortest, longest));
+        return {};
+    }
+
+    std::uint64_t number(std::string_view name, std::uint64_t least, std::uint64_t most) {
+        const Json* member = in_body(name);
+        const std::string* parameter = in_query(name);
+        auto value = parameter != nullptr ? number_in(*parameter) : std::nullopt;
+        if (member != nullptr) {
+            if (parameter != nullptr && value != whole_number(*member)) disagree(name);
+            value = whole_number(*member);
+        }
+        if (value && *value >= least && *value <= most) return *value;
+        complain(fmt::format("{} is {}; expected a whole number from {} to {}", name,
+                             has(name) ? "invalid" : "missing", least, most));
+        return least;
+    }
+
+    Duration span(std::string_view name, Duration least, Duration most) {
+        const auto low = static_cast<std::uint64_t>((least.ns + million - 1) / million);
+        const auto high = static_cast<std::uint64_t>(most.ns / million);
+        return milliseconds(static_cast<std::int64_t>(number(name, low, high)));
+    }
+
+private:
+    const Json* in_body(std::string_view name) const {
+        if (!body_.is_object()) return nullptr;
+        for (const auto& [key, value] : body_.get_ref<const Json::object_t&>())
+            if (key == name && !value.is_null()) return &value;
+        return nullptr;
+    }
+    const std::string* in_query(std::string_view name) const {
+        for (const auto& [key, value] : target_.query)
+            if (key == name) return &value;
+        return nullptr;
+    }
+    void disagree(std::string_view name) {
+        complain(fmt::format("{} differs between the body and the query; give it once", name));
+    }
+
+    const Target& target_;
+    Json body_;
+    std::string complaint_;
+};
+
+std::vector<SessionId> read_sessions(std::string_view id, const Config& config, Fields& fields) {
+    std::vector<SessionId> sessions;
+    for (const std::string_view part : split(id, '-'))
+        sessions.emplace_back(number_in(part).value_or(0));
+    if (sessions.size() != config.groups || std::ranges::count(sessions, SessionId()) > 0)
+        fields.complain("the session id is invalid; expected the sessionId from POST /sessions");
+    return sessions;
+}
+
+NodeId read_member(std::string_view id, Fields& fields) {
+    const std::uint64_t number = number_in(id).value_or(0);
+    if (number == 0 || number > UINT32_MAX)
+        fields.complain("the member id is invalid; expected a number from GET /cluster");
+    return NodeId(static_cast<std::uint32_t>(number));
+}
+
+std::string read_address(Fields& fields) {
+    std::string address = fields.text("address", 260);
+    const std::size_t colon = address.rfind(':');
+    const std::uint64_t port = number_in(std::string_view(address).substr(colon + 1)).value_or(0);
+    if (colon == 0 || colon == std::string::npos || port == 0 || port > UINT16_MAX ||
+        address.find_first_of(" /") != std::string::npos)
+        fields.complain("address is invalid; expected HOST:PORT, such as 10.0.0.4:7400");
+    return address;
+}
+
+Duration read_lease(const Config& config, Fields& fields) {
+    return fields.span("leaseDurationMs", config.server.ttl_min, config.server.ttl_max);
+}
+
+void read_acquire(const Config& config, Fields& fields, Intent& intent) {
+    if (fields.has("waitMs")) intent.wait = fields.span("waitMs", Duration(), config.wait_max);
+    if (!fields.has("sessionId")) {
+        intent.ttl = read_lease(config, fields);
+        return;
+    }
+    intent.sessions = read_sessions(fields.text("sessionId", max_body), config, fields);
+    if (fields.has("leaseDurationMs"))
+        fields.complain("a lock in a session has the session's lease; leave out leaseDurationMs");
+}
+
+void read_list(Fields& fields, Intent& intent) {
+    if (fields.has("prefix")) intent.name = blob_of(fields.text("prefix", wire::max_lock_name, 0));
+    if (fields.has("after")) intent.after = fields.text("after", wire::max_lock_name, 0);
+    intent.limit = static_cast<std::uint32_t>(
+        fields.has("limit") ? fields.number("limit", 1, max_listed) : 100);
+}
+
+void read_fields(const std::vector<std::string>& path, const Config& config, Fields& fields,
+                 Intent& intent) {
+    const Verb verb = intent.verb;
+    if (path[0] == "locks" && verb != Verb::List)
+        intent.name = blob_of(fields.checked("the resource key", &path[1], wire::max_lock_name));
+    if (path[0] == "sessions" || (path[0] == "locks" && verb != Verb::List && verb != Verb::Show))
+        intent.caller = blob_of(fields.text("clientId", max_client_id));
+    switch (verb) {
+        case Verb::Acquire:
+            return read_acquire(config, fields, intent);
+        case Verb::Renew:
+        case Verb::Release:
+            intent.token = FencingToken(fields.number("fencingToken", 0, UINT64_MAX));
+            return;
+        case Verb::List:
+            return read_list(fields, intent);
+        case Verb::OpenSession:
+            intent.ttl = read_lease(config, fields);
+            return;
+        case Verb::RenewSession:
+        case Verb::CloseSession:
+            intent.sessions = read_sessions(path[1], config, fields);
+            return;
+        case Verb::Join:
+            intent.address = read_address(fields);
+            return;
+        case Verb::Promote:
+        case Verb::Remove:
+            intent.member = read_member(path[2], fields);
+            return;
+        case Verb::Transfer:
+            intent.member =
+                NodeId(static_cast<std::uint32_t>(fields.number("member", 1, UINT32_MAX)));
+            if (fields.has("group"))
+                intent.group =
+                    static_cast<std::uint32_t>(fields.number("group", 0, config.groups - 1));
+            return;
+        default:
+            return;
+    }
+}
+
+Response no_such_call(const Target& target) {
+    std::string_view allow;
+    for (const Route& route : routes)
+        if (has_path(route, target.segments)) allow = allow.empty() ? route.method : "GET, DELETE";
+    if (allow.empty())
+        return error_response(
+            404,
+            "there is no such call; expected for example POST /locks/KEY/acquire, "
+            "with each slash in KEY written as %2F");
+    Response response = error_response(405, fmt::format("wrong method; expected {}", allow));
+    response.allow = allow;
+    return response;
+}
+
+}  // namespace
+
+std::variant<Intent, Response> parse(const Request& request, const Config& config) {
+    const auto target = parse_target(request.target);
+    if (!target)
+        return error_response(400, "the path or query is malformed; write a % itself as %25");
+    const std::string_view method = request.method == "HEAD" ? "GET" : request.method;
+    const auto* const route = std::ranges::find_if(routes, [&](const Route& r) {
+        return r.method == method && has_path(r, target->segments);
+    });
+    const bool known = route != routes.end();
+    if (request.role == Role::Stranger && (!known || route->role != Role::Stranger))
+        return error_response(401, "this call needs a client certificate of the cluster's CA");
+    if (!known) return no_such_call(*target);
+    if (request.role < route->role)
+        return refusal(route->verb, 403, "this call needs a certificate with OU=admin");
+    if (request.body.size() > max_body)
+        return refusal(route->verb, 413, fmt::format("the body has over {} bytes", max_body));
+
+    Intent intent{route->verb};
+    Fields fields(request.body, *target);
+    read_fields(target->segments, config, fields, intent);
+    if (request.idempotency_key.size() > max_idempotency_key)
+        fields.complain(fmt::format("Idempotency-Key has over {} bytes", max_idempotency_key));
+    if (!fields.complaint().empty()) return refusal(route->verb, 400, fields.complaint());
+    intent.idempotency_key = request.idempotency_key;
+    return intent;
+}
+
+}  // namespace lockstep::node

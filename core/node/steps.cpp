@@ -1,0 +1,209 @@
+#include "core/base/hash.hpp"
+#include "core/node/gateway.hpp"
+#include "core/wire/shards.hpp"
+
+#include <algorithm>
+
+/// What the gateway asks for each kind of call, and what it does after each reply.
+namespace lockstep::node {
+namespace {
+
+using events::ChangeKind;
+using events::ChangeStatus;
+using OrderKind = lock::Order::Kind;
+
+/// A repeat must be the same call. So with another lock, caller, lease or session it is a new one.
+std::uint64_t hash_of_key(const Intent& intent) {
+    const SessionId session = intent.sessions.empty() ? SessionId() : intent.sessions.front();
+    const std::uint64_t rest =
+        hash_words(intent.name.hash(), intent.caller.hash(), intent.ttl.ns, session.value);
+    return hash_bytes(std::as_bytes(std::span(intent.idempotency_key)), rest);
+}
+
+}  // namespace
+
+void Gateway::plan(Call& call, LocalTime now) {
+    const Intent& intent = call.intent;
+    const Verb verb = intent.verb;
+    call.key = intent.idempotency_key.empty() ? prng_.next() : hash_of_key(intent);
+    call.wait_until = now + intent.wait;
+    const bool changes = verb >= Verb::Join && verb <= Verb::Transfer;
+    call.deadline = verb == Verb::Move
+                        ? LocalTime::never()
+                        : now + (changes ? config_.change_timeout : config_.call_timeout);
+
+    std::optional<std::uint32_t> only = intent.group;
+    if (verb <= Verb::Show) only = wire::group_of(text_of(intent.name), config_.groups);
+    if (verb == Verb::Join) only = 0;  // this group hands out the ids
+    for (std::uint32_t group = 0; group < config_.groups; ++group)
+        if (only.value_or(group) == group)
+            call.parts.push_back({group, first_ask(call, group), now});
+}
+
+Ask Gateway::first_ask(const Call& call, std::uint32_t group) const {
+    const Intent& intent = call.intent;
+    const auto about_locks = [&](Ask::Kind kind, OrderKind order = OrderKind::Acquire) {
+        const SessionId session = intent.sessions.empty() ? SessionId() : intent.sessions[group];
+        return Ask{.kind = kind,
+                   .order = {order, intent.caller, call.key, intent.name, session, intent.token,
+                             intent.ttl, false, config_.self},
+                   .after = intent.after,
+                   .limit = intent.limit + 1};  // one more shows whether the list goes on
+    };
+    const auto about_members = [&](Ask::Kind kind, ChangeKind change) {
+        return Ask{.kind = kind, .change = {change, intent.member, intent.address}};
+    };
+    switch (intent.verb) {
+        case Verb::Acquire:
+            return about_locks(Ask::Kind::Order);
+        case Verb::Renew:
+            return about_locks(Ask::Kind::RenewGrant);
+        case Verb::Release:
+            return about_locks(Ask::Kind::Order, OrderKind::Release);
+        case Verb::Show:
+            return about_locks(Ask::Kind::Show);
+        case Verb::List:
+            return about_locks(Ask::Kind::List);
+        case Verb::OpenSession:
+            return about_locks(Ask::Kind::Order, OrderKind::Open);
+        case Verb::RenewSession:
+            return about_locks(Ask::Kind::RenewSession);
+        case Verb::CloseSession:
+            return about_locks(Ask::Kind::Order, OrderKind::Close);
+        case Verb::Join:
+            return about_members(Ask::Kind::Join, ChangeKind::AddLearner);
+        case Verb::Promote:
+            return about_members(Ask::Kind::Change, ChangeKind::Promote);
+        case Verb::Remove:
+            return about_members(Ask::Kind::Change, ChangeKind::Remove);
+        case Verb::Transfer:
+            return about_members(Ask::Kind::Change, ChangeKind::Transfer);
+        case Verb::Move:
+            return about_members(Ask::Kind::Move, ChangeKind::AddLearner);
+        default:
+            return {.kind = Ask::Kind::Position};
+    }
+}
+
+void Gateway::next_ask(Part& part, Ask::Kind kind, LocalTime due) {
+    forget_sendings(part);
+    part.ask.kind = kind;
+    part.due = due;
+}
+
+/// An overloaded leader turns new acquires and reads away. All other calls try again.
+void Gateway::on_not_now(Call& call, Part& part, LocalTime now) {
+    const Verb verb = call.intent.verb;
+    const bool overloaded = part.last.status == Reply::Status::Overloaded;
+    const bool yields = verb == Verb::Acquire || verb == Verb::Show || verb == Verb::List;
+    if (part.last.status == Reply::Status::Quiet)
+        call.end = giving_up(call, Ending::Kind::Answered);
+    else if (overloaded && yields && !call.acted)
+        call.end = giving_up(call, Ending::Kind::Overloaded);
+    else if (!part.awaits_later_reply())
+        part.due = now + (overloaded ? config_.server.busy_for : pause());
+}
+
+void Gateway::on_acquire_reply(Call& call, Part& part, Term term, LocalTime now) {
+    using Status = Reply::Status;
+    const Status status = part.last.status;
+    const bool waits = now < call.wait_until;
+    if (status == Status::Done || status == Status::Unrenewed || status == Status::Queued)
+        call.acted = true;
+    if ((status == Status::Done || status == Status::Unrenewed) && call.is_abandoned()) {
+        ask_about_wait(call, Ask::Kind::Order, OrderKind::Abandon, now);
+    } else if (status == Status::Done) {
+        part.done = true;
+    } else if (status == Status::Unrenewed) {
+        ask_about_wait(call, Ask::Kind::Await, OrderKind::Acquire, now);
+    } else if (status == Status::Queued) {
+        call.queued = true;
+        waiters_.emplace(call.key, call.id);
+        // Nothing is asked until a Wake, the end of the wait, or a third of the lease.
+        const LocalTime renewal = std::max(part.answered_sending + part.last.ttl / 3, now);
+        next_ask(part, Ask::Kind::Await,
+                 std::exchange(call.woken, false) ? now : std::min(renewal, call.wait_until));
+        call.resting = true;
+        call.deadline = LocalTime::never();
+    } else if (status == Status::Gone && waits) {
+        ask_about_wait(call, Ask::Kind::Order, OrderKind::Acquire, now);  // it has lost its place
+    } else if (!part.awaits_later_reply()) {
+        forget_sendings(part);
+        part.done = true;
+        if (part.doubt >= term)
+            call.end = Ending::Kind::Unknown;
+        else if (stopping_ && call.queued)
+            call.end = Ending::Kind::Stopping;
+    }  // Otherwise the reply to a later sending decides.
+}
+
+void Gateway::ask_about_wait(Call& call, Ask::Kind kind, OrderKind order, LocalTime now) {
+    Part& part = call.parts.front();
+    next_ask(part, kind, now);
+    part.ask.order.kind = order;
+    call.resting = false;
+    call.deadline = std::min(now, call.wait_until) + config_.call_timeout;
+}
+
+void Gateway::wake(Call& call, LocalTime now) {
+    if (!call.resting)
+        call.woken = true;
+    else if (now < call.wait_until)
+        ask_about_wait(call, Ask::Kind::Await, OrderKind::Acquire, now);
+    else
+        ask_about_wait(call, Ask::Kind::Order, OrderKind::Withdraw, now);
+}
+
+void Gateway::on_other_reply(Call& call, Part& part, LocalTime now) {
+    const Reply::Status status = part.last.status;
+    const Verb verb = call.intent.verb;
+    if (status == Reply::Status::Unrenewed) {
+        call.acted = true;
+        part.ask.order.session = part.last.session;
+        return next_ask(part, Ask::Kind::RenewSession, now);
+    }
+    if (status == Reply::Status::Done) call.acted = true;
+    // Another sending of this very call may have ended the grant or session.
+    const bool ends = verb == Verb::Release || verb == Verb::CloseSession;
+    if (ends && status != Reply::Status::Done && !part.unanswered.empty())
+        call.end = Ending::Kind::Unknown;
+    forget_sendings(part);
+    part.done = true;
+}
+
+void Gateway::on_change_reply(Call& call, Part& part, LocalTime now) {
+    const Reply& reply = part.last;
+    const bool changing = reply.status == Reply::Status::Changing;
+    const bool began = changing && reply.change == ChangeStatus::Begun;
+    call.acted = call.acted || began;
+    // A new leader has not heard from its peers yet, and a new member is still naming its address.
+    const bool settled = now - call.received > config_.server.raft.election_max;
+    const bool last_chance = now + config_.server.raft.election_min >= call.deadline;
+    const bool behind = changing && reply.change == ChangeStatus::Behind;
+    const bool hopeless = reply.status == Reply::Status::NoAddress ||
+                          (changing && reply.change == ChangeStatus::NoMajority) ||
+                          (behind && (call.intent.verb == Verb::Transfer || last_chance));
+    const bool decided =
+        changing ? events::is_final(reply.change) : reply.status == Reply::Status::AddressTaken;
+    if (!decided && !(hopeless && settled && call.intent.verb != Verb::Move)) {
+        if (began) call.intent.member = part.ask.change.server = reply.member;
+        const bool has_id = began && part.ask.kind == Ask::Kind::Join;
+        return next_ask(part, has_id ? Ask::Kind::Change : part.ask.kind, now + pause());
+    }
+    forget_sendings(part);
+    part.done = true;
+    const bool added = changing && reply.change == ChangeStatus::Done;
+    if (call.intent.verb != Verb::Join || part.group != 0 || !added) return;
+    Ask ask = part.ask;
+    for (std::uint32_t group = 1; group < config_.groups; ++group)
+        call.parts.push_back({group, ask, now});
+}
+
+/// A leader that has removed itself hears of no successor whom it could ask.
+bool Gateway::is_committed(const Part& part) const {
+    const raft::Change& change = part.ask.change;
+    return part.ask.kind == Ask::Kind::Change && change.kind == ChangeKind::Remove &&
+           std::ranges::binary_search(views_[part.group].committed->retired, change.server);
+}
+
+}  // namespace lockstep::node
