@@ -1,0 +1,156 @@
+#include "core/raft/log_file.hpp"
+
+#include "core/base/hash.hpp"
+
+#include <utility>
+
+namespace lockstep::raft {
+
+LogFile::LogFile(Disk& disk, Owner& owner, const Identity& identity)
+    : disk_(disk),
+      owner_(owner),
+      file_(name_of(identity)),
+      new_file_(file_ + ".new"),
+      head_{identity, hash_words(identity.cluster, identity.member.value, identity.group)} {}
+
+std::string LogFile::name_of(const Identity& identity) {
+    return identity.groups == 1 ? "log" : "log-" + std::to_string(identity.group);
+}
+
+std::string LogFile::refusal_of(std::span<const std::byte> content) const {
+    const auto recovery = wal::recover_own(content, head_.identity);
+    return recovery.foreign.empty() ? std::string(recovery.reason) : recovery.foreign;
+}
+
+// If the process was killed, its last data may be only in the page cache: the end of the log, or
+// the new name of a log file that was just replaced. But the replica assumes that everything it
+// reads is durable. So this function first cuts off an incomplete last record, and then syncs the
+// file and the directory.
+void LogFile::open(std::optional<Stored> first) {
+    if (!disk_.exists(file_)) {
+        if (!first) return owner_.on_event(events::LogMissing{});
+        wal::encode_file(head_, first->hard, first->snapshot, first->entries, encoded_);
+        disk_.install(file_, encoded_.bytes());
+        return begin(*std::move(first));
+    }
+    auto recovery = wal::recover_own(disk_.read(file_), head_.identity);
+    if (recovery.refused) return owner_.on_event(events::StorageRefused{recovery.valid_bytes});
+    head_ = recovery.head;
+    if (disk_.exists(new_file_)) disk_.remove(new_file_);
+    if (recovery.torn) {
+        owner_.on_event(events::TornTailCut{recovery.valid_bytes});
+        disk_.truncate(file_, recovery.valid_bytes);
+    }
+    recovered_ = std::move(recovery.stored);
+    disk_.sync(file_, Sync::Recovered);
+}
+
+void LogFile::begin(Stored stored) {
+    durable_bytes_ = disk_.size(file_);
+    owner_.on_opened(std::move(stored));
+}
+
+void LogFile::on_synced(Sync purpose, bool ok) {
+    if (!ok) return storage_failed(false);
+    switch (purpose) {
+        case Sync::Recovered:
+            return disk_.sync_folder(Sync::RecoveredName);
+        case Sync::RecoveredName:
+            return begin(std::exchange(recovered_, {}));
+        case Sync::Appended:
+            return on_appended();
+        case Sync::Rewritten:
+            disk_.rename(new_file_, file_);
+            return disk_.sync_folder(Sync::RewrittenName);
+        case Sync::RewrittenName:
+            return on_rewritten();
+    }
+}
+
+// After a failed sync, written data may be lost, and a later sync does not restore it. So the
+// process must restart and read what is really on the disk. Several syncs can fail at once, and
+// only the first failure counts.
+void LogFile::storage_failed(bool full) {
+    if (failed_) return;
+    failed_ = true;
+    owner_.on_event(events::StorageFailed{full});
+    owner_.on_failed();
+}
+
+// Records that come after a rewrite belong in the new file. So they are held back until the file is
+// replaced.
+void LogFile::write(std::span<const Persist> requests) {
+    for (const Persist& persist : requests) {
+        const bool hold = rewriting_ || persist.rewrite || !held_.empty();
+        encoded_.clear();
+        if (persist.rewrite) head_.salt = hash_words(head_.salt, owner_.life());
+        if (persist.rewrite)
+            wal::encode_file(head_, persist.hard, persist.snapshot, persist.entries, encoded_);
+        else  // 0 if held: the new file has no durable bytes yet
+            wal::encode_append(persist, encoded_, hold ? 0 : durable_bytes_, head_.salt);
+        // A rewrite contains everything that still waits. Only the current rewrite must finish.
+        if (persist.rewrite) held_.resize(rewriting_ ? 1 : 0);
+        if (hold) {
+            const auto bytes = encoded_.bytes();
+            held_.push_back(Job{persist.id, persist.rewrite, {bytes.begin(), bytes.end()}});
+        } else if (disk_.append(file_, encoded_.bytes())) {
+            written_ = persist.id;
+        } else {
+            return storage_failed(true);
+        }
+    }
+    if (!rewriting_ && !held_.empty()) write_rewrite();
+    sync();
+}
+
+// Appends the records that were held back before the next rewrite, and begins that rewrite.
+void LogFile::write_rewrite() {
+    while (!held_.empty() && !held_.front().rewrite) {
+        if (!disk_.append(file_, held_.front().bytes)) return storage_failed(true);
+        written_ = held_.front().id;
+        held_.pop_front();
+    }
+    if (held_.empty()) return;
+    rewriting_ = true;
+    if (!disk_.append(new_file_, held_.front().bytes)) return storage_failed(true);
+    disk_.sync(new_file_, Sync::Rewritten);
+}
+
+void LogFile::on_rewritten() {
+    const PersistId id = held_.front().id;
+    held_.pop_front();
+    rewriting_ = false;
+    written_ = id;
+    durable_bytes_ = disk_.size(file_);
+    write_rewrite();
+    sync();
+    durable(id, true);
+}
+
+void LogFile::sync() {
+    if (syncing_ || rewriting_ || failed_ || !written_) return;
+    syncing_ = true;
+    syncing_bytes_ = disk_.size(file_);
+    covered_ = written_;
+    disk_.sync(file_, Sync::Appended);
+}
+
+void LogFile::on_appended() {
+    const PersistId covers = covered_;
+    syncing_ = false;
+    // The condition is false if a rewrite has replaced the file meanwhile.
+    if (covers > durable_) durable_bytes_ = syncing_bytes_;
+    // If a rewrite began meanwhile, it holds back the rest and calls `sync` when it is done.
+    if (written_ > covers) sync();
+    durable(covers, false);
+}
+
+// The sync of the old file may complete after a rewrite has replaced this file. It is then ignored,
+// because the new file is already durable.
+void LogFile::durable(PersistId id, bool rewritten) {
+    if (id <= durable_) return;
+    durable_ = id;
+    owner_.on_durable(id, rewritten);
+}
+
+}  // namespace lockstep::raft
