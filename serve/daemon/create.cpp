@@ -1,0 +1,115 @@
+#include "core/server/server.hpp"
+#include "serve/common/http_client.hpp"
+#include "serve/common/time.hpp"
+#include "serve/daemon/address.hpp"
+#include "serve/daemon/commands.hpp"
+#include "serve/daemon/data_folder.hpp"
+#include "serve/daemon/documents.hpp"
+#include "serve/daemon/fatal.hpp"
+#include "serve/daemon/system.hpp"
+#include "text/text.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <fcntl.h>
+#include <thread>
+#include <vector>
+
+namespace lockstep::serve {
+namespace {
+
+constexpr NodeId founder(1);
+
+raft::Membership founder_alone() {
+    return raft::Membership::of_voters(std::array{founder});
+}
+
+/// Repeats the call only while it is certain that nothing was done.
+raft::Identity ask_to_join(const std::vector<std::string>& servers, HttpClient& client,
+                           const std::string& address) {
+    const HttpCall call{.method = "POST",
+                        .target = "/cluster/members",
+                        .body = fmt::format(R"({{"address":"{}"}})", address),
+                        .timeout = seconds(30)};
+    const LocalTime deadline = boot_time() + seconds(10);
+    for (std::size_t attempt = 0;; ++attempt) {
+        const std::string& server = servers[attempt % servers.size()];
+        const HttpAnswer answer = client.call(server, call);
+        if (answer.status == 200) {
+            const Result<raft::Identity> identity = parse_new_member(answer.body);
+            if (identity) return identity.value();
+            throw Fatal(fmt::format("the answer of {} {}", server, identity.error().message));
+        }
+        const bool not_done = answer.status == 503 || answer.problem == HttpAnswer::Problem::NotSent;
+        if (not_done && (boot_time() < deadline || attempt + 1 < servers.size())) {
+            std::this_thread::sleep_for(std::chrono::milliseconds(100));
+            continue;
+        }
+        const bool unknown = answer.status == 504 || answer.problem == HttpAnswer::Problem::Unknown;
+        throw Fatal(fmt::format(
+            "cannot join through {}: {}{}", server, error_in(answer.body),
+            unknown ? ". If `lockstepctl status` shows the new member, remove it. Then try again"
+                    : ""));
+    }
+}
+
+}  // namespace
+
+std::string reachable_address(const std::string& text) {
+    const Result<HostPort> where = parse_host_port(text);
+    if (!where) throw WrongUsage("--address: " + where.error().message);
+    const auto number = resolve_number(where.value());
+    if (number && number.value().front().is_wildcard())
+        throw WrongUsage(fmt::format(
+            "--address {} is a wildcard; expected the address at which others reach this server",
+            text));
+    return where.value().text();
+}
+
+void init_cluster(const InitOptions& options) {
+    const raft::Identity identity{random_number(), founder, 0, options.shards};
+    DataFolder::open_empty(options.data).fill(identity, server::first_state(founder_alone()));
+    fmt::print("Created cluster {:016x}, with this server as member 1. To start it, type:\n",
+               identity.cluster);
+    fmt::print("  lockstepd run --data {}\n", harness::shell_word(options.data));
+}
+
+void join_cluster(const JoinOptions& options) {
+    const std::string address = reachable_address(options.address);
+    const auto servers = value_or_throw<WrongUsage>(parse_servers(options.servers, options.tls));
+    HttpClient client = value_or_throw(HttpClient::open(options.tls));
+    const DataFolder folder = DataFolder::open_empty(options.data);
+    const raft::Identity identity = ask_to_join(servers, client, address);
+    folder.fill(identity, {});
+    fmt::print("Joined cluster {:016x} as member {}, without a vote. To start it, and give it one:\n",
+               identity.cluster, identity.member.value);
+    fmt::print("  lockstepd run --data {} --listen {}\n", harness::shell_word(options.data),
+               harness::shell_word(address));
+    fmt::print("  lockstepctl member add {}\n", identity.member.value);
+}
+
+// The old cluster may have issued tokens after the backup, and so may an earlier restore of the same
+// backup. Each issued fewer than one in a microsecond, so the clock is above them all.
+void restore_cluster(const RestoreOptions& options) {
+    const Result<Backup> read = parse_backup(File(options.backup, O_RDONLY).read_text(65'536));
+    if (!read) throw Fatal(options.backup + " " + read.error().message);
+    const Backup& backup = read.value();
+    const auto clock = static_cast<std::uint64_t>(std::max<std::int64_t>(unix_microseconds(), 0));
+    const LogIndex first(std::max({clock, backup.highest_token + 1, options.tokens_above}));
+    if (first.value > highest_first_token)
+        throw Fatal("the clock of this machine is centuries ahead; set it, and try again");
+    const Duration quiet = options.quiet.value_or(backup.lease_max);
+    const raft::Identity identity{random_number(), founder, 0, backup.shards};
+    DataFolder::open_empty(options.data)
+        .fill(identity, node::restored_state(founder_alone(), first, quiet));
+    fmt::print("Created cluster {:016x}, with this server as member 1. Tokens will be above {}.\n",
+               identity.cluster, first.value);
+    fmt::print("It grants nothing in its first {}. Stop all old servers, and then type:\n",
+               harness::span_text(quiet));
+    fmt::print("  lockstepd run --data {}\n", harness::shell_word(options.data));
+}
+
+}  // namespace lockstep::serve

@@ -1,0 +1,115 @@
+#include "serve/daemon/data_folder.hpp"
+
+#include "core/base/codec.hpp"
+#include "core/raft/log_file.hpp"
+#include "core/raft/wal.hpp"
+#include "serve/daemon/fatal.hpp"
+#include "serve/daemon/identity_file.hpp"
+#include "serve/daemon/system.hpp"
+#include "text/text.hpp"
+
+#include <fmt/core.h>
+
+#include <cerrno>
+#include <fcntl.h>
+#include <filesystem>
+#include <span>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <system_error>
+#include <vector>
+
+namespace lockstep::serve {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* identity_name = "identity";
+constexpr const char* unfinished_identity = "identity.new";
+
+/// Creates the folder and its parents, and makes their names durable.
+void create_folders(const fs::path& path, mode_t mode) {
+    std::error_code unreadable;
+    if (fs::exists(path, unreadable)) return;
+    const fs::path parent = path.has_parent_path() ? path.parent_path() : ".";
+    if (parent != path) create_folders(parent, path.has_filename() ? 0755 : mode);
+    if (::mkdir(path.c_str(), mode) != 0 && errno != EEXIST)
+        throw_system_failure("cannot create the folder " + path.string());
+    File(parent, O_RDONLY | O_DIRECTORY).sync_names();
+}
+
+void create_durably(const File& folder, const std::string& name, std::span<const std::byte> bytes) {
+    const File file = folder.open(name, O_WRONLY | O_CREAT | O_TRUNC);
+    file.write(bytes);
+    file.sync_data();
+}
+
+}  // namespace
+
+DataFolder::DataFolder(const std::string& path) : folder_(path, O_RDONLY | O_DIRECTORY) {
+    if (::flock(folder_.descriptor(), LOCK_EX | LOCK_NB) == 0) return;
+    if (errno != EWOULDBLOCK) throw_system_failure("cannot lock " + path);
+    throw Fatal(fmt::format(
+        "{} is in use by another lockstepd; stop that process, or choose another folder", path));
+}
+
+DataFolder DataFolder::open(const std::string& path) {
+    std::error_code unreadable;
+    if (fs::exists(path, unreadable) || unreadable) {
+        DataFolder folder(path);
+        if (folder.folder_.has(identity_name)) return folder;
+    }
+    throw Fatal(fmt::format(
+        "{0} is no data folder: it has no file `identity`. To start a new cluster, type: lockstepd "
+        "init --data {0}. To enter an existing cluster, see: lockstepd join --help",
+        harness::shell_word(path)));
+}
+
+DataFolder DataFolder::open_empty(const std::string& path) {
+    create_folders(path, 0700);
+    DataFolder folder(path);
+    const File& files = folder.folder_;
+    if (files.has(identity_name))
+        throw Fatal(fmt::format("{0} already has data; to use it, type: lockstepd run --data {0}",
+                                harness::shell_word(path)));
+    const bool interrupted = files.has(unfinished_identity);
+    std::vector<std::string> left_over;
+    for (const fs::directory_entry& entry : fs::directory_iterator(path)) {
+        const std::string name = entry.path().filename();
+        if (interrupted && (name == "log" || name.starts_with("log-")))
+            left_over.push_back(name);
+        else if (name != "lost+found" && name != unfinished_identity)
+            throw Fatal(fmt::format("{} is not empty: it has {}; choose a new or empty folder", path,
+                                    name));
+    }
+    for (const std::string& name : left_over) files.remove(name);
+    // The folder may be a volume that belongs to another user. The files are private anyway.
+    if (::fchmod(files.descriptor(), 0700) != 0 && errno != EPERM)
+        throw_system_failure("cannot make " + path + " private");
+    create_durably(files, unfinished_identity, {});  // fails now if nothing can be written
+    files.sync_names();
+    return folder;
+}
+
+void DataFolder::fill(const raft::Identity& identity, const raft::Stored& first) const {
+    for (raft::Identity own = identity; own.group < own.groups; ++own.group) {
+        Writer log;
+        raft::wal::encode_file({own, random_number()}, first.hard, first.snapshot, first.entries,
+                               log);
+        create_durably(folder_, raft::LogFile::name_of(own), log.bytes());
+    }
+    const std::string text = identity_text(identity);
+    create_durably(folder_, unfinished_identity, std::as_bytes(std::span(text)));
+    folder_.sync_names();
+    folder_.rename(unfinished_identity, identity_name);
+    folder_.sync_names();
+}
+
+raft::Identity DataFolder::identity() const {
+    const File file = folder_.open(identity_name, O_RDONLY);
+    const Result<raft::Identity> identity = parse_identity(file.read_text(4'096));
+    if (!identity) throw Fatal(file.path() + " " + identity.error().message);
+    return identity.value();
+}
+
+}  // namespace lockstep::serve

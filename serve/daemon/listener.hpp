@@ -1,0 +1,39 @@
+#pragma once
+
+#include "serve/common/descriptor.hpp"
+#include "serve/daemon/address.hpp"
+#include "serve/daemon/logging.hpp"
+#include "serve/daemon/loop.hpp"
+
+#include <functional>
+#include <memory>
+#include <span>
+#include <vector>
+
+namespace lockstep::serve {
+
+/// The listening sockets for all addresses of one host name.
+class Listener {
+public:
+    using OnAccept = std::function<void(Descriptor, const SocketAddress&)>;
+
+    /// Throws a Fatal if an address is in use, or if this machine has none of them.
+    Listener(Loop& loop, std::span<const SocketAddress> addresses, OnAccept on_accept);
+
+    /// Call this now and then. A listener rests after the system has run out of descriptors.
+    void resume();
+
+private:
+    struct Port {
+        Descriptor socket;
+        std::unique_ptr<Watch> watch;
+    };
+
+    void accept_some(const Port& port);
+
+    OnAccept on_accept_;
+    std::vector<Port> ports_;
+    RareWarnings warnings_;
+};
+
+}  // namespace lockstep::serve

@@ -1,0 +1,197 @@
+#include "core/base/assert.hpp"
+#include "serve/common/time.hpp"
+#include "serve/daemon/commands.hpp"
+#include "serve/daemon/documents.hpp"
+#include "serve/daemon/fatal.hpp"
+#include "text/text.hpp"
+
+#include <CLI/CLI.hpp>
+#include <fmt/core.h>
+
+#include <charconv>
+#include <csignal>
+#include <cstdint>
+#include <cstdio>
+#include <exception>
+#include <string>
+#include <string_view>
+
+namespace lockstep::serve {
+namespace {
+
+Duration duration_within(const std::string& name, const std::string& text, Duration lowest,
+                         Duration highest) {
+    const Duration value = value_or_throw<WrongUsage>(parse_duration(name, text));
+    if (value < lowest || value > highest)
+        throw WrongUsage(fmt::format("{} {} is out of range; expected {} to {}", name, text,
+                                     harness::span_text(lowest), harness::span_text(highest)));
+    return value;
+}
+
+void add_duration(CLI::App& app, const std::string& name, Duration& value, Duration lowest,
+                  Duration highest, const std::string& help) {
+    const auto take = [name, &value, lowest, highest](const std::string& text) {
+        value = duration_within(name, text, lowest, highest);
+    };
+    app.add_option_function<std::string>(
+           name, take, fmt::format("{} (default {}s)", help, value.ns / seconds(1).ns))
+        ->type_name("DURATION");
+}
+
+/// CLI11 would read "010" as 8, and "-1" as the highest number.
+template <class Number>
+void add_number(CLI::App& app, const std::string& name, Number& value, std::uint64_t lowest,
+                std::uint64_t highest, const std::string& help) {
+    const auto take = [name, &value, lowest, highest](const std::string& text) {
+        const char* const end = text.data() + text.size();
+        const auto read = std::from_chars(text.data(), end, value);
+        if (read.ec != std::errc() || read.ptr != end || value < lowest || value > highest)
+            throw WrongUsage(fmt::format("{} {} is not valid; expected a number from {} to {}", name,
+                                         text, lowest, highest));
+    };
+    app.add_option_function<std::string>(name, take, fmt::format("{} (default {})", help, value))
+        ->type_name("N");
+}
+
+CLI::Option* add_text(CLI::App& app, const std::string& name, const std::string& type,
+                      std::string& value, const std::string& help) {
+    const auto take = [name, type, &value](const std::string& text) {
+        if (text.empty()) throw WrongUsage(fmt::format("{} is empty; expected {}", name, type));
+        value = text;
+    };
+    return app.add_option_function<std::string>(name, take, help)->type_name(type);
+}
+
+void add_tls(CLI::App& app, TlsFiles& tls) {
+    add_text(app, "--tls-cert", "FILE", tls.cert, "This server's certificate, with OU=server");
+    add_text(app, "--tls-key", "FILE", tls.key, "Its private key");
+    add_text(app, "--tls-ca", "FILE", tls.ca, "The authority that signs all servers and callers");
+}
+
+void add_init(CLI::App& parent, InitOptions& options) {
+    CLI::App& app = *parent.add_subcommand("init", "Create a new cluster with one member");
+    add_text(app, "--data", "DIR", options.data, "A new or empty folder")->required();
+    add_number(app, "--shards", options.shards, 1, node::max_groups,
+               "Raft groups that share the locks; this can never change");
+    app.callback([&options] { init_cluster(options); });
+}
+
+void add_join(CLI::App& parent, JoinOptions& options) {
+    CLI::App& app = *parent.add_subcommand("join", "Become a new member of a running cluster");
+    add_text(app, "--data", "DIR", options.data, "A new or empty folder")->required();
+    add_text(app, "--server", "URL[,URL...]", options.servers, "Members of the cluster")->required();
+    add_text(app, "--address", "HOST:PORT", options.address, "Where they will reach this server")
+        ->required();
+    add_tls(app, options.tls);
+    app.callback([&options] { join_cluster(options); });
+}
+
+void add_restore(CLI::App& parent, RestoreOptions& options) {
+    CLI::App& app = *parent.add_subcommand(
+        "restore", "Replace a cluster that has lost its majority for good; tokens still grow");
+    add_text(app, "--data", "DIR", options.data, "A new or empty folder")->required();
+    add_text(app, "--backup", "FILE", options.backup, "From `lockstepctl backup`")->required();
+    const auto take_quiet = [&options](const std::string& text) {
+        options.quiet = value_or_throw<WrongUsage>(parse_duration("--quiet", text));
+    };
+    app.add_option_function<std::string>(
+           "--quiet", take_quiet,
+           "Grant nothing for so long, until all old leases have ended (default: the old "
+           "cluster's --lease-max)")
+        ->type_name("DURATION");
+    add_number(app, "--tokens-above", options.tokens_above, 0, highest_first_token,
+               "Begin above this token, if the clock cannot be trusted");
+    app.callback([&options] { restore_cluster(options); });
+}
+
+void add_limits(CLI::App& app, RunOptions& options) {
+    constexpr Duration day = seconds(86'400);
+    constexpr std::uint64_t most = 10'000'000;
+    node::Config& node = options.node;
+    add_duration(app, "--election-timeout", options.election_timeout, milliseconds(50), seconds(60),
+                 "Elect a new leader after one to two times this silence");
+    add_duration(app, "--lease-max", node.server.ttl_max, node.server.ttl_min, day * 7,
+                 "The longest lease");
+    add_duration(app, "--wait-max", node.wait_max, {}, day * 7, "The longest wait for a lock");
+    add_duration(app, "--request-timeout", options.callers.request_timeout, milliseconds(100), day,
+                 "Time to send a whole request");
+    add_duration(app, "--idle-timeout", options.callers.idle_timeout, milliseconds(100), day,
+                 "Close a connection that is unused for so long");
+    add_number(app, "--max-connections", options.callers.connections, 1, most,
+               "Further connections get one call, and no acquire");
+    add_number(app, "--max-calls", node.calls_max, 1, most,
+               "With so many calls open, take only renewals and releases");
+    add_number(app, "--max-waiting", node.waiting_max, 1, most,
+               "Acquires that wait for a lock on this server");
+    add_number(app, "--max-leases", node.server.limits.sessions, 1, most,
+               "Held locks, waiters and sessions in each shard");
+}
+
+void add_run(CLI::App& parent, RunOptions& options) {
+    CLI::App& app = *parent.add_subcommand("run", "Serve locks until SIGTERM or Ctrl-C");
+    add_text(app, "--data", "DIR", options.data, "The folder from init, join or restore")->required();
+    add_text(app, "--listen", "HOST:PORT", options.listen,
+             "For callers and other servers (default 127.0.0.1:7400). Any address but loopback "
+             "needs TLS or --insecure");
+    add_text(app, "--address", "HOST:PORT", options.address,
+             "Where other servers reach this one (default: --listen)");
+    add_tls(app, options.tls);
+    app.add_flag("--insecure", options.insecure,
+                 "Without TLS, give all rights to everybody who reaches the port");
+    add_text(app, "--events", "FILE", options.events, "Append all events, for `lockstep live`");
+    add_limits(app, options);
+    app.callback([&options] { run_server(options); });
+}
+
+int parse_and_run(int argc, char** argv) {
+    CLI::App app("lockstepd serves locks with leases and fencing tokens over HTTP.", "lockstepd");
+    app.footer(
+        "Example:\n  lockstepd init --data DIR\n  lockstepd run --data DIR\n\n"
+        "Exit codes: 0 success, 1 failure, 2 wrong command line.");
+    app.set_version_flag("--version", "lockstepd " LOCKSTEP_VERSION);
+    app.require_subcommand(0, 1);
+    InitOptions init;
+    JoinOptions join;
+    RestoreOptions restore;
+    RunOptions run;
+    add_init(app, init);
+    add_run(app, run);
+    add_join(app, join);
+    add_restore(app, restore);
+    try {
+        app.parse(argc, argv);
+    } catch (const CLI::ParseError& error) {
+        if (error.get_exit_code() == 0) return app.exit(error);
+        const auto chosen = app.get_subcommands();
+        throw WrongUsage(fmt::format("{}; for help, type: lockstepd {}--help", error.what(),
+                                     chosen.empty() ? "" : chosen.front()->get_name() + " "));
+    }
+    if (app.get_subcommands().empty())
+        throw WrongUsage("expected init, run, join or restore; for help, type: lockstepd --help");
+    return 0;
+}
+
+int complain(std::string_view message, int exit_code) {
+    const std::string line = "lockstepd: " + harness::printable(message) + "\n";
+    (void)std::fputs(line.c_str(), stderr);  // there is nobody else to tell
+    return exit_code;
+}
+
+}  // namespace
+}  // namespace lockstep::serve
+
+int main(int argc, char** argv) {
+    namespace serve = lockstep::serve;
+    try {
+        // A closed socket and a file at its size limit are errors of a call, and end nothing.
+        if (std::signal(SIGPIPE, SIG_IGN) == SIG_ERR || std::signal(SIGXFSZ, SIG_IGN) == SIG_ERR)
+            serve::throw_system_failure("cannot ignore signals");
+        return serve::parse_and_run(argc, argv);
+    } catch (const serve::WrongUsage& error) {
+        return serve::complain(error.what(), 2);
+    } catch (const lockstep::AssertionFailed& error) {
+        return serve::complain(std::string("this is a bug of lockstepd: ") + error.what(), 1);
+    } catch (const std::exception& error) {
+        return serve::complain(error.what(), 1);
+    }
+}

@@ -1,0 +1,26 @@
+#pragma once
+
+#include "core/base/strong.hpp"
+#include "core/node/node.hpp"
+#include "serve/daemon/metrics.hpp"
+
+#include <vector>
+
+namespace lockstep::serve {
+
+/// Logs changes of leaders and members.
+class News {
+public:
+    void look_at(const node::Node& node, Metrics& metrics);
+
+private:
+    struct Seen {
+        NodeId leader;
+        Term term;         ///< of that leader
+        LogIndex members;  ///< Membership::since
+    };
+
+    std::vector<Seen> groups_;
+};
+
+}  // namespace lockstep::serve

@@ -1,0 +1,199 @@
+#include "serve/daemon/stream.hpp"
+
+#include "core/node/http.hpp"
+#include "serve/common/failure.hpp"
+#include "serve/daemon/http_response.hpp"
+
+#include <array>
+#include <cerrno>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <sys/socket.h>
+#include <system_error>
+#include <utility>
+
+namespace lockstep::serve {
+namespace {
+
+/// At least one TLS record, so that no input stays in OpenSSL, where the loop cannot see it.
+constexpr std::size_t read_at_once = 32'768;
+
+/// Drops the first `done` bytes, unless moving the rest costs too much. Frees a large buffer.
+void compact(std::string& buffer, std::size_t& done, std::size_t kept_capacity) {
+    if (done < buffer.size() - done) return;
+    buffer.erase(0, std::exchange(done, 0));
+    if (buffer.empty() && buffer.capacity() > kept_capacity) buffer.shrink_to_fit();
+}
+
+/// Refuses a caller that speaks plain HTTP to a TLS port, in words that it can read.
+void refuse_plain_http(int socket) {
+    std::string text;
+    append_response(text, node::error_response(400, "this server speaks TLS; use https://"),
+                    {.keep_alive = false});
+    [[maybe_unused]] const auto lost_if_negative =
+        ::send(socket, text.data(), text.size(), MSG_NOSIGNAL);
+}
+
+}  // namespace
+
+void Stream::FreeTls::operator()(SSL* tls) const {
+    SSL_free(tls);
+}
+
+Stream::Stream(Loop& loop, Descriptor socket, const SocketAddress& remote)
+    : socket_(std::move(socket)),
+      remote_(remote),
+      // The copies outlive the stream.
+      readable_(loop, Watch::For::Reading, socket_.get(), [this] { std::function{on_ready_}(); }),
+      writable_(loop, Watch::For::Writing, socket_.get(), [this] { std::function{on_ready_}(); }) {}
+
+std::unique_ptr<Stream> Stream::accepted(Loop& loop, Descriptor socket, const SocketAddress& from,
+                                         const TlsContext* tls) {
+    auto stream = std::make_unique<Stream>(loop, std::move(socket), from);
+    if (tls != nullptr && stream->start_tls(*tls)) SSL_set_accept_state(stream->tls_.get());
+    return stream;
+}
+
+Result<std::unique_ptr<Stream>> Stream::dial(Loop& loop, const SocketAddress& to,
+                                             const std::string& host, const TlsContext* tls) {
+    Descriptor socket(::socket(to.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    const int on = 1;
+    if (!socket || ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) != 0 ||
+        (::connect(socket.get(), to.get(), to.size) != 0 && errno != EINPROGRESS))
+        return failure(std::generic_category().message(errno));
+    auto stream = std::make_unique<Stream>(loop, std::move(socket), to);
+    if (tls == nullptr) return stream;
+    if (!stream->start_tls(*tls) || !expect_host(stream->tls_.get(), host))
+        return failure("cannot set up TLS");
+    SSL_set_connect_state(stream->tls_.get());
+    return stream;
+}
+
+bool Stream::start_tls(const TlsContext& context) {
+    shaking_ = true;
+    tls_.reset(SSL_new(context.get()));
+    if (!tls_ || SSL_set_fd(tls_.get(), socket_.get()) != 1) {
+        problem_ = take_tls_error();
+        return false;
+    }
+    SSL_set_mode(tls_.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
+                                 SSL_MODE_RELEASE_BUFFERS);
+    SSL_set_options(tls_.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);  // requests and frames have lengths
+    return true;
+}
+
+void Stream::on_ready(std::function<void()> call) {
+    on_ready_ = std::move(call);
+    readable_.enable(true);
+}
+
+void Stream::note_socket_error() {
+    if (errno == EAGAIN || errno == EINTR) return;
+    problem_ = std::generic_category().message(errno != 0 ? errno : ECONNRESET);
+}
+
+void Stream::note_tls_result(int result) {
+    const int error = SSL_get_error(tls_.get(), result);
+    wants_write_ = wants_write_ || error == SSL_ERROR_WANT_WRITE;
+    if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) return;
+    if (error == SSL_ERROR_ZERO_RETURN) {
+        ended_ = true;
+    } else if (error == SSL_ERROR_SYSCALL) {
+        problem_ = std::generic_category().message(errno != 0 ? errno : ECONNRESET);
+    } else {
+        if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST) refuse_plain_http(socket_.get());
+        const long verified = SSL_get_verify_result(tls_.get());
+        problem_ = "TLS: " + (verified == X509_V_OK ? take_tls_error()
+                                                    : X509_verify_cert_error_string(verified));
+        tls_failed_ = true;
+    }
+    ERR_clear_error();
+}
+
+/// Returns true if the stream can carry data.
+bool Stream::shake_hands() {
+    if (!problem_.empty()) return false;
+    if (!shaking_) return true;
+    if (const int result = SSL_do_handshake(tls_.get()); result != 1) {
+        note_tls_result(result);
+        return false;
+    }
+    shaking_ = false;
+    role_ = role_of_peer(tls_.get());
+    if (SSL_is_server(tls_.get()) == 0 && role_ != CertifiedRole::Server)
+        problem_ = "its certificate does not have OU=server";
+    return problem_.empty();
+}
+
+std::size_t Stream::read_some(std::span<char> room) {
+    if (tls_ && !finished_) {
+        std::size_t count = 0;
+        if (SSL_read_ex(tls_.get(), room.data(), room.size(), &count) != 1) note_tls_result(0);
+        return count;
+    }
+    const ssize_t count = ::recv(socket_.get(), room.data(), room.size(), 0);
+    if (count < 0) note_socket_error();
+    if (count == 0) ended_ = true;
+    return count > 0 ? static_cast<std::size_t>(count) : 0;
+}
+
+bool Stream::receive(std::size_t limit) {
+    std::array<char, read_at_once> room;
+    const std::size_t before = input_.size();
+    while (!ended_ && input().size() < limit && shake_hands()) {
+        const std::size_t count = read_some(room);
+        if (finished_) break;
+        input_.append(room.data(), count);
+        if (count == 0 || (!tls_ && count < room.size())) break;
+    }
+    listen(limit);
+    writable_.enable(wants_write_ && problem_.empty());
+    return input_.size() > before;
+}
+
+void Stream::listen(std::size_t limit) {
+    readable_.enable(!ended_ && problem_.empty() && input().size() < limit);
+}
+
+void Stream::consume(std::size_t bytes) {
+    consumed_ += bytes;
+    compact(input_, consumed_, read_at_once);
+}
+
+std::size_t Stream::write_some(std::string_view bytes) {
+    if (tls_) {
+        std::size_t count = 0;
+        if (SSL_write_ex(tls_.get(), bytes.data(), bytes.size(), &count) != 1) note_tls_result(0);
+        return count;
+    }
+    const ssize_t count = ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    if (count < 0) note_socket_error();
+    wants_write_ = std::cmp_less(count, bytes.size());
+    return count > 0 ? static_cast<std::size_t>(count) : 0;
+}
+
+void Stream::flush() {
+    wants_write_ = false;
+    while (shake_hands() && unsent() > 0 && !wants_write_) {
+        const std::size_t count = write_some(std::string_view(output_).substr(sent_));
+        if (count == 0) break;
+        sent_ += count;
+    }
+    compact(output_, sent_, read_at_once);
+    writable_.enable(wants_write_ && problem_.empty());
+}
+
+void Stream::finish() {
+    if (tls_ && !shaking_ && problem_.empty() && SSL_shutdown(tls_.get()) < 0) ERR_clear_error();
+    if (tls_failed_) problem_.clear();  // the socket still works
+    finished_ = true;
+    shaking_ = wants_write_ = tls_failed_ = false;
+    consume(input().size());
+    output_.clear();
+    sent_ = 0;
+    if (::shutdown(socket_.get(), SHUT_WR) != 0) note_socket_error();
+}
+
+}  // namespace lockstep::serve

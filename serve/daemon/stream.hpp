@@ -1,0 +1,89 @@
+#pragma once
+
+#include "serve/common/descriptor.hpp"
+#include "serve/common/tls.hpp"
+#include "serve/daemon/address.hpp"
+#include "serve/daemon/loop.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace lockstep::serve {
+
+/// A TCP connection with buffers, with or without TLS. No call blocks. Without TLS, a request and
+/// its answer cost one system call each.
+class Stream {
+public:
+    /// `tls` may be null. Destroy the stream before the context.
+    static std::unique_ptr<Stream> accepted(Loop& loop, Descriptor socket,
+                                            const SocketAddress& from, const TlsContext* tls);
+    /// Begins to connect. With TLS, the stream sends nothing until the other side has proved that
+    /// it is `host` and has the role `server`.
+    static Result<std::unique_ptr<Stream>> dial(Loop& loop, const SocketAddress& to,
+                                                const std::string& host, const TlsContext* tls);
+    Stream(Loop& loop, Descriptor socket, const SocketAddress& remote);
+
+    /// Sets what is called when receive() or flush() can go on. It may destroy the stream.
+    void on_ready(std::function<void()> call);
+
+    /// Reads until the input has about `limit` bytes. Returns true if any have come. Once the
+    /// limit is met, new input wakes nobody until receive() or listen() finds room again.
+    bool receive(std::size_t limit);
+    void listen(std::size_t limit);
+    std::string_view input() const { return std::string_view(input_).substr(consumed_); }
+    void consume(std::size_t bytes);
+
+    /// Append to this text, and call flush().
+    std::string& output() { return output_; }
+    std::size_t unsent() const { return output_.size() - sent_; }
+    void flush();
+
+    /// Tells the other side that no more bytes follow. Later input is dropped. Closing a socket
+    /// with unread input resets the connection, and the other side may lose the last answer.
+    void finish();
+
+    bool ended() const { return ended_; }  ///< no more input will come
+    /// Why the connection is unusable; empty if it works.
+    const std::string& problem() const { return problem_; }
+    /// True if the problem is one of TLS, such as a wrong certificate.
+    bool tls_failed() const { return tls_failed_; }
+    CertifiedRole role() const { return role_; }
+    const SocketAddress& remote() const { return remote_; }
+
+private:
+    struct FreeTls {
+        void operator()(SSL* tls) const;
+    };
+
+    bool start_tls(const TlsContext& context);
+    bool shake_hands();
+    std::size_t read_some(std::span<char> room);
+    std::size_t write_some(std::string_view bytes);
+    void note_socket_error();
+    void note_tls_result(int result);
+
+    Descriptor socket_;
+    SocketAddress remote_;
+    std::unique_ptr<SSL, FreeTls> tls_;
+    std::function<void()> on_ready_;
+    Watch readable_;
+    Watch writable_;
+    std::string input_;
+    std::size_t consumed_ = 0;
+    std::string output_;
+    std::size_t sent_ = 0;
+    std::string problem_;
+    CertifiedRole role_ = CertifiedRole::None;
+    bool shaking_ = false;      ///< the TLS handshake is not done
+    bool wants_write_ = false;  ///< the last call was stopped by a full socket
+    bool ended_ = false;
+    bool finished_ = false;
+    bool tls_failed_ = false;
+};
+
+}  // namespace lockstep::serve
