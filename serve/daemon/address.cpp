@@ -1,7 +1,6 @@
 #include "serve/daemon/address.hpp"
 
 #include "serve/common/failure.hpp"
-
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -3,7 +3,6 @@
 #include "serve/common/time.hpp"
 #include "serve/daemon/peer_protocol.hpp"
 #include "text/text.hpp"
-
 #include <fmt/core.h>
 
 #include <string_view>

@@ -3,6 +3,7 @@
 #include "core/base/time.hpp"
 #include "core/node/effects.hpp"
 #include "core/node/http.hpp"
+
 #include "serve/daemon/http_request.hpp"
 #include "serve/daemon/http_response.hpp"
 #include "serve/daemon/logging.hpp"

@@ -2,6 +2,7 @@
 
 #include "core/base/time.hpp"
 #include "core/node/config.hpp"
+
 #include "serve/common/tls.hpp"
 #include "serve/daemon/callers.hpp"
 

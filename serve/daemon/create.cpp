@@ -1,4 +1,5 @@
 #include "core/server/server.hpp"
+
 #include "serve/common/http_client.hpp"
 #include "serve/common/time.hpp"
 #include "serve/daemon/address.hpp"
@@ -8,7 +9,6 @@
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/system.hpp"
 #include "text/text.hpp"
-
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -43,7 +43,8 @@ raft::Identity ask_to_join(const std::vector<std::string>& servers, HttpClient& 
             if (identity) return identity.value();
             throw Fatal(fmt::format("the answer of {} {}", server, identity.error().message));
         }
-        const bool not_done = answer.status == 503 || answer.problem == HttpAnswer::Problem::NotSent;
+        const bool not_done =
+            answer.status == 503 || answer.problem == HttpAnswer::Problem::NotSent;
         if (not_done && (boot_time() < deadline || attempt + 1 < servers.size())) {
             std::this_thread::sleep_for(std::chrono::milliseconds(100));
             continue;
@@ -84,15 +85,16 @@ void join_cluster(const JoinOptions& options) {
     const DataFolder folder = DataFolder::open_empty(options.data);
     const raft::Identity identity = ask_to_join(servers, client, address);
     folder.fill(identity, {});
-    fmt::print("Joined cluster {:016x} as member {}, without a vote. To start it, and give it one:\n",
-               identity.cluster, identity.member.value);
+    fmt::print(
+        "Joined cluster {:016x} as member {}, without a vote. To start it, and give it one:\n",
+        identity.cluster, identity.member.value);
     fmt::print("  lockstepd run --data {} --listen {}\n", harness::shell_word(options.data),
                harness::shell_word(address));
     fmt::print("  lockstepctl member add {}\n", identity.member.value);
 }
 
-// The old cluster may have issued tokens after the backup, and so may an earlier restore of the same
-// backup. Each issued fewer than one in a microsecond, so the clock is above them all.
+// The old cluster may have issued tokens after the backup, and so may an earlier restore of the
+// same backup. Each issued fewer than one in a microsecond, so the clock is above them all.
 void restore_cluster(const RestoreOptions& options) {
     const Result<Backup> read = parse_backup(File(options.backup, O_RDONLY).read_text(65'536));
     if (!read) throw Fatal(options.backup + " " + read.error().message);

@@ -127,7 +127,8 @@ void Daemon::run() {
 void Daemon::wait() {
     const LocalTime due = std::min({node_->wake_at(), peers_.wake_at(), sweep_at_});
     const LocalTime now = boot_time();
-    const bool has_work = !effects_.frames.empty() || !effects_.answers.empty() || !effects_.writes.empty();
+    const bool has_work =
+        !effects_.frames.empty() || !effects_.answers.empty() || !effects_.writes.empty();
     loop_.poll(due <= now || has_work ? Duration{} : due - now);
     if (boot_time() > std::max(due, now) + overslept) loop_.poll({});
 }

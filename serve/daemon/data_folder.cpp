@@ -3,11 +3,11 @@
 #include "core/base/codec.hpp"
 #include "core/raft/log_file.hpp"
 #include "core/raft/wal.hpp"
+
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/identity_file.hpp"
 #include "serve/daemon/system.hpp"
 #include "text/text.hpp"
-
 #include <fmt/core.h>
 
 #include <cerrno>
@@ -79,8 +79,8 @@ DataFolder DataFolder::open_empty(const std::string& path) {
         if (interrupted && (name == "log" || name.starts_with("log-")))
             left_over.push_back(name);
         else if (name != "lost+found" && name != unfinished_identity)
-            throw Fatal(fmt::format("{} is not empty: it has {}; choose a new or empty folder", path,
-                                    name));
+            throw Fatal(fmt::format("{} is not empty: it has {}; choose a new or empty folder",
+                                    path, name));
     }
     for (const std::string& name : left_over) files.remove(name);
     // The folder may be a volume that belongs to another user. The files are private anyway.

@@ -2,6 +2,7 @@
 
 #include "core/raft/identity.hpp"
 #include "core/raft/types.hpp"
+
 #include "serve/daemon/files.hpp"
 
 #include <string>

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/result.hpp"
+
 #include "serve/daemon/address.hpp"
 #include "serve/daemon/stream.hpp"
 

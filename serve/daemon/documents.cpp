@@ -1,12 +1,12 @@
 #include "serve/daemon/documents.hpp"
 
 #include "core/node/config.hpp"
-#include "serve/common/failure.hpp"
 
+#include "serve/common/failure.hpp"
 #include <fmt/core.h>
+#include <nlohmann/json.hpp>
 
 #include <charconv>
-#include <nlohmann/json.hpp>
 
 namespace lockstep::serve {
 namespace {
@@ -66,7 +66,8 @@ Result<raft::Identity> parse_new_member(std::string_view text) {
     raft::Identity identity;
     const std::string cluster = members.text("cluster");
     const char* const end = cluster.data() + cluster.size();
-    if (cluster.size() != 16 || std::from_chars(cluster.data(), end, identity.cluster, 16).ptr != end)
+    if (cluster.size() != 16 ||
+        std::from_chars(cluster.data(), end, identity.cluster, 16).ptr != end)
         return failure("has no valid \"cluster\"; expected 16 hexadecimal digits");
     identity.member = NodeId(static_cast<std::uint32_t>(members.number("member", 1, UINT32_MAX)));
     identity.groups = static_cast<std::uint32_t>(members.number("shards", 1, node::max_groups));

@@ -2,6 +2,7 @@
 
 #include "core/events/event_lines.hpp"
 #include "core/node/effects.hpp"
+
 #include "serve/daemon/files.hpp"
 
 #include <span>

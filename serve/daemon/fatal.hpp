@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/result.hpp"
+
 #include "serve/common/failure.hpp"
 
 #include <cerrno>

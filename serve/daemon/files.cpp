@@ -1,7 +1,6 @@
 #include "serve/daemon/files.hpp"
 
 #include "serve/daemon/fatal.hpp"
-
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -3,6 +3,7 @@
 #include "core/raft/identity.hpp"
 #include "core/raft/log_file.hpp"
 #include "core/raft/types.hpp"
+
 #include "serve/daemon/disk_thread.hpp"
 #include "serve/daemon/files.hpp"
 #include "serve/daemon/log_writer.hpp"

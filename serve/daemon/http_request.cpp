@@ -1,10 +1,10 @@
 #include "serve/daemon/http_request.hpp"
 
+#include <boost/beast/http/basic_parser.hpp>
+#include <boost/beast/http/error.hpp>
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <boost/beast/http/basic_parser.hpp>
-#include <boost/beast/http/error.hpp>
 
 namespace lockstep::serve {
 namespace {

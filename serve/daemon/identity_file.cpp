@@ -1,8 +1,8 @@
 #include "serve/daemon/identity_file.hpp"
 
 #include "core/node/config.hpp"
-#include "serve/common/failure.hpp"
 
+#include "serve/common/failure.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -23,8 +23,8 @@ Number take_line(std::string_view& text, std::string_view name, int base = 10) {
     Number number = 0;
     if (!line.starts_with(name)) return 0;
     const std::string_view digits = line.substr(name.size());
-    const auto read =
-        std::from_chars(std::to_address(digits.begin()), std::to_address(digits.end()), number, base);
+    const auto read = std::from_chars(std::to_address(digits.begin()),
+                                      std::to_address(digits.end()), number, base);
     return read.ec == std::errc() ? number : 0;
 }
 
@@ -49,7 +49,8 @@ Result<raft::Identity> parse_identity(std::string_view text) {
     identity.groups = take_line<std::uint32_t>(rest, "shards ");
     if (text != identity_text(identity) || !identity.member || identity.groups == 0 ||
         identity.groups > node::max_groups)
-        return failure("is damaged; expected four lines: lockstep-data, cluster, member and shards");
+        return failure(
+            "is damaged; expected four lines: lockstep-data, cluster, member and shards");
     return identity;
 }
 

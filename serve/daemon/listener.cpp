@@ -39,9 +39,9 @@ Listener::Listener(Loop& loop, std::span<const SocketAddress> addresses, OnAccep
             if (error == EADDRNOTAVAIL || error == EAFNOSUPPORT) continue;
             throw Fatal(problem);
         }
-        auto watch = std::make_unique<Watch>(
-            loop, Watch::For::Reading, socket.get(),
-            [this, place = ports_.size()] { accept_some(ports_[place]); });
+        auto watch =
+            std::make_unique<Watch>(loop, Watch::For::Reading, socket.get(),
+                                    [this, place = ports_.size()] { accept_some(ports_[place]); });
         ports_.push_back({std::move(socket), std::move(watch)});
     }
     if (ports_.empty()) throw Fatal(problem);

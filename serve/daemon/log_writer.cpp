@@ -2,6 +2,7 @@
 
 #include "core/base/codec.hpp"
 #include "core/base/hash.hpp"
+
 #include "serve/daemon/fatal.hpp"
 
 #include <array>

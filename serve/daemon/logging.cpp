@@ -2,7 +2,6 @@
 
 #include "serve/common/time.hpp"
 #include "text/text.hpp"
-
 #include <fmt/core.h>
 
 #include <memory>

@@ -1,10 +1,10 @@
 #include "core/base/assert.hpp"
+
 #include "serve/common/time.hpp"
 #include "serve/daemon/commands.hpp"
 #include "serve/daemon/documents.hpp"
 #include "serve/daemon/fatal.hpp"
 #include "text/text.hpp"
-
 #include <CLI/CLI.hpp>
 #include <fmt/core.h>
 
@@ -46,8 +46,8 @@ void add_number(CLI::App& app, const std::string& name, Number& value, std::uint
         const char* const end = text.data() + text.size();
         const auto read = std::from_chars(text.data(), end, value);
         if (read.ec != std::errc() || read.ptr != end || value < lowest || value > highest)
-            throw WrongUsage(fmt::format("{} {} is not valid; expected a number from {} to {}", name,
-                                         text, lowest, highest));
+            throw WrongUsage(fmt::format("{} {} is not valid; expected a number from {} to {}",
+                                         name, text, lowest, highest));
     };
     app.add_option_function<std::string>(name, take, fmt::format("{} (default {})", help, value))
         ->type_name("N");
@@ -79,7 +79,8 @@ void add_init(CLI::App& parent, InitOptions& options) {
 void add_join(CLI::App& parent, JoinOptions& options) {
     CLI::App& app = *parent.add_subcommand("join", "Become a new member of a running cluster");
     add_text(app, "--data", "DIR", options.data, "A new or empty folder")->required();
-    add_text(app, "--server", "URL[,URL...]", options.servers, "Members of the cluster")->required();
+    add_text(app, "--server", "URL[,URL...]", options.servers, "Members of the cluster")
+        ->required();
     add_text(app, "--address", "HOST:PORT", options.address, "Where they will reach this server")
         ->required();
     add_tls(app, options.tls);
@@ -129,7 +130,8 @@ void add_limits(CLI::App& app, RunOptions& options) {
 
 void add_run(CLI::App& parent, RunOptions& options) {
     CLI::App& app = *parent.add_subcommand("run", "Serve locks until SIGTERM or Ctrl-C");
-    add_text(app, "--data", "DIR", options.data, "The folder from init, join or restore")->required();
+    add_text(app, "--data", "DIR", options.data, "The folder from init, join or restore")
+        ->required();
     add_text(app, "--listen", "HOST:PORT", options.listen,
              "For callers and other servers (default 127.0.0.1:7400). Any address but loopback "
              "needs TLS or --insecure");

@@ -1,7 +1,6 @@
 #include "serve/daemon/news.hpp"
 
 #include "serve/daemon/logging.hpp"
-
 #include <fmt/core.h>
 
 #include <algorithm>

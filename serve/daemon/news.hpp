@@ -2,6 +2,7 @@
 
 #include "core/base/strong.hpp"
 #include "core/node/node.hpp"
+
 #include "serve/daemon/metrics.hpp"
 
 #include <vector>

@@ -1,9 +1,9 @@
 #include "serve/daemon/peer_protocol.hpp"
 
 #include "core/base/codec.hpp"
+
 #include "serve/common/failure.hpp"
 #include "serve/daemon/address.hpp"
-
 #include <fmt/core.h>
 
 namespace lockstep::serve {
@@ -21,8 +21,8 @@ Result<Piece> read_upgrade_response(std::string_view input) {
         return failure("it does not answer like lockstepd");
     }
     if (head.starts_with("HTTP/1.1 101 ")) return Piece{end + 4};
-    return failure(
-        fmt::format("it answers {} {}", head.substr(0, head.find('\r')), head.substr(end + 4, 200)));
+    return failure(fmt::format("it answers {} {}", head.substr(0, head.find('\r')),
+                               head.substr(end + 4, 200)));
 }
 
 Result<Piece> read_frame(std::string_view input, std::size_t limit) {
@@ -55,8 +55,9 @@ Result<Hello> read_hello(std::span<const std::byte> payload, const Hello& own) {
     Reader in(payload);
     const std::uint32_t version = in.u32();
     if (!in.failed() && version != peer_version)
-        return failure(fmt::format("it speaks version {} of the protocol, but this server speaks {}",
-                                   version, peer_version));
+        return failure(
+            fmt::format("it speaks version {} of the protocol, but this server speaks {}", version,
+                        peer_version));
     Hello hello;
     hello.cluster = in.u64();
     hello.groups = in.u32();

@@ -1,7 +1,6 @@
 #include "serve/daemon/peers.hpp"
 
 #include "serve/common/time.hpp"
-
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -121,7 +120,8 @@ void Peers::close(Link& link, const std::string& why) {
     const std::uint64_t id = link.id;
     const NodeId member = link.member;
     if (!member)
-        warnings_.log(fmt::format("refused the server at {}: {}", link.stream->remote().text(), why));
+        warnings_.log(
+            fmt::format("refused the server at {}: {}", link.stream->remote().text(), why));
     links_.erase(id);
     const auto found = peers_.find(member);
     if (found == peers_.end()) return;

@@ -2,6 +2,7 @@
 
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
+
 #include "serve/daemon/dialer.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/peer_protocol.hpp"

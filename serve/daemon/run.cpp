@@ -5,7 +5,6 @@
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
-
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -66,8 +65,9 @@ void share_descriptors(DaemonSettings& settings) {
     const std::size_t limit = raise_descriptor_limit();
     const std::size_t for_files = 20 + 4 * std::size_t{settings.node.groups};
     if (limit < for_files + 32)
-        throw Fatal(fmt::format("the limit of {} open files is too low; raise it with: ulimit -n {}",
-                                limit, for_files + 20'000));
+        throw Fatal(
+            fmt::format("the limit of {} open files is too low; raise it with: ulimit -n {}", limit,
+                        for_files + 20'000));
     const std::size_t for_sockets = limit - for_files;
     CallerLimits& callers = settings.callers;
     settings.peer_links = std::min(settings.peer_links, for_sockets / 4);

@@ -1,6 +1,7 @@
 #include "serve/daemon/stream.hpp"
 
 #include "core/node/http.hpp"
+
 #include "serve/common/failure.hpp"
 #include "serve/daemon/http_response.hpp"
 
@@ -58,7 +59,8 @@ std::unique_ptr<Stream> Stream::accepted(Loop& loop, Descriptor socket, const So
 
 Result<std::unique_ptr<Stream>> Stream::dial(Loop& loop, const SocketAddress& to,
                                              const std::string& host, const TlsContext* tls) {
-    Descriptor socket(::socket(to.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    Descriptor socket(
+        ::socket(to.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const int on = 1;
     if (!socket || ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) != 0 ||
         (::connect(socket.get(), to.get(), to.size) != 0 && errno != EINPROGRESS))
@@ -103,7 +105,8 @@ void Stream::note_tls_result(int result) {
     } else if (error == SSL_ERROR_SYSCALL) {
         problem_ = std::generic_category().message(errno != 0 ? errno : ECONNRESET);
     } else {
-        if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST) refuse_plain_http(socket_.get());
+        if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST)
+            refuse_plain_http(socket_.get());
         const long verified = SSL_get_verify_result(tls_.get());
         problem_ = "TLS: " + (verified == X509_V_OK ? take_tls_error()
                                                     : X509_verify_cert_error_string(verified));
