@@ -38,7 +38,7 @@ endfunction()
 
 add_compile_definitions(LOCKSTEP_VERSION="${PROJECT_VERSION}")
 serve_library(common lockstep::text nlohmann_json::nlohmann_json OpenSSL::SSL CURL::libcurl)
-serve_library(daemon serve_common lockstep::server $<TARGET_NAME_IF_EXISTS:lockstep_node> ${LOCKSTEP_EVENT} ${LOCKSTEP_PROMETHEUS}
+serve_library(daemon serve_common lockstep::node ${LOCKSTEP_EVENT} ${LOCKSTEP_PROMETHEUS}
   spdlog::spdlog Boost::headers Threads::Threads)
 serve_library(ctl serve_common Threads::Threads)
 serve_program(lockstepd daemon)
