@@ -76,6 +76,9 @@ lockstep_library(services_none scenarios/services/none lockstep::world)
 lockstep_library(services_kubernetes scenarios/services/kubernetes lockstep::services_kv)
 lockstep_library(services_dynamodb scenarios/services/dynamodb lockstep::services_kv)
 lockstep_library(services_postgres scenarios/services/postgres lockstep::services_kv)
+# Only `cli` links this service, so that the first story of script/run need not wait for it.
+lockstep_library(services_lockstepd scenarios/services/lockstepd lockstep::services_raft lockstep::node)
+target_link_libraries(lockstep_services_lockstepd PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(workloads scenarios/workloads lockstep::world)
 lockstep_library(harness harness lockstep::text lockstep::properties lockstep::services_raft
   lockstep::services_redis lockstep::services_redlock lockstep::services_zookeeper
@@ -122,7 +125,7 @@ set_source_files_properties(${command_line} PROPERTIES UNITY_GROUP command_line)
 
 # The whole program except main(), for programs that test your own service.
 lockstep_library(cli cli lockstep::adapter lockstep::timeline lockstep::gate lockstep::compare
-  lockstep::lease_known)
+  lockstep::lease_known lockstep::services_lockstepd)
 target_compile_definitions(lockstep_cli PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lockstep_cli PRIVATE $<BUILD_INTERFACE:CLI11::CLI11>)
 lockstep_embed_text(lockstep_cli docs/properties.md cli/commands.hpp cli::properties_page)

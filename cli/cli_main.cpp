@@ -3,9 +3,11 @@
 #include "cli/input.hpp"
 #include "cli/lockstep.hpp"
 #include "cli/parser.hpp"
+#include "harness/built_in.hpp"
 #include "harness/services.hpp"
 #include "harness/worker.hpp"
 #include "scenarios/scenario_fields.hpp"
+#include "scenarios/services/lockstepd/lockstepd_service.hpp"
 
 #include "history/adapter/job.hpp"
 #include "text/text.hpp"
@@ -186,6 +188,7 @@ int lockstep::cli_main(int argc, char** argv) {
     try {
         const std::string_view path = argc > 0 ? argv[0] : "";
         if (adapter::is_job(path)) return adapter::run_job(path);
+        harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
         harness::begin_program(std::string(path.substr(path.rfind('/') + 1)));
         const int code = dispatch(argc, argv);
         // If a full disk cuts off a table, report an error. Otherwise the table would look

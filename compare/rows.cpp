@@ -7,14 +7,17 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
+#include <string_view>
 
 namespace lockstep::compare {
 namespace {
 
 using Settings = std::vector<std::string>;
 
-/// This service only explains something (docs/incidents.md).
-constexpr const char* only_by_name = "redlock-with-tokens";
+/// The first service only explains something (docs/incidents.md). The second has the leases of
+/// `raft`, and would repeat its row.
+constexpr std::array<std::string_view, 2> only_by_name{"redlock-with-tokens", "lockstepd"};
 
 struct ServiceRows {
     const char* service;
@@ -127,12 +130,12 @@ Result<std::vector<Row>> rows_of(const std::vector<std::string>& services) {
     for (const harness::ServiceEntry& entry : harness::services()) known.push_back(entry.name);
     std::vector<Row> rows;
     for (const std::string& service : services.empty() ? known : services) {
-        if (services.empty() && service == harness::name_of_built_in(only_by_name)) continue;
         const harness::ServiceEntry* entry = harness::find_service(service);
         if (entry == nullptr)
             return Error{fmt::format("no service is called '{}'; expected {}{}", service,
                                      joined(known), scenario::did_you_mean(service, known)),
                          {}};
+        if (services.empty() && std::ranges::count(only_by_name, entry->built_in_as) > 0) continue;
         for (Row& row : rows_of(*entry)) rows.push_back(std::move(row));
     }
     return rows;

@@ -106,6 +106,23 @@ constexpr std::array<Text, mark_count> texts{{
     {"granted-beside-stopped-group",
      "a group granted a lock while another had lost half its voters"},
     {"operation-failed", "an operation was refused for good, and changed nothing"},
+    {"http-forwarded", "a server that did not lead answered an acquire with a grant"},
+    {"http-grant-repeated",
+     "a retry with the same Idempotency-Key got the grant of an earlier call"},
+    {"http-place-kept",
+     "a retry with the same Idempotency-Key got the lock from its old place in the queue"},
+    {"http-same-client-refused",
+     "an acquire was refused although the holder had the same clientId"},
+    {"http-unavailable", "a call got 503"},
+    {"http-unknown-applied", "an acquire got 504, and took effect"},
+    {"http-overloaded", "a server refused a call because too many were open"},
+    {"http-quiet", "a restored cluster refused an acquire while old leases could still run"},
+    {"http-hung-up", "a caller hung up while its acquire was in the queue"},
+    {"http-grant-withdrawn", "a server gave a grant back because no caller had learned of it"},
+    {"http-long-wait", "an acquire was granted after it had waited for longer than its lease"},
+    {"http-session-renewed", "one call renewed several locks of a shared session"},
+    {"http-bad-request", "a server refused a malformed or forbidden request"},
+    {"server-left", "a server handed its work over and stopped, as after SIGTERM"},
 }};
 
 }  // namespace

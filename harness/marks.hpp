@@ -90,8 +90,23 @@ enum class Mark : std::uint8_t {
     ServersLearned,
     GrantedBesideStoppedGroup,
     OperationFailed,
+    // The service `lockstepd` counts these itself, because no event reports an HTTP call.
+    HttpForwarded,
+    HttpGrantRepeated,
+    HttpPlaceKept,
+    HttpSameClientRefused,
+    HttpUnavailable,
+    HttpUnknownApplied,
+    HttpOverloaded,
+    HttpQuiet,
+    HttpHungUp,
+    HttpGrantWithdrawn,
+    HttpLongWait,
+    HttpSessionRenewed,
+    HttpBadRequest,
+    ServerLeft,
 };
-inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::OperationFailed) + 1;
+inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::ServerLeft) + 1;
 
 /// Returns the mark's name in scenarios and output (`stale-write-refused`), and a one-line
 /// explanation.

@@ -89,6 +89,14 @@ std::string_view missing_setting(Mark mark, const Scenario& s) {
             return s.cluster.shards > 1 ? alone(s) : without_operations(s);
         case Mark::GrantedBesideStoppedGroup:
             return unless(s.cluster.shards > 1, "cluster.shards above 1");
+        case Mark::HttpForwarded:
+            return alone(s);
+        case Mark::HttpPlaceKept:
+        case Mark::HttpHungUp:
+        case Mark::HttpLongWait:
+            return without_waiters(s);
+        case Mark::HttpBadRequest:
+            return unless(s.cluster.rude_clients > 0, "cluster.rude_clients above 0");
         case Mark::LockProbed:
             return never_heals(s);
         default:

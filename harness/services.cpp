@@ -2,8 +2,11 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/joined.hpp"
+#include "harness/built_in.hpp"
 #include "harness/server_names.hpp"
 #include "scenarios/known_systems.hpp"
+#include "scenarios/operations.hpp"
+#include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "scenarios/services/chubby/chubby_service.hpp"
 #include "scenarios/services/consul/consul_service.hpp"
@@ -90,6 +93,20 @@ ThisProgram& this_program() {
 }
 std::vector<ServiceEntry>& registry() {
     return this_program().services;
+}
+
+bool is_lockstepd(const ServiceEntry& service) {
+    return service.built_in_as == "lockstepd";
+}
+
+std::vector<ServiceEntry>::iterator first_added() {
+    return std::ranges::find(registry(), std::string(), &ServiceEntry::built_in_as);
+}
+
+/// Returns the name itself if no service has it.
+std::string free_name(std::string name) {
+    while (find_service(name) != nullptr) name.insert(0, "lockstep-");
+    return name;
 }
 
 bool is_plain(std::string_view name) {
@@ -232,6 +249,48 @@ std::optional<scenario::Objection> check_size(const ServiceEntry& service,
     return check("cluster.servers", std::to_string(scenario.cluster.servers));
 }
 
+/// Checks each value that [draw] lists for a setting of the service, and both ends of a range.
+std::optional<scenario::Objection> check_drawn_settings(const ServiceEntry& service,
+                                                        const scenario::Scenario& scenario) {
+    constexpr std::string_view table = "service_settings.";
+    for (const scenario::Choice& choice : scenario.draws) {
+        if (!choice.key.starts_with(table)) continue;
+        const std::string name = choice.key.substr(table.size());
+        for (const std::string& value : choice.values) {
+            const std::size_t dots = value.find("..");
+            const std::string last = dots == std::string::npos ? value : value.substr(dots + 2);
+            if (auto wrong = world::check_settings({{name, value.substr(0, dots)}, {name, last}},
+                                                   service.face.settings))
+                return {{"draw." + choice.key, std::move(wrong->message)}};
+        }
+    }
+    return std::nullopt;
+}
+
+/// True if the scenario gives the key another value than its default, or may draw one.
+bool changes(const scenario::Scenario& scenario, std::string_view key) {
+    return scenario::value_of(scenario, key) != scenario::value_of({}, key) ||
+           std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0;
+}
+
+/// Refuses settings that the service would ignore. scenario::check knows services only by their
+/// names, so it takes a user's own `lockstepd` for Lockstep's.
+std::optional<scenario::Objection> check_abilities(const ServiceEntry& service,
+                                                   const scenario::Scenario& scenario) {
+    if (is_lockstepd(service)) {
+        if (changes(scenario, "lease.hold_max"))
+            return {{"lease.hold_max", "leave it out, because lockstepd never ends a hold"}};
+        if (changes(scenario, "cluster.group_size"))
+            return {{"cluster.group_size",
+                     "leave it out, because each member of lockstepd hosts all groups"}};
+    } else if (service.name != "raft" && scenario::may_be_own_service(service.name)) {
+        scenario::Scenario renamed = scenario;
+        renamed.service = "added";
+        return scenario::check(renamed);
+    }
+    return std::nullopt;
+}
+
 /// Checks the parts of a fault that depend on the service: processes, roles, messages and events.
 class FaultCheck {
 public:
@@ -269,9 +328,13 @@ private:
         if (service_.name == "raft" || scenario::aim_of(name).by != sim::Aim::By::Process ||
             std::ranges::any_of(scenario_.draws, draws_size))
             return;
+        const bool operated =
+            !scenario_.operations.empty() || (scenario_.swarm && scenario_.swarm->operations > 0);
         Words all;
-        for (const Words& names : {servers_of(scenario_), scenario::client_names(scenario_),
-                                   scenario::resource_names(scenario_)}) {
+        for (const Words& names :
+             {servers_of(scenario_), scenario::client_names(scenario_),
+              scenario::resource_names(scenario_), scenario::rude_names(scenario_),
+              operated ? Words{"operator"} : Words()}) {
             if (std::ranges::find(names, name) != names.end()) return;
             if (names.size() > 1)
                 all.push_back(names.front() + " to " + names.back());
@@ -298,7 +361,8 @@ private:
     }
     void event(const std::string& name) {
         const auto all = reported_events(service_);
-        if (service_.name != "raft" && std::find(all.begin(), all.end(), name) == all.end())
+        if (service_.name != "raft" && !is_lockstepd(service_) &&
+            std::find(all.begin(), all.end(), name) == all.end())
             object(".when.event", fmt::format("found \"{}\"; the events of service {} are {}", name,
                                               service_.name, joined(all)));
     }
@@ -311,6 +375,15 @@ private:
     const std::string key_;
     std::optional<scenario::Objection> objection_;
 };
+
+/// The events of `lockstepd` have a session for each acquire, as those of other services. So they
+/// show nothing of the leader's sessions, nor of the timers of core/client.
+bool has_evidence_of_node(properties::PropertyId id) {
+    using enum properties::PropertyId;
+    constexpr std::array without{Lock6, Grant2, Keep1, Quorum1, Time1, Time3, Time4,
+                                 Time5, Time6,  Time7, Cost2,   Cost3, Cost4, Cost5};
+    return std::ranges::find(without, id) == without.end();
+}
 
 /// If the scenario does not say how often to renew, a model does so as often as its library.
 void use_renewal_of_library(scenario::Resolved& resolved, const scenario::Scenario& scenario,
@@ -382,7 +455,9 @@ std::optional<scenario::Objection> check_service(const scenario::Scenario& scena
     }
     if (auto wrong = world::check_settings(scenario.service_settings, entry->face.settings))
         return scenario::Objection{"service_settings." + wrong->key, std::move(wrong->message)};
+    if (auto wrong = check_drawn_settings(*entry, scenario)) return wrong;
     if (auto wrong = check_size(*entry, scenario)) return wrong;
+    if (auto wrong = check_abilities(*entry, scenario)) return wrong;
     for (std::size_t i = 0; i < scenario.faults.size(); ++i)
         if (auto wrong = FaultCheck(*entry, scenario, fmt::format("fault[{}]", i + 1))
                              .check(scenario.faults[i]))
@@ -420,6 +495,7 @@ scenario::Vocabulary message_names(const ServiceEntry& service) {
 bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
     using properties::PropertyId;
     if (service.name == "raft") return true;
+    if (is_lockstepd(service)) return has_evidence_of_node(id);
     switch (id) {
         case PropertyId::Fence1:
             return service.face.gives_tokens;
@@ -512,8 +588,12 @@ const std::string& default_service() {
 void begin_program(std::string name) {
     ThisProgram& program = this_program();
     if (!name.empty()) program.name = std::move(name);
-    const std::size_t own = built_in().size();
-    if (program.services.size() > own) program.service = program.services[own].name;
+    if (first_added() != program.services.end()) program.service = first_added()->name;
+}
+
+void add_built_in(const std::string& name, MakeService make, world::ServiceFace face) {
+    if (std::ranges::count(registry(), name, &ServiceEntry::built_in_as) > 0) return;
+    registry().insert(first_added(), {free_name(name), make, std::move(face), name});
 }
 
 }  // namespace lockstep::harness
@@ -530,11 +610,7 @@ void add_service(std::string name, MakeService make, world::ServiceFace face) {
     if (entry.make == nullptr)
         refuse(entry.name, "`make` is null; expected a function that creates the service");
     check_face(entry);
-    if (taken != registry().end()) {
-        std::string other = entry.name;
-        while (find_service(other) != nullptr) other.insert(0, "lockstep-");
-        taken->name = other;
-    }
+    if (taken != registry().end()) taken->name = free_name(entry.name);
     registry().push_back(std::move(entry));
 }
 

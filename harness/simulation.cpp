@@ -202,7 +202,7 @@ void Simulation::add_processes() {
         });
     if (settings_.operations.empty()) return;
     operator_ = std::make_unique<services::Operator>(
-        settings_, world_, recorder_, dynamic_cast<services::RaftService&>(*service_));
+        settings_, world_, recorder_, dynamic_cast<services::Deployment&>(*service_));
     world_.add_process("operator", sim::ProcessKind::Client,
                        [this](sim::Process&) { return operator_->make_program(); });
 }
@@ -443,9 +443,11 @@ void Simulation::report(Outcome& outcome) const {
     for (properties::Report& report : outcome.reports)
         if (!has_evidence(*find_service(settings_.service), report.id))
             report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};
+    const auto* own = dynamic_cast<const services::Deployment*>(service_.get());
     for (std::size_t i = 0; i < mark_count; ++i) {
         const auto mark = static_cast<Mark>(i);
-        outcome.marks.push_back({std::string(to_string(mark)), marks_.count(mark)});
+        const std::uint64_t unreported = own != nullptr ? own->reached(to_string(mark)) : 0;
+        outcome.marks.push_back({std::string(to_string(mark)), marks_.count(mark) + unreported});
     }
     for (std::size_t i = 0; i < sim::fault_kinds; ++i) {
         const auto& tally = injector_->tally()[i];

@@ -16,11 +16,12 @@ namespace {
 constexpr int attempts = 1'000;
 
 /// Sets the key to the value. If the value is a range, but the key takes a single value, draws a
-/// value from the range. All keys of faults take single values.
+/// value from the range. All keys of faults and services take single values.
 std::optional<std::string> set_choice(Scenario& scenario, const std::string& key,
                                       const std::string& value, Drawer& draw) {
     const bool range = value.find("..") != std::string::npos;
-    const bool one_value = range && (key.starts_with("fault[") || key.starts_with("operation["));
+    const bool one_value = range && (key.starts_with("fault[") || key.starts_with("operation[") ||
+                                     key.starts_with("service_settings."));
     auto error =
         one_value ? std::optional(fmt::format("found {}; expected the smaller value first", value))
                   : set_value(scenario, key, value);

@@ -62,6 +62,13 @@ std::optional<Objection> check_operation(const Scenario& s, const Operation& ope
 
 }  // namespace
 
+bool may_be_own_service(std::string_view service) {
+    if (service == "raft") return true;
+    constexpr std::string_view displaced = "lockstep-";
+    while (service.starts_with(displaced)) service.remove_prefix(displaced.size());
+    return service == "lockstepd";
+}
+
 std::string label(const Operation& operation) {
     switch (operation.kind) {
         case OperationKind::Add:
@@ -152,10 +159,10 @@ std::optional<Objection> check_groups(const Scenario& s) {
         {"operation", !s.operations.empty()},
         {"swarm.operations", s.swarm && s.swarm->operations > 0}};
     for (const auto& [key, is_used] : used)
-        if (is_used && s.service != "raft")
+        if (is_used && !may_be_own_service(s.service))
             return Objection{key,
-                             "leave it out, because only the service \"raft\" has shards and "
-                             "members that change"};
+                             "leave it out, because only the services \"raft\" and \"lockstepd\" "
+                             "have shards and members that change"};
     if (cluster.shards == 0 || cluster.shards > limits::shards)
         return Objection{"cluster.shards",
                          fmt::format("found {}; expected 1 to {}", cluster.shards, limits::shards)};

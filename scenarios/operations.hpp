@@ -5,10 +5,15 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 /// The [[operation]] tables of a scenario, and the keys about groups.
 namespace lockstep::scenario {
+
+/// True for `raft` and `lockstepd`, which have shards, operations, rude clients and mixed settings.
+/// If a user's service has taken the second name, only harness::check_service can tell them apart.
+bool may_be_own_service(std::string_view service);
 
 /// One line for people, such as `replace n2, which has lost its disk`.
 std::string label(const Operation& operation);

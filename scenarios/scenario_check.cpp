@@ -1,6 +1,7 @@
 // Checks the values of a scenario together.
 #include "core/events/event.hpp"
 #include "scenarios/choices.hpp"
+#include "scenarios/operations.hpp"
 #include "scenarios/scenario.hpp"
 #include "scenarios/scenario_checker.hpp"
 #include "scenarios/scenario_fields.hpp"
@@ -42,14 +43,15 @@ void Checker::cluster() {
            s_.cluster.servers == 0 ? ", which cannot form a quorum" : "");
     number("cluster.clients", s_.cluster.clients, 0, limits::clients);
     number("cluster.rude_clients", s_.cluster.rude_clients, 0, limits::clients);
-    if (s_.cluster.rude_clients > 0 && s_.service != "raft")
-        object(
-            "cluster.rude_clients",
-            fmt::format("found {}; expected 0, because only the service \"raft\" has rude clients",
-                        s_.cluster.rude_clients));
-    if (s_.cluster.mixed_settings && s_.service != "raft")
+    if (s_.cluster.rude_clients > 0 && !may_be_own_service(s_.service))
+        object("cluster.rude_clients",
+               fmt::format("found {}; expected 0, because only the services \"raft\" and "
+                           "\"lockstepd\" have rude clients",
+                           s_.cluster.rude_clients));
+    if (s_.cluster.mixed_settings && !may_be_own_service(s_.service))
         object("cluster.mixed_settings",
-               "found true; expected false, because only the service \"raft\" draws settings for "
+               "found true; expected false, because only the services \"raft\" and \"lockstepd\" "
+               "draw settings for "
                "each process");
     number("cluster.locks", s_.cluster.locks, 1, limits::locks);
     number("cluster.sessions", s_.cluster.sessions, 1, limits::sessions);

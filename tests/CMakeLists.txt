@@ -79,7 +79,7 @@ lockstep_tests(tests_core "${core_sources}" lockstep::harness)
 list(APPEND rapid_sources ${PROJECT_SOURCE_DIR}/tests/core/raft/random_cluster.cpp)
 lockstep_tests(tests_rapid "${rapid_sources}" lockstep::shrink rapidcheck)
 lockstep_tests(tests_runs "${runs_sources}" lockstep::live lockstep::history lockstep::timeline lockstep::gate
-  lockstep::compare lockstep_lease_known)
+  lockstep::compare lockstep_lease_known lockstep::services_lockstepd)
 if(TARGET tests_runs)
   add_dependencies(tests_runs lockstep)
 endif()

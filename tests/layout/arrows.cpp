@@ -32,6 +32,7 @@ const std::vector<Arrows>& arrows() {
         {"scenarios/world", {"scenarios", "scenarios/audit"}},
         {"scenarios/services/kv", {"scenarios/world"}},
         {"scenarios/services", {"scenarios/services/kv"}},
+        {"scenarios/services/lockstepd", {"scenarios/services", "core/node"}},
         {"scenarios/workloads", {"scenarios/world"}},
         {"text", {"core/base"}},
         {"serve/common", {"text"}},
@@ -80,7 +81,7 @@ const std::vector<Guest>& guests() {
          {"core/node/parse", "core/node/render", "harness/export_json", "repro/timeline/",
           "gate/gate_json", "gate/baseline", "lease/report_json", "compare/compare_json",
           "history/live/etcd", "input/json_wrappers", "lease/logs/format_prometheus_range",
-          "tests/"}},
+          "scenarios/services/lockstepd/answers", "tests/"}},
         {"rapidcheck", {"tests/rapid/", "tests/support/rapid.hpp"}},
         {"yaml-cpp/", {"tests/released/"}},
         {"catch2/", {"tests/"}},
@@ -126,7 +127,9 @@ bool is_standard(std::string_view name) {
 
 const Arrows* arrows_of(std::string_view room) {
     // Each service has a folder of its own. All of them may use the store in `kv`.
-    if (room.starts_with("scenarios/services/") && room != "scenarios/services/kv")
+    // Only `lockstepd` may use the node, and the parts of another service.
+    if (room.starts_with("scenarios/services/") && room != "scenarios/services/kv" &&
+        room != "scenarios/services/lockstepd")
         room = "scenarios/services";
     const auto it = std::ranges::find(arrows(), room, &Arrows::room);
     return it == arrows().end() ? nullptr : &*it;

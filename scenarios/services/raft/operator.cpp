@@ -25,7 +25,7 @@ private:
 };
 
 Operator::Operator(const scenario::Resolved& settings, sim::World& world, world::Recorder& recorder,
-                   RaftService& service)
+                   Deployment& service)
     : settings_(settings),
       world_(world),
       recorder_(recorder),

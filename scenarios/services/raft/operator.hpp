@@ -1,6 +1,7 @@
 #pragma once
 
-#include "scenarios/services/raft/raft_service.hpp"
+#include "scenarios/resolve.hpp"
+#include "scenarios/services/raft/deployment.hpp"
 #include "scenarios/services/raft/route.hpp"
 #include "sim/world.hpp"
 
@@ -17,7 +18,7 @@ namespace lockstep::services {
 class Operator {
 public:
     Operator(const scenario::Resolved& settings, sim::World& world, world::Recorder& recorder,
-             RaftService& service);
+             Deployment& service);
 
     std::unique_ptr<sim::Program> make_program();
     /// The first operation that is not over, or nullptr.
@@ -58,7 +59,7 @@ private:
     const scenario::Resolved& settings_;
     sim::World& world_;
     world::Recorder& recorder_;
-    RaftService& service_;
+    Deployment& service_;
     Groups& groups_;
     std::vector<Job> jobs_;
     std::vector<NodeId> to_stop_;

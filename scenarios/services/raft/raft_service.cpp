@@ -8,6 +8,7 @@
 #include "scenarios/services/raft/raft_host.hpp"
 #include "scenarios/services/raft/raft_server.hpp"
 #include "scenarios/services/raft/rude_client.hpp"
+#include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/services/raft/sharded_client.hpp"
 #include "sim/disk.hpp"
 
@@ -23,22 +24,7 @@ Prng own_luck(const scenario::Resolved& settings, const sim::Process& process) {
         hash_words(settings.seed, hash_name("mixed-settings"), process.id().value, process.life()));
 }
 
-// The scenario's values stay valid as promises: no limit is lower, and each lease has its TTL.
-void mix_settings(server::Config& config, Duration ttl, Prng luck) {
-    lock::Limits& limits = config.limits;
-    for (std::uint64_t* limit :
-         {&limits.sessions, &limits.locks_per_session, &limits.requests_per_session,
-          &limits.waiters, &limits.ended_nonces, &limits.idle_clients, &config.pending})
-        *limit += luck.below(3);
-    config.raft.max_entries_per_append += luck.below(2);
-    config.raft.announce_commits = luck.below(4) == 0;
-    config.raft.max_inflight_appends += luck.below(2);
-    config.raft.max_tail_entries += luck.below(3);
-    config.busy_for = luck.between(milliseconds(1), config.busy_for);
-    config.ttl_min = config.ttl_max = ttl;
-}
-
-void mix_settings(client::Config& config, Prng luck) {
+void mix_client_settings(client::Config& config, Prng luck) {
     config.ttl = config.ttl * luck.between(std::int64_t{1}, std::int64_t{2});
     config.hold_max = config.hold_max * luck.between(std::int64_t{0}, std::int64_t{2});
     config.renewals_kept = std::size_t{2} << luck.below(4);
@@ -49,28 +35,9 @@ void mix_settings(client::Config& config, Prng luck) {
 }  // namespace
 
 RaftService::RaftService(const scenario::Resolved& settings, world::Recorder& recorder)
-    : settings_(settings), recorder_(recorder) {
+    : settings_(settings), recorder_(recorder), server_(server_settings(settings)) {
     for (std::uint32_t i = 1; i <= settings.servers.size(); ++i) members_.push_back(NodeId(i));
     server_.raft.members = members_;
-    server_.raft.election_min = settings.election_min;
-    server_.raft.election_max = settings.election_max;
-    server_.raft.heartbeat = settings.heartbeat;
-    server_.snapshot_every = settings.snapshot_every;
-    server_.raft.max_entries_per_append = settings.append_entries;
-    server_.hold_max = settings.hold_max;
-    server_.lock_delay = settings.lock_delay;
-    server_.checkpoint_every = settings.checkpoint_every;
-    server_.limits.sessions = settings.limits.sessions;
-    server_.limits.locks_per_session = settings.limits.locks_per_session;
-    server_.limits.requests_per_session = settings.limits.requests_per_session;
-    server_.limits.waiters = settings.limits.waiters;
-    server_.pending = settings.limits.pending;
-    server_.limits.ended_nonces = settings.limits.ended_nonces;
-    server_.limits.idle_clients = settings.limits.idle_clients;
-    server_.raft.max_inflight_appends = settings.inflight_appends;
-    server_.raft.max_tail_entries = settings.tail_entries;
-    server_.raft.max_snapshot_piece = settings.snapshot_piece;
-    server_.large_table = settings.large_table;
     if (settings.has_groups()) groups_ = std::make_unique<Groups>(settings);
     const std::uint64_t log = std::max<std::uint64_t>(
         settings.snapshot_every,
@@ -126,7 +93,7 @@ client::Config RaftService::client_config(const sim::Process& process, std::uint
     // A restarted client uses higher nonces than before. Otherwise the service could give it the
     // session of its previous life.
     config.first_nonce = (std::uint64_t{process.life()} << 32) + (std::uint64_t{slot} << 24) + 1;
-    if (settings_.mixed_settings) mix_settings(config, own_luck(settings_, process));
+    if (settings_.mixed_settings) mix_client_settings(config, own_luck(settings_, process));
     return config;
 }
 

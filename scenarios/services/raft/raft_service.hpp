@@ -3,6 +3,7 @@
 #include "core/base/flat_map.hpp"
 #include "core/client/client.hpp"
 #include "core/server/server.hpp"
+#include "scenarios/services/raft/deployment.hpp"
 #include "scenarios/world/service.hpp"
 
 #include <cstdint>
@@ -16,8 +17,6 @@ class TableAudit;
 }  // namespace lockstep::audit
 
 namespace lockstep::services {
-
-class Groups;
 
 /// Decides which replica's lock events are recorded. Every replica produces the same events when it
 /// applies an entry. The events of an index are recorded from the replica that applies it first.
@@ -52,7 +51,7 @@ private:
 };
 
 /// Our own lock service. Every server runs Raft, the lock table and the lease timers.
-class RaftService final : public world::Service {
+class RaftService final : public world::Service, public Deployment {
 public:
     RaftService(const scenario::Resolved& settings, world::Recorder& recorder);
     ~RaftService() override;
@@ -63,10 +62,8 @@ public:
     std::unique_ptr<sim::Program> make_rude_client(sim::Process& process,
                                                    const bool& stopping) override;
     std::optional<sim::ProcessId> who_is(std::string_view role) const override;
-    /// Zero if the group has none.
-    sim::ProcessId leader_of(std::uint32_t group) const { return shards_[group].leader; }
-    /// Null unless Resolved::has_groups().
-    Groups* groups() const { return groups_.get(); }
+    sim::ProcessId leader_of(std::uint32_t group) const override { return shards_[group].leader; }
+    Groups* groups() const override { return groups_.get(); }
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;

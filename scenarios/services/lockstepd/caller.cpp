@@ -1,0 +1,75 @@
+#include "scenarios/services/lockstepd/caller.hpp"
+
+#include "scenarios/services/lockstepd/messages.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace lockstep::services::lockstepd {
+
+Text Caller::write(const Call& call) {
+    return text_of(call, call.lock ? scene_.settings.locks[call.lock.value - 1] : "",
+                   process_.prng());
+}
+
+sim::ProcessId Caller::any_server() {
+    const std::vector<raft::Member>& members = scene_.groups[0].known.members;
+    return members[process_.prng().below(members.size())].id;
+}
+
+Answer Caller::call(const Call& call, Duration patience) {
+    return this->call(call, write(call), patience);
+}
+
+Answer Caller::call(const Call& call, Text text, Duration patience) {
+    if (!home_) home_ = any_server();
+    const bool strays = home_works_ && process_.prng().below(4) == 0;
+    const sim::ProcessId server = strays ? any_server() : home_;
+    const node::CallId id = scene_.audit.sent(process_.id(), call);
+    const LocalTime sent = process_.now();
+    Pending& pending = pending_.emplace(id, Pending{server, call.verb}).first->second;
+    process_.send_value(server, HttpRequest{id, call.verb, std::move(text)});
+    while (!pending.answer && process_.wait_until(answered_, sent + patience)) {
+    }
+    if (!pending.answer) process_.send_value(server, HangUp{id});
+    Answer answer = std::move(pending.answer).value_or(Answer());
+    pending_.erase(id);
+    answer.sent = sent;
+    learn(server, answer);
+    return answer;
+}
+
+void Caller::post(const Call& call) {
+    const sim::ProcessId server = any_server();
+    const node::CallId id = scene_.audit.sent(process_.id(), call);
+    process_.send_value(server, HttpRequest{id, call.verb, write(call)});
+}
+
+void Caller::learn(sim::ProcessId server, const Answer& answer) {
+    home_works_ = !answer.failed();
+    if (answer.ok() || answer.status == 409) home_ = server;
+    if (!answer.failed() || server != home_) return;
+    const std::vector<NodeId>& voters = scene_.groups[0].directory.servers;
+    const auto next = std::ranges::upper_bound(voters, home_);
+    home_ = next == voters.end() ? voters.front() : *next;
+}
+
+bool Caller::on_message(sim::Envelope& message) {
+    if (!message.payload.holds<HttpResponse>()) return false;
+    const auto& response = message.payload.get<HttpResponse>();
+    const auto found = pending_.find(response.id);
+    if (found == pending_.end()) return false;
+    Pending& pending = found->second;
+    if (!pending.answer) pending.answer = read_answer(pending.verb, response.status, response.body);
+    answered_.notify_all();
+    return true;
+}
+
+void Caller::on_reset(sim::ProcessId peer) {
+    for (auto& [id, pending] : pending_)
+        if (pending.server == peer && !pending.answer) pending.answer.emplace();
+    answered_.notify_all();
+}
+
+}  // namespace lockstep::services::lockstepd

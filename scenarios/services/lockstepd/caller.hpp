@@ -1,0 +1,48 @@
+#pragma once
+
+#include "scenarios/services/lockstepd/calls.hpp"
+#include "scenarios/services/lockstepd/scene.hpp"
+#include "sim/process.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+namespace lockstep::services::lockstepd {
+
+/// Sends HTTP calls to any server. It mostly stays with a server that answers, and now and then
+/// tries another, as a load balancer would.
+class Caller {
+public:
+    Caller(sim::Process& process, Scene& scene) : process_(process), scene_(scene) {}
+
+    /// Blocks until the answer comes. Hangs up after `patience`.
+    Answer call(const Call& call, Duration patience);
+    Answer call(const Call& call, Text text, Duration patience);
+    /// Sends the call to a random server, and does not wait for the answer.
+    void post(const Call& call);
+
+    /// Returns false if the message is for somebody else.
+    bool on_message(sim::Envelope& message);
+    void on_reset(sim::ProcessId peer);
+
+private:
+    struct Pending {
+        sim::ProcessId server;
+        Verb verb;
+        std::optional<Answer> answer{};
+    };
+
+    Text write(const Call& call);
+    sim::ProcessId any_server();
+    void learn(sim::ProcessId server, const Answer& answer);
+
+    sim::Process& process_;
+    Scene& scene_;
+    std::map<node::CallId, Pending> pending_;
+    sim::Condition answered_;
+    sim::ProcessId home_;
+    bool home_works_ = false;
+};
+
+}  // namespace lockstep::services::lockstepd

@@ -1,0 +1,111 @@
+#include "scenarios/services/lockstepd/calls.hpp"
+
+#include "core/base/assert.hpp"
+
+#include <fmt/core.h>
+
+#include <string>
+#include <utility>
+
+namespace lockstep::services::lockstepd {
+namespace {
+
+std::int64_t whole_ms(Duration span) {
+    return span.ns / 1'000'000;
+}
+
+std::string path_of(std::string_view lock, Prng& prng) {
+    if (prng.below(4) != 0) return fmt::format("/locks/{}", lock);
+    const std::size_t at = prng.below(lock.size());
+    return fmt::format("/locks/{}%{:02x}{}", lock.substr(0, at), static_cast<int>(lock[at]),
+                       lock.substr(at + 1));
+}
+
+std::string body_of(const Call& call, const std::string& members, Prng& prng) {
+    switch (prng.below(8)) {
+        case 0:
+            return fmt::format(" {{\n  \"clientId\" : \"\\u{:04x}{}\"{} }}\n",
+                               static_cast<int>(call.client[0]), call.client.substr(1), members);
+        case 1:
+            return fmt::format(R"({{"note":{{"clientId":[1,"}}"]}}{},"clientId":"{}"}})", members,
+                               call.client);
+        default:
+            return fmt::format(R"({{"clientId":"{}"{}}})", call.client, members);
+    }
+}
+
+std::string lease_members(const Call& call) {
+    std::string members = call.session.empty()
+                              ? fmt::format(R"(,"leaseDurationMs":{})", whole_ms(call.lease))
+                              : fmt::format(R"(,"sessionId":"{}")", call.session);
+    if (call.wait.ns > 0) members += fmt::format(R"(,"waitMs":{})", whole_ms(call.wait));
+    return members;
+}
+
+}  // namespace
+
+Text text_of(const Call& call, std::string_view lock, Prng& prng) {
+    const std::string path = lock.empty() ? "/sessions/" + call.session : path_of(lock, prng);
+    const std::string token = fmt::format(R"(,"fencingToken":{})", call.token.value);
+    switch (call.verb) {
+        case Verb::Open:
+            return {"POST", "/sessions", body_of(call, lease_members(call), prng), call.key};
+        case Verb::RenewSession:
+            return {"POST", path + "/renew", body_of(call, "", prng)};
+        case Verb::Close:
+            return {"DELETE", path, body_of(call, "", prng)};
+        case Verb::Acquire:
+            return {"POST", path + "/acquire", body_of(call, lease_members(call), prng), call.key};
+        case Verb::Renew:
+            return {"POST", path + "/renew", body_of(call, token, prng)};
+        case Verb::Release:
+            if (prng.below(4) != 0) return {"DELETE", path, body_of(call, token, prng)};
+            return {"DELETE", fmt::format("{}?fencingToken={}&clientId={}", path, call.token.value,
+                                          call.client)};
+        case Verb::Show:
+            return {"GET", path};
+        case Verb::List:
+            return {"GET", "/locks?limit=1000"};
+        default:
+            LOCKSTEP_ASSERT(false, "verb {} has no text of its own", static_cast<int>(call.verb));
+    }
+}
+
+std::pair<Text, int> draw_bad_text(std::string_view lock, Prng& prng) {
+    const std::string path = path_of(lock, prng);
+    const std::string acquire = path + "/acquire";
+    const std::string good = R"({"clientId":"bad","leaseDurationMs":1000})";
+    const auto post = [&](std::string body) { return Text{"POST", acquire, std::move(body)}; };
+    switch (prng.below(14)) {
+        case 0:
+            return {post(good.substr(0, prng.below(good.size()))), 400};
+        case 1:
+            return {post(good + "}"), 400};
+        case 2:
+            return {post(R"({"clientId":"bad","leaseDurationMs":0})"), 400};
+        case 3:
+            return {post(R"({"clientId":"bad","leaseDurationMs":18446744073709552616})"), 400};
+        case 4:
+            return {post(R"({"clientId":"bad","leaseDurationMs":1000,"waitMs":-1})"), 400};
+        case 5:
+            return {post(R"({"clientId":"","leaseDurationMs":1000})"), 400};
+        case 6:
+            return {post(R"({"clientId":"bad"})"), 400};
+        case 7:
+            return {post(good + std::string(node::max_body, ' ')), 413};
+        case 8:
+            return {{"POST", path + "%00/acquire", good}, 400};
+        case 9:
+            return {{"PUT", acquire, good}, 405};
+        case 10:
+            return {{"POST", path + "/steal", good}, 404};
+        case 11:
+            return {{"DELETE", path, R"({"clientId":"bad"})"}, 400};
+        case 12:
+            return {{"POST", acquire, good, "", node::Role::Stranger}, 401};
+        default:
+            return {{"DELETE", "/cluster/members/1"}, 403};
+    }
+}
+
+}  // namespace lockstep::services::lockstepd

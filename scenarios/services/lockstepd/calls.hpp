@@ -1,0 +1,84 @@
+#pragma once
+
+#include "core/base/prng.hpp"
+#include "core/base/strong.hpp"
+#include "core/base/time.hpp"
+#include "core/node/http.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+/// HTTP calls as a client writes and reads them. Nothing here shares code with core/node.
+namespace lockstep::services::lockstepd {
+
+/// All calls that may get the same grant: one acquire, or all with one Idempotency-Key.
+using AskId = Strong<struct AskIdTag, std::uint64_t>;
+
+/// The first six have the order of events::Operation.
+enum class Verb : std::uint8_t {
+    Open,
+    Renew,
+    Close,
+    Acquire,
+    RenewSession,
+    Release,
+    Show,    ///< GET /locks/{key}
+    List,    ///< GET /locks
+    Look,    ///< another GET, which changes nothing
+    Change,  ///< of members or of the leader
+    Bad,     ///< must be refused
+};
+
+/// What a caller means. Servers get only the Text.
+struct Call {
+    Verb verb = Verb::Look;
+    LockId lock{};
+    std::string client{};
+    FencingToken token{};
+    std::string session{};  ///< empty: the lock has a lease of its own
+    Duration lease{};
+    Duration wait{};
+    AskId ask{};
+    std::string key{};  ///< the Idempotency-Key, if any
+    int refusal = 0;    ///< the status that a bad call must get
+};
+
+struct Text {
+    std::string method;
+    std::string target;
+    std::string body{};
+    std::string key{};
+    node::Role role = node::Role::Client;
+};
+
+/// Writes a call about a lock or session, in one of the spellings that must mean the same.
+Text text_of(const Call& call, std::string_view lock, Prng& prng);
+/// Returns a request that must be refused, and the status of the refusal.
+std::pair<Text, int> draw_bad_text(std::string_view lock, Prng& prng);
+
+struct Answer {
+    int status = 0;  ///< zero: the caller has hung up, or its connection broke
+    bool held = false;
+    FencingToken token{};  ///< of the grant, or of the holder
+    Duration valid_for{};
+    std::string session{};
+    std::string holder{};
+    std::vector<std::pair<std::string, FencingToken>> locks{};  ///< that are held
+    std::vector<std::string> waiters{};
+    std::string flaw{};  ///< why the body is not as documented; empty if it is
+    LocalTime sent{};    ///< the call, on the caller's clock
+
+    bool ok() const { return status == 200; }
+    /// The call may have taken effect, now or later.
+    bool unknown() const { return status == 0 || status == 504; }
+    /// Another server may give a better answer.
+    bool failed() const { return status == 0 || status >= 500; }
+};
+
+Answer read_answer(Verb verb, int status, std::string_view body);
+
+}  // namespace lockstep::services::lockstepd

@@ -1,0 +1,293 @@
+#include "scenarios/services/lockstepd/claims.hpp"
+
+#include "core/lock/order.hpp"
+#include "core/node/ask.hpp"
+#include "scenarios/services/lockstepd/settings.hpp"
+
+#include <algorithm>
+#include <type_traits>
+#include <variant>
+
+namespace lockstep::services::lockstepd {
+namespace {
+
+template <class E, class... Kinds>
+constexpr bool is_one_of = (std::is_same_v<E, Kinds> || ...);
+
+}  // namespace
+
+Claims::Claims(const scenario::Resolved& settings, world::Recorder& recorder, const Groups& groups,
+               Listener& listener)
+    : recorder_(recorder),
+      groups_(groups),
+      listener_(listener),
+      appliers_(groups.size(), FirstApplier(settings.snapshot_every)),
+      asks_(1),
+      locks_(settings.locks.size() + 1),
+      quiet_groups_(quiet.in(settings).ns > 0 ? groups.size() : 0) {
+    LockId id;
+    for (const std::string& name : settings.locks) lock_ids_[name] = id = id.next();
+}
+
+// Clients
+
+void Claims::emit(sim::ProcessId process, LockId lock, const events::Event& event) {
+    recorder_.emit(process, event, groups_.route(groups_.group_of(lock)).group);
+}
+
+AskId Claims::new_ask(sim::ProcessId caller, const Call& call) {
+    asks_.push_back({caller, call.lock, call.client});
+    return AskId(asks_.size() - 1);
+}
+
+SessionId Claims::call(sim::ProcessId caller, LockId lock, Duration wait) {
+    const SessionId number = last_number_ = last_number_.next();
+    emit(caller, lock, events::SessionTold{number, Nonce(number.value), LocalTime::never()});
+    emit(caller, lock, events::AcquireCalled{lock, number, only_seq, wait});
+    return number;
+}
+
+void Claims::begin(AskId id, Duration wait) {
+    Ask& ask = asks_[id.value];
+    ask.numbers.push_back({call(ask.caller, ask.lock, wait)});
+}
+
+void Claims::end(AskId id, events::AcquireOutcome outcome, FencingToken token) {
+    using enum events::AcquireOutcome;
+    Ask& ask = asks_[id.value];
+    const Claim* granted = outcome == Granted ? grant(ask.lock, token) : nullptr;
+    for (Ask::Number& number : ask.numbers) {
+        if (!std::exchange(number.open, false)) continue;
+        auto own = outcome;
+        const bool refused = outcome == Held || outcome == LimitReached;
+        if (granted != nullptr ? granted->number != number.session : refused && !number.free)
+            own = SessionOver;  // which stands for an unknown outcome
+        if (own == Granted || refused) number.free = false;
+        emit(ask.caller, ask.lock,
+             events::AcquireReturned{ask.lock, number.session, only_seq, own});
+    }
+}
+
+SessionId Claims::number_of(AskId id, FencingToken token) {
+    const Ask& ask = asks_[id.value];
+    for (Claim* claim : locks_[ask.lock.value].grants)
+        if (claim->token == token && claim->ask == id && !std::exchange(claim->reported_told, true))
+            return claim->number;
+    return ask.numbers.back().session;  // GRANT-1 will object
+}
+
+// Servers
+
+void Claims::take(const node::Effects::Write& write) {
+    for (const raft::Entry& entry : write.persist.entries) {
+        const std::pair place(entry.index, entry.term);
+        if (entry.kind != raft::EntryKind::Command || entries_.contains(place)) continue;
+        const auto order = lock::decode_order(entry.command.bytes());
+        entries_.emplace(
+            place, order ? Entry{order->key, lock_called(node::text_of(order->name))} : Entry());
+    }
+}
+
+void Claims::pass(const events::Event& event) {
+    recorder_.emit(source_.server, event, groups_.route(source_.group).group);
+}
+
+template <class E>
+void Claims::pass_for_each_claim(E e) {
+    const Session* known = session(e.session);
+    if (known == nullptr) return;
+    for (const Claim* claim : known->claims) {
+        e.session = claim->number;
+        if constexpr (requires { e.client; }) {
+            e.client = asks_[claim->ask.value].caller;
+            e.sending = SendingNo();  // the leader's numbers are not the client's
+        }
+        pass(e);
+    }
+}
+
+void Claims::take(const sim::Process& server, const node::Effects::Report& report) {
+    using events::Applied, events::Cancelled, events::CheckpointCleared, events::DelayEnded,
+        events::DelayStarted, events::ExpiryProposed, events::Granted, events::LeaseInherited,
+        events::LeasesCheckpointed, events::Queued, events::Released, events::RenewalAnswered,
+        events::RenewalReceived, events::SessionEnded, events::SessionOpened;
+    source_.server = server.id();
+    source_.group = report.group;
+    source_.now = server.true_now();
+    const auto translate = [this]<class E>(const E& e) {
+        if constexpr (is_one_of<E, Applied, ExpiryProposed>) {
+            on(e);
+        } else if constexpr (is_one_of<E, SessionOpened, Queued, Granted, Released, Cancelled,
+                                       SessionEnded, DelayStarted, DelayEnded>) {
+            if (source_.first) on(e);
+        } else if constexpr (std::is_same_v<E, LeasesCheckpointed>) {
+            if (source_.first) pass(e);
+        } else if constexpr (std::is_same_v<E, CheckpointCleared>) {
+            if (source_.first) pass_for_each_claim(e);
+        } else if constexpr (is_one_of<E, LeaseInherited, RenewalReceived, RenewalAnswered>) {
+            pass_for_each_claim(e);
+        } else if constexpr (!is_one_of<E, events::Refused, events::LimitMet>) {
+            pass(e);
+        }
+    };
+    std::visit(translate, report.event);
+}
+
+void Claims::on(const events::Applied& e) {
+    source_.first = appliers_[source_.group].first(e);
+    if (source_.first) source_.entry = entries_[{e.index, e.term}];
+    pass(e);
+}
+
+void Claims::on(const events::SessionOpened& e) {
+    sessions_[e.session] = {};
+}
+
+/// An ask has a second claim if its first one ended unnoticed, or if a copy came late.
+SessionId Claims::number_for_claim(AskId id, LockId lock) {
+    Ask& ask = asks_[id.value];
+    if (!ask.numbers.empty() && std::exchange(ask.numbers.back().free, false))
+        return ask.numbers.back().session;
+    if (!ask.numbers.empty() && ask.numbers.back().open) {
+        ask.numbers.push_back({call(ask.caller, lock, Duration::max()), true, false});
+        return ask.numbers.back().session;
+    }
+    // The caller asks no more, so only the server can be said to ask.
+    const SessionId number = call(source_.server, lock, Duration::max());
+    pass(events::AcquireReturned{lock, number, only_seq, events::AcquireOutcome::SessionOver});
+    return number;
+}
+
+Claim& Claims::add_claim(SessionId session, LockId number) {
+    const LockId lock = lock_of_number_[{source_.group, number}] = source_.entry.lock;
+    const AskId named = ask_of_key_[source_.entry.key];
+    const AskId ask = asks_[named.value].lock == lock ? named : AskId();
+    claims_.push_back({ask, lock, session, number_for_claim(ask, lock), source_.now});
+    sessions_[session].claims.push_back(&claims_.back());
+    asks_[ask.value].claims.push_back(&claims_.back());
+    return claims_.back();
+}
+
+Claim* Claims::find_claim(SessionId session, LockId number) {
+    const std::vector<Claim*>& claims = sessions_[session].claims;
+    const auto found = std::ranges::find(claims, lock_numbered(number), &Claim::lock);
+    return found == claims.end() ? nullptr : *found;
+}
+
+template <class E>
+void Claims::pass_for(const Claim& claim, E e) {
+    e.lock = claim.lock;
+    e.session = claim.number;
+    e.seq = only_seq;
+    pass(e);
+}
+
+// Only if disks have lost entries can the following events lack their entry or their claim.
+
+void Claims::on(const events::Queued& e) {
+    if (!source_.entry.lock) return;
+    const Claim& claim = add_claim(e.session, e.lock);
+    Lock& lock = locks_[claim.lock.value];
+    lock.queue.push_back(&claim);
+    lock.changed = source_.now;
+    pass_for(claim, e);
+    listener_.on_change(claim);
+}
+
+void Claims::on(const events::Granted& e) {
+    const bool waited = e.seq.value != e.token.value;  // both are indices of entries
+    if (!waited && !source_.entry.lock) return;
+    Claim* claim = waited ? find_claim(e.session, e.lock) : &add_claim(e.session, e.lock);
+    if (claim == nullptr) return;
+    Lock& lock = locks_[claim->lock.value];
+    claim->token = e.token;
+    claim->granted = lock.changed = source_.now;
+    std::erase(lock.queue, claim);
+    lock.grants.push_back(claim);
+    pass_for(*claim, e);
+    listener_.on_change(*claim);
+}
+
+void Claims::on(const events::Released& e) {
+    Claim* claim = find_claim(e.session, e.lock);
+    if (claim == nullptr) return;
+    pass_for(*claim, e);
+    end_claim(*claim, Claim::End::Released);
+}
+
+void Claims::on(const events::Cancelled& e) {
+    Claim* claim = find_claim(e.session, e.lock);
+    if (claim == nullptr) return;
+    pass_for(*claim, e);
+    end_claim(*claim, Claim::End::Withdrawn);
+}
+
+void Claims::end_claim(Claim& claim, Claim::End end) {
+    Lock& lock = locks_[claim.lock.value];
+    claim.end = end;
+    claim.ended = lock.changed = source_.now;
+    std::erase(lock.queue, &claim);
+    std::erase(sessions_[claim.session].claims, &claim);
+    listener_.on_change(claim);
+}
+
+void Claims::on(const events::ExpiryProposed& e) {
+    sessions_[e.session].proposed.emplace(e.term, source_.now);
+    pass_for_each_claim(e);
+}
+
+void Claims::on(const events::SessionEnded& e) {
+    pass_for_each_claim(e);
+    Session& ended = sessions_[e.session];
+    ended.ended = source_.now;
+    while (!ended.claims.empty()) end_claim(*ended.claims.back(), Claim::End::WithSession);
+    if (e.reason != events::EndReason::Expired) return;
+    ended.expired = ended.proposed.emplace(e.term, source_.now).first->second;
+    listener_.on_expiry(e.session, ended);
+}
+
+void Claims::on(events::DelayStarted e) {
+    e.lock = lock_numbered(e.lock);
+    if (!e.lock) return;
+    locks_[e.lock.value].delayed = true;
+    if (const Claim* claim = grant(e.lock, e.token)) e.session = claim->number;
+    pass(e);
+}
+
+void Claims::on(events::DelayEnded e) {
+    e.lock = lock_numbered(e.lock);
+    if (!e.lock) {  // node::quiet_lock
+        if (quiet_groups_ > 0) --quiet_groups_;
+        quiet_ = source_.now;
+        return;
+    }
+    locks_[e.lock.value].delayed = false;
+    locks_[e.lock.value].changed = source_.now;
+    pass(e);
+}
+
+// Questions
+
+const Claims::Session* Claims::session(SessionId id) const {
+    const auto found = sessions_.find(id);
+    return found == sessions_.end() ? nullptr : &found->second;
+}
+
+const Claim* Claims::grant(LockId lock, FencingToken token) const {
+    const std::vector<Claim*>& grants = locks_[lock.value].grants;
+    const auto found = std::find_if(grants.rbegin(), grants.rend(),
+                                    [&](const Claim* claim) { return claim->token == token; });
+    return found == grants.rend() ? nullptr : *found;
+}
+
+const Claim* Claims::latest_grant(LockId lock, std::size_t skipped) const {
+    const std::vector<Claim*>& grants = locks_[lock.value].grants;
+    return skipped < grants.size() ? grants[grants.size() - 1 - skipped] : nullptr;
+}
+
+LockId Claims::lock_called(std::string_view name) const {
+    const auto found = lock_ids_.find(name);
+    return found == lock_ids_.end() ? LockId() : found->second;
+}
+
+}  // namespace lockstep::services::lockstepd

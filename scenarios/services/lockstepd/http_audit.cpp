@@ -1,0 +1,158 @@
+// Follows each call to its answer. answer_audit.cpp judges what the answers say.
+#include "scenarios/services/lockstepd/http_audit.hpp"
+
+#include "core/base/assert.hpp"
+#include "scenarios/services/lockstepd/scene.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+
+namespace lockstep::services::lockstepd {
+namespace {
+
+events::Operation operation_of(Verb verb) {
+    return verb == Verb::RenewSession ? events::Operation::KeepAlive
+                                      : static_cast<events::Operation>(verb);
+}
+
+}  // namespace
+
+node::CallId HttpAudit::sent(sim::ProcessId caller, const Call& call) {
+    last_call_ = last_call_.next();
+    calls_.emplace(last_call_, Record{call, caller, last_call_});
+    return last_call_;
+}
+
+HttpAudit::Causes* HttpAudit::causes_of(const Call& call) {
+    if (call.verb == Verb::Acquire) return &acquires_[call.ask];
+    if (call.verb != Verb::Release || own_grant(call) == nullptr) return nullptr;
+    return &releases_[{call.lock, call.token}];
+}
+
+bool HttpAudit::crowded() const {
+    std::uint64_t open = scene_.groups.size();  // a node may have a call of its own for each
+    for (const auto& [id, server] : servers_) open += server.open.size();
+    return open >= scene_.fewest_calls;
+}
+
+const HttpAudit::Record* HttpAudit::received(const sim::Process& server, node::CallId id) {
+    const auto found = calls_.find(id);
+    if (found == calls_.end() || found->second.server) return nullptr;
+    Record& record = found->second;
+    record.server = server.id();
+    record.received = server.true_now();
+    record.began = server.now();
+    const node::Config& config = scene_.config;
+    record.due = record.began + record.call.wait +
+                 (record.call.verb == Verb::Change ? config.change_timeout : config.call_timeout);
+    servers_[server.id()].open.emplace(record.due, id);
+    if (Causes* causes = causes_of(record.call)) ++causes->unrefused;
+    return &record;
+}
+
+bool HttpAudit::hung_up(const sim::Process& server, node::CallId id) {
+    const auto found = calls_.find(id);
+    if (found == calls_.end() || found->second.server != server.id()) return false;
+    if (std::exchange(found->second.hung_up, true)) return false;
+    const std::vector<const Claim*>& claims = scene_.claims[found->second.call.ask].claims;
+    if (!claims.empty() && !claims.back()->token && !claims.back()->over())
+        scene_.hit("http-hung-up");
+    return true;
+}
+
+void HttpAudit::started(sim::ProcessId server) {
+    for (const auto& [due, id] : servers_[server].open) calls_.erase(id);
+    servers_[server] = {};
+}
+
+std::vector<node::CallId> HttpAudit::open_calls(sim::ProcessId server, sim::ProcessId caller) {
+    std::vector<node::CallId> ids;
+    for (const auto& [due, id] : servers_[server].open)
+        if (calls_.at(id).caller == caller) ids.push_back(id);
+    return ids;
+}
+
+void HttpAudit::stepped(const sim::Process& server, LocalTime wake_at, bool ticked) {
+    const auto& open = servers_[server.id()].open;
+    if (open.empty()) return;
+    const auto [due, id] = *open.begin();
+    const bool answered_in_time = wake_at <= due && (!ticked || due > server.now());
+    LOCKSTEP_ASSERT(answered_in_time, "{} does not answer call {} within its wait and timeout",
+                    server.name(), id.value);
+}
+
+HttpAudit::Record HttpAudit::answered(const sim::Process& server,
+                                      const node::Effects::Answer& given) {
+    const auto found = calls_.find(given.call);
+    const bool one_answer = found != calls_.end() && found->second.server == server.id();
+    LOCKSTEP_ASSERT(one_answer, "{} answers call {}, which is not open there", server.name(),
+                    given.call.value);
+    Record record = std::move(calls_.extract(found).mapped());
+    if (crowded()) crowded_at_ = server.true_now();
+    servers_[server.id()].open.erase({record.due, record.id});
+
+    const Answer answer = read_answer(record.call.verb, given.response.status, given.response.body);
+    check_form(record, answer, server.true_now() == record.received);
+    if (answer.failed() || answer.status == 429) check_failure(record, answer, given.response.body);
+    if (scene_.weather.disks_honest()) check_content(record, answer, server.now() - record.began);
+    return record;
+}
+
+std::string HttpAudit::told(const Record& record, const Answer& answer) const {
+    constexpr std::array verbs{
+        "open a session", "renew", "close a session", "acquire", "renew a session",
+        "release",        "show",  "list locks",      "look",    "change the cluster",
+        "do nonsense"};
+    const Call& call = record.call;
+    return fmt::format(
+        "{} answered {} to call {} (to {}{}{}), which it took at {} ms",
+        scene_.settings.servers[record.server.value - 1], answer.status, record.id.value,
+        verbs[static_cast<std::size_t>(call.verb)], call.lock ? " " : "",
+        call.lock ? scene_.settings.locks[call.lock.value - 1] : "", record.received.ns / million);
+}
+
+void HttpAudit::check_form(const Record& record, const Answer& answer, bool at_once) {
+    const Call& call = record.call;
+    LOCKSTEP_ASSERT(answer.flaw.empty(), "{}: {}", told(record, answer), answer.flaw);
+    constexpr std::array usual{200, 409, 429, 503, 504};
+    const bool fitting_status = call.verb == Verb::Bad
+                                    ? answer.status == call.refusal && at_once
+                                    : std::ranges::count(usual, answer.status) > 0;
+    LOCKSTEP_ASSERT(fitting_status, "{}", told(record, answer));
+    if (call.verb == Verb::Bad) scene_.hit("http-bad-request");
+
+    const Server& server = servers_[record.server];
+    const bool keeps =
+        call.verb == Verb::Renew || call.verb == Verb::RenewSession || call.verb == Verb::Release;
+    if (!keeps || answer.status != 503 || !at_once || server.leaving) return;
+    const bool renewals_come_first =
+        server.open.size() + scene_.groups.size() >= scene_.config.calls_max * 2;
+    LOCKSTEP_ASSERT(renewals_come_first, "{}, with only {} calls open", told(record, answer),
+                    server.open.size());
+}
+
+void HttpAudit::check_failure(const Record& record, const Answer& answer, std::string_view body) {
+    const Call& call = record.call;
+    const bool restored = record.received <= scene_.claims.quiet_until();
+    if (answer.status == 503) scene_.hit("http-unavailable");
+    if (body.find("overloaded") != std::string_view::npos) scene_.hit("http-overloaded");
+    if (body.find("restored") != std::string_view::npos) scene_.hit("http-quiet");
+    if (answer.status == 429 || crowded_at_ >= record.received ||
+        (restored && call.verb == Verb::Acquire)) {
+        // AVAIL-1 excuses a call that a limit refuses.
+        const auto limit = answer.failed() ? events::Limit::Pending : events::Limit::Sessions;
+        if (call.lock && call.verb <= Verb::Release)
+            scene_.claims.emit(record.server, call.lock,
+                               events::LimitMet{limit, operation_of(call.verb), record.caller});
+        return;
+    }
+    const bool healthy = call.verb != Verb::Change && !servers_[record.server].leaving &&
+                         scene_.serves_all(record.server) &&
+                         scene_.weather.healthy_since(record.received) &&
+                         scene_.config.call_timeout >= scene_.times.request * 4;
+    LOCKSTEP_ASSERT(!healthy, "{}, beside a healthy cluster", told(record, answer));
+}
+
+}  // namespace lockstep::services::lockstepd

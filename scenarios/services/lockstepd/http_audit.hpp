@@ -1,0 +1,105 @@
+#pragma once
+
+#include "core/node/effects.hpp"
+#include "scenarios/services/lockstepd/calls.hpp"
+#include "scenarios/services/lockstepd/claims.hpp"
+#include "sim/process.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace lockstep::services::lockstepd {
+
+struct Scene;
+
+/// Checks the promises of the HTTP interface. It sees each call when a server takes it and when
+/// that server answers, and compares the answer with what the servers have applied. A finding is a
+/// failed assertion. After a disk has lost data, it checks only the form and the time of answers.
+class HttpAudit final : public Claims::Listener {
+public:
+    struct Record {
+        Call call;
+        sim::ProcessId caller;
+        node::CallId id;
+        sim::ProcessId server{};  ///< zero until it arrives
+        sim::SimTime received{};
+        LocalTime began{};  ///< on the server's clock, like the next
+        LocalTime due{};
+        bool hung_up = false;
+    };
+
+    explicit HttpAudit(Scene& scene) : scene_(scene) {}
+
+    node::CallId sent(sim::ProcessId caller, const Call& call);
+    /// Returns nullptr for a copy that the network has made, which TCP would drop.
+    const Record* received(const sim::Process& server, node::CallId id);
+    /// Returns false unless this server has still to answer the call, and knew of no hang-up.
+    bool hung_up(const sim::Process& server, node::CallId id);
+    /// Returns the call.
+    Record answered(const sim::Process& server, const node::Effects::Answer& answer);
+    /// Call this after each step of a node. After a tick, nothing may be overdue.
+    void stepped(const sim::Process& server, LocalTime wake_at, bool ticked);
+    void started(sim::ProcessId server);
+    void leaves(sim::ProcessId server) { servers_[server].leaving = true; }
+    std::vector<node::CallId> open_calls(sim::ProcessId server, sim::ProcessId caller);
+
+    void on_change(const Claim& claim) override;
+    void on_expiry(SessionId id, const Claims::Session& session) override;
+
+private:
+    struct Server {
+        std::set<std::pair<LocalTime, node::CallId>> open;  ///< by the time when they are due
+        bool leaving = false;
+    };
+    /// The calls that could have made one change.
+    struct Causes {
+        std::uint64_t unrefused = 0;
+        std::uint64_t successes = 0;
+    };
+    struct Promise {
+        sim::SimTime until;
+        node::CallId by;
+    };
+    using Grant = std::pair<LockId, FencingToken>;
+
+    // http_audit.cpp: calls and their times
+    Causes* causes_of(const Call& call);
+    void check_form(const Record& record, const Answer& answer, bool at_once);
+    void check_failure(const Record& record, const Answer& answer, std::string_view body);
+    bool crowded() const;
+    std::string told(const Record& record, const Answer& answer) const;
+
+    // answer_audit.cpp: what answers say
+    void check_content(const Record& record, const Answer& answer, Duration took);
+    void check_grant(const Record& record, const Answer& answer);
+    void count_grant(const Record& record, const Claim& claim);
+    void check_refusal(const Record& record, const Answer& answer, Duration took);
+    void check_renewal(const Record& record, const Answer& answer);
+    void check_release(const Record& record, const Answer& answer);
+    void check_session(const Record& record, const Answer& answer);
+    void check_listing(const Record& record, const Answer& answer, SessionId id);
+    void check_shown(const Record& record, const Answer& answer);
+    void check_list(const Record& record, const Answer& answer);
+    void promise(const Record& record, const Answer& answer, SessionId id);
+    const Claim* own_grant(const Call& call) const;
+    bool session_over(const Call& call) const;
+
+    Scene& scene_;
+    std::map<node::CallId, Record> calls_;  ///< that are not answered yet
+    node::CallId last_call_;
+    std::map<sim::ProcessId, Server> servers_;
+    sim::SimTime crowded_at_{-1};  ///< when a limit of open calls could last have been reached
+    std::map<AskId, Causes> acquires_;
+    std::map<Grant, Causes> releases_;  ///< only calls with the holder's clientId
+    std::set<const Claim*> told_;
+    std::map<SessionId, Promise> promises_;
+    std::map<std::string, std::pair<sim::ProcessId, std::string>> openers_;  ///< by sessionId
+};
+
+}  // namespace lockstep::services::lockstepd

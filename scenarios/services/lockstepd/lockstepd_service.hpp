@@ -1,0 +1,17 @@
+#pragma once
+
+#include "scenarios/resolve.hpp"
+#include "scenarios/world/guest_face.hpp"
+#include "scenarios/world/recorder.hpp"
+#include "scenarios/world/service.hpp"
+
+#include <memory>
+
+/// The logic of the real server: each simulated server runs node::Node, and clients speak HTTP.
+namespace lockstep::services {
+
+std::unique_ptr<world::Service> make_lockstepd(const scenario::Resolved& settings,
+                                               world::Recorder& recorder);
+world::ServiceFace lockstepd_face();
+
+}  // namespace lockstep::services

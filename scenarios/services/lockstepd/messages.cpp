@@ -1,0 +1,134 @@
+#include "scenarios/services/lockstepd/messages.hpp"
+
+#include "core/base/overloaded.hpp"
+#include "core/node/ask.hpp"
+#include "core/raft/codec.hpp"
+#include "core/raft/identity.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <variant>
+
+namespace lockstep::services::lockstepd {
+namespace {
+
+/// In the order of node::Content, after Raft's messages.
+constexpr std::array<const char*, 3> letter_names{"forward", "forward-reply", "wake"};
+/// In the order of Verb.
+constexpr std::array<const char*, 6> request_names{"open",    "keep-alive", "close",
+                                                   "acquire", "keep-alive", "release"};
+
+std::string one_line(std::string_view text) {
+    constexpr std::size_t longest = 240;
+    std::string line(text.substr(0, longest));
+    std::erase(line, '\n');
+    return text.size() > longest ? line + "..." : line;
+}
+
+/// Reads a frame up to its content. Returns the configuration of a node that accepts the frame.
+node::Config read_heading(Reader& in) {
+    raft::Identity from;
+    (void)in.u32();
+    from.cluster = in.u64();
+    (void)in.id<NodeId>();
+    (void)in.u32();
+    from.groups = in.u32();
+    return {from.cluster, in.id<NodeId>(), from.groups};
+}
+
+std::string text_of_letter(const node::Content& content) {
+    return std::visit(
+        Overloaded{
+            [](const raft::Message& message) { return raft::to_string(message); },
+            [](const node::Ask& ask) {
+                return fmt::format("forward id={} term={} kind={} order={} lock={}",
+                                   ask.id % 10'000, ask.term.value, static_cast<int>(ask.kind),
+                                   static_cast<int>(ask.order.kind), node::text_of(ask.order.name));
+            },
+            [](const node::Reply& reply) {
+                return fmt::format("forward-reply id={} status={} token={}", reply.id % 10'000,
+                                   static_cast<int>(reply.status), reply.token.value);
+            },
+            [](const node::Wake&) { return std::string("wake"); }},
+        content);
+}
+
+}  // namespace
+
+std::string HttpRequest::text() const {
+    return fmt::format("{} {} call={}{}{} {}", request.method, request.target, id.value,
+                       request.key.empty() ? "" : " key=", request.key, one_line(request.body));
+}
+
+std::string HttpResponse::text() const {
+    return fmt::format("{} call={} {}", status, id.value, one_line(body));
+}
+
+std::uint16_t request_kind(Verb verb) {
+    const auto place = static_cast<std::size_t>(verb);
+    return place < request_names.size() ? world::message_kind(request_names[place])
+                                        : sim::PayloadTraits<HttpRequest>::kind;
+}
+
+std::uint16_t response_kind(Verb verb) {
+    const auto place = static_cast<std::size_t>(verb);
+    return place < request_names.size()
+               ? world::message_kind(std::string(request_names[place]) + "-reply")
+               : sim::PayloadTraits<HttpResponse>::kind;
+}
+
+std::vector<world::MessageKind> message_kinds() {
+    using Way = world::MessageKind::Way;
+    std::vector<world::MessageKind> kinds{world::request<HangUp>(), world::request<HttpRequest>(),
+                                          world::answer<HttpResponse>()};
+    for (const char* name : scenario::raft_messages)
+        kinds.push_back({name, world::message_kind(name), Way::BetweenServers});
+    std::uint16_t next = sim::PayloadTraits<PeerFrame>::kind;
+    for (const char* name : letter_names) kinds.push_back({name, next++, Way::BetweenServers});
+    for (const Verb verb : {Verb::Open, Verb::Renew, Verb::Close, Verb::Acquire, Verb::Release}) {
+        const std::string name = request_names[static_cast<std::size_t>(verb)];
+        kinds.push_back({name, request_kind(verb), Way::FromClients});
+        kinds.push_back({name + "-reply", response_kind(verb), Way::ToClients});
+    }
+    return kinds;
+}
+
+}  // namespace lockstep::services::lockstepd
+
+namespace lockstep::sim {
+
+using services::lockstepd::PeerFrame;
+
+std::uint16_t PayloadTraits<PeerFrame>::kind_of(const PeerFrame& frame) {
+    Reader in(frame.bytes.bytes());
+    (void)services::lockstepd::read_heading(in);
+    (void)in.varint();  // the group
+    const std::uint8_t content = in.u8();
+    return static_cast<std::uint16_t>(content == 0 ? world::RaftFamily + in.u8()
+                                                   : kind + content - 1);
+}
+
+void PayloadTraits<PeerFrame>::encode(const PeerFrame& frame, Writer& out) {
+    out.varint(frame.number);
+    out.blob(frame.bytes);
+}
+
+bool PayloadTraits<PeerFrame>::decode(Reader& in, PeerFrame& frame) {
+    frame.number = in.varint();
+    frame.bytes = in.blob();
+    return !in.failed();
+}
+
+std::string PayloadTraits<PeerFrame>::print(const PeerFrame& frame) {
+    Reader in(frame.bytes.bytes());
+    const node::Config receiver = services::lockstepd::read_heading(in);
+    const auto letter = node::open_letter(frame.bytes.bytes(), receiver);
+    if (!letter) return "malformed";
+    const std::string text = services::lockstepd::text_of_letter(letter.value().content);
+    return receiver.groups == 1 ? text : fmt::format("{} group={}", text, letter.value().group);
+}
+
+}  // namespace lockstep::sim

@@ -1,0 +1,218 @@
+#include "scenarios/services/lockstepd/node_server.hpp"
+
+#include "core/base/assert.hpp"
+#include "scenarios/services/raft/server_settings.hpp"
+#include "sim/disk.hpp"
+
+#include <algorithm>
+#include <span>
+#include <string>
+
+namespace lockstep::services::lockstepd {
+namespace {
+
+/// After SIGTERM, the process ends at this time at the latest.
+Duration longest_leave(const Scene& scene) {
+    return scene.config.change_timeout + scene.settings.election_max;
+}
+
+}  // namespace
+
+NodeServer::NodeServer(sim::Process& process, Scene& scene)
+    : process_(process), scene_(scene), desk_(process, scene), config_(scene.config) {
+    const scenario::Resolved& settings = scene.settings;
+    config_.self = process.id();
+    config_.address = address_of(settings, process.id());
+    if (settings.mixed_settings) {
+        Prng luck(process.prng().next());
+        batches_ = luck.below(2) == 0 && settings.timer_resolution.ns == 0;
+        config_.address = address_of(settings, process.id(), luck.below(4) == 0);
+        mix_settings(config_.server, scene.times.lease, luck);
+    }
+    for (std::uint32_t group = 0; group < config_.groups; ++group) {
+        const auto report = [this, group](const events::Event& event) {
+            scene_.claims.take(process_, {group, event});
+        };
+        const auto on_durable = [this, group](PersistId id) {
+            step([&](node::Node& node) { node.on_persisted(group, id, now(), effects_); });
+        };
+        logs_.emplace_back(process, report, on_durable, config_.identity(group));
+    }
+}
+
+void NodeServer::start(sim::Process& process) {
+    scene_.audit.started(process.id());
+    // A power loss may bring a removed file back, so this is done at each start.
+    if (scene_.groups.has_lost_disk(process.id()))
+        for (const std::string& file : process.disk().files()) process.disk().remove(file);
+    open_next_log();
+}
+
+std::optional<raft::Stored> NodeServer::first_state(std::uint32_t group) const {
+    raft::Membership members = scene_.groups[group].first;
+    if (scene_.groups.has_lost_disk(process_.id())) return std::nullopt;
+    if (!members.votes(process_.id())) return raft::Stored();
+    for (raft::Member& member : members.members)
+        member.address = address_of(scene_.settings, member.id);
+    return node::restored_state(members, Groups::first_index(group), quiet.in(scene_.settings));
+}
+
+void NodeServer::open_next_log() {
+    const auto group = static_cast<std::uint32_t>(stored_.size());
+    if (group == config_.groups) return begin();
+    logs_[group].open(
+        [this](raft::Stored stored) {
+            stored_.push_back(std::move(stored));
+            open_next_log();
+        },
+        first_state(group));
+}
+
+bool NodeServer::failed() const {
+    return std::ranges::any_of(logs_, &world::RaftLog::failed);
+}
+
+template <class Step>
+void NodeServer::step(const Step& step, bool ticks) {
+    if (!node_ || failed()) return;
+    step(*node_);
+    report(*node_, ticks);
+}
+
+void NodeServer::begin() {
+    node::Node& node =
+        node_.emplace(config_, std::move(stored_), Prng(process_.prng().next()), now(), effects_);
+    report(node, false);
+    if (const Duration every = leave_every.in(scene_.settings); every.ns > 0)
+        process_.set_timer(Signal, process_.now() + process_.prng().between(Duration(), every * 2));
+}
+
+void NodeServer::on_message(sim::Process& process, sim::Envelope& message) {
+    sim::Payload& payload = message.payload;
+    if (!node_ || failed()) return;
+    if (payload.holds<PeerFrame>()) return on_frame(payload.get<PeerFrame>());
+    if (payload.holds<HttpRequest>()) return on_request(payload.get<HttpRequest>());
+    if (payload.holds<HangUp>()) {
+        const node::CallId id = payload.get<HangUp>().id;
+        if (scene_.audit.hung_up(process, id))
+            step([&](node::Node& node) { node.on_hangup(id, now(), effects_); });
+        return;
+    }
+    for (std::uint32_t group = 0; group < config_.groups; ++group)
+        if (const auto* change = scene_.groups.route(group).take<ChangeRequest>(payload))
+            if (const auto call = desk_.on_request(message.from, group, *change)) on_request(*call);
+}
+
+void NodeServer::on_request(const HttpRequest& message) {
+    const HttpAudit::Record* record = scene_.audit.received(process_, message.id);
+    if (record == nullptr) return;
+    const Text& text = message.request;
+    step([&](node::Node& node) {
+        node.on_request(message.id, {text.method, text.target, text.body, text.key, text.role},
+                        now(), effects_);
+        if (const std::uint64_t key = node.key_of(message.id); key != 0 && record->call.ask)
+            scene_.claims.name_key(key, record->call.ask);
+    });
+}
+
+/// Frames travel over TCP, which repeats none.
+void NodeServer::on_frame(const PeerFrame& frame) {
+    if (scene_.arrived[frame.number]) return;
+    scene_.arrived[frame.number] = true;
+    step([&](node::Node& node) {
+        const std::string refusal = node.on_frame(frame.bytes.bytes(), now(), effects_);
+        LOCKSTEP_ASSERT(refusal.empty(), "the server refuses a peer's frame: {}", refusal);
+    });
+}
+
+void NodeServer::on_reset(sim::Process& process, sim::ProcessId peer) {
+    if (peer.value <= scene_.settings.servers.size())
+        return step([&](node::Node& node) { node.on_link_reset(peer, now(), effects_); });
+    for (const node::CallId id : scene_.audit.open_calls(process.id(), peer))
+        if (scene_.audit.hung_up(process, id))
+            step([&](node::Node& node) { node.on_hangup(id, now(), effects_); });
+}
+
+void NodeServer::on_timer(sim::Process& process, sim::TimerId timer) {
+    if (failed()) return;
+    if (timer == Tick) step([&](node::Node& node) { node.tick(now(), effects_); }, true);
+    if (timer == Flush) flush();
+    if (timer == Signal) on_signal();
+    if (timer != Exit) return;
+    const bool leaves_in_time =
+        left_ || !scene_.serves_all(process.id()) ||
+        !scene_.weather.healthy_since(leaving_since_.value_or(sim::SimTime()));
+    LOCKSTEP_ASSERT(leaves_in_time, "{} does not stop, beside a healthy cluster", process.name());
+    process.fail();
+}
+
+/// Like a fault, a restart is over before the run heals.
+void NodeServer::on_signal() {
+    if ((process_.true_now() + longest_leave(scene_)).ns >= scene_.settings.faults_for.ns) return;
+    scene_.recorder.note(process_.id(), "gets SIGTERM");
+    scene_.audit.leaves(process_.id());
+    leaving_since_ = process_.true_now();
+    process_.set_timer(Exit, process_.now() + longest_leave(scene_));
+    step([&](node::Node& node) { node.leave(now(), effects_); });
+}
+
+void NodeServer::report(node::Node& node, bool ticked) {
+    while (seen_.writes < effects_.writes.size())
+        scene_.claims.take(effects_.writes[seen_.writes++]);
+    while (seen_.reports < effects_.reports.size())
+        scene_.claims.take(process_, effects_.reports[seen_.reports++]);
+    follow_members(node);
+    while (seen_.answers < effects_.answers.size()) {
+        node::Effects::Answer& answer = effects_.answers[seen_.answers++];
+        const HttpAudit::Record record = scene_.audit.answered(process_, answer);
+        if (record.call.verb == Verb::Change)
+            desk_.on_answer(record.id, answer.response.status);
+        else if (!record.hung_up)
+            responses_.push_back({record.caller,
+                                  {record.id, record.call.verb, answer.response.status,
+                                   std::move(answer.response.body)}});
+    }
+    const LocalTime wake_at = node.wake_at();
+    scene_.audit.stepped(process_, wake_at, ticked);
+    process_.set_timer(Tick, wake_at);
+    if (leaving_since_ && !left_ && node.has_left()) {
+        left_ = true;
+        scene_.hit("server-left");
+        process_.set_timer(Exit, process_.now() + scene_.times.request);  // for the last answers
+    }
+    if (batches_)
+        process_.set_timer(Flush, process_.now());
+    else
+        flush();
+}
+
+/// Tells the operator and the clients of committed members. A late call may have added a learner
+/// for which the run has no process.
+void NodeServer::follow_members(const node::Node& node) {
+    for (std::uint32_t group = 0; group < config_.groups; ++group) {
+        const raft::Replica& replica = node.server(group).replica();
+        const raft::Membership& committed = replica.members_at(replica.commit_index());
+        if (committed.since <= scene_.groups[group].known.since) continue;
+        raft::Membership running = committed;
+        std::erase_if(running.members, [this](const raft::Member& member) {
+            return member.id.value > scene_.settings.servers.size();
+        });
+        scene_.groups.saw_committed(group, encode(running));
+    }
+}
+
+void NodeServer::flush() {
+    for (node::Effects::Frame& frame : effects_.frames) {
+        if (frame.to.value > scene_.settings.servers.size()) continue;
+        process_.send_value(frame.to, PeerFrame{scene_.arrived.size(), std::move(frame.bytes)});
+        scene_.arrived.push_back(false);
+    }
+    for (auto& [caller, response] : responses_) process_.send_value(caller, std::move(response));
+    responses_.clear();
+    for (const node::Effects::Write& write : effects_.writes)
+        if (!failed()) logs_[write.group].write(std::span(&write.persist, 1));
+    effects_.clear();
+    seen_ = {};
+}
+
+}  // namespace lockstep::services::lockstepd

@@ -1,0 +1,68 @@
+#pragma once
+
+#include "core/node/node.hpp"
+#include "scenarios/services/lockstepd/admin_desk.hpp"
+#include "scenarios/services/lockstepd/messages.hpp"
+#include "scenarios/services/lockstepd/scene.hpp"
+#include "scenarios/world/raft_log.hpp"
+#include "sim/process.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace lockstep::services::lockstepd {
+
+/// Runs node::Node in a simulated process, as serve/daemon does on a real machine.
+class NodeServer final : public sim::Program {
+public:
+    NodeServer(sim::Process& process, Scene& scene);
+
+    void start(sim::Process& process) override;
+    void on_message(sim::Process& process, sim::Envelope& message) override;
+    void on_timer(sim::Process& process, sim::TimerId timer) override;
+    void on_reset(sim::Process& process, sim::ProcessId peer) override;
+
+private:
+    enum Timer : std::uint8_t { Tick, Flush, Signal, Exit };
+    /// How much of `effects_` has been reported already.
+    struct Seen {
+        std::size_t writes = 0;
+        std::size_t reports = 0;
+        std::size_t answers = 0;
+    };
+
+    std::optional<raft::Stored> first_state(std::uint32_t group) const;
+    void open_next_log();
+    void begin();
+    /// Runs one step of the node, unless the node does not run.
+    template <class Step>
+    void step(const Step& step, bool ticks = false);
+    void on_request(const HttpRequest& request);
+    void on_frame(const PeerFrame& frame);
+    void on_signal();
+    void report(node::Node& node, bool ticked);
+    void follow_members(const node::Node& node);
+    void flush();
+    bool failed() const;
+    node::Now now() const { return {process_.now(), process_.wall().ns / million}; }
+
+    sim::Process& process_;
+    Scene& scene_;
+    AdminDesk desk_;
+    node::Config config_;
+    bool batches_ = false;  ///< it collects the effects of all steps of one instant
+    std::deque<world::RaftLog> logs_;
+    std::vector<raft::Stored> stored_;  ///< of the logs that are open, until the node begins
+    std::optional<node::Node> node_;
+    node::Effects effects_;
+    Seen seen_;
+    std::vector<std::pair<sim::ProcessId, HttpResponse>> responses_;
+    std::optional<sim::SimTime> leaving_since_;
+    bool left_ = false;
+};
+
+}  // namespace lockstep::services::lockstepd

@@ -1,0 +1,91 @@
+#include "scenarios/services/lockstepd/rude_caller.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <utility>
+
+namespace lockstep::services::lockstepd {
+
+void RudeCaller::start(sim::Process& process) {
+    process.spawn("rude", [this] {
+        Prng& prng = process_.prng();
+        while (!stopping_) {
+            act(LockId(1 + static_cast<std::uint32_t>(prng.below(scene_.settings.locks.size()))));
+            process_.sleep(prng.between(Duration(), scene_.settings.election_max));
+        }
+    });
+}
+
+/// Long enough for the server's own timeout.
+Duration RudeCaller::patience() const {
+    return call_timeout.in(scene_.settings) + scene_.times.request * 2;
+}
+
+void RudeCaller::act(LockId lock) {
+    switch (process_.prng().below(8)) {
+        case 0: {
+            auto [text, status] =
+                draw_bad_text(scene_.settings.locks[lock.value - 1], process_.prng());
+            caller_.call({.verb = Verb::Bad, .refusal = status}, std::move(text), patience());
+            return;
+        }
+        case 1:
+            return look();
+        case 2:
+        case 3:
+            call({Verb::Show, lock});
+            return;
+        case 4:
+        case 5:
+            return use_wrong_grant(lock);
+        default:
+            return acquire_rudely(lock);
+    }
+}
+
+void RudeCaller::look() {
+    constexpr std::array targets{"/health", "/cluster", "/cluster/backup"};
+    const std::size_t which = process_.prng().below(targets.size() * 2);
+    if (which >= targets.size())
+        call({Verb::List});
+    else
+        caller_.call({}, {"GET", targets[which], "", "", node::Role::Admin}, patience());
+}
+
+/// Tokens can be guessed. The call has the token of a live grant and another clientId, or all of a
+/// grant that has ended.
+void RudeCaller::use_wrong_grant(LockId lock) {
+    const Claim* claim = scene_.claims.latest_grant(lock, process_.prng().below(2));
+    if (claim == nullptr) return;
+    const Verb verb = process_.prng().below(2) == 0 ? Verb::Renew : Verb::Release;
+    call({verb, lock, claim->over() ? scene_.claims[claim->ask].client : "stranger", claim->token});
+}
+
+/// Sends one key again and again: at once, after hanging up, and when the lease is nearly over.
+void RudeCaller::acquire_rudely(LockId lock) {
+    Prng& prng = process_.prng();
+    const Duration lease = scene_.times.lease;
+    Call ask{Verb::Acquire, lock, "fleet", {}, {}, lease};
+    ask.ask = scene_.claims.new_ask(process_.id(), ask);
+    ask.key = fmt::format("rude-{}", ask.ask.value);
+    const Duration longest = std::min(lease * 2, scene_.times.poll);
+    scene_.claims.begin(ask.ask, Duration::max());
+    FencingToken token;
+    for (std::uint64_t left = 1 + prng.below(3); left > 0 && !stopping_; --left) {
+        const bool waits = prng.below(2) == 0;
+        ask.wait = milliseconds(waits ? prng.between(Duration(), longest).ns / 1'000'000 : 0);
+        if (prng.below(4) == 0) caller_.post(ask);
+        const Duration hasty = prng.between(Duration(), ask.wait + scene_.times.request);
+        const Answer answer = prng.below(3) == 0 ? caller_.call(ask, hasty) : call(ask);
+        if (answer.ok()) token = answer.token;
+        if (answer.ok() && prng.below(4) == 0)
+            process_.sleep(lease + prng.between(-scene_.times.request * 2, scene_.times.request));
+    }
+    scene_.claims.end(ask.ask, events::AcquireOutcome::SessionOver, {});
+    if (token && prng.below(4) != 0) call({Verb::Release, lock, ask.client, token});
+}
+
+}  // namespace lockstep::services::lockstepd

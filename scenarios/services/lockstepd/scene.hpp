@@ -1,0 +1,43 @@
+#pragma once
+
+#include "core/node/config.hpp"
+#include "scenarios/resolve.hpp"
+#include "scenarios/services/lockstepd/claims.hpp"
+#include "scenarios/services/lockstepd/http_audit.hpp"
+#include "scenarios/services/lockstepd/settings.hpp"
+#include "scenarios/services/lockstepd/weather.hpp"
+#include "scenarios/services/raft/groups.hpp"
+#include "scenarios/world/recorder.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+#include <vector>
+
+namespace lockstep::services::lockstepd {
+
+/// What the processes of one run share. It outlives their crashes.
+struct Scene {
+    Scene(const scenario::Resolved& resolved, world::Recorder& events);
+    Scene(const Scene&) = delete;
+    Scene& operator=(const Scene&) = delete;
+
+    /// `mark` must be a literal.
+    void hit(std::string_view mark) { ++marks[mark]; }
+    /// True if the server is a member of every group.
+    bool serves_all(sim::ProcessId server) const;
+
+    const scenario::Resolved& settings;
+    world::Recorder& recorder;
+    const Times times;
+    Groups groups;
+    const node::Config config;         ///< for all servers, without id and address
+    const std::uint64_t fewest_calls;  ///< the lowest limit of open calls
+    Weather weather;
+    HttpAudit audit;
+    Claims claims;
+    std::vector<bool> arrived;  ///< by PeerFrame::number
+    std::map<std::string_view, std::uint64_t> marks;
+};
+
+}  // namespace lockstep::services::lockstepd

@@ -1,0 +1,56 @@
+#pragma once
+
+#include "scenarios/resolve.hpp"
+#include "scenarios/world/guest_settings.hpp"
+
+#include <algorithm>
+#include <cstdint>
+
+namespace lockstep::services::lockstepd {
+
+/// How the clients use the interface.
+enum class Style : std::uint8_t {
+    Drawn,    ///< each client draws one of the others, and may share its clientId
+    Keys,     ///< retries carry an Idempotency-Key
+    NoKeys,   ///< a retry looks like a new call
+    Session,  ///< with keys, and one session for all locks
+};
+
+inline constexpr world::Choice<Style, 4> style{
+    "client",
+    Style::Drawn,
+    "whether clients send an Idempotency-Key or share a session (drawn, keys, no-keys, session)",
+    {"drawn", "keys", "no-keys", "session"}};
+inline constexpr world::Setting<Duration> call_timeout{
+    "call_timeout", seconds(4), "how long a server waits for the leader's answer", milliseconds(10),
+    seconds(3'600)};
+inline constexpr world::Setting<std::uint64_t> calls_max{
+    "calls_max", 2'048, "with so many open calls, a server refuses acquires", 1, 1'000'000};
+inline constexpr world::Setting<std::uint64_t> waiting_max{
+    "waiting_max", 10'000, "how many acquires may wait at one server", 1, 1'000'000};
+inline constexpr world::Setting<Duration> quiet{
+    "quiet", Duration{}, "the cluster is restored from a backup, and grants nothing for so long",
+    Duration{}, seconds(3'600)};
+inline constexpr world::Setting<Duration> leave_every{
+    "leave_every", Duration{}, "each server gets a SIGTERM and restarts about so often; 0s: never",
+    Duration{}, seconds(3'600)};
+
+/// What a scenario's settings mean for clients.
+struct Times {
+    explicit Times(const scenario::Resolved& s)
+        : lease(milliseconds((s.ttl.ns + 999'999) / 1'000'000)),
+          request((s.client_link.delay.max + s.server_link.delay.max * 2 + s.disk.sync_max) * 2 +
+                  s.timer_resolution * 2),
+          patience(std::max(std::min(s.slack / 3, s.election_max * 3), request * 2)),
+          poll(std::min(s.renew_every + s.election_max * 5, seconds(3'600))),
+          pause(std::max(std::min(s.election_min, s.ttl) / 8, milliseconds(1))) {}
+
+    Duration lease;     ///< the TTL in whole milliseconds
+    Duration request;   ///< enough for one call to a healthy cluster
+    Duration patience;  ///< then a client tries the next server; a wait comes on top
+    /// The longest wait of one call. A waiting client cannot tell that its connection is dead.
+    Duration poll;
+    Duration pause;  ///< before a retry
+};
+
+}  // namespace lockstep::services::lockstepd

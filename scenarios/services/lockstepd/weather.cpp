@@ -1,0 +1,55 @@
+#include "scenarios/services/lockstepd/weather.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace lockstep::services::lockstepd {
+namespace {
+
+template <class... Kinds, class Variant>
+bool holds_any(const Variant& event) {
+    return (std::holds_alternative<Kinds>(event) || ...);
+}
+
+}  // namespace
+
+void Weather::on(const world::Stamp& stamp, const events::Event& event) {
+    if (!holds_any<events::BecameLeader, events::SteppedDown, events::TransferBegan,
+                   events::TransferAborted, events::MembersChanged, events::SnapshotSent>(event))
+        return;
+    disturb(stamp.at);
+    Leader& leader = leaders_[stamp.group == world::no_group ? 0 : stamp.group];
+    if (const auto* became = std::get_if<events::BecameLeader>(&event)) {
+        if (became->term > leader.term) leader = {stamp.process, became->term};
+    } else if (holds_any<events::SteppedDown>(event) && stamp.process == leader.server) {
+        leader.server = {};
+    }
+}
+
+void Weather::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
+    if (holds_any<sim::DeadlinePassed, sim::Stopping, sim::Probing, sim::MessagesCounted>(event))
+        return;
+    disturb(stamp.at);
+    if (holds_any<sim::FaultStarted, sim::Healed>(event)) faults_ = !holds_any<sim::Healed>(event);
+    if (holds_any<sim::ProcessStarted, sim::ProcessStopped>(event)) {
+        down_[stamp.process] = holds_any<sim::ProcessStopped>(event);
+        for (Leader& leader : leaders_)
+            if (leader.server == stamp.process) leader.server = {};
+    }
+    const auto* broken = std::get_if<sim::AssumptionBroken>(&event);
+    if (broken == nullptr || broken->kind != sim::ProcessKind::Server) return;
+    if (broken->assumption == sim::Assumption::DiskHonest) disks_honest_ = false;
+    if (broken->assumption == sim::Assumption::ClockRate) clocks_sound_ = false;
+}
+
+bool Weather::down(sim::ProcessId server) const {
+    const bool* down = down_.find(server);
+    return down != nullptr && *down;
+}
+
+bool Weather::healthy_since(sim::SimTime time) const {
+    return !faults_ && disks_honest_ && disturbed_ + settings_.election_max * 3 < time &&
+           std::ranges::all_of(leaders_, [](const Leader& leader) { return bool(leader.server); });
+}
+
+}  // namespace lockstep::services::lockstepd

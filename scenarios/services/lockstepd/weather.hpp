@@ -1,0 +1,48 @@
+#pragma once
+
+#include "core/base/flat_map.hpp"
+#include "scenarios/resolve.hpp"
+#include "scenarios/world/recorder.hpp"
+
+#include <cstdint>
+#include <vector>
+
+namespace lockstep::services::lockstepd {
+
+/// Follows the events of a run: who leads, whether the cluster is healthy, and which assumptions
+/// still hold.
+class Weather {
+public:
+    explicit Weather(const scenario::Resolved& settings)
+        : settings_(settings), leaders_(settings.shards) {}
+
+    void on(const world::Stamp& stamp, const events::Event& event);
+    void on(const world::Stamp& stamp, const sim::WorldEvent& event);
+    /// Reports trouble that no event shows.
+    void disturb(sim::SimTime now) { disturbed_ = now; }
+
+    /// Zero if the group has none.
+    sim::ProcessId leader_of(std::uint32_t group) const { return leaders_[group].server; }
+    bool down(sim::ProcessId server) const;
+    /// True if each group has had the same leader, and nothing has gone wrong, from well before
+    /// this time until now.
+    bool healthy_since(sim::SimTime time) const;
+    bool disks_honest() const { return disks_honest_; }
+    bool clocks_sound() const { return clocks_sound_; }
+
+private:
+    struct Leader {
+        sim::ProcessId server;
+        Term term;
+    };
+
+    const scenario::Resolved& settings_;
+    std::vector<Leader> leaders_;  ///< by group
+    FlatMap<sim::ProcessId, bool> down_;
+    sim::SimTime disturbed_;
+    bool faults_ = false;  ///< from the first fault until healing
+    bool disks_honest_ = true;
+    bool clocks_sound_ = true;
+};
+
+}  // namespace lockstep::services::lockstepd

@@ -1,0 +1,16 @@
+#pragma once
+
+#include "core/base/prng.hpp"
+#include "core/server/server.hpp"
+#include "scenarios/resolve.hpp"
+
+namespace lockstep::services {
+
+/// The scenario's settings for a server, without its id and its peers.
+server::Config server_settings(const scenario::Resolved& settings);
+
+/// Draws the variations of `cluster.mixed_settings`. The scenario's values stay valid as promises:
+/// no limit is lower, and each lease has its TTL.
+void mix_settings(server::Config& config, Duration ttl, Prng luck);
+
+}  // namespace lockstep::services

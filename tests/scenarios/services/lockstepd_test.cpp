@@ -1,0 +1,144 @@
+// The service lockstepd. The planted bugs in tests/mutants show that its audit can fail.
+#include "harness/built_in.hpp"
+#include "harness/catalogue.hpp"
+#include "harness/isolated.hpp"
+#include "harness/judge.hpp"
+#include "harness/marks.hpp"
+#include "harness/run.hpp"
+#include "scenarios/services/lockstepd/calls.hpp"
+#include "scenarios/services/lockstepd/lockstepd_service.hpp"
+#include "scenarios/services/none/no_lock.hpp"
+#include "tests/support/catch.hpp"
+#include "tests/support/scenario_text.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace lockstep::test::node_service {
+namespace {
+
+using harness::Mark;
+using properties::PropertyId;
+
+/// As cli_main does. So all tests of the catalogue in this program run the service, too.
+bool add_node_service() noexcept {
+    harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
+    return true;
+}
+[[maybe_unused]] const bool node_service_added = add_node_service();
+
+harness::Outcome run_well(const std::string& name, const std::vector<std::string>& sets) {
+    const auto scenario = harness::load_scenario(name, sets);
+    REQUIRE(scenario);
+    harness::Outcome outcome = harness::run(scenario.value(), 1, {.keep_log = true});
+    INFO(outcome.end_detail);
+    CHECK(harness::judge(harness::demands_of(scenario.value(), 1).value(), outcome).as_expected());
+    return outcome;
+}
+
+std::uint64_t times(const harness::Outcome& outcome, Mark mark) {
+    return outcome.marks.at(static_cast<std::size_t>(mark)).reached;
+}
+
+std::string objection_to(const std::string& text) {
+    const auto objection = harness::check_service(scenario_from(text));
+    return objection ? objection->key + ": " + objection->message : "none";
+}
+
+}  // namespace
+
+TEST_CASE("lockstepd: a retry gets its lost grant only with an Idempotency-Key") {
+    const harness::Outcome with_key = run_well("lockstepd-lost-answer", {});
+    CHECK(times(with_key, Mark::HttpGrantRepeated) == 1);
+    CHECK(times(with_key, Mark::SessionExpired) == 0);
+
+    const harness::Outcome without =
+        run_well("lockstepd-lost-answer", {"service_settings.client=no-keys"});
+    CHECK(times(without, Mark::HttpGrantRepeated) == 0);
+    CHECK(times(without, Mark::HttpSameClientRefused) > 0);
+    CHECK(times(without, Mark::SessionExpired) == 1);
+}
+
+TEST_CASE("lockstepd: without faults, each kind of client is served and loses no lock") {
+    const std::string client = GENERATE("keys", "no-keys", "session");
+    const harness::Outcome outcome =
+        run_well("calm", {"service=lockstepd", "service_settings.client=" + client,
+                          "cluster.shards=2", "cluster.locks=3", "workload.kind=many_locks"});
+    CHECK(times(outcome, Mark::HttpForwarded) > 0);
+    CHECK(times(outcome, Mark::ToldOfLoss) == 0);
+    CHECK((times(outcome, Mark::HttpSessionRenewed) == 0 || client == "session"));
+    using enum PropertyId;
+    for (const PropertyId id : {Raft1, Raft5, Raft7, Lock1, Lock2, Lock4, Grant1, Act1, Fence2,
+                                Belief1, Wake1, Live4, Lin1}) {
+        INFO(client << " " << properties::code_of(id));
+        CHECK(outcome.reports.at(static_cast<std::size_t>(id)).verdict ==
+              properties::Verdict::Held);
+    }
+}
+
+TEST_CASE("lockstepd: a restored cluster grants its first lock after the quiet time") {
+    const harness::Outcome outcome =
+        run_well("calm", {"service=lockstepd", "service_settings.quiet=20s"});
+    CHECK(times(outcome, Mark::HttpQuiet) > 0);
+    std::vector<Duration> grants;
+    for (const harness::LoggedEvent& logged : outcome.log)
+        if (std::get_if<events::Granted>(std::get_if<events::Event>(&logged.what)) != nullptr)
+            grants.push_back(logged.at - sim::SimTime());
+    REQUIRE_FALSE(grants.empty());
+    CHECK(grants.front() >= seconds(20));
+    CHECK(grants.front() < seconds(25));
+}
+
+TEST_CASE("lockstepd: all servers are replaced over HTTP, and no holder loses its lock") {
+    const harness::Outcome outcome = run_well("replace-every-server", {"service=lockstepd"});
+    CHECK(times(outcome, Mark::AllServersReplaced) > 0);
+    CHECK(times(outcome, Mark::ToldOfLoss) == 0);
+}
+
+TEST_CASE("lockstepd: settings that it would ignore or could not read are refused") {
+    const std::string head = "service = 'lockstepd'\n";
+    CHECK(objection_to(head + "[cluster]\nshards = 2\nrude_clients = 1\n") == "none");
+    CHECK(objection_to(head + "[lease]\nhold_max = '9s'\n").starts_with("lease.hold_max: leave"));
+    CHECK(objection_to(head + "[draw]\nlease.hold_max = ['9s']\n").starts_with("lease.hold_max"));
+    CHECK(objection_to(head + "[cluster]\ngroup_size = 3\n").starts_with("cluster.group_size"));
+    CHECK(objection_to(head + "[draw]\nservice_settings.calls_max = ['4', '0..3']\n") ==
+          "draw.service_settings.calls_max: found \"0\"; expected 1 to 1000000");
+}
+
+TEST_CASE("lockstepd: a user's service of this name keeps it, and gets no shards") {
+    // The services belong to the process, so a child adds this one.
+    harness::IsolatedJobs child([](std::size_t /*job*/) {
+        add_service("lockstepd", services::make_no_lock, services::no_lock_face());
+        add_node_service();
+        add_service("early", services::make_no_lock, services::no_lock_face());
+        harness::add_built_in("early", services::make_lockstepd, services::lockstepd_face());
+        harness::begin_program("");
+        harness::Outcome outcome;
+        outcome.end_detail =
+            harness::default_service() + " " + harness::name_of_built_in("early") + " " +
+            harness::load_scenario("lockstepd-chaos", {}).value().service + " " +
+            objection_to("service = 'lockstepd'\n[cluster]\nshards = 2\n").substr(0, 14);
+        return outcome;
+    });
+    CHECK(child.run(0, [] { return false; }).end_detail ==
+          "lockstepd lockstep-early lockstep-lockstepd cluster.shards");
+}
+
+TEST_CASE("lockstepd: the simulated client notices a body that is not as documented") {
+    using services::lockstepd::read_answer;
+    const auto flawed = [](int status, const char* body) {
+        return !read_answer(services::lockstepd::Verb::Acquire, status, body).flaw.empty();
+    };
+    CHECK_FALSE(flawed(200, R"({"acquired":true,"fencingToken":7,"validForMs":100})"));
+    CHECK_FALSE(flawed(409, R"({"acquired":false,"error":"held"})"));
+    CHECK(flawed(200, R"({"acquired":true,"fencingToken":7})"));
+    CHECK(flawed(200, R"({"acquired":true,"fencingToken":7,"validForMs":100)"));
+    CHECK(flawed(409, R"({"acquired":true,"error":"held"})"));
+    CHECK(flawed(409, R"({"acquired":false,"error":"held","fencingToken":7})"));
+    CHECK(flawed(503, "{}"));
+}
+
+}  // namespace lockstep::test::node_service
