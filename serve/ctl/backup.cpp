@@ -74,7 +74,8 @@ void write_backup(const Options& options) {
     if (!to_output) refuse_to_clobber(options);
     const Json backup = Service(access_in(options)).get("/cluster/backup");
     if (backup.at("format") != "lockstep-backup")
-        throw Failure(Exit::Unavailable, "the answer is not a backup; check --server");
+        throw Failure(Exit::Unavailable,
+                      "the answer is not a backup; check that --server names a lockstepd");
     const std::string token = backup.at("highestToken").dump();
     const std::string text = json_text(backup, 2) + "\n";
     if (to_output) return print(text);

@@ -28,7 +28,7 @@ struct Options {
     std::span<char*> arguments;  ///< of main()
 
     std::string prefix;
-    std::uint32_t member = 0;
+    std::optional<std::uint32_t> member;
     std::optional<std::uint32_t> group;
     std::string file;
     bool force = false;

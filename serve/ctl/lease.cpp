@@ -17,8 +17,7 @@ namespace {
 
 using serve::boot_time;
 
-constexpr Duration longest_wait = seconds(3'600);  ///< the highest waitMs that servers accept
-constexpr Duration answer_time = seconds(5);       ///< a server gives up on its leader after 4 s
+constexpr Duration answer_time = seconds(5);  ///< a server gives up on its leader after 4 s
 constexpr Duration probe_every = seconds(3);
 constexpr std::size_t most_stale_grants = 5;
 
@@ -47,6 +46,8 @@ bool says(const Reply& reply, const char* name, bool value) {
 struct Lease::Tries {
     LocalTime began;
     LocalTime wait_end;
+    Duration longest_wait =
+        seconds(3'600);               ///< in one call; the default of the servers' --wait-max
     bool has_reached = false;         ///< a server has answered, or has kept the call waiting
     bool has_warned = false;          ///< about the current outage
     std::size_t failures = 0;         ///< in a row
@@ -68,7 +69,7 @@ bool Lease::acquire() {
     Tries tries{began, terms_.wait ? began + *terms_.wait : LocalTime::never()};
     while (true) {
         const LocalTime sent = boot_time();
-        const Duration wait = std::clamp(tries.wait_end - sent, Duration{}, longest_wait);
+        const Duration wait = std::clamp(tries.wait_end - sent, Duration{}, tries.longest_wait);
         const Reply reply = ask_for_lock(wait, tries);
         const bool granted = accept_grant(reply, sent);
         if (interrupted_()) return false;
@@ -80,6 +81,10 @@ bool Lease::acquire() {
             throw Failure(Exit::Unavailable, fmt::format("the servers answer too slowly for a "
                                                          "lease of {}; raise --lease",
                                                          harness::span_text(terms_.lease)));
+        }
+        if (reply.status == 400 && reply.reason.starts_with("waitMs") && wait > Duration{}) {
+            tries.longest_wait = wait / 2 < milliseconds(100) ? Duration{} : wait / 2;
+            continue;
         }
         give_up_if_hopeless(reply, tries);
         const bool has_tried_all = tries.failures % service_.access().servers.size() == 0;

@@ -4,12 +4,16 @@
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
+#include <charconv>
 #include <cstddef>
+#include <cstdint>
 #include <exception>
 #include <fcntl.h>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <unistd.h>
 
 namespace lockstep::ctl {
@@ -22,6 +26,25 @@ constexpr const char* exit_codes = R"(Exit codes:
   69  no server or no leader answered        77  credentials were refused
 Otherwise, `lock` returns the job's exit code: 128+N after signal N, and 126 or 127 if the
 job could not be started.)";
+
+/// CLI11 would read "010" as 8, and an empty text as 0.
+CLI::Option* add_number(CLI::App& app, const std::string& name, std::optional<std::uint32_t>& value,
+                        const std::string& help) {
+    const auto take = [name, &value](const std::string& text) {
+        const char* const end = text.data() + text.size();
+        const auto read = std::from_chars(text.data(), end, value.emplace());
+        if (read.ec != std::errc() || read.ptr != end)
+            throw CLI::ValidationError(name + " is \"" + text + "\"; expected a number");
+    };
+    return app.add_option_function<std::string>(name, take, help)->type_name("N");
+}
+
+/// CLI11 would take an empty text, as from an unset variable, for a missing option.
+CLI::Option* add_text(CLI::App& app, const std::string& name, std::optional<std::string>& value,
+                      const std::string& help) {
+    return app.add_option_function<std::string>(
+        name, [&value](const std::string& text) { value = text; }, help);
+}
 
 void add_access_options(CLI::App& app, Options& options) {
     const auto add = [&](const char* name, std::string& value, const char* type, const char* help) {
@@ -41,14 +64,14 @@ void add_lock_command(CLI::App& app, Options& options) {
     lock.add_option("NAME", options.name, "The lock")->required();
     lock.add_option("--lease", options.lease, "How long the lock outlives its holder (default 10s)")
         ->type_name("TIME");
-    lock.add_option("--wait", options.wait,
-                    "How long to wait for it; 0: not at all (default: "
-                    "no limit)")
+    add_text(lock, "--wait", options.wait,
+             "How long to wait for it; 0: not at all (default: "
+             "no limit)")
         ->type_name("TIME");
-    lock.add_option("--grace", options.grace,
-                    "From SIGTERM to SIGKILL (default: a tenth of the lease, at most 5s)")
+    add_text(lock, "--grace", options.grace,
+             "From SIGTERM to SIGKILL (default: a tenth of the lease, at most 5s)")
         ->type_name("TIME");
-    lock.add_option("--client-id", options.client_id, "The holder's label (default HOST:PID)");
+    add_text(lock, "--client-id", options.client_id, "The holder's label (default HOST:PID)");
     lock.footer(std::string("The job gets LOCKSTEP_FENCING_TOKEN and LOCKSTEP_LOCK. It is stopped "
                             "with all its children\nbefore the lease can end. For --server and "
                             "TLS, see lockstepctl --help.\n\n") +
@@ -64,15 +87,15 @@ void add_other_commands(CLI::App& app, Options& options) {
     locks.add_flag("--json", options.json, "Print JSON");
 
     const auto add_id = [&](CLI::App* command) {
-        command->add_option("ID", options.member, "The member, as `status` shows it")->required();
+        add_number(*command, "ID", options.member, "The member, as `status` shows it")->required();
         return command;
     };
     CLI::App& member = *app.add_subcommand("member", "Add or remove a member");
     member.require_subcommand(1);
     add_id(member.add_subcommand("add", "Make a voter of a server that ran `lockstepd join`"));
     add_id(member.add_subcommand("remove", "Remove a member for good"));
-    add_id(app.add_subcommand("leader", "Hand leadership to a member"))
-        ->add_option("--shard", options.group, "Only this shard, counted from 0");
+    add_number(*add_id(app.add_subcommand("leader", "Hand leadership to a member")), "--shard",
+               options.group, "Only this shard, counted from 0");
 
     CLI::App& backup = *app.add_subcommand("backup", "Write a file for `lockstepd restore`");
     backup.add_option("FILE", options.file, "A new file, or - for standard output")->required();

@@ -3,6 +3,7 @@
 #include "serve/ctl/service.hpp"
 #include <fmt/core.h>
 
+#include <cstdint>
 #include <string>
 
 namespace lockstep::ctl {
@@ -27,21 +28,23 @@ void change(const Options& options, const char* method, const std::string& targe
 }  // namespace
 
 void add_member(const Options& options) {
-    change(options, "POST", fmt::format("/cluster/members/{}/promote", options.member),
-           Json::object());
-    print(fmt::format("member {} is a voter\n", options.member));
+    const std::uint32_t member = options.member.value_or(0);
+    change(options, "POST", fmt::format("/cluster/members/{}/promote", member), Json::object());
+    print(fmt::format("member {} is a voter\n", member));
 }
 
 void remove_member(const Options& options) {
-    change(options, "DELETE", fmt::format("/cluster/members/{}", options.member), Json::object());
-    print(fmt::format("member {} is removed; stop its server\n", options.member));
+    const std::uint32_t member = options.member.value_or(0);
+    change(options, "DELETE", fmt::format("/cluster/members/{}", member), Json::object());
+    print(fmt::format("member {} is removed; stop its server\n", member));
 }
 
 void transfer_leadership(const Options& options) {
-    Json body = {{"member", options.member}};
+    const std::uint32_t member = options.member.value_or(0);
+    Json body = {{"member", member}};
     if (options.group) body["group"] = *options.group;
     change(options, "POST", "/cluster/leader", body);
-    print(fmt::format("member {} is the leader{}\n", options.member,
+    print(fmt::format("member {} is the leader{}\n", member,
                       options.group ? fmt::format(" of shard {}", *options.group) : ""));
 }
 

@@ -86,11 +86,14 @@ std::vector<std::uint64_t> groups_led_by(const Json& member) {
     return led;
 }
 
-/// Returns an empty text if the member answers, and knows a leader for each group.
+/// Returns an empty text if the member answers, and each of its groups can grant locks.
 std::string trouble_of(const Json& member) {
     if (member.contains("error")) return "no answer: " + member.at("error").get<std::string>();
     for (const Json& group : member.at("view").at("groups"))
         if (group.at("leader") == 0) return "knows no leader";
+    for (const Json& group : member.at("view").at("groups"))
+        if (group.at("quiet") == true)
+            return "restored: grants nothing until old leases have ended";
     return "";
 }
 

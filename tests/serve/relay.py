@@ -1,0 +1,56 @@
+"""A TCP relay in front of a server of the test. It can hang, or lose an answer."""
+
+import contextlib
+import socket
+import threading
+
+
+class Relay:
+    def __init__(self, port):
+        self.requests = []  # what callers have sent, in pieces
+        self.answers_to_lose = 0  # each is lost with its connection
+        self.flowing = threading.Event()  # while it is clear, no byte passes
+        self.flowing.set()
+        self._port = port
+        self._listener = socket.create_server(("127.0.0.1", 0))
+        self._sockets = [self._listener]
+        self.url = f"http://127.0.0.1:{self._listener.getsockname()[1]}"
+        threading.Thread(target=self._accept, daemon=True).start()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *exception):
+        self._hang_up(*self._sockets)
+        self.flowing.set()
+        for each in self._sockets:
+            each.close()
+
+    def _accept(self):
+        with contextlib.suppress(OSError):
+            while True:
+                caller = self._listener.accept()[0]
+                self._sockets.append(caller)
+                server = socket.create_connection(("127.0.0.1", self._port))
+                self._sockets.append(server)
+                threading.Thread(target=self._copy, args=(caller, server, True), daemon=True).start()
+                threading.Thread(target=self._copy, args=(server, caller, False), daemon=True).start()
+
+    def _copy(self, source, target, is_request):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                if is_request:
+                    self.requests.append(data)
+                elif self.answers_to_lose > 0:
+                    self.answers_to_lose -= 1
+                    break
+                self.flowing.wait()
+                target.sendall(data)
+        self.flowing.wait()
+        self._hang_up(source, target)
+
+    @staticmethod
+    def _hang_up(*sockets):
+        for each in sockets:
+            with contextlib.suppress(OSError):
+                each.shutdown(socket.SHUT_RDWR)
