@@ -42,6 +42,19 @@ if(NOT CMAKE_CROSSCOMPILING)
   install(FILES ${generated}/lockstep.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 endif()
 
+# The component `server` is for the Debian package. A plain `cmake --install` leaves it out, so it
+# needs neither these programs nor the right to write to /etc.
+if(TARGET lockstepd)
+  set(server COMPONENT server EXCLUDE_FROM_ALL)
+  install(TARGETS lockstepd lockstepctl RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} ${server})
+  install(FILES deploy/debian/lockstepd.service DESTINATION lib/systemd/system ${server})
+  install(FILES deploy/debian/lockstepd.default RENAME lockstepd DESTINATION /etc/default ${server})
+  install(FILES docs/service.md docs/http.md docs/openapi.yaml
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/lockstep-server ${server})
+  install(PROGRAMS examples/service/certificate
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/lockstep-server ${server})
+endif()
+
 # The component `dev`: headers, libraries and the CMake package.
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME dev)
 get_property(libraries GLOBAL PROPERTY LOCKSTEP_LIBRARIES)

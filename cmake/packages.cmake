@@ -1,4 +1,5 @@
-# The Debian packages `lockstep` and `liblockstep-dev`. script/release builds them with CPack.
+# The Debian packages `lockstep`, `lockstep-server` and `liblockstep-dev`. script/release builds
+# them with CPack.
 set(CPACK_GENERATOR DEB)
 set(CPACK_VERBATIM_VARIABLES ON)
 set(CPACK_STRIP_FILES ON)
@@ -12,6 +13,17 @@ set(CPACK_DEBIAN_PROGRAM_DESCRIPTION
   "Simulates lock services under faults, tests real ones, and recommends leases.")
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SUGGESTS "etcd-server, redis-server, zookeeper")
+
+set(CPACK_DEBIAN_SERVER_PACKAGE_NAME lockstep-server)
+set(CPACK_DEBIAN_SERVER_PACKAGE_SECTION net)
+set(CPACK_DEBIAN_SERVER_DESCRIPTION
+  "The lock service lockstepd, its systemd unit, and its client lockstepctl.")
+set(CPACK_DEBIAN_SERVER_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS passwd)
+set(CPACK_DEBIAN_SERVER_PACKAGE_SUGGESTS openssl)
+set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA conffiles postinst prerm)
+list(TRANSFORM CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA PREPEND ${PROJECT_SOURCE_DIR}/deploy/debian/)
+set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME liblockstep-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
