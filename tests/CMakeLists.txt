@@ -30,6 +30,9 @@ function(lockstep_tests name sources)
   if(name STREQUAL "tests_runs")
     list(APPEND first repro explain timeline input logs lease history)
   endif()
+  if(name STREQUAL "tests_node")
+    set(first base events wire raft lock server node)
+  endif()
   list(TRANSFORM first REPLACE "(.+)" "$<TARGET_FILE:lockstep_\\1>")
   target_link_options(${name} PRIVATE -Wl,--whole-archive ${first} -Wl,--no-whole-archive)
 
@@ -56,7 +59,7 @@ function(lockstep_tests name sources)
 endfunction()
 
 file(GLOB_RECURSE all_sources CONFIGURE_DEPENDS *.cpp)
-list(FILTER all_sources EXCLUDE REGEX "/tests/(support|fuzz|planted|released|serve)/")
+list(FILTER all_sources EXCLUDE REGEX "/tests/(support|fuzz|planted|core/node|released|serve)/")
 
 set(rapid_sources "")
 set(core_sources "")
@@ -83,6 +86,9 @@ lockstep_tests(tests_runs "${runs_sources}" lockstep::live lockstep::history loc
 if(TARGET tests_runs)
   add_dependencies(tests_runs lockstep)
 endif()
+
+file(GLOB node_sources CONFIGURE_DEPENDS core/node/*.cpp)
+lockstep_tests(tests_node "${node_sources}" lockstep::node nlohmann_json::nlohmann_json)
 
 lockstep_tests(tests_adapter "${adapter_sources}" lockstep::adapter)
 add_dependencies(tests_adapter lockstep)

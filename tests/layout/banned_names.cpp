@@ -268,6 +268,8 @@ const std::vector<Exception>& exceptions() {
     static const std::vector<Exception> all = {
         {"core/base/assert.cpp", "exception",
          "an assertion that fails is a mistake of this program's"},
+        {"core/node/parse.cpp", "floating-point", "it only asks whether a JSON number is whole"},
+        {"core/node/render.cpp", "wall-clock", "it uses the calendar, and reads no clock"},
         {"sim/fiber.cpp", "catch-all",
          "the entry of a fiber hands every exception to the main stack"},
         {"sim/process_stall.cpp", "sort", "sources are sorted by their keys, which are distinct"},

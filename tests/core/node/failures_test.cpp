@@ -1,0 +1,175 @@
+#include "tests/core/node/nodes.hpp"
+#include "tests/support/catch.hpp"
+
+namespace lockstep::test {
+
+TEST_CASE("node: a minority grants and renews nothing") {
+    Nodes nodes(3);
+    const std::uint32_t old = nodes.leader();
+    const auto token = nodes.call(old, "POST", "/locks/job/acquire", wanting("a")).token();
+    nodes.isolate(old);
+    const auto renewal = nodes.begin(old, "POST", "/locks/job/renew", holding("a", token));
+    const HttpAnswer logged = nodes.call(old, "POST", "/locks/free/acquire", wanting("a"));
+    CHECK(logged.status == 504);
+    CHECK_FALSE(logged.body.contains("acquired"));
+    CHECK(nodes.await(renewal).status == 504);
+    CHECK(nodes.call(old, "POST", "/locks/free/acquire", wanting("a", 1'000, 60'000)).status ==
+          503);
+    CHECK(nodes.call(old, "GET", "/locks/job").status == 503);
+    CHECK(nodes.call(old, "GET", "/health").status == 503);
+    CHECK(nodes.call(nodes.leader(), "GET", "/health").status == 200);
+    CHECK(nodes.call(nodes.leader(), "POST", "/locks/job/renew", holding("a", token)).status ==
+          200);
+}
+
+TEST_CASE("node: calls and places in the queue survive a failover") {
+    Nodes nodes(3, [](node::Config& config) { config.call_timeout = seconds(10); });
+    const std::uint32_t via = nodes.follower();
+    const auto token = nodes.call(via, "POST", "/locks/job/acquire", wanting("a")).token();
+    const auto first = nodes.begin(via, "POST", "/locks/job/acquire", wanting("b", 900, 60'000));
+    const auto second = nodes.begin(via, "POST", "/locks/job/acquire", wanting("c", 900, 60'000));
+    nodes.isolate(nodes.leader());
+    CHECK(nodes.call(via, "POST", "/locks/other/acquire", wanting("a")).status == 200);
+    CHECK(nodes.call(via, "DELETE", "/locks/job", holding("a", token)).status == 200);
+    CHECK(nodes.answered(first));
+    CHECK_FALSE(nodes.answered(second));
+    CHECK(nodes.await(second).token() > nodes.await(first).token());
+}
+
+TEST_CASE("node: a lost reply gives one grant, and never a wrong 409") {
+    Nodes nodes(3);
+    const std::uint32_t via = nodes.follower();
+    const auto losing_reply = [&](const std::string& method, const std::string& target,
+                                  const nlohmann::json& body) {
+        nodes.cut(nodes.leader(), via);
+        const auto call = nodes.begin(via, method, target, body);
+        nodes.heal();
+        return nodes.await(call);
+    };
+    const HttpAnswer got = losing_reply("POST", "/locks/job/acquire", wanting("a"));
+    CHECK(got.status == 200);
+    CHECK(nodes.table().session_count() == 1);
+    CHECK(losing_reply("POST", "/locks/job/acquire", wanting("b")).status == 504);
+    CHECK(losing_reply("DELETE", "/locks/job", holding("a", got.token())).status == 504);
+    CHECK(nodes.table().size() == 0);
+}
+
+TEST_CASE("node: a hang-up gives a grant back only if no repeat can have been told of it") {
+    for (const std::string key : {"", "k"}) {
+        Nodes nodes(3);
+        const std::uint32_t via = nodes.follower();
+        const std::uint32_t leader = nodes.leader();
+        const auto token = nodes.call(via, "POST", "/locks/job/acquire", wanting("a")).token();
+        const auto call =
+            nodes.begin(via, "POST", "/locks/job/acquire", wanting("b", 30'000, 60'000), key);
+        nodes.cut(leader, via);
+        nodes.call(leader, "DELETE", "/locks/job", holding("a", token));
+        nodes.heal();
+        nodes.hang_up(via, call);
+        CHECK(nodes.call(via, "GET", "/locks/job").body["held"] == !key.empty());
+    }
+}
+
+TEST_CASE("node: overload refuses acquires before renewals") {
+    Nodes nodes(3, [](node::Config& config) {
+        config.calls_max = GENERATE(2, 100);
+        config.server.pending = config.calls_max == 2 ? 100 : 2;
+    });
+    const std::uint32_t leader = nodes.leader();
+    const auto token = nodes.call(leader, "POST", "/locks/job/acquire", wanting("a")).token();
+    nodes.isolate(leader);
+    for (const std::string name : {"x", "y"})
+        nodes.begin(leader, "POST", "/locks/" + name + "/acquire", wanting("b"));
+    const auto refused = nodes.begin(leader, "POST", "/locks/z/acquire", wanting("b"));
+    const auto renewal = nodes.begin(leader, "POST", "/locks/job/renew", holding("a", token));
+    REQUIRE(nodes.answered(refused));
+    CHECK(nodes.await(refused).status == 503);
+    nodes.heal();
+    CHECK(nodes.await(renewal).status == 200);
+    nodes.pass(seconds(1));
+    CHECK(nodes.call(leader, "GET", "/locks/z").body["held"] == false);
+}
+
+TEST_CASE("node: a node that leaves hands over, and ends its waits") {
+    Nodes nodes(3);
+    const std::uint32_t old = nodes.leader();
+    const auto token = nodes.call(old, "POST", "/locks/job/acquire", wanting("a")).token();
+    const auto waits = nodes.begin(old, "POST", "/locks/job/acquire", wanting("b", 900, 60'000));
+    nodes.leave(old);
+    nodes.pass(milliseconds(100));
+    CHECK(nodes.at(old).has_left());
+    CHECK(nodes.leader() != old);
+    CHECK(nodes.await(waits).status == 503);
+    CHECK(nodes.call(old, "POST", "/locks/job/renew", holding("a", token)).status == 503);
+    CHECK(nodes.call(nodes.leader(), "POST", "/locks/job/renew", holding("a", token)).status ==
+          200);
+    CHECK(nodes.table().session_count() == 1);
+}
+
+TEST_CASE("node: members join, vote and leave in every shard") {
+    Nodes nodes(1, [](node::Config& config) { config.groups = 2; });
+    const auto token = nodes.call(1, "POST", "/locks/job/acquire", wanting("a", 600'000)).token();
+    const auto join = [&](const std::string& address) {
+        return nodes.call(1, "POST", "/cluster/members", {{"address", address}});
+    };
+    CHECK(nodes.call(1, "DELETE", "/cluster/members/1").status == 409);
+    CHECK(join("host1:7400").status == 409);
+    CHECK(join("host2:7400").body["member"] == 2);
+    CHECK(nodes.call(1, "POST", "/cluster/members/2/promote").status == 409);
+    CHECK(nodes.call(1, "DELETE", "/cluster/members/2").status == 200);
+    CHECK(join("typo:1").body["member"] == 3);
+    nodes.start_learner(3);
+    CHECK(nodes.call(1, "POST", "/cluster/members/3/promote").status == 200);
+    CHECK(nodes.at(1).address_of(NodeId(3)) == "host3:7400");
+    CHECK(nodes.call(1, "POST", "/cluster/leader", {{"member", 3}, {"group", 1}}).status == 200);
+    CHECK(nodes.leader(1) == 3);
+    CHECK(nodes.call(1, "POST", "/cluster/leader", {{"member", 9}}).status == 409);
+    CHECK(nodes.call(1, "DELETE", "/cluster/members/1").status == 200);
+    CHECK(nodes.call(3, "POST", "/locks/job/renew", holding("a", token)).status == 200);
+    const HttpAnswer status = nodes.call(3, "GET", "/cluster");
+    for (const auto& group : status.body["groups"])
+        CHECK(group["members"] ==
+              nlohmann::json::array({{{"id", 3}, {"address", "host3:7400"}, {"voter", true}}}));
+}
+
+TEST_CASE("node: a removal that would leave no majority is refused") {
+    Nodes nodes(3);
+    const std::uint32_t leader = nodes.leader();
+    nodes.isolate(nodes.follower());
+    nodes.pass(seconds(1));
+    const std::string healthy = std::to_string(6 - leader - nodes.follower());
+    CHECK(nodes.call(leader, "DELETE", "/cluster/members/" + healthy).status == 409);
+    CHECK(nodes.at(leader).server(0).replica().voters().size() == 3);
+}
+
+TEST_CASE("node: a restored cluster is quiet first, also after a failover") {
+    Nodes nodes(3, {}, seconds(20));
+    nodes.isolate(nodes.leader());
+    nodes.pass(seconds(19));
+    const std::uint32_t leader = nodes.leader();
+    CHECK(nodes.call(leader, "POST", "/locks/job/acquire", wanting("a")).status == 503);
+    CHECK(nodes.call(leader, "GET", "/locks").body["locks"].empty());
+    nodes.pass(seconds(10));
+    const auto token = nodes.call(leader, "POST", "/locks/job/acquire", wanting("a")).token();
+    CHECK(token > 1'000'000);
+    CHECK(nodes.call(leader, "GET", "/cluster/backup").body["highestToken"] >= token);
+}
+
+TEST_CASE("node: frames that are cut off or meant for others are refused") {
+    Nodes nodes(3);
+    for (std::uint32_t at = 1; at <= 3; ++at) nodes.call(at, "GET", "/locks/job");
+    Nodes strangers(1, [](node::Config& config) { config.cluster = 8; });
+    node::Effects effects;
+    REQUIRE_FALSE(nodes.frames_seen.empty());
+    for (const Blob& frame : nodes.frames_seen) {
+        const auto bytes = frame.bytes();
+        CHECK_FALSE(
+            nodes.at(1).on_frame(bytes.first(bytes.size() - 1), nodes.now(), effects).empty());
+        CHECK_FALSE(nodes.at(2).on_frame(bytes, nodes.now(), effects).empty());
+        CHECK(strangers.at(1).on_frame(bytes, nodes.now(), effects).find("belongs to cluster") !=
+              std::string::npos);
+    }
+    CHECK(effects.frames.empty());
+}
+
+}  // namespace lockstep::test
