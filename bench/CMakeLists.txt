@@ -25,3 +25,13 @@ if(SIMGRID_INCLUDE_DIR AND SIMGRID_LIBRARY)
   target_compile_features(bench_simgrid_pingpong PRIVATE cxx_std_20)
   add_dependencies(benches bench_simgrid_pingpong)
 endif()
+
+# The load generator for real servers. It speaks gRPC with etcd, for which it needs libnghttp2-dev.
+find_path(NGHTTP2_INCLUDE_DIR nghttp2/nghttp2.h)
+find_library(NGHTTP2_LIBRARY nghttp2)
+mark_as_advanced(NGHTTP2_INCLUDE_DIR NGHTTP2_LIBRARY)
+if(NGHTTP2_INCLUDE_DIR AND NGHTTP2_LIBRARY)
+  file(GLOB sources CONFIGURE_DEPENDS service/*.cpp)
+  add_executable(bench_lock_load EXCLUDE_FROM_ALL ${sources})
+  target_link_libraries(bench_lock_load PRIVATE lockstep_options ${NGHTTP2_LIBRARY})
+endif()

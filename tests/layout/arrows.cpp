@@ -54,6 +54,7 @@ const std::vector<Arrows>& arrows() {
         {"cli", {"history/adapter", "repro/timeline", "gate", "compare", "lease/known"}},
         {"bench", {"cli", "lease/known"}},
         {"bench/simgrid", {}},
+        {"bench/service", {"history/live"}},
         {"tests", {"serve/daemon", "serve/ctl", "cli", "lease/known"}},
     };
     return all;
@@ -80,8 +81,8 @@ const std::vector<Guest>& guests() {
         {"nlohmann/",
          {"core/node/parse", "core/node/render", "harness/export_json", "repro/timeline/",
           "gate/gate_json", "gate/baseline", "lease/report_json", "compare/compare_json",
-          "history/live/etcd", "input/json_wrappers", "lease/logs/format_prometheus_range",
-          "scenarios/services/lockstepd/answers", "tests/"}},
+          "history/live/etcd", "history/live/lockstepd", "input/json_wrappers",
+          "lease/logs/format_prometheus_range", "scenarios/services/lockstepd/answers", "tests/"}},
         {"rapidcheck", {"tests/rapid/", "tests/support/rapid.hpp"}},
         {"yaml-cpp/", {"tests/released/"}},
         {"catch2/", {"tests/"}},
@@ -93,7 +94,7 @@ const std::vector<Guest>& guests() {
         {"libfccp/", {"lease/logs/table_rows.cpp"}},
         {"simdjson.h", {"history/json_members.cpp"}},
         {"xxhash.h", {"core/base/blob.cpp"}},
-        {"curl/", {"history/live/etcd"}},
+        {"curl/", {"history/live/http"}},
         {"hiredis/", {"history/live/redis"}},
         {"zookeeper/", {"history/live/zookeeper"}},
         {"linux/", {"history/live/network"}},
@@ -148,6 +149,7 @@ constexpr std::array<std::string_view, 2> world_for_properties = {"sim/world_eve
 
 std::optional<std::string> objection_to_guest(std::string_view path, std::string_view name) {
     if (is_standard(name)) return std::nullopt;
+    if (path.starts_with("bench/service/")) return std::nullopt;  // a client of real servers
     // Sockets, files and clocks are the whole job of serve/.
     if (path.starts_with("serve/") && !name.starts_with("fmt/")) return std::nullopt;
     for (const Guest& guest : guests()) {
