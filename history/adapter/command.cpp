@@ -115,13 +115,19 @@ Result<std::vector<Choice>> choices_of(const std::vector<std::string>& names) {
     return choices;
 }
 
-Result<std::vector<Expectation>> expectations_of(const std::vector<std::string>& words) {
+Result<std::vector<Expectation>> expectations_of(const std::vector<std::string>& words,
+                                                 const std::vector<Choice>& choices) {
     std::vector<Expectation> expectations;
     for (const std::string& word : words) {
         const auto [name, result] = split_at(word, '=');
         const Expectation one{situation_named(name),
                               result ? outcome_named(*result) : std::nullopt};
         if (one.situation == nullptr) return no_such_situation("--expect", name);
+        if (std::ranges::find(choices, one.situation, &Choice::situation) == choices.end())
+            return usage_error(
+                fmt::format("--expect: found {0}, which is not run; add {0} to --situation, or do "
+                            "not expect it",
+                            name));
         if (result && one.outcome.value_or(Outcome::Passed) < Outcome::DidNotHit) {
             std::vector<std::string> known;
             for (auto i = static_cast<int>(Outcome::DidNotHit);
@@ -188,7 +194,7 @@ Result<harness::ExitCode> test_library(const Request& request) {
     const Arguments& arguments = request.arguments;
     const auto choices = choices_of(arguments.situations);
     if (!choices) return choices.error();
-    const auto expectations = expectations_of(arguments.expected);
+    const auto expectations = expectations_of(arguments.expected, choices.value());
     if (!expectations) return expectations.error();
     if (!arguments.json.empty() && arguments.json == arguments.junit)
         return usage_error("--json and --junit name the same file; expected two");

@@ -182,6 +182,8 @@ TEST_CASE("adapter: wrong options are refused") {
     refuses("live redis --situation calm", "expected either --adapter");
     refuses("live redis --adapter cat --situation storm", "expected one of calm, ");
     refuses("live redis --adapter cat --situation calm:acquire-1", "as in reply-lost:acquire-1");
+    refuses("live redis --adapter cat --situation calm --expect holder-killed",
+            "found holder-killed, which is not run");
     refuses("live redis --adapter cat --expect calm=passed", "found result 'passed'");
     refuses("live --adapter cat --server-command my-server", "found no {port}");
     refuses("live --adapter cat --server-command 'a {port}' --json /no/such/file", "/no/such/file");
