@@ -5,6 +5,8 @@
 #include "harness/services.hpp"
 
 #include "history/judge_file.hpp"
+#include "history/live/event_judge.hpp"
+#include "history/live/event_reader.hpp"
 #include "history/report.hpp"
 #include "history/timeline.hpp"
 #include "input/file.hpp"
@@ -143,6 +145,18 @@ Result<history::Given> settings_given(const CheckArguments& arguments) {
     return given;
 }
 
+/// Judges the files of `lockstepd run --events`.
+ExitCode check_events(const CheckArguments& arguments) {
+    if (arguments.json || !arguments.html.empty())
+        return bad_input(
+            error_of("--json and --html are for histories; leave them out for events"));
+    const auto verdict = live::judge_events(data::expand_paths(arguments.files));
+    if (!verdict) return bad_input(verdict.error());
+    fmt::print("{}", verdict.value().text());
+    if (verdict.value().is_violated()) return ExitCode::Violated;
+    return verdict.value().judges_locks() ? ExitCode::AsExpected : ExitCode::Undecided;
+}
+
 }  // namespace
 
 ExitCode check(const CheckArguments& arguments) {
@@ -158,6 +172,7 @@ ExitCode check(const CheckArguments& arguments) {
         files.push_back({input.fd(), input.name()});
         size += input.size();
     }
+    if (std::ranges::any_of(inputs, live::has_server_events)) return check_events(arguments);
     auto opened = open_page(arguments, inputs);
     if (!opened) return bad_input(opened.error());
     OutputFile page = std::move(opened).value();

@@ -1,6 +1,7 @@
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "cli/live_common.hpp"
+#include "core/base/joined.hpp"
 #include "harness/stop_signals.hpp"
 
 #include "history/adapter/command.hpp"
@@ -175,6 +176,9 @@ void tell(const live::TestResult& result, const std::string& page, const harness
     fmt::print("  the store's log      {}\n  what clients saw     {}\n", result.store_log,
                result.history);
     if (!page.empty()) fmt::print("  timeline             {}\n", page);
+    if (result.events)
+        fmt::print("  the servers' events  {}\n\n{}", joined(result.event_files, " "),
+                   result.events->text());
     fmt::print("\n");
 }
 
@@ -196,7 +200,8 @@ Result<Target> find_target(const LiveArguments& arguments) {
             arguments.service));
     if (service == services.end())
         return error_of(
-            fmt::format("found service '{}'; expected etcd, redis, redis-failover or zookeeper",
+            fmt::format("found service '{}'; expected etcd, redis, redis-failover or zookeeper, or "
+                        "lockstepd",
                         arguments.service));
     if (service->make.local == nullptr)
         return error_of(
@@ -214,10 +219,11 @@ Result<Target> find_target(const LiveArguments& arguments) {
         }
         const bool tls = !arguments.authority.empty() || !arguments.certificate.empty() ||
                          !arguments.key.empty();
-        if (tls && arguments.service != "etcd")
+        if (tls && arguments.service != "etcd" && arguments.service != "lockstepd")
             return error_of(
-                "--cacert, --cert and --key are only for etcd. For other services, use a tunnel "
-                "such as stunnel");
+                "--cacert, --cert and --key are only for etcd and lockstepd. For other services, "
+                "use "
+                "a tunnel such as stunnel");
         if (access.endpoints.size() > 1 && arguments.service == "redis")
             return error_of("--endpoints: found several; expected one for redis");
         if (!arguments.prefix.empty()) access.prefix = arguments.prefix;
@@ -235,8 +241,8 @@ Result<Target> find_target(const LiveArguments& arguments) {
                              ? installed(service->program)
                              : std::optional(std::filesystem::absolute(arguments.server).string());
     if (!program)
-        return error_of(fmt::format("{} is not installed. Type: apt-get install {}",
-                                    service->program, service->package));
+        return error_of(
+            fmt::format("{} is not installed. Type: {}", service->program, service->install));
     if (::access(program->c_str(), R_OK) != 0)
         return error_of(fmt::format("--server: cannot run {}: {}", *program, std::strerror(errno)));
     target.program = *program;

@@ -54,6 +54,7 @@ std::string scenario_of(const std::string& service, const live::TestOptions& opt
                         const live::TestResult& real) {
     const Duration ttl = options.lock.ttl;
     const bool redis = service.starts_with("redis");
+    const bool ours = service == "lockstepd";
     const bool election = options.workload == live::Workload::Election;
     std::string faults;
     Duration end = options.run_for;
@@ -79,7 +80,7 @@ std::string scenario_of(const std::string& service, const live::TestOptions& opt
     }
     std::string text =
         fmt::format("# What `lockstep live {0}` did with real servers.\nservice = \"{1}\"\n",
-                    service, harness::name_of_built_in(service));
+                    service, ours ? "raft" : harness::name_of_built_in(service));
     text += fmt::format("[cluster]\nservers = {}\nclients = {}\n", service == "redis" ? 1 : 3,
                         options.clients);
     text += fmt::format("[lease]\nttl = {}\n", span(ttl));
@@ -103,7 +104,7 @@ std::string scenario_of(const std::string& service, const live::TestOptions& opt
     text += fmt::format("[run]\nfaults_for = {}\n", span(std::max(end, options.run_for)));
     const std::string settings = settings_of(service, options, real.version);
     // The clients of `live` keep a deadline of their own.
-    text += "[service_settings]\ncareful_client = true\n" + settings;
+    if (!ours) text += "[service_settings]\ncareful_client = true\n" + settings;
     return text + faults;
 }
 

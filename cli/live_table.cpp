@@ -102,7 +102,7 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
         if (service.make.local == nullptr || !program) {
             fmt::print(stderr, "live: skipping {}: {}\n", service.name,
                        program ? "this program was built without a client for it"
-                               : std::string(service.package) + " is not installed");
+                               : fmt::format("it is not installed. Type: {}", service.install));
             continue;
         }
         for (Row& row : rows) row.push_back({"not tested"});

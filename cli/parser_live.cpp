@@ -71,8 +71,8 @@ void add_live(CLI::App& app, LiveArguments& arguments) {
         text(name, value, "SPAN", help)->check(wall_time());
     };
     text("service", arguments.service, "SERVICE",
-         "etcd, redis, redis-failover or zookeeper (default: all, with all faults). For your own "
-         "library also consul, postgres or pgbouncer");
+         "etcd, redis, redis-failover, zookeeper or lockstepd (default: all, with all faults). For "
+         "your own library also consul, postgres or pgbouncer");
     text("--server", arguments.server, "PATH",
          "Server program to test (default: the installed one)");
     text("--faults", arguments.faults, "NAME", "Fault to inject (default pause)")
@@ -127,12 +127,11 @@ void add_live(CLI::App& app, LiveArguments& arguments) {
     text("--user", arguments.user, "NAME", "User of the service")->needs(endpoints);
     text("--password-file", arguments.password_file, "FILE", "The first line is the password")
         ->needs(endpoints);
-    text("--cacert", arguments.authority, "FILE", "etcd with https: certificate of its authority")
+    text("--cacert", arguments.authority, "FILE", "With https: certificate of its authority")
         ->needs(endpoints);
-    text("--cert", arguments.certificate, "FILE", "etcd with https: certificate of the clients")
+    text("--cert", arguments.certificate, "FILE", "With https: certificate of the clients")
         ->needs(endpoints);
-    text("--key", arguments.key, "FILE", "etcd with https: key of that certificate")
-        ->needs(endpoints);
+    text("--key", arguments.key, "FILE", "With https: key of that certificate")->needs(endpoints);
     command->add_flag("--yes", arguments.yes, "Also if the service has data of others")
         ->needs(endpoints);
     add_library_options(*command, arguments.library);

@@ -129,7 +129,7 @@ bool Server::has_answered(const ServerStep& step) {
     if (at == std::string::npos || answer_.find(step.probe.ready) == std::string::npos)
         return false;
     probe_.close();
-    if (setup_.server == nullptr) return true;
+    if (setup_.server == nullptr || step.probe.before_version.empty()) return true;
     const std::string rest = answer_.substr(at + step.probe.before_version.size());
     version_ = setup_.server == server_kind("redis")
                    ? live::redis_product(answer_)

@@ -47,6 +47,18 @@ Steps etcd_steps(const ServerPlace& place) {
          {http_get("/version") + http_get("/health"), R"("health":"true")", R"("etcdserver":")"}}};
 }
 
+Steps lockstepd_steps(const ServerPlace& place) {
+    const std::string data = (place.folder / "data").string();
+    Steps steps;
+    if (!std::filesystem::exists(data))
+        steps.push_back({{{place.program, "init", "--data", data}}});
+    steps.push_back({{{place.program, "run", "--data", data, "--listen",
+                       fmt::format("{}:{}", loopback_host, place.ports[0])}},
+                     place.ports[0],
+                     {http_get("/health"), R"("healthy":true)"}});
+    return steps;
+}
+
 Steps zookeeper_steps(const ServerPlace& place) {
     const std::string settings = settings_file(
         place.folder / "zoo.cfg",
@@ -164,6 +176,8 @@ const std::vector<ServerKind>& server_kinds() {
          etcd_steps},
         {"zookeeper", "ZooKeeper", "/usr/share/java/zookeeper.jar", "apt-get install zookeeper",
          Expiry::Lease, seconds(10), zookeeper_steps},
+        {"lockstepd", "lockstepd", "lockstepd", live::install_lockstepd, Expiry::Lease, seconds(10),
+         lockstepd_steps},
         // A session of 15 s lasts twice as long, and a lock delay of 15 s follows.
         {"consul", "Consul", "consul", "micromamba install -c conda-forge consul", Expiry::Lease,
          seconds(45), consul_steps},

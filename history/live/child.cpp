@@ -17,6 +17,7 @@
 #include <sstream>
 #include <sys/prctl.h>
 #include <sys/wait.h>
+#include <system_error>
 #include <unistd.h>
 #include <utility>
 
@@ -106,6 +107,12 @@ int keep(const std::function<int()>& body) {
 std::optional<std::string> installed(const std::string& program) {
     if (program.front() == '/')
         return ::access(program.c_str(), R_OK) == 0 ? std::optional(program) : std::nullopt;
+    if (program.starts_with("lockstep")) {
+        std::error_code unknown;
+        const std::string beside =
+            std::filesystem::read_symlink("/proc/self/exe", unknown).replace_filename(program);
+        if (!unknown && ::access(beside.c_str(), X_OK) == 0) return beside;
+    }
     const char* const path = std::getenv("PATH");
     std::istringstream folders(path == nullptr ? "" : path);
     for (std::string folder; std::getline(folders, folder, ':');) {

@@ -26,8 +26,11 @@ struct Launch {
     std::optional<uid_t> user = {};
 };
 
-/// Returns the path of an installed program, or nothing.
+/// Returns the path of an installed program, or nothing. Lockstep's own programs may also be beside
+/// the running one.
 std::optional<std::string> installed(const std::string& program);
+inline constexpr const char* install_lockstepd =
+    "script/bootstrap --serve && script/build dev lockstepd";
 
 /// A process that this one has started. The kernel kills it when this process ends in any way, also
 /// after SIGKILL. Start it from the main thread: the kernel watches the thread, not the process.

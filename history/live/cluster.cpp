@@ -1,15 +1,19 @@
 #include "history/live/cluster.hpp"
 
+#include "core/base/joined.hpp"
+
 #include "history/live/clock.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <deque>
 #include <fstream>
 #include <netinet/in.h>
 #include <set>
+#include <span>
 #include <sys/socket.h>
 #include <system_error>
 #include <unistd.h>
@@ -71,11 +75,23 @@ std::optional<Error> Cluster::restart(std::size_t server) {
     network_->enter(0);
     if (!process) return process.error();
     one.process = std::move(process).value();
+    launched_ = std::max(launched_, server + 1);
     return std::nullopt;
 }
 
+std::optional<Error> Cluster::prepare(std::size_t server, const std::vector<std::string>& command,
+                                      const Waiter& wait_until) {
+    auto started = Child::program(command, log_of(servers_[server]));
+    if (!started) return started.error();
+    Child& process = started.value();
+    problem_ = fmt::format("`{}` has not ended", joined(command, " "));
+    if (auto error = wait_until([&] { return !process.is_running(); })) return error;
+    if (process.status() == 0) return std::nullopt;
+    return failure_of(servers_[server], fmt::format("`{}` has failed. ", joined(command, " ")));
+}
+
 std::optional<Error> Cluster::check() {
-    for (Server& server : servers_)
+    for (Server& server : std::span(servers_).first(launched_))
         if (!server.process.is_running())
             return failure_of(server, server.name +
                                           " has ended, and does not serve clients. A server must "
@@ -88,15 +104,18 @@ std::optional<Error> Cluster::start(const std::function<bool()>& stop) {
 }
 
 std::optional<Error> Cluster::start(const std::function<bool()>& stop, Duration patience) {
-    for (std::size_t i = 0; i < servers_.size(); ++i)
-        if (auto error = restart(i)) return error;
     const std::int64_t give_up = now_ns() + patience.ns;
-    while (!leader() && !stop()) {
-        if (auto error = check()) return error;
-        if (now_ns() > give_up) return timed_out(patience);
-        sleep_for(milliseconds(50));
-    }
-    return std::nullopt;
+    const Waiter wait_until = [&](const std::function<bool()>& condition) -> std::optional<Error> {
+        while (!condition() && !stop()) {
+            if (auto error = check()) return error;
+            if (now_ns() > give_up) return timed_out(patience);
+            sleep_for(milliseconds(50));
+        }
+        return std::nullopt;
+    };
+    for (std::size_t i = 0; i < servers_.size(); ++i)
+        if (auto error = launch(i, wait_until)) return error;
+    return wait_until([this] { return leader().has_value(); });
 }
 
 std::uint16_t free_port() {
@@ -117,14 +136,17 @@ std::uint16_t free_port() {
 
 const std::vector<Service>& services() {
     static const std::vector<Service> all{
-        {"etcd", "etcd", "etcd-server", "libcurl4-openssl-dev", 3, etcd_factory(), "2379",
-         "leases, and keys that belong to them", seconds(2)},
-        {"redis", "redis-server", "redis-server", "libhiredis-dev", 1, redis_factory(), "6379",
-         "one key that expires"},
-        {"redis-failover", "redis-server", "redis-server", "libhiredis-dev", 5,
+        {"etcd", "etcd", "apt-get install etcd-server", "libcurl4-openssl-dev", 3, etcd_factory(),
+         "2379", "leases, and keys that belong to them", seconds(2)},
+        {"redis", "redis-server", "apt-get install redis-server", "libhiredis-dev", 1,
+         redis_factory(), "6379", "one key that expires"},
+        {"redis-failover", "redis-server", "apt-get install redis-server", "libhiredis-dev", 5,
          redis_failover_factory(), "26379", "one key that expires", seconds(3)},
-        {"zookeeper", "/usr/share/java/zookeeper.jar", "zookeeper", "libzookeeper-mt-dev", 3,
-         zookeeper_factory(), "2181", "a node, and ephemeral nodes below it", seconds(3)},
+        {"zookeeper", "/usr/share/java/zookeeper.jar", "apt-get install zookeeper",
+         "libzookeeper-mt-dev", 3, zookeeper_factory(), "2181",
+         "a node, and ephemeral nodes below it", seconds(3)},
+        {"lockstepd", "lockstepd", install_lockstepd, "libcurl4-openssl-dev", 3,
+         lockstepd_factory(), "7400", "one lock", seconds(3)},
     };
     return all;
 }

@@ -71,6 +71,8 @@ public:
     virtual std::string known_bug(bool /*old_leader_is_back*/) const { return ""; }
     /// The processes that were started. None, if the service runs elsewhere.
     std::vector<Server>& servers() { return servers_; }
+    /// The files in which these servers report their own events (event_judge.hpp), if they do.
+    const std::vector<std::string>& event_files() const { return event_files_; }
     /// Asks the servers who leads, and which version they have. Returns the position of the leader,
     /// or nothing if there is none. If this test has not started the servers, any that answers
     /// counts as the leader.
@@ -100,10 +102,21 @@ protected:
     /// Adds a server, which runs on a machine of its own. Returns the address of that machine.
     std::string add_server(const std::string& name);
 
+    /// Waits until the condition holds or the test is stopped. Fails if the start takes too long.
+    using Waiter = std::function<std::optional<Error>(const std::function<bool()>& condition)>;
+    /// Starts a server for the first time. Those before it are running.
+    virtual std::optional<Error> launch(std::size_t server, const Waiter& /*wait_until*/) {
+        return restart(server);
+    }
+    /// Runs a command that must succeed before the server can start.
+    std::optional<Error> prepare(std::size_t server, const std::vector<std::string>& command,
+                                 const Waiter& wait_until);
+
     std::string version_;
     std::string problem_;
     std::vector<Server> servers_;
     Access access_;
+    std::vector<std::string> event_files_;
 
 private:
     std::filesystem::path log_of(const Server& server) const;
@@ -112,6 +125,7 @@ private:
 
     std::filesystem::path folder_;
     const Network* network_ = nullptr;
+    std::size_t launched_ = 0;  ///< the servers before this one were started
 };
 
 /// How to test a service. Null: this build of Lockstep has no client for it.
@@ -140,7 +154,7 @@ ClusterFactory factory_of() {
 struct Service {
     const char* name;
     const char* program;  ///< of its server: a name in PATH, or a path
-    const char* package;  ///< of Debian, which has the program
+    const char* install;  ///< the command that installs the program
     const char* library;  ///< the package that a build with this client needs
     std::size_t servers;
     ClusterFactory make;
@@ -156,6 +170,7 @@ const std::vector<Service>& services();
 std::uint16_t free_port();
 
 ClusterFactory etcd_factory();
+ClusterFactory lockstepd_factory();
 ClusterFactory redis_factory();
 ClusterFactory redis_failover_factory();
 ClusterFactory zookeeper_factory();

@@ -10,14 +10,13 @@
 #ifdef LOCKSTEP_HAS_CURL
 #include "history/live/clock.hpp"
 #include "history/live/cluster.hpp"
+#include "history/live/http.hpp"
 #include "history/live/versions.hpp"
 #include "text/base64.hpp"
-#include "text/text.hpp"
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <curl/curl.h>
 #include <string_view>
 #include <utility>
 
@@ -41,19 +40,12 @@ public:
         : access_(access),
           next_(first),
           timeout_(std::max(timeout, access.least_timeout)),
-          curl_(curl_easy_init()) {}
-    ~Api() {
-        curl_slist_free_all(headers_);
-        curl_easy_cleanup(curl_);
-    }
-    Api(const Api&) = delete;
-    Api& operator=(const Api&) = delete;
+          http_(access) {}
 
     /// Returns the answer, or std::nullopt if the server sent none or reported an error.
     std::optional<json> post(const char* call, const json& request) {
-        if (!access_.user.empty() && headers_ == nullptr) log_in();
-        const std::string login_problem =
-            headers_ == nullptr && !access_.user.empty() ? problem_ : "";
+        if (!access_.user.empty() && headers_.empty()) log_in();
+        const std::string login_problem = headers_.empty() && !access_.user.empty() ? problem_ : "";
         auto answer = send(call, request);
         if (answer) return answer;
         if (status_ == not_logged_in) log_in();
@@ -80,60 +72,34 @@ public:
 private:
     std::optional<json> send(const char* call, const json& request) {
         const std::string url = access_.endpoints[next_ % access_.endpoints.size()] + "/v3/" + call;
-        const std::string body = request.dump();
-        std::string answer;
-        curl_easy_setopt(curl_, CURLOPT_URL, url.c_str());
-        curl_easy_setopt(curl_, CURLOPT_HTTPHEADER, headers_);
-        curl_easy_setopt(curl_, CURLOPT_POSTFIELDSIZE, static_cast<long>(body.size()));
-        curl_easy_setopt(curl_, CURLOPT_POSTFIELDS, body.c_str());
-        curl_easy_setopt(curl_, CURLOPT_TIMEOUT_MS, static_cast<long>(timeout_.ns / 1'000'000));
-        curl_easy_setopt(curl_, CURLOPT_NOSIGNAL, 1L);
-        curl_easy_setopt(curl_, CURLOPT_PROXY, "");
-        const auto file = [&](CURLoption option, const std::string& path) {
-            if (!path.empty()) curl_easy_setopt(curl_, option, path.c_str());
-        };
-        file(CURLOPT_CAINFO, access_.authority);
-        file(CURLOPT_SSLCERT, access_.certificate);
-        file(CURLOPT_SSLKEY, access_.key);
-        curl_easy_setopt(curl_, CURLOPT_WRITEDATA, &answer);
-        curl_easy_setopt(
-            curl_, CURLOPT_WRITEFUNCTION,
-            +[](char* data, std::size_t one, std::size_t count, void* out) {
-                static_cast<std::string*>(out)->append(data, one * count);
-                return one * count;
-            });
-        status_ = 0;
-        const CURLcode code = curl_easy_perform(curl_);
-        curl_easy_getinfo(curl_, CURLINFO_RESPONSE_CODE, &status_);
-        json parsed = json::parse(answer, nullptr, false);
-        if (code == CURLE_OK && status_ == 200 && parsed.is_object()) return parsed;
+        const HttpAnswer answer = http_.call("POST", url, request.dump(), timeout_, headers_);
+        status_ = answer.status;
+        json parsed = json::parse(answer.body, nullptr, false);
+        if (status_ == 200 && parsed.is_object()) return parsed;
         constexpr std::size_t shown = 200;
-        problem_ = code != CURLE_OK
-                       ? curl_easy_strerror(code)
+        problem_ = status_ == 0
+                       ? answer.problem
                        : fmt::format("HTTP status {}: {}", status_,
                                      parsed.contains("message") ? parsed["message"].dump()
-                                                                : answer.substr(0, shown));
-        if (code == CURLE_OPERATION_TIMEDOUT) problem_ += " after " + harness::span_text(timeout_);
+                                                                : answer.body.substr(0, shown));
         return std::nullopt;
     }
 
     void log_in() {
-        curl_slist_free_all(std::exchange(headers_, nullptr));
+        headers_.clear();
         if (access_.user.empty()) return;
         const auto got =
             send("auth/authenticate", {{"name", access_.user}, {"password", access_.password}});
-        if (got)
-            headers_ =
-                curl_slist_append(nullptr, ("Authorization: " + got->value("token", "")).c_str());
+        if (got) headers_ = {"Authorization: " + got->value("token", "")};
     }
 
     const Access& access_;
     std::size_t next_;
     Duration timeout_;
-    CURL* curl_;
+    Http http_;
     std::string problem_;
-    curl_slist* headers_ = nullptr;  ///< with the token of the user
-    long status_ = 0;                ///< of the last answer; zero: none came
+    std::vector<std::string> headers_;  ///< with the token of the user
+    long status_ = 0;                   ///< of the last answer; zero: none came
 };
 
 /// The interface writes 64-bit numbers as text, and leaves out zeros.

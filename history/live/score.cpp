@@ -2,12 +2,23 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
 namespace lockstep::live {
 
 using properties::PropertyId;
+
+namespace {
+
+bool is_violated(const history::HistoryReport& report, PropertyId id) {
+    return std::ranges::any_of(report.findings, [id](const history::Finding& finding) {
+        return finding.id == id && finding.state == history::State::Violated;
+    });
+}
+
+}  // namespace
 
 void Score::add(const history::HistoryReport& report) {
     ++runs_;
@@ -23,6 +34,11 @@ void Score::add(const TestResult& result) {
     const std::uint64_t inconclusive = inconclusive_ + (result.inconclusive.empty() ? 0 : 1);
     add(result.report);
     inconclusive_ = inconclusive;  // the test knows more than its history
+    if (result.events && result.events->is_violated()) {
+        if (!result.report.any(history::State::Violated)) ++bad_;
+        for (const properties::Report& report : result.events->reports)
+            if (report.first && !is_violated(result.report, report.id)) ++broken_[report.id];
+    }
     const bool lost = result.store.lost > 0;
     if (lost) ++lost_;
     const bool verdict = times(PropertyId::Fence2) > before;

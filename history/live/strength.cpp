@@ -83,6 +83,8 @@ std::string why_inconclusive(const TestResult& result, Duration takeover) {
     if (result.store.lost > 0) return "the store lost updates, but the history does not show how";
     if (result.report.of(properties::PropertyId::Lock1).state != history::State::Held)
         return "the lock never went from one client to another";
+    if (result.events && !result.events->judges_locks())
+        return "the servers' own events show no grant";
     if (!result.faults.empty() && !result.faults.back().recovered)
         return "no client got the lock and wrote after the last fault";
     if (result.last_idle > result.options.lock.ttl * 2 + takeover + seconds(2))

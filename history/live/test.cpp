@@ -384,6 +384,21 @@ std::string known_bug_of(const TestResult& result, const Cluster& cluster) {
     return leader_returns && result.old_leader_revokes ? cluster.known_bug(true) : "";
 }
 
+/// Ends the servers, and copies the files with their own events next to the history.
+Result<std::vector<std::string>> keep_events(Cluster& cluster, const std::string& history) {
+    for (Server& server : cluster.servers()) server.process.kill();
+    if (!std::filesystem::is_regular_file(history)) return cluster.event_files();
+    std::vector<std::string> copies;
+    for (const std::filesystem::path file : cluster.event_files()) {
+        copies.push_back(std::filesystem::path(history).replace_extension(file.filename()));
+        std::error_code error;
+        std::filesystem::copy_file(file, copies.back(),
+                                   std::filesystem::copy_options::overwrite_existing, error);
+        if (error) return Error{error.message(), copies.back()};
+    }
+    return copies;
+}
+
 Result<TestResult> run(Cluster& cluster, Duration takeover, const Network& network,
                        const TestOptions& options, const std::filesystem::path& folder,
                        const std::string& history, const std::function<bool()>& stop) {
@@ -400,6 +415,7 @@ Result<TestResult> run(Cluster& cluster, Duration takeover, const Network& netwo
     test.finish();
     if (cluster.servers().empty()) cluster.clean(options.lock.ttl);
     const auto unwritten = test.write_history(history);
+    const auto event_files = keep_events(cluster, history);
     if (failure && !unwritten)
         failure->message += "\nwhat the clients had seen by then: " + history;
     if (failure) return *failure;
@@ -414,6 +430,14 @@ Result<TestResult> run(Cluster& cluster, Duration takeover, const Network& netwo
                                std::filesystem::copy_options::overwrite_existing, ignored);
     test.describe(result);
     result.culprit = culprit_of(result.report, options.lock.careful);
+    if (!cluster.event_files().empty() && !result.version.empty()) {
+        if (!event_files) return event_files.error();
+        auto verdict = judge_events(event_files.value());
+        if (!verdict) return verdict.error();
+        if (verdict.value().is_violated()) result.culprit = Culprit::Service;
+        result.event_files = event_files.value();
+        result.events = std::move(verdict).value();
+    }
     if (result.culprit == Culprit::Nobody) result.inconclusive = why_inconclusive(result, takeover);
     result.known_bug = known_bug_of(result, cluster);
     return result;

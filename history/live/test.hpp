@@ -4,6 +4,7 @@
 
 #include "history/judge_file.hpp"
 #include "history/live/cluster.hpp"
+#include "history/live/event_judge.hpp"
 #include "history/live/store.hpp"
 #include "history/live/worker.hpp"
 
@@ -86,6 +87,8 @@ struct TestResult {
     Duration longest_idle{};
     Duration last_idle{};
     std::string server_error = {};  ///< the last error text that a server sent to a client
+    std::vector<std::string> event_files = {};  ///< the servers' own events, beside the history
+    std::optional<EventVerdict> events = {};    ///< if there are such files
 };
 
 /// Starts the servers and clients, causes faults, and judges what the clients saw. Writes the
