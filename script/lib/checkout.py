@@ -53,20 +53,20 @@ def tree_of(options: argparse.Namespace) -> Path:
 class Checkout:
     """Sources and their build. New files go to `work`, which one script uses at a time."""
 
-    def __init__(self, options: argparse.Namespace, work: str) -> None:
+    def __init__(self, options: argparse.Namespace, work: str, target: str = "lockstep") -> None:
         self.tree = tree_of(options)
         self.build: Path = (options.build or self.tree / "build/dev").resolve()
         if not options.build:
-            output_of([self.tree / "script/build", "dev", "lockstep"])
-        self.program = self.build / "lockstep"
+            output_of([self.tree / "script/build", "dev", target])
+        self.program = self.build / target
         if not self.program.is_file():
-            refuse(f"there is no {self.program}; type: script/build dev lockstep")
+            refuse(f"there is no {self.program}; type: script/build dev {target}")
         self.scenarios = output_of([ROOT / "script/lib/swarm-scenarios", self.tree]).split()
         self.work = self.build / work
         self.work.mkdir(parents=True, exist_ok=True)
         self._lock = open(self.work / "lock", "w")
         fcntl.flock(self._lock, fcntl.LOCK_EX)
-        *steps, self._link = map(shlex.split, self._ninja("commands", "lockstep"))
+        *steps, self._link = map(shlex.split, self._ninja("commands", target))
         # For each object: the compiler with its options, and the source.
         self.units = {words[-3]: (words[:words.index("-MD")], Path(words[-1]))
                       for words in steps if "-MD" in words}
@@ -84,7 +84,7 @@ class Checkout:
 
     def link(self, objects: list[Path], linker: list[str] | None = None) -> Path:
         """Returns the new program. The objects come first, so they replace those of libraries."""
-        program = self.work / "lockstep"
+        program = self.work / self.program.name
         words = [word for word in self._link
                  if word not in (":", "&&") and "--dependency-file" not in word]
         words[words.index("-o") + 1] = str(program)

@@ -1,0 +1,73 @@
+"""Short runs of script/drill, and `lockstep live lockstepd`."""
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+BUILD = Path(os.environ.get("LOCKSTEP_BUILD", ROOT / "build/dev")).resolve()
+sys.path.insert(0, str(ROOT / "script/lib"))
+import planted_server  # noqa: E402
+import real_cluster  # noqa: E402
+
+
+class Drills(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+
+    def output_of(self, *command, codes=(0,)):
+        done = subprocess.run(command, cwd=self.folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.assertIn(done.returncode, codes, done.stdout)
+        return done.stdout
+
+    def live(self, *options, codes=(0, 4)):
+        """A machine that stalls makes a test inconclusive."""
+        return self.output_of(BUILD / "lockstep", "--no-config", "live", "lockstepd", *options, codes=codes)
+
+    def test_kills_lose_no_grant(self):
+        out = self.output_of(ROOT / "script/drill", "kills", "--times", "3", "--shards", "2", "--lease", "60")
+        self.assertRegex(out, "held .*RAFT-7.*LOCK-1")
+
+    def test_all_servers_are_replaced(self):
+        out = self.output_of(ROOT / "script/drill", "replace", "--lease", "60", "--rest", "0")
+        self.assertIn("the members are now 4 5 6", out)
+        self.assertRegex(out, "of 6 servers:\n  held .*RAFT-9")
+
+    def test_the_planted_bug_still_fits_the_source(self):
+        self.assertIn("handed_over", planted_server.source_with_bug())
+
+    def test_live_objects_to_a_server_that_forgets_its_log(self):
+        """The clients notice nothing of this. Only the servers' events show it."""
+        server = self.folder / "forgetful"
+        server.write_text(f"""#!/bin/sh
+if [ "$1" = run ] && [ -d "$3.first" ]; then rm -r "$3" && cp -a "$3.first" "$3"; fi
+if [ "$1" = run ] && [ ! -d "$3.first" ]; then cp -a "$3" "$3.first"; fi
+exec {BUILD}/lockstepd "$@"
+""")
+        server.chmod(0o755)
+        out = self.live("--server", server, "--faults", "crash-kill", "--aim", "server", "--run-for", "3s",
+                        "--careful", "--ttl", "1s", "--history", "h.jsonl", codes=(1,))
+        self.assertRegex(out, "violated +RAFT-7")
+        again = self.output_of(BUILD / "lockstep", "check", *self.folder.glob("h.*.events"), codes=(1,))
+        self.assertRegex(again, "violated +RAFT-7")
+
+    def test_live_asks_before_it_uses_a_running_service(self):
+        cluster = real_cluster.Lockstepd(BUILD / "lockstepd")
+        with cluster:
+            port = cluster.leader().port
+            real_cluster.call(port, "POST", "/locks/other/acquire", {"clientId": "a", "leaseDurationMs": 600_000})
+            options = ("--endpoints", f"127.0.0.1:{port}", "--faults", "none", "--run-for", "1s")
+            self.assertIn("not empty (entries: 1)", self.live(*options, codes=(2,)))
+            self.assertIn("none overwrote", self.live(*options, "--yes"))
+
+    def test_lockstepd_serves_a_wrapper(self):
+        wrapper = f"{BUILD}/lockstepctl --server http://{{host}}:{{port}} lock --lease {{ttl}}s {{lock}} -- {{job}}"
+        self.assertIn("calm", self.live("--wrapper", wrapper, "--situation", "calm", "--ttl", "20s"))
+
+
+if __name__ == "__main__":
+    unittest.main()
