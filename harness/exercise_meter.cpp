@@ -8,11 +8,23 @@
 namespace lockstep::harness {
 namespace {
 
+/// Returns how long a holder may work before it writes.
+Duration longest_work(const scenario::Workload& workload) {
+    return workload.kind == scenario::WorkloadKind::Election ? workload.period : workload.hold.max;
+}
+
+/// True if lease.hold_max may end hold after hold before its write. That is no fault of the
+/// service.
+bool cuts_work_short(const scenario::Resolved& settings) {
+    return settings.hold_max.ns > 0 &&
+           shrink(settings.hold_max, settings.drift_bound) - settings.margin <=
+               longest_work(settings.workload);
+}
+
 /// Returns the longest time between two writes if the first writer dies just before its next one.
 Duration usual_gap(const scenario::Resolved& settings) {
     const scenario::Workload& workload = settings.workload;
-    const Duration work =
-        workload.kind == scenario::WorkloadKind::Election ? workload.period : workload.hold.max;
+    const Duration work = longest_work(workload);
     // A service that needs many leases for a takeover must not hide behind that.
     const Duration takeover = std::min(takeover_time(settings), settings.ttl * 4 + seconds(60));
     return takeover + settings.election_max * 2 + work * 2 + workload.think.max + workload.period;
@@ -33,6 +45,11 @@ bool hinders(const sim::Fault& fault, bool at_server, const scenario::Resolved& 
            kind != FaultKind::Reorder && kind != FaultKind::DropMessage;
 }
 
+/// The data that a lying disk has lost stays lost when the fault ends.
+bool does_lasting_harm(const sim::Fault& fault) {
+    return fault.kind == sim::FaultKind::DiskLies;
+}
+
 }  // namespace
 
 WorkMeter::WorkMeter(const scenario::Resolved& settings, bool random_faults)
@@ -43,9 +60,11 @@ WorkMeter::WorkMeter(const scenario::Resolved& settings, bool random_faults)
 }
 
 void WorkMeter::on(const world::Stamp& stamp, const events::Event& event) {
-    if (std::holds_alternative<events::GrantTold>(event)) {
-        // Rude clients and the probe come after the resources, and are no workers.
-        granted_ = granted_ || stamp.process.value < faults_.size();
+    // Rude clients and the probe come after the resources, and are no workers.
+    if (stamp.process.value >= faults_.size()) {
+        follow_rude_holds(stamp, event);
+    } else if (std::holds_alternative<events::GrantTold>(event)) {
+        granted_ = true;
     } else if (std::holds_alternative<events::WriteAccepted>(event) ||
                std::holds_alternative<events::CallAccepted>(event)) {
         worked_ = true;
@@ -63,18 +82,42 @@ void WorkMeter::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
     if (const auto* started = std::get_if<sim::FaultStarted>(&event))
         count(started->fault, 1);
     else if (const auto* ended = std::get_if<sim::FaultEnded>(&event))
-        count(ended->fault, -1);
+        count(ended->fault, does_lasting_harm(settings_.plan[ended->fault]) ? 0 : -1);
     else if (std::holds_alternative<sim::Healed>(event))
         counting_ = true;
     else if (std::holds_alternative<sim::Stopping>(event))
         counting_ = false;
+    else if (std::holds_alternative<sim::ProcessStopped>(event))
+        end_rude_holds(stamp.process);
     else
         return;
-    if (!counting_ || !healthy()) {
-        end_gap(stamp.at);
+    follow_health(stamp.at);
+}
+
+void WorkMeter::follow_rude_holds(const world::Stamp& stamp, const events::Event& event) {
+    if (const auto* told = std::get_if<events::GrantTold>(&event))
+        rude_holds_[told->lock] = stamp.process;
+    else if (const auto* released = std::get_if<events::ReleaseCalled>(&event))
+        rude_holds_.erase(released->lock);
+    else if (const auto* lost = std::get_if<events::LossTold>(&event))
+        rude_holds_.erase(lost->lock);
+    else if (std::holds_alternative<events::CloseCalled>(event))
+        end_rude_holds(stamp.process);
+    else
+        return;
+    follow_health(stamp.at);
+}
+
+void WorkMeter::end_rude_holds(sim::ProcessId client) {
+    rude_holds_.erase_if([&](const auto& hold) { return hold.second == client; });
+}
+
+void WorkMeter::follow_health(sim::SimTime now) {
+    if (!counting_ || !healthy() || !rude_holds_.empty()) {
+        end_gap(now);
         since_.reset();
     } else if (!since_) {
-        since_ = stamp.at;
+        since_ = now;
     }
 }
 
@@ -106,7 +149,7 @@ void WorkMeter::report(Exercise& exercise) const {
     if (settings_.clients.empty()) return;
     exercise.no_grant = !granted_;
     exercise.no_work = !worked_;
-    if (longest_ <= usual_gap(settings_)) return;
+    if (longest_ <= usual_gap(settings_) || cuts_work_short(settings_)) return;
     exercise.idle = longest_;
     exercise.idle_from = longest_from_;
 }

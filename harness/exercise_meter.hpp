@@ -14,7 +14,8 @@
 namespace lockstep::harness {
 
 /// Measures the longest time without work beside a healthy service. The service is healthy while
-/// faults spare a majority of the servers, all resources and at least one client.
+/// faults spare a majority of the servers, all resources and at least one client. Rude clients may
+/// keep the workers from their locks, so no time counts while one of them holds a lock.
 class WorkMeter {
 public:
     /// With `random_faults`, only the time after all faults counts.
@@ -27,6 +28,9 @@ public:
 private:
     bool healthy() const;
     void end_gap(sim::SimTime now);
+    void follow_rude_holds(const world::Stamp& stamp, const events::Event& event);
+    void end_rude_holds(sim::ProcessId client);
+    void follow_health(sim::SimTime now);
 
     const scenario::Resolved& settings_;
     bool counting_;
@@ -34,6 +38,7 @@ private:
     bool worked_ = false;
     std::vector<int> faults_;            ///< active ones, by process; 0 stands for a whole group
     std::optional<sim::SimTime> since_;  ///< begin of the current gap; absent unless healthy
+    FlatMap<LockId, sim::ProcessId> rude_holds_;
     Duration longest_;
     sim::SimTime longest_from_;
 };

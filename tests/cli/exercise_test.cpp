@@ -171,6 +171,32 @@ TEST_CASE("exercise: a long time without work is named if the service is healthy
         says(with_file(one_fault, run + "--set 'fault[1].aim=servers'"), "no work was done"));
 }
 
+TEST_CASE("exercise: workers that wait for a rude client are no sign of an idle service") {
+    const Answer answer = with_file(
+        "service='raft'\ncluster={clients=1, rude_clients=1, mixed_settings=true}\nlease.ttl='1s'\n"
+        "workload.wait_max='forever'\nrun.quiet='30s'\nrun.faults_for='1s'\n"
+        "swarm={kinds=['duplicate'], patterns=true}",
+        "explore s.toml --seeds 20");
+    CHECK(answer.code == 0);
+    CHECK_FALSE(says(answer, "no work was done"));
+}
+
+TEST_CASE("exercise: holds that end before their write are blamed, and not the service") {
+    const Answer answer = with_file(
+        "service='raft'\nlease={ttl='2s', hold_max='500ms'}\nworkload.hold='1s'", "run s.toml");
+    CHECK(says(answer, "no worker ever finished its work"));
+    const Answer drawn =
+        with_file("service='raft'\nlease={ttl='2s', hold_max='500ms'}\nworkload.hold='350ms..2s'",
+                  "explore s.toml --seeds 10");
+    CHECK_FALSE(says(drawn, "no work was done"));
+}
+
+TEST_CASE("exercise: a service that has lost its data is not healthy") {
+    const Answer answer = Folder().lockstep_says("explore all-data-lost --seeds 3 --no-out");
+    CHECK(answer.code == 0);
+    CHECK_FALSE(says(answer, "healthy"));
+}
+
 TEST_CASE("exercise: a mild fault does not excuse a long time without work") {
     const std::string slow =
         "service='redis'\ncluster.servers=1\nlease.ttl='8s'\nrun.faults_for='300s'\n"
