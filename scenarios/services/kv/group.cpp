@@ -203,6 +203,7 @@ void GroupMember::follow(sim::Process& process, std::uint64_t epoch, sim::Proces
     memory_.primary = primary;
     agreed_.clear();
     waiting_.clear();
+    drop_requests();
     whole_ = false;
     peers_[primary].heard = process.now();
     if (!is_primary(process)) return;

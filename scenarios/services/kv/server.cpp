@@ -89,10 +89,10 @@ void Server::settle(sim::Process& process, std::vector<Change> changes, std::uin
     }
     unreported_.insert(numbers.begin(), numbers.end());
     auto finish = [this, &process, numbers = std::move(numbers), changes = std::move(changes),
-                   wanted, answer = std::move(answer)] {
+                   wanted, answer = std::move(answer), drops = drops_] {
         for (const std::uint64_t number : numbers) unreported_.erase(number);
         publish(process, changes);
-        replicate(process, changes, wanted, answer);
+        if (drops == drops_) replicate(process, changes, wanted, answer);
     };
     if (options_.persistence == Persistence::Always && log_->dirty())
         log_->sync(std::move(finish));

@@ -58,6 +58,8 @@ protected:
     /// A replica takes changes of another server. With `whole`, they replace the table.
     void take(sim::Process& process, const std::vector<Change>& changes, bool whole);
     const Table& table() const { return table_; }
+    /// Requests that still wait for the disk will be neither replicated nor answered.
+    void drop_requests() { ++drops_; }
 
     enum Timer : sim::TimerId { ExpireTimer, SyncTimer, own_timers };
     void set_timers(sim::Process& process);
@@ -78,6 +80,7 @@ private:
     const OnChange on_change_;
     Unreported& unreported_;
     Table table_;
+    std::uint64_t drops_ = 0;              ///< calls of drop_requests()
     std::optional<world::RecordLog> log_;  ///< absent with Persistence::Never
     bool ready_ = false;
     std::uint32_t written_ = 0;  ///< number of changes in this life

@@ -224,4 +224,17 @@ TEST_CASE("libraries: the cause names a client's old node, a clock jump and a lo
                   .blames(PropertyId::Live5, "has held job since"));
 }
 
+TEST_CASE("libraries: a primary that is deposed while its disk stalls does not answer later") {
+    const Runs runs("redis-failover",
+                    "{kind='cut', aim='leader', peers=['others'], at='9265ms', for='6790ms'},"
+                    "{kind='disk-stall', aim='redis-1', at='13800ms', for='2260ms'}",
+                    "cluster.clients=2 lease.ttl=6s run.faults_for=17s workload.hold=1s "
+                    "workload.think=10ms..500ms workload.wait_max=forever "
+                    "service_settings.appendonly=yes service_settings.appendfsync=always "
+                    "service_settings.careful_client=true service_settings.down_after=5s "
+                    "service_settings.wait_for_replicas=2",
+                    25);
+    CHECK(runs.held(PropertyId::Belief1));
+}
+
 }  // namespace lockstep::test::models
