@@ -22,13 +22,11 @@ raft::Stored first_state(raft::Membership members, LogIndex first) {
 }
 
 ChangeStatus Server::change(const raft::Change& asked, LocalTime now, Effects& effects) {
-    if (replica_.members().since < asked.after) {
-        step(Tick{}, now, effects);
-        return ChangeStatus::NotLeader;
-    }
-    const ChangeStatus status = asked.kind == events::ChangeKind::Transfer
-                                    ? hand_over(asked.server, now)
-                                    : replica_.change(asked, now, raft_);
+    ChangeStatus status = ChangeStatus::NotLeader;
+    if (asked.kind != events::ChangeKind::Transfer)
+        status = replica_.change(asked, now, raft_);
+    else if (replica_.members().since >= asked.after)
+        status = hand_over(asked.server, now);
     step(Tick{}, now, effects);
     return status;
 }
@@ -39,7 +37,8 @@ ChangeStatus Server::hand_over(NodeId successor, LocalTime now) {
     const ChangeStatus status = replica_.may_transfer(successor, now);
     if (status != ChangeStatus::Begun) return status;
     propose_checkpoint(now);
-    if (leading_) leading_->hands_over = true;
+    LOCKSTEP_ASSERT(leading_, "term={}", replica_.term().value);
+    leading_->hands_over = true;
     return replica_.transfer(successor, now, raft_);
 }
 
@@ -47,7 +46,7 @@ ChangeStatus Server::hand_over(NodeId successor, LocalTime now) {
 void Server::follow_members(LocalTime now) {
     const raft::Membership& members = replica_.members_at(table_.applied());
     if (members.since) roster_ = wire::encode(wire::Roster{members.since, members.voters()});
-    if (!serves() || !leading_) return;
+    if (!leading_ || !leading_->ready) return;
     if (!members.votes(config_.raft.self))
         leading_->balance_due = now;
     else if (config_.preferred_leader)
@@ -56,7 +55,7 @@ void Server::follow_members(LocalTime now) {
 
 /// A removed leader makes way for any voter, and any other leader for the preferred one.
 void Server::balance(LocalTime now) {
-    if (!leading_) return;
+    LOCKSTEP_ASSERT(leading_, "term={}", replica_.term().value);
     Leadership& lead = *leading_;
     if (!replica_.votes()) {
         lead.balance_due = LocalTime::never();
@@ -68,7 +67,8 @@ void Server::balance(LocalTime now) {
     if (!replica_.members().votes(preferred)) preferred = voters[preferred.value % voters.size()];
     // A successor would begin each lock delay again.
     const bool began = lead.delays.size() == 0 && hand_over(preferred, now) == ChangeStatus::Begun;
-    // A transfer that fails keeps clients waiting, so the next one comes later.
+    // Clients wait during each transfer that fails, and no operator would stop these attempts. So
+    // this pause grows. The short, fixed pause of Replica::may_transfer() passes within it.
     if (began) lead.balance_rests = std::min<std::int64_t>(lead.balance_rests * 2, 1'000);
     lead.balance_due = now + config_.raft.election_max * lead.balance_rests;
 }
