@@ -35,10 +35,15 @@ double seconds_of(std::string_view unit) {
     return 0;
 }
 
+/// A worst case has no upper limit, so it cannot be a target.
+bool is_worst_case(const Metric& metric) {
+    return metric.name.ends_with(" worst");
+}
+
 std::string names() {
     std::string all;
     for (const Metric& metric : metrics())
-        all += (all.empty() ? "" : ", ") + std::string(metric.name);
+        if (!is_worst_case(metric)) all += (all.empty() ? "" : ", ") + std::string(metric.name);
     return all;
 }
 
@@ -153,7 +158,7 @@ Result<Want> parse_want(std::string_view text) {
     if (metric == metrics().end())
         return refused(text, fmt::format("no figure is called '{}'; expected one of {}",
                                          harness::printable(name), names()));
-    if (name.ends_with(" worst"))
+    if (is_worst_case(*metric))
         return refused(text, fmt::format("the worst case has no upper limit; use '{} p99' instead",
                                          name.substr(0, name.size() - 6)));
     std::string_view bound = text.substr(less + 1);

@@ -91,6 +91,7 @@ TEST_CASE("wants: amounts are told in the unit of the want") {
 TEST_CASE("wants: what is no want is refused with what is allowed") {
     CHECK(has(why_not_a_want("losses"), "found no '<'"));
     CHECK(has(why_not_a_want("lossess < 1/month"), "expected one of losses"));
+    CHECK_FALSE(has(why_not_a_want("lossess < 1/month"), "worst"));
     CHECK(has(why_not_a_want("losses < 1"), "losses < 1/month"));
     CHECK(has(why_not_a_want("losses < -1/month"), "is not a limit"));
     CHECK(has(why_not_a_want("losses < 1/fortnight"), "is not a limit"));
