@@ -168,6 +168,13 @@ void tell_hasty_change(Telling& t) {
     t.decide(t.at);
 }
 
+/// show_relied_on() adds the history of the request only while no cause is named.
+void tell_repeated_effect(Telling& t) {
+    show_relied_on(t);
+    t.looks_like = "a repeated request that the service takes for a new one";
+    t.decide(t.at);
+}
+
 struct OwnKind {
     properties::PropertyId id;
     std::string_view kind;
@@ -181,6 +188,7 @@ bool tell_own_kind(Telling& t) {
     static constexpr OwnKind kinds[] = {
         {Id::Lock3, "answer-did-not-renew", tell_worthless_answer},
         {Id::Lock3, "new-leader-cuts-lease", tell_inherited_lease},
+        {Id::Lock6, "request-applied-twice", tell_repeated_effect},
         {Id::Avail1, "renewal-refused", tell_refused_renewal},
         {Id::Avail1, "usually-late", tell_late_answer},
         {Id::Grant2, "false-limit", tell_false_limit},

@@ -102,6 +102,39 @@ std::string how_it_moved(Telling& t, const HoldTale& hold, Place by) {
     return text + last_note(t, {}, hold.told, by);
 }
 
+/// Returns a place before which the lease cannot have begun, or `nowhere` if events show none.
+Place lease_began_after(const Telling& t, const SessionTale& session) {
+    // Answers do not name their renewal. After k answers, the kth renewal or a later one arrived.
+    std::size_t answered = 0;
+    for (Place place = session.told; place < session.ended; ++place) {
+        const auto* moved = t.log.event<events::DeadlineMoved>(place);
+        if (moved != nullptr && moved->session == session.id &&
+            answered < session.renewals.size() && session.renewals[answered].sent < place)
+            ++answered;
+    }
+    if (answered > 0) return session.renewals[answered - 1].sent;
+    // A lease may be older than the request for the lock, if faults hindered its renewals.
+    const bool disturbed = std::ranges::any_of(
+        t.log.faults(), [&](const SpanTale& fault) { return fault.from < session.ended; });
+    return disturbed ? nowhere : session.told;
+}
+
+bool blame_early_expiry(Telling& t, const HoldTale& hold, const SessionTale& session, Place by) {
+    if (session.ended > by || session.reason != events::EndReason::Expired) return false;
+    const Place began = lease_began_after(t, session);
+    if (began == nowhere ||
+        t.log.time(session.ended) - t.log.time(began) >= t.settings.usable_ttl())
+        return false;
+    t.pivot = fmt::format(
+        "The service ended {}'s session at {} as expired, at most {} into a lease of {}.",
+        t.name(hold.client), t.words.when(session.ended), t.words.between(began, session.ended),
+        span_text(t.settings.ttl));
+    t.looks_like = "a lease that the service ended too early";
+    t.step(began, Rank::Needed);
+    t.decide(session.ended);
+    return true;
+}
+
 bool blame_missing_deadline(Telling& t, const HoldTale& hold, Place by) {
     const auto* told = t.log.event<events::GrantTold>(hold.told);
     const bool still_granted = hold.granted != nowhere && hold.freed > by;
@@ -204,7 +237,8 @@ bool blame_unnoticed_loss(Telling& t, const HoldTale& hold, const HoldTale& next
     if (blame_old_grant(t, hold) || blame_old_grant(t, next)) return true;
     if (next.freed < by) return false;  // the next holder is the one who is wrong
     return blame_late_release(t, hold, by) || blame_clock_jump(t, hold, by) ||
-           blame_restart(t, hold, by) || blame_missing_deadline(t, hold, by);
+           blame_restart(t, hold, by) || blame_early_expiry(t, hold, *session, by) ||
+           blame_missing_deadline(t, hold, by);
 }
 
 }  // namespace lockstep::harness

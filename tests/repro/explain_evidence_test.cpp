@@ -105,5 +105,42 @@ TEST_CASE("explain: a low token after a release is not a lock that was granted t
     CHECK(admits_ignorance(log.grant(900, n1, worker_b, 3).why(PropertyId::Lock2, 1)));
 }
 
+TEST_CASE("explain: a holder without a deadline is not blamed for an early expiry") {
+    const auto told = [](SessionId session) {
+        return events::GrantTold{job, session, RequestSeq(1), FencingToken(session.value),
+                                 LocalTime::never()};
+    };
+    for (const bool renews : {false, true}) {
+        for (const bool early : {false, true}) {
+            FailureLog log;
+            log.at(100, worker_a, events::SessionTold{of_a, Nonce(8), LocalTime::never()});
+            log.at(101, n1, events::Granted{job, of_a, RequestSeq(1), FencingToken(of_a.value)});
+            log.at(102, worker_a, told(of_a));
+            if (renews) {
+                log.at(3'100, worker_a, events::RenewalSent{of_a, SendingNo(1)});
+                log.at(3'102, worker_a, events::DeadlineMoved{of_a, LocalTime::never()});
+            }
+            const std::int64_t end = (renews ? 13'100 : 10'100) - (early ? 1'000 : 0);
+            log.at(end, n1,
+                   events::SessionEnded{of_a, LogIndex(2), {}, events::EndReason::Expired});
+            log.at(end, n1, events::Granted{job, of_b, RequestSeq(1), FencingToken(of_b.value)});
+            const auto why = log.at(end + 1, worker_b, told(of_b)).why(PropertyId::Belief1);
+            CHECK(contains(why.looks_like, early ? "ended too early" : "does not learn in time"));
+        }
+    }
+}
+
+TEST_CASE("explain: a request that took effect twice shows both effects") {
+    FailureLog log;
+    log.begin(n1).at(800, n1, events::Queued{job, of_b, RequestSeq(7), LogIndex(5), 0});
+    log.at(900, n1, events::Queued{job, of_b, RequestSeq(7), LogIndex(6), 1});
+    const auto why = log.why(PropertyId::Lock6, 0, "it was not so", "request-applied-twice");
+    CHECK(contains(why.looks_like, "a repeated request"));
+    for (const std::int64_t ms : {800, 900})
+        CHECK(std::ranges::any_of(why.story, [&](const auto& step) {
+            return step.at == sim::SimTime{} + milliseconds(ms);
+        }));
+}
+
 }  // namespace
 }  // namespace lockstep::test::explain
