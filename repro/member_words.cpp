@@ -8,8 +8,8 @@
 namespace lockstep::harness {
 
 std::string sentence(const Names& names, const events::MembersChanged& e) {
-    return fmt::format("counts on the voters {}{}", names.servers(e.voters),
-                       e.learners ? "; learning: " + names.servers(e.learners) : "");
+    return fmt::format("changes its list of members to voters {}{}", names.servers(e.voters),
+                       e.learners ? " and learners " + names.servers(e.learners) : "");
 }
 
 std::string sentence(const Names& names, const events::TransferBegan& e) {
@@ -36,8 +36,9 @@ std::string sentence(const Names& names, const events::ChangeTold& e) {
         "REFUSED, a removed server had that id",
         "REFUSED, that server is the last voter",
         "REFUSED, the group is full"};
-    return fmt::format("asks to {} {}: {}", requests.at(static_cast<std::size_t>(e.change)),
-                       names.process(e.server), answers.at(static_cast<std::size_t>(e.status)));
+    return fmt::format("gets the answer to \"{} {}\": {}",
+                       requests.at(static_cast<std::size_t>(e.change)), names.process(e.server),
+                       answers.at(static_cast<std::size_t>(e.status)));
 }
 
 std::string sentence(const Names& names, const events::ServersLearned& e) {

@@ -129,7 +129,8 @@ void Storyteller::tell(const events::SnapshotInstalled& e) {
                                   e.index.value)));
 }
 void Storyteller::tell(const events::MembersChanged& e) {
-    if (e.index && leaders_[group_] == process_) important(in_group(sentence(names_, e)));
+    if (e.index && leaders_[group_] == process_)
+        important(in_group(sentence(names_, e) + ", as the operator asked"));
 }
 void Storyteller::tell(const events::TransferBegan& e) {
     important(in_group(sentence(names_, e)));

@@ -63,7 +63,7 @@ void Client::ask() {
     } else if (paused_) {
         return;
     } else if (holding_) {
-        // Another client's grant is the moment that matters most.
+        // Also ask right after each new grant: a holder that then says yes is a second holder.
         const bool due =
             now >= last_check_ + check_every_.ns || trace_.holds.back().granted >= last_check_;
         if (due && !suspended_ && now >= hushed_until_) send(Verb::Check);

@@ -70,7 +70,7 @@ bool is_stall(std::string_view message) {
     return starts_with_any(message, {"Allocation Stall (", "Relocation Stall ("});
 }
 
-/// In JSON and logfmt, a backslash stands before the quote.
+/// Matches `Safepoint "Name"`, and `Safepoint \"Name\"` from a log that escapes its quotes.
 bool is_named_safepoint(std::string_view message) {
     return take(message, "Safepoint ") && (message.starts_with('"') || message.starts_with('\\') ||
                                            mentions(message, ", Time since last"));

@@ -84,8 +84,8 @@ struct HeaderRank {
     friend auto operator<=>(const HeaderRank&, const HeaderRank&) = default;
 };
 
-/// Counts the fields that name what stands below them. This tells the header from a first row whose
-/// values cannot be read, such as "Power outage,half an hour".
+/// Counts the columns whose name fits their values, such as "start" above times. A header has more
+/// of them than a first row with unreadable values, such as "Power outage,half an hour".
 std::size_t fitting_names(const Row& row, const Shape& below) {
     std::size_t fitting = 0;
     for (std::size_t i = 0; i < below.size(); ++i) {

@@ -191,7 +191,8 @@ void find_overlaps(Model& model);
 /// Returns the index in `messages` of the message with that number, or `messages.size()`.
 std::size_t message_of(const Model& model, std::uint64_t number);
 
-/// With shards, roles and commits are those of one group: that of the first violation, or else 0.
+/// A timeline shows the leaders and commits of only one Raft group. Returns that group: the one
+/// with the earliest violation, or else group 0.
 std::uint32_t shown_group(const Outcome& outcome);
 
 }  // namespace lockstep::harness::timeline

@@ -43,7 +43,7 @@ TEST_CASE("wire: the slot and the group of a name never change") {
     CHECK(wire::slot_of(std::string(200, 'x')) == 0xe53);
     CHECK(wire::slot_of(std::string(1'024, 'x')) == 0x64a);
 
-    // The whole hash modulo 3 would give 1, 2 and 2.
+    // The group follows from the slot. Taking the hash itself modulo 3 would give 1, 2 and 2.
     CHECK(wire::group_of("job", 3) == 2);
     CHECK(wire::group_of("job-1", 3) == 0);
     CHECK(wire::group_of("job-2", 3) == 1);
