@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/wire/codec.hpp"
+#include "scenarios/audit/damaged_snapshot.hpp"
 
 namespace lockstep::audit {
 namespace {
@@ -91,9 +92,11 @@ void TableAudit::applied(const raft::Entry& entry, std::uint64_t before, std::ui
     if (entry.index != table_.applied().next() || before != table_.state_hash()) return;
     if (entry.command.empty() || entry.kind == raft::EntryKind::Members) {
         table_.skip(entry.index);
+        names_.skip(entry.index);
     } else if (const auto settings = lock::decode_settings(entry.command.bytes())) {
         table_.configure(*settings, entry.index);
         model_.configure(settings->limits);
+        names_.configure(*settings, entry.index);
     } else {
         apply_command(entry);
     }
@@ -122,6 +125,7 @@ void TableAudit::apply_command(const raft::Entry& entry) {
         },
         command);
     if (outcome_.answer.lock) compare_lock(table_, model_, outcome_.answer.lock);
+    names_.applied(std::move(command), entry.term, table_, outcome_.answer);
 }
 
 /// Continues with the table's snapshot, so that the model also judges what a restart rebuilds.
@@ -133,6 +137,9 @@ void TableAudit::restore() {
                     "a snapshot after entry {} would not restore the table",
                     table_.applied().value);
     table_ = *std::move(restored);
+    names_.restore();
+    Prng luck(table_.state_hash());
+    for (int i = 0; i < 4; ++i) damage_snapshot(out.bytes(), luck);
 }
 
 }  // namespace lockstep::audit

@@ -2,6 +2,7 @@
 
 #include "core/raft/types.hpp"
 #include "scenarios/audit/lock_model.hpp"
+#include "scenarios/audit/name_audit.hpp"
 
 namespace lockstep::audit {
 
@@ -14,7 +15,7 @@ void compare_answers(const lock::Command& command, const lock::Outcome& out,
 class TableAudit {
 public:
     /// `first` is the index after which the log begins.
-    explicit TableAudit(LogIndex first = {}) : table_(lock::Table::after(first)) {}
+    explicit TableAudit(LogIndex first = {}) : table_(lock::Table::after(first)), names_(first) {}
 
     /// A server has applied the entry. `before` and `after` are the hashes of its table. Ignores
     /// entries that were audited already, and those of another history, as after a loss of data.
@@ -27,6 +28,7 @@ private:
     lock::Table table_;
     lock::Outcome outcome_;
     LockModel model_;
+    NameAudit names_;
 };
 
 }  // namespace lockstep::audit
