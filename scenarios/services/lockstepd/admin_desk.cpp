@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <vector>
 
 namespace lockstep::services::lockstepd {
 
@@ -28,30 +29,41 @@ std::optional<HttpRequest> AdminDesk::on_request(NodeId from, std::uint32_t grou
     return HttpRequest{step.open, Verb::Change, text_for(step)};
 }
 
+AdminDesk::Standing AdminDesk::standing_of(NodeId server) const {
+    Standing standing;
+    for (std::uint32_t group = 0; group < scene_.groups.size(); ++group) {
+        const raft::Membership& members = scene_.groups[group].known;
+        standing.member_of += members.find(server) != nullptr ? 1 : 0;
+        standing.voter_of += members.votes(server) ? 1 : 0;
+        standing.removed = standing.removed || std::ranges::count(members.retired, server) > 0;
+        standing.last_voter = standing.last_voter || members.voters() == std::vector{server};
+    }
+    return standing;
+}
+
 /// NotLeader sends the operator to the next server.
 ChangeStatus AdminDesk::status_of(const Step& step) const {
-    const raft::Membership& members = scene_.groups[step.group].known;
-    const NodeId server = step.change.server;
-    const bool member = members.find(server) != nullptr;
-    const bool removed = std::ranges::binary_search(members.retired, server);
+    const Standing is = standing_of(step.change.server);
+    const std::uint32_t all = scene_.groups.size();
     const bool refused = step.status == 409;
     switch (step.change.kind) {
         case ChangeKind::AddLearner:
-            // A call that fails may add the learner to some groups only. No repeat completes that.
-            if (member || removed || step.group > 0) return ChangeStatus::Done;
+            if (is.member_of > 0 || is.removed) return ChangeStatus::Done;
             break;
         case ChangeKind::Promote:
-            if (!member || members.votes(server)) return ChangeStatus::Done;
+            // A failed call may have added the learner to some groups only. In reality it would
+            // never start, so it stays a learner.
+            if (is.member_of < all || is.voter_of == all) return ChangeStatus::Done;
             break;
         case ChangeKind::Remove:
-            if (removed) return ChangeStatus::Done;
-            if (refused && !member) return ChangeStatus::NotAMember;
-            if (refused && members.voters() == std::vector{server}) return ChangeStatus::LastVoter;
+            if (is.member_of == 0 && is.removed) return ChangeStatus::Done;
+            if (refused && is.member_of == 0) return ChangeStatus::NotAMember;
+            if (refused && is.last_voter) return ChangeStatus::LastVoter;
             break;
         case ChangeKind::Transfer:
             if (step.status == 200) return ChangeStatus::Done;
-            if (refused && !member) return ChangeStatus::NotAMember;
-            if (refused && !members.votes(server)) return ChangeStatus::NotAVoter;
+            if (refused && is.member_of == 0) return ChangeStatus::NotAMember;
+            if (refused && is.voter_of < all) return ChangeStatus::NotAVoter;
             break;
     }
     return step.status >= 500 ? ChangeStatus::NotLeader : ChangeStatus::Begun;
@@ -86,18 +98,14 @@ void AdminDesk::on_answer(node::CallId id, int status) {
     Step& step = found->second;
     step.open = {};
     step.status = status;
-    const raft::Change& change = step.change;
-    const bool promotes = change.kind == ChangeKind::Promote;
-    if (status != 200 || !scene_.weather.disks_honest() ||
-        (!promotes && change.kind != ChangeKind::Remove))
-        return;
-    for (std::uint32_t group = 0; group < scene_.groups.size(); ++group) {
-        const raft::Member* member = scene_.groups[group].known.find(change.server);
-        const bool change_committed = member == nullptr || (promotes && member->votes);
-        LOCKSTEP_ASSERT(change_committed, "{} answered 200 to `{} {}`, which group {} has not done",
-                        process_.name(), events::to_string(change.kind), change.server.value,
-                        group);
-    }
+    if (!scene_.weather.disks_honest()) return;
+    const Standing is = standing_of(step.change.server);
+    const ChangeKind kind = step.change.kind;
+    const bool done_everywhere = kind == ChangeKind::Promote  ? is.voter_of == is.member_of
+                                 : kind == ChangeKind::Remove ? is.member_of == 0
+                                                              : true;
+    LOCKSTEP_ASSERT(status != 200 || done_everywhere, "{} answered 200 to `{} {}`", process_.name(),
+                    events::to_string(kind), step.change.server.value);
 }
 
 }  // namespace lockstep::services::lockstepd

@@ -36,6 +36,15 @@ private:
         int status = 0;  ///< of the last call, until the operator has heard of it
     };
 
+    /// What the committed members of all groups say about a server.
+    struct Standing {
+        std::uint32_t member_of = 0;  ///< so many groups, like the next
+        std::uint32_t voter_of = 0;
+        bool removed = false;  ///< from any group, like the next
+        bool last_voter = false;
+    };
+
+    Standing standing_of(NodeId server) const;
     events::ChangeStatus status_of(const Step& step) const;
     Text text_for(const Step& step) const;
 

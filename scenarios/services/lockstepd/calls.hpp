@@ -4,6 +4,7 @@
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
 #include "core/node/http.hpp"
+#include "scenarios/resolve.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -72,6 +73,10 @@ struct Answer {
     std::string flaw{};  ///< why the body is not as documented; empty if it is
     LocalTime sent{};    ///< the call, on the caller's clock
 
+    /// Until when the caller may rely on the lease.
+    LocalTime deadline(const scenario::Resolved& settings) const {
+        return sent + shrink(valid_for, settings.drift_bound) - settings.margin;
+    }
     bool ok() const { return status == 200; }
     /// The call may have taken effect, now or later.
     bool unknown() const { return status == 0 || status == 504; }

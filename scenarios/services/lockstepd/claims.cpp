@@ -14,6 +14,16 @@ namespace {
 template <class E, class... Kinds>
 constexpr bool is_one_of = (std::is_same_v<E, Kinds> || ...);
 
+/// As for a client that has lost its session, the acquire may have been granted or not.
+constexpr auto unknown_outcome = events::AcquireOutcome::SessionOver;
+
+/// With a shared session, 409 may also mean that the session is over.
+events::AcquireOutcome outcome_without_grant(const Call& call, const Answer& answer) {
+    if (answer.unknown() || answer.ok()) return unknown_outcome;
+    if (answer.status != 409) return events::AcquireOutcome::LimitReached;
+    return call.session.empty() ? events::AcquireOutcome::Held : events::AcquireOutcome::TimedOut;
+}
+
 }  // namespace
 
 Claims::Claims(const scenario::Resolved& settings, world::Recorder& recorder, const Groups& groups,
@@ -52,20 +62,24 @@ void Claims::begin(AskId id, Duration wait) {
     ask.numbers.push_back({call(ask.caller, ask.lock, wait)});
 }
 
-void Claims::end(AskId id, events::AcquireOutcome outcome, FencingToken token) {
-    using enum events::AcquireOutcome;
-    Ask& ask = asks_[id.value];
-    const Claim* granted = outcome == Granted ? grant(ask.lock, token) : nullptr;
+// An earlier call of the ask may have had an effect that the last answer does not show. If it has
+// one later, number_for_claim reports another acquire.
+events::AcquireOutcome Claims::end(const Call& call, const Answer& answer, bool told) {
+    const events::AcquireOutcome outcome =
+        told ? events::AcquireOutcome::Granted : outcome_without_grant(call, answer);
+    Ask& ask = asks_[call.ask.value];
     for (Ask::Number& number : ask.numbers) {
         if (!std::exchange(number.open, false)) continue;
-        auto own = outcome;
-        const bool refused = outcome == Held || outcome == LimitReached;
-        if (granted != nullptr ? granted->number != number.session : refused && !number.free)
-            own = SessionOver;  // which stands for an unknown outcome
-        if (own == Granted || refused) number.free = false;
+        const Claim* claim = number.claim;
+        const bool relied_on = told && (claim != nullptr ? claim->token == answer.token : true);
+        const bool had_effect = claim != nullptr && (claim->token || !claim->over());
+        const auto own = relied_on || (!told && !had_effect) ? outcome : unknown_outcome;
+        if (own != unknown_outcome) number.free = false;
         emit(ask.caller, ask.lock,
              events::AcquireReturned{ask.lock, number.session, only_seq, own});
+        if (!relied_on) emit(ask.caller, ask.lock, events::CloseCalled{number.session});
     }
+    return outcome;
 }
 
 SessionId Claims::number_of(AskId id, FencingToken token) {
@@ -154,7 +168,8 @@ SessionId Claims::number_for_claim(AskId id, LockId lock) {
     }
     // The caller asks no more, so only the server can be said to ask.
     const SessionId number = call(source_.server, lock, Duration::max());
-    pass(events::AcquireReturned{lock, number, only_seq, events::AcquireOutcome::SessionOver});
+    pass(events::AcquireReturned{lock, number, only_seq, unknown_outcome});
+    pass(events::CloseCalled{number});
     return number;
 }
 
@@ -165,6 +180,8 @@ Claim& Claims::add_claim(SessionId session, LockId number) {
     claims_.push_back({ask, lock, session, number_for_claim(ask, lock), source_.now});
     sessions_[session].claims.push_back(&claims_.back());
     asks_[ask.value].claims.push_back(&claims_.back());
+    for (Ask::Number& own : asks_[ask.value].numbers)
+        if (own.session == claims_.back().number) own.claim = &claims_.back();
     return claims_.back();
 }
 

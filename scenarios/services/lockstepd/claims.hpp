@@ -54,6 +54,7 @@ public:
             SessionId session;
             bool open = true;  ///< its AcquireReturned is still to come
             bool free = true;  ///< a claim may still get it
+            const Claim* claim = nullptr;
         };
         sim::ProcessId caller;
         LockId lock;
@@ -92,8 +93,9 @@ public:
     AskId new_ask(sim::ProcessId caller, const Call& call);
     /// Reports AcquireCalled. An ask may begin again after its end.
     void begin(AskId ask, Duration wait);
-    /// Reports AcquireReturned.
-    void end(AskId ask, events::AcquireOutcome outcome, FencingToken token);
+    /// Reports AcquireReturned, and returns its outcome. `answer` is that of the last call. `told`:
+    /// the caller has reported GrantTold.
+    events::AcquireOutcome end(const Call& call, const Answer& answer, bool told);
     /// Returns the session under which the caller reports that it has learned of this grant.
     SessionId number_of(AskId ask, FencingToken token);
     SendingNo new_sending() { return last_sending_ = last_sending_.next(); }

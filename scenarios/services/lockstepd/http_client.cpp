@@ -16,14 +16,6 @@ Duration rounded_up_to_ms(Duration span) {
     return milliseconds((std::max<std::int64_t>(span.ns, 0) + 999'999) / 1'000'000);
 }
 
-/// `unsure`: an earlier call with the same key may have taken effect.
-AcquireOutcome outcome_of(const Call& call, const Answer& answer, bool waited, bool unsure) {
-    if (answer.status == 409 && waited) return AcquireOutcome::TimedOut;
-    if (unsure || answer.unknown() || answer.ok()) return AcquireOutcome::SessionOver;
-    if (answer.status != 409) return AcquireOutcome::LimitReached;
-    return call.session.empty() ? AcquireOutcome::Held : AcquireOutcome::SessionOver;
-}
-
 }  // namespace
 
 HttpClient::HttpClient(sim::Process& process, Scene& scene, world::ClientSlot slot)
@@ -63,7 +55,7 @@ world::Acquired HttpClient::acquire(LockId lock, Duration wait_max) {
         const Duration left = std::max(wait_max - (process_.now() - began), Duration());
         const world::Acquired result = ask(lock, std::min(left, scene_.times.poll));
         if (result.granted()) return result;
-        if (result.outcome != AcquireOutcome::Held) pause();
+        if (result.outcome != AcquireOutcome::Held || process_.now() - began < wait_max) pause();
         if (process_.now() - began >= wait_max) return result;
     }
 }
@@ -83,12 +75,9 @@ world::Acquired HttpClient::ask(LockId lock, Duration wait) {
     Call call = new_acquire(lock);
     scene_.claims.begin(call.ask, wait);
     asking_ = lock;
-    bool unsure = false;
-    const Answer answer = insist(call, process_.now() + wait, unsure);
+    const Answer answer = insist(call, process_.now() + wait);
     const bool granted = answer.ok() && begin(call, answer);
-    const AcquireOutcome outcome =
-        granted ? AcquireOutcome::Granted : outcome_of(call, answer, wait.ns > 0, unsure);
-    scene_.claims.end(call.ask, outcome, answer.token);
+    const AcquireOutcome outcome = scene_.claims.end(call, answer, granted);
     asking_ = {};
     const FencingToken stray = std::exchange(past_[lock].stray, {});
     if (granted && !call.key.empty()) past_[lock].last = call;
@@ -98,16 +87,12 @@ world::Acquired HttpClient::ask(LockId lock, Duration wait) {
 }
 
 /// Repeats the call while that is safe: with a key, or after 503.
-Answer HttpClient::insist(Call& call, LocalTime until, bool& unsure) {
+Answer HttpClient::insist(Call& call, LocalTime until) {
     const LocalTime give_up = until + scene_.settings.slack + scene_.settings.election_max * 2;
     for (bool first = true;; first = false) {
         call.wait = rounded_up_to_ms(until - process_.now());
-        if (hasty_ && !call.key.empty() && process_.prng().below(8) == 0) {
-            caller_.post(call);
-            unsure = true;
-        }
+        if (hasty_ && !call.key.empty() && process_.prng().below(8) == 0) caller_.post(call);
         Answer answer = caller_.call(call, patience_for(call, first));
-        unsure = unsure || answer.unknown();
         if (!answer.failed() || (answer.unknown() && call.key.empty()) || process_.now() >= give_up)
             return answer;
         if (!first || answer.status != 0) pause();
@@ -169,7 +154,8 @@ void HttpClient::release(LockId lock, Duration patience) {
         if (!answer.failed()) {
             using enum events::AnswerStatus;
             const auto status = answer.ok() ? Ok : unsure ? SessionOver : NotHeld;
-            return report(lock, events::ReleaseReturned{lock, held->number, held->token, status});
+            report(lock, events::ReleaseReturned{lock, held->number, held->token, status});
+            return report(lock, events::CloseCalled{held->number});
         }
         unsure = unsure || answer.unknown();
         if (!first || answer.status != 0) pause();

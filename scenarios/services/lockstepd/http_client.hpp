@@ -49,7 +49,7 @@ private:
     // http_client.cpp
     world::Acquired ask(LockId lock, Duration wait);
     Call new_acquire(LockId lock);
-    Answer insist(Call& call, LocalTime until, bool& unsure);
+    Answer insist(Call& call, LocalTime until);
     Duration patience_for(const Call& call, bool first);
     bool begin(const Call& call, const Answer& answer);
     void give_back(LockId lock, FencingToken token);
@@ -63,7 +63,7 @@ private:
     void renew(LockId lock);
     void renew_session();
     void follow_listing(const Answer& answer);
-    LocalTime deadline_of(const Answer& answer) const;
+    LocalTime deadline_of(const Answer& answer) const { return answer.deadline(scene_.settings); }
     LocalTime next_renewal(LocalTime deadline) const;
     void extend(LockId lock, FencingToken token, const Answer& answer);
     std::optional<Held> forget(LockId lock);

@@ -28,15 +28,15 @@ std::string one_line(std::string_view text) {
     return text.size() > longest ? line + "..." : line;
 }
 
-/// Reads a frame up to its content. Returns the configuration of a node that accepts the frame.
-node::Config read_heading(Reader& in) {
+/// Reads the beginning of a frame. Returns the identity of its receiver.
+raft::Identity read_heading(Reader& in) {
     raft::Identity from;
     (void)in.u32();
     from.cluster = in.u64();
     (void)in.id<NodeId>();
     (void)in.u32();
     from.groups = in.u32();
-    return {from.cluster, in.id<NodeId>(), from.groups};
+    return {from.cluster, in.id<NodeId>(), 0, from.groups};
 }
 
 std::string text_of_letter(const node::Content& content) {
@@ -124,8 +124,9 @@ bool PayloadTraits<PeerFrame>::decode(Reader& in, PeerFrame& frame) {
 
 std::string PayloadTraits<PeerFrame>::print(const PeerFrame& frame) {
     Reader in(frame.bytes.bytes());
-    const node::Config receiver = services::lockstepd::read_heading(in);
-    const auto letter = node::open_letter(frame.bytes.bytes(), receiver);
+    const raft::Identity receiver = services::lockstepd::read_heading(in);
+    const auto letter = node::open_letter(frame.bytes.bytes(),
+                                          {receiver.cluster, receiver.member, receiver.groups});
     if (!letter) return "malformed";
     const std::string text = services::lockstepd::text_of_letter(letter.value().content);
     return receiver.groups == 1 ? text : fmt::format("{} group={}", text, letter.value().group);

@@ -28,11 +28,6 @@ void HttpClient::end_session() {
     renew_session_at_ = LocalTime::never();
 }
 
-LocalTime HttpClient::deadline_of(const Answer& answer) const {
-    const scenario::Resolved& settings = scene_.settings;
-    return answer.sent + shrink(answer.valid_for, settings.drift_bound) - settings.margin;
-}
-
 LocalTime HttpClient::next_renewal(LocalTime deadline) const {
     const LocalTime due = deadline - scene_.settings.usable_ttl() + scene_.settings.renew_every;
     return std::min(due, process_.now() + scene_.settings.renew_every);

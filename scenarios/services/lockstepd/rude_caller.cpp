@@ -42,7 +42,8 @@ void RudeCaller::act(LockId lock) {
         case 5:
             return use_wrong_grant(lock);
         default:
-            return acquire_rudely(lock);
+            // Abandoned grants would keep the workers from showing that the service has recovered.
+            if (process_.true_now().ns < scene_.settings.faults_for.ns) acquire_rudely(lock);
     }
 }
 
@@ -74,18 +75,32 @@ void RudeCaller::acquire_rudely(LockId lock) {
     const Duration longest = std::min(lease * 2, scene_.times.poll);
     scene_.claims.begin(ask.ask, Duration::max());
     FencingToken token;
-    for (std::uint64_t left = 1 + prng.below(3); left > 0 && !stopping_; --left) {
+    Answer answer;
+    for (std::uint64_t left = 1 + prng.below(3); left > 0; --left) {
+        if (answer.ok() && prng.below(4) == 0)
+            process_.sleep(lease + prng.between(-scene_.times.request * 2, scene_.times.request));
         const bool waits = prng.below(2) == 0;
         ask.wait = milliseconds(waits ? prng.between(Duration(), longest).ns / 1'000'000 : 0);
         if (prng.below(4) == 0) caller_.post(ask);
         const Duration hasty = prng.between(Duration(), ask.wait + scene_.times.request);
-        const Answer answer = prng.below(3) == 0 ? caller_.call(ask, hasty) : call(ask);
+        answer = prng.below(3) == 0 ? caller_.call(ask, hasty) : call(ask);
         if (answer.ok()) token = answer.token;
-        if (answer.ok() && prng.below(4) == 0)
-            process_.sleep(lease + prng.between(-scene_.times.request * 2, scene_.times.request));
     }
-    scene_.claims.end(ask.ask, events::AcquireOutcome::SessionOver, {});
+    report_end(ask, answer);
     if (token && prng.below(4) != 0) call({Verb::Release, lock, ask.client, token});
+}
+
+/// It relies on a grant for no longer than an instant.
+void RudeCaller::report_end(const Call& ask, const Answer& answer) {
+    Claims& claims = scene_.claims;
+    const LocalTime deadline = answer.deadline(scene_.settings);
+    const bool holds = answer.ok() && process_.now() < deadline;
+    const SessionId number = holds ? claims.number_of(ask.ask, answer.token) : SessionId();
+    if (holds)
+        claims.emit(process_.id(), ask.lock,
+                    events::GrantTold{ask.lock, number, only_seq, answer.token, deadline});
+    claims.end(ask, answer, holds);
+    if (holds) claims.emit(process_.id(), ask.lock, events::CloseCalled{number});
 }
 
 }  // namespace lockstep::services::lockstepd
