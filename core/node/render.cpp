@@ -251,7 +251,12 @@ Response render(const Intent& intent, const Ending& ending, const Config& config
         case Ending::Kind::Answered:
             break;
     }
-    const auto failed = std::ranges::find_if_not(ending.replies, succeeded);
+    // A join that failed may have left its member in some groups only.
+    const bool removed =
+        intent.verb == Verb::Remove && std::ranges::any_of(ending.replies, succeeded);
+    const auto failed = std::ranges::find_if_not(ending.replies, [removed](const Reply& reply) {
+        return succeeded(reply) || (removed && reply.change == ChangeStatus::NotAMember);
+    });
     if (failed == ending.replies.end()) return success(intent, ending, config, now);
     const auto [status, message] = why_refused(intent.verb, *failed);
     return refusal(intent.verb, status, message);

@@ -54,6 +54,22 @@ void HttpAudit::on_change(const Claim& claim) {
         LOCKSTEP_ASSERT(nobody_was_told, "{} (token {}) was given back after a caller had got it",
                         lock, claim.token.value);
         scene_.hit("http-grant-withdrawn");
+    } else if (claim.end == Claim::End::WithSession && !claim.token) {
+        check_lost_place(claim);
+    }
+}
+
+/// The server of a waiting call keeps the waiter's lease alive.
+void HttpAudit::check_lost_place(const Claim& claim) {
+    if (crowded_at_ >= claim.began || !scene_.weather.healthy_since(claim.began) ||
+        scene_.times.lease < scene_.times.request * 4)
+        return;
+    for (const auto& [id, record] : calls_) {
+        const bool waits = record.call.ask == claim.ask && record.call.session.empty() &&
+                           record.server && !record.hung_up && record.received <= claim.began &&
+                           scene_.serves_all(record.server);
+        LOCKSTEP_ASSERT(!waits, "call {} lost its place in the queue, beside a healthy cluster",
+                        id.value);
     }
 }
 

@@ -77,6 +77,7 @@ private:
 
     // answer_audit.cpp: what answers say
     void check_content(const Record& record, const Answer& answer, Duration took);
+    void check_lost_place(const Claim& claim);
     void check_grant(const Record& record, const Answer& answer);
     void count_grant(const Record& record, const Claim& claim);
     void check_refusal(const Record& record, const Answer& answer, Duration took);
