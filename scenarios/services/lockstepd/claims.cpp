@@ -90,6 +90,12 @@ SessionId Claims::number_of(AskId id, FencingToken token) {
     return ask.numbers.back().session;  // GRANT-1 will object
 }
 
+bool Claims::is_open(AskId ask, SessionId number) const {
+    return std::ranges::any_of(asks_[ask.value].numbers, [number](const Ask::Number& own) {
+        return own.open && own.session == number;
+    });
+}
+
 // Servers
 
 void Claims::take(const node::Effects::Write& write) {
@@ -166,10 +172,10 @@ SessionId Claims::number_for_claim(AskId id, LockId lock) {
         ask.numbers.push_back({call(ask.caller, lock, Duration::max()), true, false});
         return ask.numbers.back().session;
     }
-    // The caller asks no more, so only the server can be said to ask.
-    const SessionId number = call(source_.server, lock, Duration::max());
-    pass(events::AcquireReturned{lock, number, only_seq, unknown_outcome});
-    pass(events::CloseCalled{number});
+    const sim::ProcessId caller = ask.caller ? ask.caller : source_.server;
+    const SessionId number = call(caller, lock, Duration::max());
+    emit(caller, lock, events::AcquireReturned{lock, number, only_seq, unknown_outcome});
+    emit(caller, lock, events::CloseCalled{number});
     return number;
 }
 

@@ -98,6 +98,8 @@ public:
     events::AcquireOutcome end(const Call& call, const Answer& answer, bool told);
     /// Returns the session under which the caller reports that it has learned of this grant.
     SessionId number_of(AskId ask, FencingToken token);
+    /// True if the acquire with this session has not returned.
+    bool is_open(AskId ask, SessionId number) const;
     SendingNo new_sending() { return last_sending_ = last_sending_.next(); }
     void emit(sim::ProcessId process, LockId lock, const events::Event& event);
 

@@ -37,8 +37,9 @@ void HttpClient::report(LockId lock, const events::Event& event) {
     scene_.claims.emit(process_.id(), lock, event);
 }
 
-void HttpClient::pause() {
-    process_.sleep(process_.prng().between(scene_.times.pause / 2, scene_.times.pause * 2));
+void HttpClient::pause(std::int64_t failures) {
+    const Duration longest = std::min(scene_.times.pause * 2 * failures, scene_.times.patience);
+    process_.sleep(process_.prng().between(longest / 4, longest));
 }
 
 void HttpClient::open() {
@@ -54,7 +55,8 @@ world::Acquired HttpClient::acquire(LockId lock, Duration wait_max) {
         if (style_ == Style::Session && session_.empty()) open_session();
         const Duration left = std::max(wait_max - (process_.now() - began), Duration());
         const world::Acquired result = ask(lock, std::min(left, scene_.times.poll));
-        if (result.granted()) return result;
+        // A worker that holds other locks may be the reason for a limit, so it must learn of it.
+        if (result.granted() || result.outcome == AcquireOutcome::LimitReached) return result;
         if (result.outcome != AcquireOutcome::Held || process_.now() - began < wait_max) pause();
         if (process_.now() - began >= wait_max) return result;
     }
@@ -89,13 +91,13 @@ world::Acquired HttpClient::ask(LockId lock, Duration wait) {
 /// Repeats the call while that is safe: with a key, or after 503.
 Answer HttpClient::insist(Call& call, LocalTime until) {
     const LocalTime give_up = until + scene_.settings.slack + scene_.settings.election_max * 2;
-    for (bool first = true;; first = false) {
+    for (std::int64_t attempt = 1;; ++attempt) {
         call.wait = rounded_up_to_ms(until - process_.now());
         if (hasty_ && !call.key.empty() && process_.prng().below(8) == 0) caller_.post(call);
-        Answer answer = caller_.call(call, patience_for(call, first));
+        Answer answer = caller_.call(call, patience_for(call, attempt == 1));
         if (!answer.failed() || (answer.unknown() && call.key.empty()) || process_.now() >= give_up)
             return answer;
-        if (!first || answer.status != 0) pause();
+        if (attempt > 1 || answer.status != 0) pause(attempt);
     }
 }
 
@@ -117,7 +119,8 @@ bool HttpClient::begin(const Call& call, const Answer& answer) {
     }
     if (deadline <= process_.now() || call.session != session_) return false;
     const SessionId number = scene_.claims.number_of(call.ask, answer.token);
-    held_[call.lock] = {number, answer.token, call.session, deadline, next_renewal(deadline)};
+    held_[call.lock] = {number,   answer.token,           call.session,
+                        deadline, next_renewal(deadline), scene_.claims.is_open(call.ask, number)};
     report(call.lock, events::DeadlineMoved{number, deadline});
     process_.watch_deadline(number.value, deadline);
     report(call.lock, events::GrantTold{call.lock, number, only_seq, answer.token, deadline});
@@ -151,6 +154,7 @@ void HttpClient::release(LockId lock, Duration patience) {
     const bool closes = !session_.empty() && held_.empty() && process_.prng().below(16) == 0;
     for (bool first = true; !closes && process_.now() < give_up; first = false) {
         const Answer answer = caller_.call(call, patience_for(call, first));
+        if (!answer.failed() && !held->answered) break;
         if (!answer.failed()) {
             using enum events::AnswerStatus;
             const auto status = answer.ok() ? Ok : unsure ? SessionOver : NotHeld;

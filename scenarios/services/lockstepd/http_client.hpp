@@ -38,6 +38,9 @@ private:
         std::string session;  ///< empty: the lock has a lease of its own
         LocalTime deadline;
         LocalTime renew_at;
+        /// False if a late copy of an earlier call with the same key made the grant. LIN-1 has then
+        /// seen no answer with it.
+        bool answered = true;
     };
     /// What the client remembers of a lock between acquires.
     struct Past {
@@ -53,7 +56,7 @@ private:
     Duration patience_for(const Call& call, bool first);
     bool begin(const Call& call, const Answer& answer);
     void give_back(LockId lock, FencingToken token);
-    void pause();
+    void pause(std::int64_t failures = 1);
     void report(LockId lock, const events::Event& event);
 
     // renewals.cpp
