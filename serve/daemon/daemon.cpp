@@ -38,7 +38,8 @@ Daemon::Daemon(const DataFolder& folder, DaemonSettings settings)
       interrupt_(loop_, Watch::For::Signal, SIGINT, [this] { on_signal(); }),
       callers_(*this, metrics_, settings_.callers, settings_.accepting != nullptr),
       peers_(*this, loop_, hello_of(settings_.node), settings_.connecting.get(),
-             settings_.peer_links) {
+             settings_.peer_links),
+      crew_(loop_) {
     terminate_.enable(true);
     interrupt_.enable(true);
     const node::Config& config = settings_.node;
@@ -60,13 +61,13 @@ Daemon::Daemon(const DataFolder& folder, DaemonSettings settings)
 // No log is changed before all of them have been accepted.
 std::vector<raft::Stored> Daemon::recover(const DataFolder& folder) {
     for (std::uint32_t group = 0; group < settings_.node.groups; ++group)
-        logs_.push_back(std::make_unique<GroupLog>(loop_, metrics_, folder.files(),
+        logs_.push_back(std::make_unique<GroupLog>(crew_, metrics_, folder.files(),
                                                    settings_.node.identity(group)));
     std::vector<raft::Stored> all;
     while (all.size() < logs_.size()) {
         GroupLog& log = *logs_[all.size()];
         log.submit();
-        loop_.poll(sweep_every);
+        crew_.run_batches();
         log.collect();
         if (auto stored = log.take_stored()) all.push_back(*std::move(stored));
     }
@@ -108,18 +109,22 @@ void Daemon::on_signal() {
 }
 
 void Daemon::run() {
-    while (true) {
-        if (stop_at_ != LocalTime::never() && !std::exchange(left_, true)) {
-            log_info("stopping");
-            callers_.stop_keeping_alive();
-            step([this](node::Now now) { node_->leave(now, effects_); });
-        }
-        carry_out();
-        news_.look_at(*node_, metrics_);
-        if (left_ && (node_->has_left() || boot_time() >= stop_at_)) return;
+    crew_.run([this](bool batch_done) { return turn(batch_done); }, logs_.size());
+}
+
+bool Daemon::turn(bool batch_done) {
+    if (!batch_done) {
         wait();
         run_timers();
     }
+    if (stop_at_ != LocalTime::never() && !std::exchange(left_, true)) {
+        log_info("stopping");
+        callers_.stop_keeping_alive();
+        step([this](node::Now now) { node_->leave(now, effects_); });
+    }
+    carry_out();
+    news_.look_at(*node_, metrics_);
+    return !left_ || (!node_->has_left() && boot_time() < stop_at_);
 }
 
 // After SIGCONT, the wait ends without a look at the sockets. But renewals and heartbeats that have

@@ -7,6 +7,7 @@
 #include "serve/common/tls.hpp"
 #include "serve/daemon/address.hpp"
 #include "serve/daemon/callers.hpp"
+#include "serve/daemon/crew.hpp"
 #include "serve/daemon/data_folder.hpp"
 #include "serve/daemon/event_file.hpp"
 #include "serve/daemon/group_log.hpp"
@@ -58,6 +59,7 @@ private:
     void step(const Call& call);
     std::vector<raft::Stored> recover(const DataFolder& folder);
     void on_signal();
+    bool turn(bool batch_done);
     void wait();
     void run_timers();
     void write_logs();
@@ -81,6 +83,7 @@ private:
     LocalTime sweep_at_;
     LocalTime stop_at_ = LocalTime::never();
     bool left_ = false;  ///< Node::leave was called
+    Crew crew_;          ///< its threads end before all that they use
 };
 
 }  // namespace lockstep::serve

@@ -50,6 +50,13 @@ std::string File::read_text(std::size_t limit) const {
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
+void File::read_at(std::uint64_t offset, std::span<std::byte> bytes) const {
+    const ssize_t count =
+        ::pread(descriptor(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
+    if (count < 0) fail("read");
+    if (std::cmp_less(count, bytes.size())) throw Fatal(path_ + " was cut off while in use");
+}
+
 void File::write(std::span<const std::byte> bytes) const {
     while (!bytes.empty()) {
         const ssize_t count = ::write(descriptor(), bytes.data(), bytes.size());

@@ -24,6 +24,7 @@ public:
     /// Reads to the end. Refuses a file with more than `limit` bytes.
     std::vector<std::byte> read(std::size_t limit) const;
     std::string read_text(std::size_t limit) const;
+    void read_at(std::uint64_t offset, std::span<std::byte> bytes) const;
     void write(std::span<const std::byte> bytes) const;
     void write_at(std::uint64_t offset, std::span<const std::byte> bytes) const;
     void truncate(std::uint64_t size) const;

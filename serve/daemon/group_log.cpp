@@ -2,24 +2,24 @@
 
 #include "core/base/assert.hpp"
 
-#include "serve/common/time.hpp"
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
 #include <fmt/core.h>
 
+#include <exception>
 #include <fcntl.h>
 #include <variant>
 
 namespace lockstep::serve {
 
-GroupLog::GroupLog(Loop& loop, Metrics& metrics, const File& folder, const raft::Identity& identity)
-    : metrics_(metrics),
+GroupLog::GroupLog(Crew& crew, Metrics& metrics, const File& folder, const raft::Identity& identity)
+    : crew_(crew),
+      metrics_(metrics),
       folder_(folder),
       life_(random_number()),
       log_(*this, *this, identity),
-      writer_(folder, log_.name()),
-      thread_(loop) {
+      writer_(folder, log_.name()) {
     log_.open(std::nullopt);
     if (const std::uint64_t whole = size(log_.name()); whole < noted_size_)
         refuse(fmt::format("it is damaged or cut off at byte {}, but {} bytes were durable", whole,
@@ -39,7 +39,7 @@ void GroupLog::on_event(const events::Event& event) {
     if (const auto* refused = std::get_if<events::StorageRefused>(&event))
         refuse(fmt::format("{} (at byte {})", log_.refusal_of(read(log_.name())), refused->offset));
     const auto* torn = std::get_if<events::TornTailCut>(&event);
-    if (torn != nullptr && torn->offset >= noted_size_)
+    if (torn != nullptr && torn->offset >= noted_size_ && torn->offset < zeros_from_)
         log_warning(fmt::format("{}/{} ends with an unfinished write at byte {}, which is dropped",
                                 folder_.path(), log_.name(), torn->offset));
 }
@@ -61,6 +61,8 @@ bool GroupLog::exists(const std::string& file) {
 std::vector<std::byte> GroupLog::read(const std::string& file) {
     std::vector<std::byte> content = folder_.open(file, O_RDONLY).read(std::size_t{8} << 30);
     sizes_[file] = content.size();
+    zeros_from_ = content.size();
+    while (zeros_from_ > 0 && content[zeros_from_ - 1] == std::byte{0}) --zeros_from_;
     noted_size_ = writer_.noted_size(content);
     return content;
 }
@@ -87,7 +89,7 @@ void GroupLog::end_appends() {
     });
 }
 
-void GroupLog::add_job(DiskThread::Job job) {
+void GroupLog::add_job(std::function<void()> job) {
     end_appends();
     jobs_.push_back(std::move(job));
 }
@@ -119,18 +121,20 @@ void GroupLog::sync_folder(Sync purpose) {
 void GroupLog::submit() {
     if (asked_.empty() || !running_.empty()) return;
     running_.swap(asked_);
-    started_ = boot_time();
-    thread_.start(jobs_);
+    batch_.jobs.swap(jobs_);
+    batch_.quick = batch_.took < milliseconds(5) && !log_.rewriting();
+    crew_.add(batch_);
 }
 
 PersistId GroupLog::collect() {
-    if (running_.empty()) return {};
+    if (running_.empty() || !crew_.is_done(batch_)) return {};
     try {
-        if (thread_.busy()) return {};
+        if (batch_.thrown) std::rethrow_exception(batch_.thrown);
     } catch (const Fatal& fatal) {
         failure_ = fatal.what();
     }
-    metrics_.count_sync(boot_time() - started_);
+    metrics_.count_sync(batch_.took);
+    batch_.jobs.clear();
     for (const Sync purpose : running_) log_.on_synced(purpose, failure_.empty());
     running_.clear();
     return std::exchange(durable_, {});

@@ -4,14 +4,14 @@
 #include "core/raft/log_file.hpp"
 #include "core/raft/types.hpp"
 
-#include "serve/daemon/disk_thread.hpp"
+#include "serve/daemon/crew.hpp"
 #include "serve/daemon/files.hpp"
 #include "serve/daemon/log_writer.hpp"
-#include "serve/daemon/loop.hpp"
 #include "serve/daemon/metrics.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -26,7 +26,7 @@ namespace lockstep::serve {
 class GroupLog final : raft::LogFile::Disk, raft::LogFile::Owner {
 public:
     /// Reads the log, but changes nothing yet. Throws a Fatal if the log is missing or damaged.
-    GroupLog(Loop& loop, Metrics& metrics, const File& folder, const raft::Identity& identity);
+    GroupLog(Crew& crew, Metrics& metrics, const File& folder, const raft::Identity& identity);
 
     /// Returns what the log contained, once all of that is durable. Call submit() and collect()
     /// until then.
@@ -36,7 +36,7 @@ public:
     void write(std::span<const raft::Persist> requests) { log_.write(requests); }
     /// Returns the highest request that has become durable since the last call, or zero.
     PersistId collect();
-    /// Hands the work to the disk thread, unless that is busy. Call it once in each turn.
+    /// Hands the work to the crew, unless an earlier batch still runs. Call it once in each turn.
     void submit();
 
 private:
@@ -59,10 +59,11 @@ private:
     void on_failed() override;
     std::uint64_t life() override { return life_; }
 
-    void add_job(DiskThread::Job job);
+    void add_job(std::function<void()> job);
     void end_appends();
     [[noreturn]] void refuse(const std::string& why) const;
 
+    Crew& crew_;
     Metrics& metrics_;
     const File& folder_;
     const std::uint64_t life_;
@@ -71,17 +72,17 @@ private:
     PersistId durable_;
     std::map<std::string, std::uint64_t> sizes_;  ///< as they will be after all jobs
     std::uint64_t noted_size_ = 0;
+    std::uint64_t zeros_from_ = 0;  ///< where the padding of the recovered file begins
 
     std::string appended_to_;
-    std::vector<std::byte> appended_;    ///< becomes one write
-    std::vector<DiskThread::Job> jobs_;  ///< the next batch
-    std::vector<Sync> asked_;            ///< the syncs in `jobs_`
-    std::vector<Sync> running_;          ///< the syncs that the thread has
-    LocalTime started_;
+    std::vector<std::byte> appended_;          ///< becomes one write
+    std::vector<std::function<void()>> jobs_;  ///< the next batch
+    std::vector<Sync> asked_;                  ///< the syncs in `jobs_`
+    std::vector<Sync> running_;                ///< the syncs in `batch_`
+    Batch batch_;
     std::string failure_;
 
-    LogWriter writer_;   ///< only for jobs
-    DiskThread thread_;  ///< ends before the members that its jobs use
+    LogWriter writer_;  ///< only for jobs
 };
 
 }  // namespace lockstep::serve

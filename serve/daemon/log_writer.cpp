@@ -3,11 +3,8 @@
 #include "core/base/codec.hpp"
 #include "core/base/hash.hpp"
 
-#include "serve/daemon/fatal.hpp"
-
 #include <array>
 #include <fcntl.h>
-#include <unistd.h>
 #include <utility>
 #include <vector>
 
@@ -44,8 +41,7 @@ void LogWriter::write_note() {
     OpenFile& log = open(log_);
     if (log.head_sum == 0) {
         std::array<std::byte, 16> start{};
-        if (::pread(log.file.descriptor(), start.data(), start.size(), 0) < 0)
-            throw_system_failure("cannot read " + log.file.path());
+        log.file.read_at(0, start);
         log.head_sum = head_sum_of(start);
     }
     if (!note_) note_ = folder_.open(note_name_, O_WRONLY | O_CREAT);
@@ -63,7 +59,10 @@ LogWriter::OpenFile& LogWriter::open(const std::string& name) {
 
 void LogWriter::write(const std::string& name, std::uint64_t offset,
                       std::span<const std::byte> bytes) {
-    open(name).file.write_at(offset, bytes);
+    OpenFile& target = open(name);
+    if (name != log_) return target.file.write_at(offset, bytes);
+    if (!target.appender) target.appender.emplace(folder_, name, target.file, offset);
+    target.appender->append(target.file, bytes);
 }
 
 void LogWriter::truncate(const std::string& name, std::uint64_t size) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "serve/daemon/appender.hpp"
 #include "serve/daemon/files.hpp"
 
 #include <cstddef>
@@ -33,6 +34,7 @@ public:
 private:
     struct OpenFile {
         File file;
+        std::optional<Appender> appender{};
         std::uint64_t synced = 0;    ///< bytes
         std::uint64_t head_sum = 0;  ///< tells this file from the one that it has replaced
     };

@@ -3,6 +3,7 @@
 #include "serve/daemon/fatal.hpp"
 
 #include <chrono>
+#include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -17,6 +18,10 @@ std::uint64_t random_number() {
 std::int64_t unix_microseconds() {
     const auto since = std::chrono::system_clock::now().time_since_epoch();
     return std::chrono::duration_cast<std::chrono::microseconds>(since).count();
+}
+
+void use_one_heap() {
+    (void)::mallopt(M_ARENA_MAX, 1);  // the allocators of sanitizers refuse it
 }
 
 std::size_t raise_descriptor_limit() {
