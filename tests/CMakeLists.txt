@@ -103,10 +103,12 @@ endif()
 
 # Tests of lockstepd and lockstepctl, with real processes: one group for each file.
 if(TARGET lockstepd)
-  file(GLOB_RECURSE serve_tests CONFIGURE_DEPENDS serve/*_test.py)
+  add_library(bad_disk MODULE serve/daemon/bad_disk.cpp)
+  target_compile_features(bad_disk PRIVATE cxx_std_20)
+  file(GLOB_RECURSE serve_tests CONFIGURE_DEPENDS serve/*_test.py released/*_test.py)
   foreach(source IN LISTS serve_tests)
-    string(REGEX REPLACE ".*/tests/serve/(.*)_test.py" "\\1" name ${source})
-    string(REPLACE "/" "." name tests_serve.${name})
+    string(REGEX REPLACE ".*/tests/(.*)_test.py" "\\1" name ${source})
+    string(REPLACE "/" "." name tests_${name})
     add_test(NAME ${name} COMMAND /usr/bin/python3 -B ${source})
     set_tests_properties(${name} PROPERTIES TIMEOUT 600 ENVIRONMENT
       "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/serve;LOCKSTEP_BUILD=${PROJECT_BINARY_DIR}")

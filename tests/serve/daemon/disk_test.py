@@ -1,0 +1,196 @@
+"""lockstepd's data folder: restarts, damaged files, a full disk, and syncs that fail or hang."""
+
+import os
+import resource
+import select
+import shutil
+import stat
+import unittest
+
+from cluster import BUILD, LOCKSTEPD, PATIENCE, Cluster, answer_of, call_on, must_run, run, until
+
+ACQUIRE = {"clientId": "a", "leaseDurationMs": 600_000}
+
+
+def content(folder):
+    return {path.name: path.read_bytes() for path in folder.iterdir()}
+
+
+def flipped(data, place):
+    return data[:place] + bytes([data[place] ^ 0x10]) + data[place + 1:]
+
+
+def acquire_until_refused(server, prefix, most):
+    """Returns the acknowledged tokens. The long names fill the log quickly."""
+    tokens = {}
+    connection = server.connect()
+    try:
+        for number in range(most):
+            key = f"{prefix}{number}-" + "x" * 900
+            status, body = call_on(connection, "POST", f"/locks/{key}/acquire", ACQUIRE)
+            assert status == 200, body
+            tokens[key] = body["fencingToken"]
+    except ConnectionError:
+        pass
+    connection.close()
+    return tokens
+
+
+class DiskTest(unittest.TestCase):
+    def setUp(self):
+        self.cluster = Cluster(self, options=("--election-timeout", "60s"))
+        self.server = self.cluster[0]
+
+    def assert_held(self, tokens):
+        status, body = self.server.healthy().settled("GET", "/locks?limit=1000")
+        held = {lock["resourceKey"]: lock["holder"]["fencingToken"] for lock in body["locks"]}
+        self.assertEqual({key: held.get(key) for key in tokens}, tokens)
+        self.assertGreater(self.server.acquire(os.urandom(4).hex()), max(tokens.values()))
+
+    def assert_refused(self, words):
+        before = content(self.server.data)
+        done = run(*self.server.command())
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn(words, done.stderr)
+        self.assertIn(str(self.server.data), done.stderr)
+        self.assertEqual(content(self.server.data), before)
+
+    def start_on_bad_disk(self):
+        self.server.stop()
+        self.server.start(env={"LD_PRELOAD": str(BUILD / "tests/libbad_disk.so"), "BAD_DISK": str(self.cluster.folder)})
+
+    def test_grants_survive_each_kind_of_stop(self):
+        tokens = {}
+        for life, stop in enumerate((self.server.kill, self.server.stop, self.server.kill)):
+            tokens |= acquire_until_refused(self.server, f"life{life}-", 30)
+            stop()
+            self.server.start()
+            self.assert_held(tokens)
+            self.assertNotIn("unfinished write", self.server.log())
+        self.assertEqual(len(tokens), 90)
+
+    def test_the_folder_is_private(self):
+        self.assertEqual(stat.S_IMODE(self.server.data.stat().st_mode), 0o700)
+        self.assertEqual({stat.S_IMODE(path.stat().st_mode) for path in self.server.data.iterdir()}, {0o600})
+
+    def test_a_second_process_is_refused(self):
+        token = self.server.acquire("job")
+        other = self.cluster.new_server()
+        for command in (self.server.command("--listen", other.address), [LOCKSTEPD, "init", "--data", self.server.data]):
+            done = run(*command)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("in use by another lockstepd", done.stderr)
+        self.assert_held({"job": token})
+
+    def test_damage_is_refused_and_left_as_it_is(self):
+        token = self.server.acquire("job")
+        self.server.kill()
+        log = self.server.data / "log"
+        good = log.read_bytes()
+        other = self.cluster.new_server()
+        must_run(LOCKSTEPD, "init", "--data", other.data)
+        damages = [b"", good[:-1], good[:len(good) // 2], bytes(len(good)), good[:-20] + bytes(5_000), b"some text\n"]
+        damages += [flipped(good, place) for place in [*range(0, len(good), 29), len(good) - 1]]
+        for number, damaged in enumerate(damages):
+            with self.subTest(number):
+                log.write_bytes(damaged)
+                self.assert_refused("Nothing was changed")
+        shutil.copy(other.data / "log", log)
+        self.assert_refused("belongs to cluster")
+        log.unlink()
+        self.assert_refused("the file is missing")
+        log.write_bytes(good)
+        self.server.start()
+        self.assert_held({"job": token})
+
+    def test_a_wrong_identity_is_refused(self):
+        self.server.stop()
+        identity = self.server.data / "identity"
+        good = identity.read_text()
+        for text, words in (("", "is damaged"), (good[:-3], "is damaged"), (good + "x", "is damaged"),
+                            (good.replace("data 1", "data 2"), "format version 2"),
+                            (good.replace("member 1", "member 2"), "belongs to member 1"),
+                            (good.replace("shards 1", "shards 2"), "missing")):
+            identity.write_text(text)
+            self.assert_refused(words)
+        identity.unlink()
+        self.assert_refused("no data folder")
+        self.assertIn("is not empty", run(LOCKSTEPD, "init", "--data", self.server.data).stderr)
+
+    def test_an_unfinished_write_and_a_lost_note_do_no_harm(self):
+        token = self.server.acquire("job")
+        self.server.kill()
+        with (self.server.data / "log").open("ab") as log:
+            log.write(b"\x4c\xf5\x61\x70 half a record")
+        (self.server.data / "log.new").write_bytes(b"half a rewrite")
+        (self.server.data / "log.synced").write_bytes(b"\xff" * 16)
+        self.server.start()
+        self.assertIn("unfinished write", self.server.log())
+        self.assert_held({"job": token})
+
+    def test_a_full_disk_stops_the_server(self):
+        for limit in (9_000, 70_000):
+            resource.prlimit(self.server.process.pid, resource.RLIMIT_FSIZE, (limit, limit))
+            tokens = acquire_until_refused(self.server, f"below{limit}-", 200)
+            self.assertEqual(self.server.process.wait(PATIENCE), 1)
+            self.assertIn(f"cannot write {self.server.data}/log: File too large", self.server.log())
+            self.server.start()
+            self.assert_held(tokens)
+
+    def test_a_failed_sync_stops_the_server(self):
+        self.start_on_bad_disk()
+        token = self.server.acquire("before")
+        (self.cluster.folder / "fail").touch()
+        self.assertEqual(acquire_until_refused(self.server, "after", 1), {})
+        self.assertEqual(self.server.process.wait(PATIENCE), 1)
+        self.assertIn(f"cannot sync {self.server.data}/log: Input/output error", self.server.log())
+        self.server.start()
+        self.assert_held({"before": token})
+
+    def test_a_hanging_sync_holds_back_grants_but_no_renewal(self):
+        self.start_on_bad_disk()
+        token = self.server.acquire("before")
+        hang, hanging = self.cluster.folder / "hang", self.cluster.folder / "hanging"
+        connection = self.server.connect()
+        self.addCleanup(connection.close)
+        for number in range(3):
+            hang.touch()
+            connection.request("POST", f"/locks/job{number}/acquire", b'{"clientId":"a","leaseDurationMs":600000}')
+            until(hanging.exists)
+            self.assertEqual(self.server.call("POST", "/locks/before/renew", {"clientId": "a", "fencingToken": token})[0],
+                             200)
+            self.assertEqual(select.select([connection.sock], [], [], 0)[0], [])
+            hang.unlink()
+            self.assertEqual(answer_of(connection.getresponse())[0], 200)
+            hanging.unlink()
+            self.server.acquire(f"quick{number}")
+        hang.touch()
+        connection.request("POST", "/locks/last/acquire", b'{"clientId":"a","leaseDurationMs":600000}')
+        until(hanging.exists)
+        self.assertEqual(self.server.stop(), 0)
+
+    def test_a_rewritten_log_keeps_its_grants(self):
+        tokens = {"early": self.server.acquire("early")}
+        log = self.server.data / "log"
+        head = log.read_bytes()[:16]
+        connections = [self.server.connect() for _ in range(100)]
+        while log.read_bytes()[:16] == head:
+            for connection in connections:
+                connection.request("POST", f"/locks/{os.urandom(8).hex()}/acquire",
+                                   b'{"clientId":"a","leaseDurationMs":100}')
+            for connection in connections:
+                self.assertEqual(answer_of(connection.getresponse())[0], 200)
+        for connection in connections:
+            connection.close()
+        tokens["late"] = self.server.acquire("late")
+        self.server.kill()
+        good = log.read_bytes()
+        log.write_bytes(good.rstrip(b"\0")[:-1])
+        self.assert_refused("Nothing was changed")
+        log.write_bytes(good)
+        self.server.start()
+        self.assertEqual({key: self.server.lock(key)["holder"]["fencingToken"] for key in tokens}, tokens)
+
+
+if __name__ == "__main__":
+    unittest.main()
