@@ -69,13 +69,22 @@ ChangeStatus AdminDesk::status_of(const Step& step) const {
     return step.status >= 500 ? ChangeStatus::NotLeader : ChangeStatus::Begun;
 }
 
+/// The cluster hands ids out in order. So spares that the operator has skipped become learners,
+/// too.
+NodeId AdminDesk::next_id() const {
+    const raft::Membership& members = scene_.groups[0].known;
+    const NodeId removed = members.retired.empty() ? NodeId() : members.retired.back();
+    return std::max(members.members.back().id, removed).next();
+}
+
 Text AdminDesk::text_for(const Step& step) const {
     const std::uint32_t id = step.change.server.value;
     Text text{"POST", "/cluster/members", "", "", node::Role::Admin};
     switch (step.change.kind) {
         case ChangeKind::AddLearner:
-            text.body = fmt::format(R"({{"address":"{}"}})",
-                                    address_of(scene_.settings, step.change.server));
+            text.body =
+                fmt::format(R"({{"address":"{}"}})",
+                            address_of(scene_.settings, std::min(next_id(), step.change.server)));
             break;
         case ChangeKind::Promote:
             text.target += fmt::format("/{}/promote", id);

@@ -46,6 +46,7 @@ private:
 
     Standing standing_of(NodeId server) const;
     events::ChangeStatus status_of(const Step& step) const;
+    NodeId next_id() const;
     Text text_for(const Step& step) const;
 
     sim::Process& process_;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <span>
 #include <string>
+#include <variant>
 
 namespace lockstep::services::lockstepd {
 namespace {
@@ -31,7 +32,7 @@ NodeServer::NodeServer(sim::Process& process, Scene& scene)
     }
     for (std::uint32_t group = 0; group < config_.groups; ++group) {
         const auto report = [this, group](const events::Event& event) {
-            scene_.claims.take(process_, {group, event});
+            report_of_log(group, event);
         };
         const auto on_durable = [this, group](PersistId id) {
             step([&](node::Node& node) { node.on_persisted(group, id, now(), effects_); });
@@ -66,6 +67,16 @@ void NodeServer::open_next_log() {
             open_next_log();
         },
         first_state(group));
+}
+
+/// Without one of its logs, the node does not begin. So it is missing in all other groups, too.
+void NodeServer::report_of_log(std::uint32_t group, const events::Event& event) {
+    scene_.claims.take(process_, {group, event});
+    if (!std::holds_alternative<events::LogMissing>(event) &&
+        !std::holds_alternative<events::StorageRefused>(event))
+        return;
+    for (std::uint32_t other = 0; other < config_.groups; ++other)
+        if (other != group) scene_.claims.take(process_, {other, events::LogMissing{}});
 }
 
 bool NodeServer::failed() const {

@@ -37,6 +37,7 @@ private:
 
     std::optional<raft::Stored> first_state(std::uint32_t group) const;
     void open_next_log();
+    void report_of_log(std::uint32_t group, const events::Event& event);
     void begin();
     /// Runs one step of the node, unless the node does not run.
     template <class Step>
