@@ -5,6 +5,11 @@
 #include <utility>
 
 namespace lockstep::raft {
+namespace {
+
+constexpr std::size_t kept_buffer = std::size_t{1} << 20;  ///< bytes; a larger one is freed
+
+}  // namespace
 
 LogFile::LogFile(Disk& disk, Owner& owner, const Identity& identity)
     : disk_(disk),
@@ -93,6 +98,7 @@ void LogFile::write(std::span<const Persist> requests) {
         if (hold) {
             const auto bytes = encoded_.bytes();
             held_.push_back(Job{persist.id, persist.rewrite, {bytes.begin(), bytes.end()}});
+            if (bytes.size() > kept_buffer) encoded_ = Writer();
         } else if (disk_.append(file_, encoded_.bytes())) {
             written_ = persist.id;
         } else {

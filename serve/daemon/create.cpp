@@ -27,6 +27,12 @@ raft::Membership founder_alone() {
     return raft::Membership::of_voters(std::array{founder});
 }
 
+std::string tls_words(const TlsFiles& tls) {
+    if (!tls.any()) return {};
+    return fmt::format(" --tls-cert {} --tls-key {} --tls-ca {}", harness::shell_word(tls.cert),
+                       harness::shell_word(tls.key), harness::shell_word(tls.ca));
+}
+
 /// Repeats the call only while it is certain that nothing was done.
 raft::Identity ask_to_join(const std::vector<std::string>& servers, HttpClient& client,
                            const std::string& address) {
@@ -88,8 +94,8 @@ void join_cluster(const JoinOptions& options) {
     fmt::print(
         "Joined cluster {:016x} as member {}, without a vote. To start it, and give it one:\n",
         identity.cluster, identity.member.value);
-    fmt::print("  lockstepd run --data {} --listen {}\n", harness::shell_word(options.data),
-               harness::shell_word(address));
+    fmt::print("  lockstepd run --data {} --listen {}{}\n", harness::shell_word(options.data),
+               harness::shell_word(address), tls_words(options.tls));
     fmt::print("  lockstepctl member add {}\n", identity.member.value);
 }
 

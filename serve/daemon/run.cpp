@@ -95,7 +95,7 @@ void run_server(const RunOptions& options) {
     settings.node.self = identity.member;
     settings.node.groups = identity.groups;
     share_descriptors(settings);
-    use_one_heap();
+    tune_heap();
 
     Daemon daemon(folder, std::move(settings));
     log_info(fmt::format("lockstepd {}: member {} of cluster {:016x} is listening on {}://{}",

@@ -20,8 +20,11 @@ std::int64_t unix_microseconds() {
     return std::chrono::duration_cast<std::chrono::microseconds>(since).count();
 }
 
-void use_one_heap() {
-    (void)::mallopt(M_ARENA_MAX, 1);  // the allocators of sanitizers refuse it
+// The server also works if an allocator refuses these settings.
+void tune_heap() {
+    (void)::mallopt(M_ARENA_MAX, 1);             // the loop moves between threads
+    (void)::mallopt(M_MMAP_THRESHOLD, 1 << 20);  // snapshots go back to the system
+    (void)::mallopt(M_TRIM_THRESHOLD, 4 << 20);
 }
 
 std::size_t raise_descriptor_limit() {

@@ -11,7 +11,7 @@ std::uint64_t random_number();
 std::int64_t unix_microseconds();
 /// Raises the limit of open files as far as allowed, and returns it.
 std::size_t raise_descriptor_limit();
-/// The loop moves between threads. With a heap for each, freed memory would not be used again.
-void use_one_heap();
+/// Keeps the allocator from holding on to freed memory.
+void tune_heap();
 
 }  // namespace lockstep::serve
