@@ -110,7 +110,8 @@ class CommandsTest(unittest.TestCase):
         for stop in (signal.SIGINT, signal.SIGTERM):
             with output.open("w") as file:
                 script = subprocess.Popen(
-                    [ROOT / "script/serve", "--servers", "3", "--port", str(first.port), "--data", first.data, "--no-build"],
+                    [ROOT / "script/serve", "--servers", "3", "--port", str(first.port), "--data", first.data,
+                     "--no-build"],
                     stdout=file, stderr=file, env={"PATH": "/usr/bin:/bin", "LOCKSTEP_BUILD": BUILD},
                     preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
             self.addCleanup(script.kill)

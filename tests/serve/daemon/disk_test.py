@@ -76,7 +76,8 @@ class DiskTest(unittest.TestCase):
     def test_a_second_process_is_refused(self):
         token = self.server.acquire("job")
         other = self.cluster.new_server()
-        for command in (self.server.command("--listen", other.address), [LOCKSTEPD, "init", "--data", self.server.data]):
+        for command in (self.server.command("--listen", other.address),
+                        [LOCKSTEPD, "init", "--data", self.server.data]):
             done = run(*command)
             self.assertEqual(done.returncode, 1)
             self.assertIn("in use by another lockstepd", done.stderr)
@@ -157,8 +158,8 @@ class DiskTest(unittest.TestCase):
             hang.touch()
             connection.request("POST", f"/locks/job{number}/acquire", b'{"clientId":"a","leaseDurationMs":600000}')
             until(hanging.exists)
-            self.assertEqual(self.server.call("POST", "/locks/before/renew", {"clientId": "a", "fencingToken": token})[0],
-                             200)
+            renewal = self.server.call("POST", "/locks/before/renew", {"clientId": "a", "fencingToken": token})
+            self.assertEqual(renewal[0], 200)
             self.assertEqual(select.select([connection.sock], [], [], 0)[0], [])
             hang.unlink()
             self.assertEqual(answer_of(connection.getresponse())[0], 200)

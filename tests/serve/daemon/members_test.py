@@ -22,8 +22,9 @@ class MembersTest(unittest.TestCase):
             self.assertGreater(token, last)
             last = token
             self.assertEqual(second.settled("POST", "/locks/job/acquire", ACQUIRE)[0], 409)
-            self.assertEqual(second.settled("POST", "/locks/job/renew", {"clientId": "a", "fencingToken": token})[0], 200)
-            third.settled("DELETE", "/locks/job", {"clientId": "a", "fencingToken": token})
+            grant = {"clientId": "a", "fencingToken": token}
+            self.assertEqual(second.settled("POST", "/locks/job/renew", grant)[0], 200)
+            third.settled("DELETE", "/locks/job", grant)
             self.assertFalse(first.lock("job")["held"])
 
     def test_a_minority_grants_and_renews_nothing(self):
