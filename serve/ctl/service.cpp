@@ -23,9 +23,6 @@ Failure Reply::failure() const {
     const std::string text = server + ": " + reason;
     if (problem == Problem::Credentials || status == 401 || status == 403)
         return {Exit::Credentials, text + "; check --tls-cert, --tls-key and --tls-ca"};
-    if (status == 0 && problem == Problem::Unknown && server.starts_with("http:"))
-        return {Exit::Unavailable,
-                text + "; check that lockstepd runs there, and whether it needs the TLS options"};
     if (status == 200) return {Exit::Unavailable, text + "; check that --server names a lockstepd"};
     if (status == 0)
         return {Exit::Unavailable,
