@@ -60,8 +60,7 @@ public:
                 header("Idempotency-Key: " + call.idempotency_key)) &&
                set(CURLOPT_URL, (server + call.target).c_str()) && set(CURLOPT_PATH_AS_IS, 1L) &&
                set(CURLOPT_PROXY, "") && set(CURLOPT_NOSIGNAL, 1L) &&
-               set(CURLOPT_TCP_KEEPALIVE, 1L) &&
-               set(CURLOPT_QUICK_EXIT, 1L) &&  // or a timeout would wait for a slow DNS server
+               set(CURLOPT_TCP_KEEPALIVE, 1L) && abandon_lookups() &&
                set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1}) &&
                set(CURLOPT_HTTPHEADER, headers_) && set(CURLOPT_ERRORBUFFER, reason_.data()) &&
                (call.method == "GET" || set(CURLOPT_POSTFIELDS, call.body.c_str())) &&
@@ -98,6 +97,15 @@ private:
         curl_slist* const longer = curl_slist_append(headers_, line.c_str());
         if (longer != nullptr) headers_ = longer;
         return longer != nullptr;
+    }
+
+    /// Otherwise a call that times out would still wait for a slow name server.
+    bool abandon_lookups() {
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+        return set(CURLOPT_QUICK_EXIT, 1L);
+#else
+        return true;
+#endif
     }
 
     bool secure(const TlsFiles& tls) {

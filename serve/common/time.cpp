@@ -9,6 +9,7 @@
 #include <cmath>
 #include <cstdlib>
 #include <ctime>
+#include <memory>
 #include <system_error>
 #include <utility>
 
@@ -27,9 +28,9 @@ Result<Duration> parse_duration(std::string_view option, std::string_view text) 
     constexpr double year = 366 * 24 * 3600e9;
     if (text == "0") return Duration{};
     double number = 0;
-    const char* const end = text.data() + text.size();
+    const char* const end = std::to_address(text.end());
     const auto [rest, problem] =
-        std::from_chars(text.data(), end, number, std::chars_format::fixed);
+        std::from_chars(std::to_address(text.begin()), end, number, std::chars_format::fixed);
     if (problem == std::errc{} && number >= 0) {
         for (const auto& [name, ns] : units) {
             if (std::string_view(rest, end) == name && number * ns <= year)

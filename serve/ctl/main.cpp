@@ -30,11 +30,11 @@ job could not be started.)";
 /// CLI11 would read "010" as 8, and an empty text as 0.
 CLI::Option* add_number(CLI::App& app, const std::string& name, std::optional<std::uint32_t>& value,
                         const std::string& help) {
-    const auto take = [name, &value](const std::string& text) {
+    const auto take = [&value](const std::string& text) {
         const char* const end = text.data() + text.size();
         const auto read = std::from_chars(text.data(), end, value.emplace());
         if (read.ec != std::errc() || read.ptr != end)
-            throw CLI::ValidationError(name + " is \"" + text + "\"; expected a number");
+            throw CLI::ValidationError("expected a number instead of \"" + text + "\"");
     };
     return app.add_option_function<std::string>(name, take, help)->type_name("N");
 }
