@@ -68,12 +68,13 @@ std::optional<UnitDoubt> UnitCheck::about_times() const {
 std::optional<UnitDoubt> UnitCheck::about_ttls() const {
     if (terms_.units.ttl != 0 || shortest_.ttl == 0) return std::nullopt;
     const auto doubt = [&](const Lease& lease, const char* sign, UnitDoubt::Spoils spoils) {
-        const std::string text =
-            fmt::format("the ttl {} was read as {}, {}. If it counts {}",
-                        lease.ttl / terms_.units.of_ttl(), span_text(lease.ttl), sign,
-                        terms_.units.of_ttl() == data::ns_per_ms
-                            ? "seconds, add --ttl-unit s; the other units are ns, us and ms"
-                            : "milliseconds, add --ttl-unit ms; the other units are ns, us and s");
+        const bool maybe_seconds =
+            terms_.units.of_ttl() == data::ns_per_ms || spoils == UnitDoubt::Spoils::Nothing;
+        const std::string text = fmt::format(
+            "the ttl {} was read as {}, {}. If it counts {}", lease.ttl / terms_.units.of_ttl(),
+            span_text(lease.ttl), sign,
+            maybe_seconds ? "seconds, add --ttl-unit s; the other units are ns, us and ms"
+                          : "milliseconds, add --ttl-unit ms; the other units are ns, us and s");
         return UnitDoubt{{"ttl-unit", {lease.time, text, {lease.line}}}, spoils};
     };
     if (terms_.units.of_ttl() > 1 && longest_.ttl > endless_lease)
@@ -91,12 +92,15 @@ std::optional<UnitDoubt> UnitCheck::about_ttls() const {
     if (shortest_.ttl < 1'000 && span_ > shortest_.ttl && counts_from_1970(first_.time, 1'000))
         return doubt(shortest_, "but may count seconds beside times in milliseconds",
                      UnitDoubt::Spoils::Held);
-    if (span_ < 20 * shortest_.ttl) return std::nullopt;
-    if (shortest_.ttl >= data::ns_per_ms)
+    // If calls take no time either, times and TTLs probably have the same unit.
+    const bool same_unit = instant_calls_.most() && span_ < 1'000 * shortest_.ttl;
+    if (span_ >= 20 * shortest_.ttl && shortest_.ttl >= data::ns_per_ms)
         return doubt(shortest_, "which is unusually short", UnitDoubt::Spoils::Held);
-    // If calls take no time either, times and TTLs have the same unit, and the verdicts are right.
-    if (instant_calls_.most() && span_ < 1'000 * shortest_.ttl) return std::nullopt;
-    return doubt(shortest_, "which is too short for a lease", UnitDoubt::Spoils::Held);
+    if (span_ >= 20 * shortest_.ttl && !same_unit)
+        return doubt(shortest_, "which is too short for a lease", UnitDoubt::Spoils::Held);
+    if (shortest_.ttl < 1'000 && span_ > shortest_.ttl)
+        return doubt(shortest_, "in the unit of the times", UnitDoubt::Spoils::Nothing);
+    return std::nullopt;
 }
 
 std::vector<UnitDoubt> UnitCheck::doubts() const {

@@ -178,6 +178,19 @@ TEST_CASE("histories: no mix of units lets two holders pass") {
     }
 }
 
+TEST_CASE("histories: a short history in milliseconds with a ttl in seconds gets a warning") {
+    const auto two_holders = [](int second_at) {
+        std::string text;
+        for (int i = 0; i < 4; ++i)
+            text += fmt::format(
+                "{{\"time\":{},\"process\":{},\"op\":\"acquire\",\"type\":\"{}\",\"ttl\":30}}\n",
+                i / 2 * second_at + i % 2 * 2, i / 2, i % 2 == 0 ? "call" : "ok");
+        return text;
+    };
+    for (const int ms : {50, 500, 5'000}) CHECK(warns_of(report_of(two_holders(ms)), "ttl-unit"));
+    CHECK(state(report_of(two_holders(10)), PropertyId::Lock1) == State::Violated);
+}
+
 TEST_CASE("histories: timeouts that are far apart do not let a free lock count as served") {
     std::string text = line(0, "a", "acquire", "call") + line(1, "a", "acquire", "ok") +
                        line(2, "a", "release", "call") + line(3, "a", "release", "ok");
