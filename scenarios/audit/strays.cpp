@@ -34,7 +34,12 @@ raft::SnapshotRequest snapshot_from(const lock::Table& table, Term term) {
 
 Blob flawed_members(raft::Membership members, LogIndex index, Prng& luck) {
     members.since = index;
-    switch (luck.below(5)) {
+    switch (luck.below(6)) {
+        case 4:
+            members.retired.clear();
+            while (members.members.size() <= raft::Membership::most)
+                members.members.push_back({members.members.back().id.next(), false});
+            break;
         case 0:
             members.since = index.next();
             break;
@@ -161,7 +166,9 @@ server::Input draw_stray(const server::Server& server, const raft::Config& confi
     const NodeId no_peer =
         luck.below(2) == 0 ? config.self : replica.members().members.back().id.next();
     const bool second_leader = replica.leader() && replica.leader() != member;
-    switch (luck.below(10)) {
+    switch (luck.below(11)) {
+        case 9:
+            break;
         case 0:
             return PeerMessage{member, flawed_append(replica, luck)};
         case 1:
@@ -183,7 +190,8 @@ server::Input draw_stray(const server::Server& server, const raft::Config& confi
             if (!second_leader) break;
             return PeerMessage{member, snapshot_from(lock::Table(), replica.term())};
         default:
-            break;
+            return PeerMessage{NodeId(),
+                               raft::AppendRequest{replica.term().next(), {}, {}, {}, 1, {}}};
     }
     return server::Tick{};
 }

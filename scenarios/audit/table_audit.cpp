@@ -44,6 +44,31 @@ void check_name(const lock::Table& table, const Blob& name, LockId id) {
                     "the table gives lock {} the number {}", text, table.number_of(text).value);
 }
 
+/// A timer of another leader, or of an earlier grant, may reach the log. It must change nothing.
+void check_stale_timers(lock::Table table) {
+    const Term term(2);
+    std::vector<lock::Command> stale{lock::EndDelay{LockId(), FencingToken(1), term}};
+    table.for_each_session([&](SessionId id, Duration, const std::optional<Duration>&) {
+        stale.emplace_back(lock::Expire{id, term.prev()});
+    });
+    table.for_each_lock([&](const lock::Hold& hold, Duration delay) {
+        stale.emplace_back(lock::EndHold{hold.lock, hold.token.prev(), term});
+        stale.emplace_back(lock::EndDelay{hold.lock, hold.token.prev(), term});
+        if (delay.ns > 0)
+            stale.emplace_back(lock::EndHold{hold.lock, hold.token, term});
+        else
+            stale.emplace_back(lock::EndDelay{hold.lock, hold.token, term});
+    });
+    lock::Table untouched = table;
+    lock::Outcome out;
+    for (const lock::Command& command : stale) {
+        table.apply(command, table.applied().next(), term, out);
+        untouched.skip(table.applied());
+        LOCKSTEP_ASSERT(out.events.empty() && table.state_hash() == untouched.state_hash(),
+                        "the table would act on a stale timer: {}", lock::to_string(command));
+    }
+}
+
 }  // namespace
 
 void compare_states(const lock::Table& table, const LockModel& model) {
@@ -138,6 +163,7 @@ void TableAudit::restore() {
                     table_.applied().value);
     table_ = *std::move(restored);
     names_.restore();
+    check_stale_timers(table_);
     Prng luck(table_.state_hash());
     for (int i = 0; i < 4; ++i) damage_snapshot(out.bytes(), luck);
 }
