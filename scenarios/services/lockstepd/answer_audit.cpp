@@ -53,6 +53,11 @@ void HttpAudit::on_change(const Claim& claim) {
         const bool nobody_was_told = !told_.contains(&claim);
         LOCKSTEP_ASSERT(nobody_was_told, "{} (token {}) was given back after a caller had got it",
                         lock, claim.token.value);
+        const bool nobody_can_be_told = !scene_.claims[claim.ask].has_key;
+        LOCKSTEP_ASSERT(
+            nobody_can_be_told,
+            "{} (token {}) was given back, although a retry with its key could have got it", lock,
+            claim.token.value);
         scene_.hit("http-grant-withdrawn");
     } else if (claim.end == Claim::End::WithSession && !claim.token) {
         check_lost_place(claim);
@@ -65,10 +70,10 @@ void HttpAudit::check_lost_place(const Claim& claim) {
         scene_.times.lease < scene_.times.request * 4)
         return;
     for (const auto& [id, record] : calls_) {
-        const bool waits = record.call.ask == claim.ask && record.call.session.empty() &&
-                           record.server && !record.hung_up && record.received <= claim.began &&
-                           scene_.serves_all(record.server);
-        LOCKSTEP_ASSERT(!waits, "call {} lost its place in the queue, beside a healthy cluster",
+        const bool place_kept = record.call.ask != claim.ask || !record.call.session.empty() ||
+                                !record.server || record.hung_up || record.received > claim.began ||
+                                !scene_.serves_all(record.server);
+        LOCKSTEP_ASSERT(place_kept, "call {} lost its place in the queue, beside a healthy cluster",
                         id.value);
     }
 }

@@ -46,7 +46,7 @@ void Claims::emit(sim::ProcessId process, LockId lock, const events::Event& even
 }
 
 AskId Claims::new_ask(sim::ProcessId caller, const Call& call) {
-    asks_.push_back({caller, call.lock, call.client});
+    asks_.push_back({caller, call.lock, call.client, !call.key.empty()});
     return AskId(asks_.size() - 1);
 }
 

@@ -59,6 +59,7 @@ public:
         sim::ProcessId caller;
         LockId lock;
         std::string client;
+        bool has_key = false;
         std::vector<Number> numbers{};
         std::vector<const Claim*> claims{};
     };

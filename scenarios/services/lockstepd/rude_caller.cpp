@@ -70,8 +70,8 @@ void RudeCaller::acquire_rudely(LockId lock) {
     Prng& prng = process_.prng();
     const Duration lease = scene_.times.lease;
     Call ask{Verb::Acquire, lock, "fleet", {}, {}, lease};
+    ask.key = fmt::format("{}-{:x}", process_.name(), prng.next());
     ask.ask = scene_.claims.new_ask(process_.id(), ask);
-    ask.key = fmt::format("rude-{}", ask.ask.value);
     const Duration longest = std::min(lease * 2, scene_.times.poll);
     scene_.claims.begin(ask.ask, Duration::max());
     FencingToken token;
