@@ -25,6 +25,7 @@ std::optional<HttpRequest> AdminDesk::on_request(NodeId from, std::uint32_t grou
     step.status = 0;
     process_.send_value(from, ChangeReply{request.number, status, NodeId(), Blob()});
     if (step.open || status != ChangeStatus::Begun) return std::nullopt;
+    step.joining = standing_of(step.change.server).member_of < scene_.groups.size();
     step.open = scene_.audit.sent(process_.id(), {Verb::Change});
     return HttpRequest{step.open, Verb::Change, text_for(step)};
 }
@@ -111,7 +112,7 @@ void AdminDesk::on_answer(node::CallId id, int status) {
     const Standing is = standing_of(step.change.server);
     const ChangeKind kind = step.change.kind;
     const bool done_everywhere = kind == ChangeKind::Promote  ? is.voter_of == is.member_of
-                                 : kind == ChangeKind::Remove ? is.member_of == 0
+                                 : kind == ChangeKind::Remove ? is.member_of == 0 || step.joining
                                                               : true;
     LOCKSTEP_ASSERT(status != 200 || done_everywhere, "{} answered 200 to `{} {}`", process_.name(),
                     events::to_string(kind), step.change.server.value);

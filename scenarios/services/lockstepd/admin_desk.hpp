@@ -33,7 +33,8 @@ private:
         std::uint32_t group = 0;
         raft::Change change;
         node::CallId open;
-        int status = 0;  ///< of the last call, until the operator has heard of it
+        bool joining = false;  ///< when the call began, some group had not added the server
+        int status = 0;        ///< of the last call, until the operator has heard of it
     };
 
     /// What the committed members of all groups say about a server.

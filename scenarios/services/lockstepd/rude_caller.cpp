@@ -73,7 +73,6 @@ void RudeCaller::acquire_rudely(LockId lock) {
     ask.key = fmt::format("{}-{:x}", process_.name(), prng.next());
     ask.ask = scene_.claims.new_ask(process_.id(), ask);
     const Duration longest = std::min(lease * 2, scene_.times.poll);
-    scene_.claims.begin(ask.ask, Duration::max());
     FencingToken token;
     Answer answer;
     for (std::uint64_t left = 1 + prng.below(3); left > 0; --left) {
@@ -81,20 +80,21 @@ void RudeCaller::acquire_rudely(LockId lock) {
             process_.sleep(lease + prng.between(-scene_.times.request * 2, scene_.times.request));
         const bool waits = prng.below(2) == 0;
         ask.wait = milliseconds(waits ? prng.between(Duration(), longest).ns / 1'000'000 : 0);
+        scene_.claims.begin(ask.ask, Duration::max());
         if (prng.below(4) == 0) caller_.post(ask);
         const Duration hasty = prng.between(Duration(), ask.wait + scene_.times.request);
         answer = prng.below(3) == 0 ? caller_.call(ask, hasty) : call(ask);
-        if (answer.ok()) token = answer.token;
+        report_end(ask, answer, answer.token > token);
+        token = std::max(token, answer.token);
     }
-    report_end(ask, answer);
     if (token && prng.below(4) != 0) call({Verb::Release, lock, ask.client, token});
 }
 
-/// It relies on a grant for no longer than an instant.
-void RudeCaller::report_end(const Call& ask, const Answer& answer) {
+/// It relies on a new grant for no longer than an instant.
+void RudeCaller::report_end(const Call& ask, const Answer& answer, bool is_new) {
     Claims& claims = scene_.claims;
     const LocalTime deadline = answer.deadline(scene_.settings);
-    const bool holds = answer.ok() && process_.now() < deadline;
+    const bool holds = is_new && process_.now() < deadline;
     const SessionId number = holds ? claims.number_of(ask.ask, answer.token) : SessionId();
     if (holds)
         claims.emit(process_.id(), ask.lock,

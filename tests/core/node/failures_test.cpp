@@ -132,6 +132,28 @@ TEST_CASE("node: members join, vote and leave in every shard") {
               nlohmann::json::array({{{"id", 3}, {"address", "host3:7400"}, {"voter", true}}}));
 }
 
+TEST_CASE("node: a member that a failed join has left in one shard can be removed") {
+    Nodes nodes(3, [](node::Config& config) { config.groups = 2; });
+    const std::uint32_t first = nodes.leader(0);
+    const std::uint32_t second = first % 3 + 1;
+    const std::uint32_t third = second % 3 + 1;
+    const auto members_of = [&](std::uint32_t group) {
+        return nodes.at(first).server(group).replica().members().members.size();
+    };
+    REQUIRE(
+        nodes.call(first, "POST", "/cluster/leader", {{"member", second}, {"group", 1}}).status ==
+        200);
+    nodes.cut(third, second);
+    const auto join = nodes.begin(third, "POST", "/cluster/members", {{"address", "host4:7400"}});
+    nodes.pass(milliseconds(500));
+    REQUIRE_FALSE(nodes.answered(join));
+    REQUIRE(members_of(0) == 4);
+    REQUIRE(members_of(1) == 3);
+    CHECK(nodes.call(first, "DELETE", "/cluster/members/4").status == 200);
+    CHECK(members_of(0) == 3);
+    CHECK(nodes.call(first, "DELETE", "/cluster/members/5").status == 409);
+}
+
 TEST_CASE("node: a removal that would leave no majority is refused") {
     Nodes nodes(3);
     const std::uint32_t leader = nodes.leader();
