@@ -146,7 +146,7 @@ class Bench:
     def soak(self) -> None:
         cluster, rate = self.ours(), 300
         with cluster:
-            samples = []
+            samples: list[tuple[float, float]] = []
             command = self.load_command(cluster, 4, self.arguments.minutes * 60 * rate, "fresh", rate)
             with subprocess.Popen(command, stdout=subprocess.DEVNULL) as load:
                 while load.poll() is None:

@@ -1,5 +1,6 @@
 """Short runs of script/drill, and `lockstep live lockstepd`."""
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -9,6 +10,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("LOCKSTEP_BUILD", ROOT / "build/dev")).resolve()
 sys.path.insert(0, str(ROOT / "script/lib"))
+import lock_load  # noqa: E402
 import planted_server  # noqa: E402
 import real_cluster  # noqa: E402
 
@@ -36,6 +38,22 @@ class Drills(unittest.TestCase):
         out = self.output_of(ROOT / "script/drill", "replace", "--lease", "60", "--rest", "0")
         self.assertIn("the members are now 4 5 6", out)
         self.assertRegex(out, "of 6 servers:\n  held .*RAFT-9")
+
+    def test_the_callers_notice_servers_that_go_back_in_time(self):
+        cluster = real_cluster.Lockstepd(BUILD / "lockstepd", options=("--election-timeout", "400ms"))
+
+        def restart(copy):
+            for server in cluster.servers:
+                server.stop()
+            for server in cluster.servers:
+                copy(server.data, self.folder / server.data.name)
+                server.start()
+
+        with cluster, self.assertRaises(lock_load.Broken), lock_load.Load(cluster, 60_000) as load:
+            restart(shutil.copytree)
+            load.wait_for_grants(20)
+            restart(lambda data, old: shutil.copytree(old, data, dirs_exist_ok=True))
+            load.wait_for_grants(100)
 
     def test_the_planted_bug_still_fits_the_source(self):
         self.assertIn("handed_over", planted_server.source_with_bug())
