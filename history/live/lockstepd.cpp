@@ -56,8 +56,10 @@ public:
         if ((got.status == status_done || got.status == status_refused) && answer.body.is_object())
             return answer;
         ++next_;
+        constexpr std::size_t shown = 200;
         if (got.status != 0)
-            answer.problem = fmt::format("HTTP status {}: {}", got.status, got.body.substr(0, 200));
+            answer.problem = fmt::format("HTTP status {}: {}", got.status,
+                                         got.body.substr(0, std::min(got.body.find('\n'), shown)));
         if (got.status == status_done || got.status == status_refused) answer.status = 0;
         return answer;
     }
@@ -152,9 +154,10 @@ public:
         }
     }
     explicit Lockstepd(const Access& access) : Cluster(access) {
-        const char* const scheme = access.certificate.empty() ? "http://" : "https://";
+        const bool tls = !access.certificate.empty() || !access.authority.empty();
         for (std::string& endpoint : access_.endpoints)
-            if (endpoint.find("://") == std::string::npos) endpoint.insert(0, scheme);
+            if (endpoint.find("://") == std::string::npos)
+                endpoint.insert(0, tls ? "https://" : "http://");
     }
 
     std::optional<std::size_t> leader() override {

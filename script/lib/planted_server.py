@@ -4,13 +4,15 @@ from pathlib import Path
 
 from checkout import ROOT, Checkout, output_of, refuse
 
-# The driver tells the node that a write is durable as soon as it has handed the write to the log.
+# The driver tells the node that a write is durable as soon as it has handed the write to the log, and
+# saves syncs by submitting the writes only in every eighth turn.
 FILE = "serve/daemon/daemon.cpp"
 EDITS = {
-    "Hello hello_of(": "PersistId handed_over[node::max_groups];\nHello hello_of(",
+    "Hello hello_of(": "PersistId handed_over[node::max_groups];\nunsigned turns;\nHello hello_of(",
     "if (!persists_.empty()) logs_[group]->write(persists_);":
         "if (!persists_.empty()) { handed_over[group] = persists_.back().id; logs_[group]->write(persists_); }",
     "logs_[group]->collect()": "(logs_[group]->collect(), std::exchange(handed_over[group], {}))",
+    "log->submit();": "if (++turns % 8 == 0) log->submit();",
 }
 
 
