@@ -124,6 +124,7 @@ bool EventReader::refuse(std::string message) {
 bool EventReader::next() {
     bool after_cut = false;
     for (std::string_view line; !error_ && lines_.next(line);) {
+        line = line.substr(0, line.find_last_not_of(' ') + 1);
         if (line.empty()) continue;
         const bool is_heading = line.starts_with(events::event_lines_magic);
         if (after_cut && !is_heading)
