@@ -51,7 +51,7 @@ paths:
             example: {clientId: worker-7, leaseDurationMs: 30000}
       responses:
         "200":
-          description: The caller holds the lock.
+          description: The caller holds the lock. In a session, validForMs covers this lock alone.
           content:
             application/json:
               schema:
@@ -80,7 +80,7 @@ paths:
     post:
       operationId: renew
       tags: [locks]
-      summary: Start the lease again
+      summary: Start the lease again, with the duration of the acquire
       requestBody:
         required: true
         content:
@@ -465,7 +465,8 @@ components:
       schema: {type: string, maxLength: 256}
       description: |
         A random text for one attempt and its retries. The same call with the same key gets the
-        same grant or session with a full lease again, for as long as that lasts.
+        same grant or session with a full lease again, for as long as that lasts. Two processes must
+        never share a key, because both would hold the lock.
 
   requestBodies:
     Owner:
