@@ -11,6 +11,8 @@
 #include <curl/curl.h>
 #include <openssl/ssl.h>
 #include <optional>
+#include <system_error>
+#include <utility>
 
 namespace lockstep::serve {
 namespace {
@@ -83,8 +85,7 @@ public:
         long status = 0;
         if (code == CURLE_OK && curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status) == 0)
             return HttpAnswer{HttpAnswer::Problem::None, static_cast<int>(status), body_};
-        return HttpAnswer{problem(code), 0,
-                          reason_[0] != '\0' ? reason_.data() : curl_easy_strerror(code)};
+        return HttpAnswer{problem(code), 0, description(code)};
     }
 
 private:
@@ -114,6 +115,25 @@ private:
                set(CURLOPT_CAPATH, static_cast<const char*>(nullptr)) &&
                set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2}) &&
                set(CURLOPT_SSL_CTX_FUNCTION, demand_server_role);
+    }
+
+    /// Explains the common mistakes, for which libcurl only quotes OpenSSL.
+    std::string description(CURLcode code) const {
+        constexpr std::string_view untrusted = "--tls-ca has not signed the server's certificate";
+        constexpr std::array<std::pair<std::string_view, std::string_view>, 4> plain_words = {{
+            {"wrong version number", "this server does not use TLS, so omit the TLS files"},
+            {"alert unknown ca", "the server does not trust the authority that signed --tls-cert"},
+            {"self-signed certificate", untrusted},
+            {"unable to get local issuer certificate", untrusted},
+        }};
+        const std::string_view reason = reason_.data();
+        for (const auto& [quoted, plain] : plain_words)
+            if (reason.find(quoted) != std::string_view::npos) return std::string(plain);
+        long number = 0;
+        if (code == CURLE_COULDNT_CONNECT &&
+            curl_easy_getinfo(easy_, CURLINFO_OS_ERRNO, &number) == CURLE_OK && number != 0)
+            return "cannot connect: " + std::generic_category().message(static_cast<int>(number));
+        return reason.empty() ? curl_easy_strerror(code) : std::string(reason);
     }
 
     HttpAnswer::Problem problem(CURLcode code) const {

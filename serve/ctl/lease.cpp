@@ -10,6 +10,7 @@
 #include <array>
 #include <cstddef>
 #include <sys/random.h>
+#include <unistd.h>
 #include <utility>
 
 namespace lockstep::ctl {
@@ -40,6 +41,10 @@ bool says(const Reply& reply, const char* name, bool value) {
     return reply.status == (value ? 200 : 409) && member != reply.body.end() && *member == value;
 }
 
+std::string how_to_see_holder(const std::string& lock) {
+    return "to see its holder, type: lockstepctl locks " + harness::shell_word(lock);
+}
+
 }  // namespace
 
 /// The history of one acquire().
@@ -50,6 +55,7 @@ struct Lease::Tries {
         seconds(3'600);               ///< in one call; the default of the servers' --wait-max
     bool has_reached = false;         ///< a server has answered, or has kept the call waiting
     bool has_warned = false;          ///< about the current outage
+    bool has_announced = false;       ///< that it waits in the queue
     std::size_t failures = 0;         ///< in a row
     std::size_t bad_credentials = 0;  ///< in a row
     std::size_t stale_grants = 0;
@@ -110,6 +116,10 @@ Reply Lease::ask_for_lock(Duration wait, Tries& tries) {
                                                     {waker_.descriptor(), interrupted_});
             bad_probes = health.status == 200 ? 0 : bad_probes + 1;
             tries.has_reached = tries.has_reached || health.status != 0;
+            // A person would think that we hang. Cron would mail the line for each run.
+            if (bad_probes == 0 && !std::exchange(tries.has_announced, true) &&
+                isatty(STDERR_FILENO) == 1)
+                note("waiting for the lock; " + how_to_see_holder(terms_.lock));
             next_probe = boot_time() + (bad_probes == 0 ? probe_every : milliseconds(500));
         }
         return interrupted_() || bad_probes >= 2;
@@ -136,9 +146,7 @@ void Lease::give_up_if_hopeless(const Reply& reply, Tries& tries) {
         tries.failures = tries.bad_credentials = 0;
         tries.has_warned = false;
         if (now < tries.wait_end) return;
-        throw Failure(Exit::Busy, fmt::format("the lock is held; to see by whom, type: "
-                                              "lockstepctl locks {}",
-                                              harness::shell_word(terms_.lock)));
+        throw Failure(Exit::Busy, "the lock is held; " + how_to_see_holder(terms_.lock));
     }
     if (!reply.is_transient() && reply.status != 429) throw reply.failure();
     const std::size_t servers = service_.access().servers.size();

@@ -56,7 +56,7 @@ void add_access_options(CLI::App& app, Options& options) {
     add("--tls-key", options.tls.key, "FILE", "Its key")->envname("LOCKSTEP_TLS_KEY");
     add("--tls-ca", options.tls.ca, "FILE", "The authority of the servers' certificates")
         ->envname("LOCKSTEP_TLS_CA");
-    add("--timeout", options.timeout, "TIME", "How long to try if no server answers (default 10s)");
+    add("--timeout", options.timeout, "TIME", "How long to retry during an outage (default 10s)");
 }
 
 void add_lock_command(CLI::App& app, Options& options) {
@@ -127,6 +127,22 @@ void occupy_standard_streams() {
         if (fcntl(stream, F_GETFD) < 0) checked(open("/dev/null", O_RDONLY | O_CLOEXEC), "open");
 }
 
+/// What to type after a wrong command line.
+std::string advice_for(const CLI::App& app) {
+    if (app.got_subcommand("lock"))
+        return "expected: lockstepctl lock [OPTIONS] NAME -- COMMAND...; for the options, type: "
+               "lockstepctl lock --help";
+    std::string command = "lockstepctl";
+    for (const CLI::App* level = &app; !level->get_subcommands().empty();) {
+        level = level->get_subcommands().front();
+        command += " " + level->get_name();
+    }
+    if (command == "lockstepctl member")
+        return "expected `member add ID` or `member remove ID`; to list the members, type: "
+               "lockstepctl status";
+    return "type: " + command + " --help";
+}
+
 int run(std::span<char*> arguments) {
     occupy_standard_streams();
     Options options;
@@ -147,11 +163,7 @@ int run(std::span<char*> arguments) {
         app.parse(static_cast<int>(dashes - arguments.begin()), arguments.data());
     } catch (const CLI::ParseError& error) {
         if (error.get_exit_code() == 0) return app.exit(error);
-        throw Failure(Exit::Usage,
-                      std::string(error.what()) +
-                          (app.got_subcommand("lock")
-                               ? "; expected: lockstepctl lock [OPTIONS] NAME -- COMMAND..."
-                               : "; type: lockstepctl --help"));
+        throw Failure(Exit::Usage, std::string(error.what()) + "; " + advice_for(app));
     }
     return run_command(app, options);
 }

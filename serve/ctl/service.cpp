@@ -4,13 +4,37 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
+#include <string_view>
 #include <thread>
 #include <utility>
 
 namespace lockstep::ctl {
 
 using Problem = serve::HttpAnswer::Problem;
+
+namespace {
+
+/// A server's refusal names parts of the HTTP call, which our user has not typed.
+std::string in_our_words(std::string reason) {
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 6> words = {{
+        {"leaseDurationMs is invalid; expected a whole number",
+         "the server refuses this --lease; expected milliseconds"},
+        {"clientId is invalid", "--client-id is invalid"},
+        {"the resource key is invalid", "the lock's name is invalid"},
+        {"group is invalid", "--shard is invalid"},
+        {"GET /cluster", "`lockstepctl status`"},
+        {"use https://", "add --tls-cert, --tls-key and --tls-ca"},
+    }};
+    for (const auto& [theirs, ours] : words) {
+        if (const std::size_t place = reason.find(theirs); place != std::string::npos)
+            reason.replace(place, theirs.size(), ours);
+    }
+    return reason;
+}
+
+}  // namespace
 
 Access access_in(const Options& options) {
     const Duration timeout = valid(serve::parse_duration("--timeout", options.timeout));
@@ -28,7 +52,8 @@ Failure Reply::failure() const {
         return {Exit::Unavailable,
                 text + "; check that lockstepd runs there, or name other servers with --server"};
     if (is_transient()) return {Exit::Unavailable, text + "; check: lockstepctl status"};
-    return {status == 400 || status == 413 || status == 414 ? Exit::Usage : Exit::Refused, reason};
+    const bool is_usage = status == 400 || status == 413 || status == 414 || status == 431;
+    return {is_usage ? Exit::Usage : Exit::Refused, in_our_words(text)};
 }
 
 Service::Service(Access access)

@@ -1,3 +1,4 @@
+#include "serve/common/time.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/service.hpp"
@@ -5,9 +6,12 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
+#include <thread>
 #include <unistd.h>
 #include <utility>
 #include <vector>
@@ -77,6 +81,46 @@ Json survey(Service& service, Json newest) {
     }
 }
 
+/// For each group, the highest commit index that a member has reported.
+std::vector<std::uint64_t> commit_indexes(const Json& members) {
+    std::vector<std::uint64_t> highest;
+    for (const Json& member : members) {
+        if (!member.contains("view")) continue;
+        const Json& groups = member.at("view").at("groups");
+        highest.resize(std::max(highest.size(), groups.size()));
+        for (std::size_t i = 0; i < groups.size(); ++i)
+            highest[i] = std::max(highest[i], groups[i].at("commitIndex").get<std::uint64_t>());
+    }
+    return highest;
+}
+
+std::uint64_t entries_behind(const Json& member, const std::vector<std::uint64_t>& committed) {
+    if (!member.contains("view")) return 0;
+    std::uint64_t missing = 0;
+    for (std::size_t i = 0; i < committed.size(); ++i) {
+        const Json& applied = member.at("view").at("groups").at(i).at("appliedIndex");
+        missing += committed[i] - std::min(committed[i], applied.get<std::uint64_t>());
+    }
+    return missing;
+}
+
+/// Adds `behind` to each member that lacks committed entries. Even a healthy follower learns of a
+/// commit only with the next heartbeat, so the members get some time.
+void mark_stragglers(Service& service, const Json& cluster, Json& members) {
+    const std::vector<std::uint64_t> committed = commit_indexes(members);
+    const LocalTime end = serve::boot_time() + std::min(service.access().timeout, seconds(3));
+    for (Json& member : members) {
+        while (entries_behind(member, committed) > 0) {
+            std::this_thread::sleep_for(std::chrono::milliseconds(50));
+            member.erase("view");
+            ask_member(service, cluster, member);
+            if (serve::boot_time() >= end) break;
+        }
+        if (const std::uint64_t missing = entries_behind(member, committed); missing > 0)
+            member["behind"] = missing;
+    }
+}
+
 /// The groups that the member believes to lead.
 std::vector<std::uint64_t> groups_led_by(const Json& member) {
     std::vector<std::uint64_t> led;
@@ -86,11 +130,14 @@ std::vector<std::uint64_t> groups_led_by(const Json& member) {
     return led;
 }
 
-/// Returns an empty text if the member answers, and each of its groups can grant locks.
+/// Returns an empty text if the member is up to date, and each of its groups can grant locks.
 std::string trouble_of(const Json& member) {
     if (member.contains("error")) return "no answer: " + member.at("error").get<std::string>();
     for (const Json& group : member.at("view").at("groups"))
         if (group.at("leader") == 0) return "knows no leader";
+    if (member.contains("behind"))
+        return "catching up; entries behind: " +
+               harness::grouped(member.at("behind").get<std::uint64_t>());
     for (const Json& group : member.at("view").at("groups"))
         if (group.at("quiet") == true)
             return "restored: grants nothing until old leases have ended";
@@ -135,7 +182,8 @@ std::string status_text(const Json& status) {
 Exit show_status(const Options& options) {
     Service service(access_in(options));
     const Json first = service.get("/cluster");
-    const Json members = survey(service, first);
+    Json members = survey(service, first);
+    mark_stragglers(service, first.at("cluster"), members);
     const bool healthy =
         !members.empty() && std::all_of(members.begin(), members.end(),
                                         [](const Json& m) { return trouble_of(m).empty(); });

@@ -26,7 +26,9 @@ std::string default_client_id() {
 
 LeaseTerms terms_in(const Options& options) {
     if (options.name.empty() || options.command.empty())
-        throw Failure(Exit::Usage, "expected: lockstepctl lock NAME -- COMMAND...");
+        throw Failure(Exit::Usage,
+                      fmt::format("{}; expected: lockstepctl lock NAME -- COMMAND...",
+                                  options.name.empty() ? "NAME is empty" : "COMMAND is missing"));
     LeaseTerms terms;
     terms.lock = options.name;
     terms.client_id = options.client_id.value_or(default_client_id());

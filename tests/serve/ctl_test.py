@@ -19,11 +19,12 @@ class Case(unittest.TestCase):
         return done.stdout
 
     def impostor(self, body, context=None):
-        """Returns the URL of a server that answers each call with 200 and this body."""
+        """Returns the URL of a server that answers each call with 200 and this body, or with body()."""
         class Handler(BaseHTTPRequestHandler):
             def answer(self):
                 self.rfile.read(int(self.headers.get("Content-Length", 0)))
-                self.wfile.write(f"HTTP/1.0 200 OK\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+                text = body() if callable(body) else body
+                self.wfile.write(f"HTTP/1.0 200 OK\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
             do_GET = do_POST = answer
 
         server = self.enterContext(HTTPServer(("127.0.0.1", 0), Handler))
@@ -41,7 +42,9 @@ class Usage(Case):
 
     def test_a_wrong_command_line_is_explained(self):
         for line, text in {
-            "": "a command is missing", "stats": "--help", "member": "--help", "leader one": "--help",
+            "": "a command is missing", "stats": "--help", "member list": "type: lockstepctl status",
+            "leader one": "lockstepctl leader --help", "member add": "lockstepctl member add --help",
+            "lock --ttl 5s a -- true": "lockstepctl lock --help", "lock a --": "COMMAND is missing",
             "member remove -1": "--help", "member remove 0x2": "--help", "member remove 4294967297": "--help",
             "lock a": "NAME -- COMMAND", "lock a true": "NAME -- COMMAND", "status -- true": "only `lock`",
             "lock --lease 10 a -- true": "with a unit", "lock --wait=-1s a -- true": "with a unit",
@@ -55,7 +58,7 @@ class Usage(Case):
             self.expect(2, "is not valid", ctl(servers, "status"))
 
     def test_no_server_or_another_service_answers(self):
-        self.expect(69, "check that lockstepd runs", ctl(DEAD_URL, "status"))
+        self.expect(69, "cannot connect: Connection refused; check that lockstepd runs", ctl(DEAD_URL, "status"))
         for body in ("<html>", "{}", '{"acquired":true,"fencingToken":3}', '{"groups":7,"locks":7}'):
             url = self.impostor(body)
             for command in ("status", "locks", "backup -", "lock a -- echo started"):
@@ -73,7 +76,8 @@ class Operating(Case):
         self.expect(1, "is a learner", ctl(urls, "leader", 3))
         self.expect(0, "member 3 is a voter", ctl(urls, "member", "add", 3))
         self.expect(0, "member 3 is the leader", ctl(urls, "leader", 3, "--shard", 1))
-        self.expect(1, "there is no member 9", ctl(urls, "member", "remove", 9))
+        self.expect(1, "there is no member 9; `lockstepctl status`", ctl(urls, "member", "remove", 9))
+        self.expect(2, "--shard is invalid", ctl(urls, "leader", 3, "--shard", 2))
 
         cluster[0].kill()
         status = json.loads(self.expect(1, ".", ctl(urls, "status", "--json")))
@@ -82,6 +86,21 @@ class Operating(Case):
         until(lambda: all(group["leader"] > 1 for group in cluster[1].groups()), "new leaders")
         self.expect(0, "member 1 is removed", ctl(urls, "member", "remove", 1))
         until(lambda: ctl(urls, "status").returncode == 0, "a healthy cluster")
+
+    def test_a_member_that_is_behind_is_not_healthy(self):
+        def view(member, index):
+            members = [{"id": number, "address": url, "voter": True} for number, url in enumerate(urls, 1)]
+            group = {"group": 0, "leader": 1, "commitIndex": index, "appliedIndex": index, "locks": 0,
+                     "quiet": False, "members": members}
+            return json.dumps({"cluster": "c", "member": member, "shards": 1, "groups": [group]})
+
+        indexes = iter(())
+        urls = [self.impostor(lambda: view(1, 900)), self.impostor(lambda: view(2, next(indexes, 100)))]
+        for first in urls:
+            self.expect(1, r"leader .* ok\n.* catching up; entries behind: 800\n",
+                        ctl(first, "--timeout", "1s", "status"))
+        indexes = iter((899, 900))
+        self.expect(0, "voter +900 +0 +ok", ctl(urls[0], "status"))
 
     def test_locks_are_listed_beyond_one_page(self):
         server = Cluster(self, shards=2)[0]
@@ -121,7 +140,9 @@ class Operating(Case):
     def test_lock_adapts_to_the_servers_limits(self):
         server = Cluster(self, options=("--wait-max", "1s", "--lease-max", "20s"))[0]
         self.expect(0, "ran", ctl(server.url, "lock", "a", "--", "echo", "ran"))
-        self.expect(2, "to 20000", ctl(server.url, "lock", "--lease", "21s", "a", "--", "true"))
+        self.expect(2, "--lease; .* to 20000", ctl(server.url, "lock", "--lease", "21s", "a", "--", "true"))
+        self.expect(2, "--client-id is invalid", ctl(server.url, "lock", "--client-id", "", "a", "--", "true"))
+        self.expect(2, "the lock's name is invalid", ctl(server.url, "lock", "a\n", "--", "true"))
 
 
 class Certificates(Case):
@@ -147,10 +168,11 @@ class Certificates(Case):
         self.expect(0, "ran", ctl(address, *self.files("reports"), *job))
         self.expect(77, "OU=admin", ctl(address, *self.files("reports"), "status"))
         self.expect(77, "OU=admin", ctl(address, *self.files("reports"), "member", "remove", 1))
-        self.expect(77, "--tls-cert", ctl(address, *self.files("operator", self.other), *job))
-        self.expect(77, "--tls-ca", ctl(address, *self.files("operator", ca=self.other), *job))
+        self.expect(77, "does not trust .* --tls-cert", ctl(address, *self.files("operator", self.other), *job))
+        self.expect(77, "--tls-ca has not signed", ctl(address, *self.files("operator", ca=self.other), *job))
         self.expect(2, "nobody.crt: No such file", ctl(address, *self.files("nobody"), *job))
-        self.expect(2, "TLS", ctl(address, "status"))
+        self.expect(2, f"{address}: .*TLS; add --tls-cert", ctl(address, "status"))
+        self.expect(69, "does not use TLS", ctl(Cluster(self)[0].address, *self.files("operator"), "status"))
         variables = dict(zip(("LOCKSTEP_TLS_CERT", "LOCKSTEP_TLS_KEY", "LOCKSTEP_TLS_CA"),
                              map(str, self.files("operator")[1::2])), LOCKSTEP_SERVER=address)
         self.expect(0, "leader", run(LOCKSTEPCTL, "status", env=ENVIRONMENT | variables))

@@ -5,6 +5,7 @@ import contextlib
 import fcntl
 import os
 import pathlib
+import select
 import signal
 import subprocess
 import sys
@@ -136,6 +137,17 @@ class Results(unittest.TestCase):
             done = self.lock("--wait", wait, "busy", "--", "echo", "started")
             self.assertEqual((done.returncode, done.stdout), (BUSY, ""))
             self.assertIn("lockstepctl locks busy", done.stderr)
+
+    def test_a_waiter_says_so_on_a_terminal(self):
+        take("slow")
+        screen, terminal = os.openpty()
+        self.addCleanup(os.close, screen)
+        self.addCleanup(os.close, terminal)
+        with Wrapper("slow", "true") as in_script, Wrapper("slow", "true", stderr=terminal):
+            self.assertTrue(select.select([screen], [], [], PATIENCE)[0])
+            self.assertIn(b"waiting for the lock", os.read(screen, 4096))
+            take_away("slow")
+            self.assertEqual((in_script.end(), in_script.errors), (0, ""))
 
     def test_without_a_server_the_job_does_not_start(self):
         done = ctl(DEAD_URL, "--timeout", "300ms", "lock", "x", "--", "echo", "started")
