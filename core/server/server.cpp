@@ -43,6 +43,24 @@ lock::Table table_of(const raft::Snapshot& snapshot, const lock::Limits& limits)
     return *std::move(table);
 }
 
+bool is_last_piece(const raft::Message& message) {
+    const auto* sent = std::get_if<raft::SnapshotRequest>(&message);
+    return sent != nullptr && sent->total > 0 &&
+           sent->offset + sent->snapshot.state.size() == sent->total;
+}
+
+/// Empties the table, and returns it as a snapshot, which needs a tenth of its memory.
+[[gnu::noinline]] raft::Snapshot pack(lock::Table& table) {
+    Writer state;
+    table.encode(state);
+    raft::Snapshot packed;
+    packed.index = table.applied();
+    packed.state_hash = table.state_hash();
+    table = lock::Table(lock::Limits());
+    packed.state = Blob::copy_of(state.bytes());
+    return packed;
+}
+
 raft::Config with_opening(const Config& config) {
     raft::Config raft = config.raft;
     raft.opening_command = lock::encode_settings({config.limits});
@@ -78,7 +96,14 @@ void Server::step(Input&& input, LocalTime now, Effects& effects) {
 }
 
 void Server::step(NodeId from, raft::Message&& message, LocalTime now, Effects& effects) {
-    if (can_apply(message)) replica_.step(from, std::move(message), now, raft_);
+    if (is_last_piece(message) && !leading_ && table_.size() > config_.large_table) {
+        // The replica has the new table decoded to judge it. Do not keep two large tables at once.
+        const raft::Snapshot packed = pack(table_);
+        replica_.step(from, std::move(message), now, raft_);
+        if (!raft_.install.index) table_ = table_of(packed, config_.limits);
+    } else if (can_apply(message)) {
+        replica_.step(from, std::move(message), now, raft_);
+    }
     end_step(now, effects);
 }
 
