@@ -64,7 +64,7 @@ void Callers::advance(Connection& connection) {
 }
 
 void Callers::step(Connection& connection) {
-    Stream& stream = *connection.stream;
+    const Stream& stream = *connection.stream;
     if (stream.tls_failed()) {
         refusals_.log(fmt::format("refused {}: {}", stream.remote().text(), stream.problem()));
         metrics_.count_failed_handshake();

@@ -33,6 +33,19 @@ std::string tls_words(const TlsFiles& tls) {
                        harness::shell_word(tls.key), harness::shell_word(tls.ca));
 }
 
+/// Without a backup, only the clock keeps the tokens growing.
+Backup read_backup(const RestoreOptions& options) {
+    if (options.backup.empty()) {
+        if (options.quiet) return {};
+        throw WrongUsage(
+            "expected --backup FILE. If you have no backup, give --quiet DURATION with the longest "
+            "lease that the old cluster has granted");
+    }
+    const Result<Backup> read = parse_backup(File(options.backup, O_RDONLY).read_text(65'536));
+    if (!read) throw Fatal(options.backup + " " + read.error().message);
+    return read.value();
+}
+
 /// Repeats the call only while it is certain that nothing was done.
 raft::Identity ask_to_join(const std::vector<std::string>& servers, HttpClient& client,
                            const std::string& address) {
@@ -102,9 +115,7 @@ void join_cluster(const JoinOptions& options) {
 // The old cluster may have issued tokens after the backup, and so may an earlier restore of the
 // same backup. Each issued fewer than one in a microsecond, so the clock is above them all.
 void restore_cluster(const RestoreOptions& options) {
-    const Result<Backup> read = parse_backup(File(options.backup, O_RDONLY).read_text(65'536));
-    if (!read) throw Fatal(options.backup + " " + read.error().message);
-    const Backup& backup = read.value();
+    const Backup backup = read_backup(options);
     const auto clock = static_cast<std::uint64_t>(std::max<std::int64_t>(unix_microseconds(), 0));
     const LogIndex first(std::max({clock, backup.highest_token + 1, options.tokens_above}));
     if (first.value > highest_first_token)

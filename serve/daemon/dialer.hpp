@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,7 +23,12 @@ public:
                                          const TlsContext* tls);
 
 private:
-    using Found = Result<std::vector<SocketAddress>>;
+    struct Found {
+        std::vector<SocketAddress> addresses;
+        std::string problem;  ///< if there are none
+    };
+
+    std::optional<Found> look_up(const HostPort& where);
 
     std::future<Found> lookup_;
     std::string looked_up_;  ///< the address of `lookup_`

@@ -13,11 +13,18 @@
 #include <cstdint>
 #include <cstdio>
 #include <exception>
+#include <functional>
 #include <string>
 #include <string_view>
 
 namespace lockstep::serve {
 namespace {
+
+CLI::Option* add_value(CLI::App& app, const std::string& name,
+                       const std::function<void(const std::string&)>& take,
+                       const std::string& help) {
+    return app.add_option(name)->description(help)->each(take);
+}
 
 Duration duration_within(const std::string& name, const std::string& text, Duration lowest,
                          Duration highest) {
@@ -33,8 +40,7 @@ void add_duration(CLI::App& app, const std::string& name, Duration& value, Durat
     const auto take = [name, &value, lowest, highest](const std::string& text) {
         value = duration_within(name, text, lowest, highest);
     };
-    app.add_option_function<std::string>(
-           name, take, fmt::format("{} (default {}s)", help, value.ns / seconds(1).ns))
+    add_value(app, name, take, fmt::format("{} (default {}s)", help, value.ns / seconds(1).ns))
         ->type_name("DURATION");
 }
 
@@ -49,8 +55,7 @@ void add_number(CLI::App& app, const std::string& name, Number& value, std::uint
             throw WrongUsage(fmt::format("{} {} is not valid; expected a number from {} to {}",
                                          name, text, lowest, highest));
     };
-    app.add_option_function<std::string>(name, take, fmt::format("{} (default {})", help, value))
-        ->type_name("N");
+    add_value(app, name, take, fmt::format("{} (default {})", help, value))->type_name("N");
 }
 
 CLI::Option* add_text(CLI::App& app, const std::string& name, const std::string& type,
@@ -59,7 +64,7 @@ CLI::Option* add_text(CLI::App& app, const std::string& name, const std::string&
         if (text.empty()) throw WrongUsage(fmt::format("{} is empty; expected {}", name, type));
         value = text;
     };
-    return app.add_option_function<std::string>(name, take, help)->type_name(type);
+    return add_value(app, name, take, help)->type_name(type);
 }
 
 void add_tls(CLI::App& app, TlsFiles& tls) {
@@ -91,14 +96,14 @@ void add_restore(CLI::App& parent, RestoreOptions& options) {
     CLI::App& app = *parent.add_subcommand(
         "restore", "Replace a cluster that has lost its majority for good; tokens still grow");
     add_text(app, "--data", "DIR", options.data, "A new or empty folder")->required();
-    add_text(app, "--backup", "FILE", options.backup, "From `lockstepctl backup`")->required();
+    add_text(app, "--backup", "FILE", options.backup,
+             "From `lockstepctl backup`. Without it, you must give --quiet, and get one shard");
     const auto take_quiet = [&options](const std::string& text) {
         options.quiet = value_or_throw<WrongUsage>(parse_duration("--quiet", text));
     };
-    app.add_option_function<std::string>(
-           "--quiet", take_quiet,
-           "Grant nothing for so long, until all old leases have ended (default: the old "
-           "cluster's --lease-max)")
+    add_value(app, "--quiet", take_quiet,
+              "Grant nothing for so long, until all old leases have ended (default: the old "
+              "cluster's --lease-max)")
         ->type_name("DURATION");
     add_number(app, "--tokens-above", options.tokens_above, 0, highest_first_token,
                "Begin above this token, if the clock cannot be trusted");

@@ -9,6 +9,7 @@
 #include <array>
 #include <string_view>
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer chooses the name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     namespace node = lockstep::node;
     namespace serve = lockstep::serve;

@@ -48,6 +48,7 @@ bool check_letter(std::span<const std::byte> payload, const node::Config& own) {
 
 }  // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer chooses the name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     std::string_view input(reinterpret_cast<const char*>(data), size);
     if (const auto upgrade = serve::read_upgrade_response(input))

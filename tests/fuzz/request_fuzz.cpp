@@ -31,6 +31,7 @@ void check_beginnings(std::string_view whole) {
 
 }  // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer chooses the name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     namespace node = lockstep::node;
     lockstep::fuzz::LoneNode lone;

@@ -183,6 +183,7 @@ class DiskTest(unittest.TestCase):
                 self.assertEqual(answer_of(connection.getresponse())[0], 200)
         for connection in connections:
             connection.close()
+        until(lambda: self.server.groups()[0]["locks"] == 1, "all expiries")  # so that the last record is durable
         tokens["late"] = self.server.acquire("late")
         self.server.kill()
         good = log.read_bytes()
