@@ -32,6 +32,13 @@ LocalTime start_of(const Config& config, const raft::Stored& stored, LocalTime n
     return alone ? now - config.server.raft.election_max : now;
 }
 
+/// The node's own calls have numbers that no driver reaches.
+CallId move_call(std::uint32_t group) {
+    return CallId(UINT64_MAX - group);
+}
+
+}  // namespace
+
 struct Group {
     Group(const Config& config, std::uint32_t number, raft::Stored stored, Prng prng,
           LocalTime start, std::vector<Letter>& mail)
@@ -45,13 +52,6 @@ struct Group {
     bool moving = false;       ///< a call to correct the address is open
     bool led = false;          ///< it has begun to hand this group over, because it leaves
 };
-
-/// The node's own calls have numbers that no driver reaches.
-CallId move_call(std::uint32_t group) {
-    return CallId(UINT64_MAX - group);
-}
-
-}  // namespace
 
 struct Node::Parts {
     Parts(Config settings, Prng prng) : config(std::move(settings)), gateway(config, prng, mail) {}
