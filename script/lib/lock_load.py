@@ -34,6 +34,8 @@ class Load:
     def __init__(self, cluster: Lockstepd, lease_ms: int) -> None:
         self.cluster, self.lease_ms = cluster, lease_ms
         self.grants = self.renewals = 0
+        # Seconds from the sending of a renewal to the answer of the next one. A holder must stop after a lease.
+        self.longest_reliance = 0.0
         self._last_token: dict[str, int] = {}
         self._tokens: set[int] = set()
         self._mutex = threading.Lock()
@@ -145,8 +147,12 @@ class Load:
 
     def keep(self, client: str) -> None:
         """Holds one lock from the start to the end, and tries to take it under another name."""
+        sent = time.monotonic()
         grant = self.acquire_free(client, client, self.lease_ms)
-        while not self._stopping.wait(self.lease_ms / 10_000):
+        while not self._stopping.wait(min(1, self.lease_ms / 10_000)):
+            before, sent = sent, time.monotonic()
             self.renew(grant)
+            with self._mutex:
+                self.longest_reliance = max(self.longest_reliance, time.monotonic() - before)
             if self.acquire(grant.lock, "intruder", self.lease_ms):
                 raise Broken(f"{grant.lock} was granted while its holder renewed it")
