@@ -41,7 +41,7 @@ Answer Caller::call(const Call& call, Text text, Duration patience) {
 }
 
 void Caller::post(const Call& call) {
-    const sim::ProcessId server = any_server();
+    const sim::ProcessId server = home_ && call.verb != Verb::Acquire ? home_ : any_server();
     const node::CallId id = scene_.audit.sent(process_.id(), call);
     process_.send_value(server, HttpRequest{id, call.verb, write(call)});
 }

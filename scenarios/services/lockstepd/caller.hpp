@@ -19,7 +19,7 @@ public:
     /// Blocks until the answer comes. Hangs up after `patience`.
     Answer call(const Call& call, Duration patience);
     Answer call(const Call& call, Text text, Duration patience);
-    /// Sends the call to a random server, and does not wait for the answer.
+    /// Does not wait for the answer. An acquire goes to a random server.
     void post(const Call& call);
 
     /// Returns false if the message is for somebody else.

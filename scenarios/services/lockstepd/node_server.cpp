@@ -27,7 +27,9 @@ NodeServer::NodeServer(sim::Process& process, Scene& scene)
     if (settings.mixed_settings) {
         Prng luck(process.prng().next());
         batches_ = luck.below(2) == 0 && settings.timer_resolution.ns == 0;
-        config_.address = address_of(settings, process.id(), luck.below(4) == 0);
+        // A real server does not run before it has joined, so it cannot move until then.
+        const bool moved = luck.below(4) == 0 && scene.serves_all(process.id());
+        config_.address = address_of(settings, process.id(), moved);
         mix_settings(config_.server, scene.times.lease, luck);
     }
     for (std::uint32_t group = 0; group < config_.groups; ++group) {

@@ -42,8 +42,11 @@ void RudeCaller::act(LockId lock) {
         case 5:
             return use_wrong_grant(lock);
         default:
-            // Abandoned grants would keep the workers from showing that the service has recovered.
-            if (process_.true_now().ns < scene_.settings.faults_for.ns) acquire_rudely(lock);
+            // Abandoned grants must not keep the workers from their first turn, or from showing
+            // that the service has recovered.
+            if (scene_.claims[lock].grants.size() > 1 &&
+                process_.true_now().ns < scene_.settings.faults_for.ns)
+                acquire_rudely(lock);
     }
 }
 
