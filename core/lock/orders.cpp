@@ -80,6 +80,11 @@ void Table::acquire_for(const Order& order, Outcome& out) {
     }
     const LockId lock = number_for(order.name, LockId());
     if (!order.session && !order.waits && locks_.contains(lock)) return;
+    // Each private lock counts as a session. Shared sessions must not multiply that limit.
+    if (shared_session(order) && !locks_.contains(lock) && locks_.size() >= limits_.sessions) {
+        out.answer.status = AnswerStatus::LimitReached;
+        return;
+    }
     const SessionId id = order.session ? shared_session(order) : open_for(order, false, out);
     if (!id && !order.session) return;  // too many sessions
     const RequestSeq seq(applied_.value);

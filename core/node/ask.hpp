@@ -59,7 +59,7 @@ struct Reply {
         Later,  ///< it no longer leads, is new, or hands leadership over
         Overloaded,
         Quiet,  ///< the cluster was restored, and grants nothing yet
-        // It has.
+        // The leader has acted on it.
         Done,  ///< a grant or an open session then has a full lease from this sending
         /// An earlier order with this key has the grant or session, or the grant went to a shared
         /// session. The lease is not full.
@@ -67,7 +67,7 @@ struct Reply {
         Queued,
         Taken,        ///< the lock is held
         Gone,         ///< the grant or wait has ended, or never existed
-        SessionOver,  ///< so has the shared session
+        SessionOver,  ///< the shared session has ended, or never existed
         LimitReached,
         Changing,      ///< see `change`
         AddressTaken,  ///< by `member`

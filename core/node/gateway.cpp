@@ -38,7 +38,32 @@ void Gateway::begin(CallId id, Intent intent, LocalTime now) {
     const auto [place, is_new] = calls_.emplace(id, Call{id, std::move(intent), now});
     LOCKSTEP_ASSERT(is_new, "call={}", id.value);
     plan(place->second, now);
+    if (Lane* lane = lane_of(place->second)) {
+        lane->deferred.insert(id);
+        fill(*lane, now);
+    }
     advance(place->second, now);
+}
+
+Gateway::Lane* Gateway::lane_of(const Call& call) {
+    if (call.intent.verb == Verb::Show) return &shows_;
+    return call.intent.verb == Verb::List ? &lists_ : nullptr;
+}
+
+bool Gateway::is_deferred(const Call& call) {
+    const Lane* lane = lane_of(call);
+    return lane != nullptr && lane->deferred.contains(call.id);
+}
+
+void Gateway::fill(Lane& lane, LocalTime now) {
+    const auto width =
+        std::clamp<std::uint64_t>(config_.calls_max / 64, 1, &lane == &lists_ ? 2 : 32);
+    while (lane.asking.size() < width && !lane.deferred.empty()) {
+        Call& call = calls_.at(*lane.deferred.begin());
+        lane.asking.insert(lane.deferred.extract(lane.deferred.begin()));
+        for (Part& part : call.parts) part.due = now;
+        set_alarm(call, now);
+    }
 }
 
 void Gateway::on_reply(Reply reply, LocalTime now) {
@@ -140,9 +165,10 @@ void Gateway::advance(Call& call, LocalTime now) {
     if (std::ranges::all_of(call.parts, &Part::done))
         return finish(call, Ending::Kind::Answered, now);
     if (call.deadline <= now) {
-        const bool overloaded = std::ranges::any_of(call.parts, [](const Part& part) {
-            return part.last.status == Reply::Status::Overloaded;
-        });
+        const bool overloaded = (is_deferred(call) && views_[call.parts.front().group].leader) ||
+                                std::ranges::any_of(call.parts, [](const Part& part) {
+                                    return part.last.status == Reply::Status::Overloaded;
+                                });
         const auto cause = overloaded ? Ending::Kind::Overloaded : Ending::Kind::NoLeader;
         return finish(call, giving_up(call, cause), now);
     }
@@ -153,15 +179,19 @@ void Gateway::advance(Call& call, LocalTime now) {
         if (part.due <= now) send(call, part, now);
         alarm = std::min(alarm, part.due);
     }
-    if (alarm == call.alarm) return;
+    set_alarm(call, alarm);
+}
+
+void Gateway::set_alarm(Call& call, LocalTime at) {
+    if (at == call.alarm) return;
     alarms_.erase({call.alarm, call.id});
-    alarms_.emplace(call.alarm = alarm, call.id);
+    alarms_.emplace(call.alarm = at, call.id);
 }
 
 void Gateway::send(Call& call, Part& part, LocalTime now) {
     const View& view = views_[part.group];
     part.due = LocalTime::never();
-    if (!view.leader) return;
+    if (!view.leader || is_deferred(call)) return;
     // Only the network loses asks. It may do so without a reset.
     if (view.leader != config_.self) part.due = now + config_.server.raft.election_min;
     // The node's own call never ends without a reply, so its sendings must not pile up.
@@ -207,6 +237,11 @@ void Gateway::finish(Call& call, Ending::Kind kind, LocalTime now) {
     const CallId id = call.id;
     alarms_.erase({call.alarm, id});
     waiters_.erase({call.key, id});
+    if (Lane* lane = lane_of(call)) {
+        lane->asking.erase(id);
+        lane->deferred.erase(id);
+        fill(*lane, now);
+    }
     finished.push_back({id, std::move(call.intent), std::move(ending)});
     calls_.erase(id);
 }

@@ -67,8 +67,8 @@ private:
         Ask ask{};
         LocalTime due{};  ///< for the next sending; never, if only a new leader can cause one
         std::vector<Sending> unanswered{};  ///< of `ask`
-        Term doubt{};  ///< the highest term of an acquire that an earlier step left unanswered
-        Reply last{};  ///< the newest reply
+        Term doubt{};                  ///< an unanswered acquire of this term may still take effect
+        Reply last{};                  ///< the newest reply
         LocalTime answered_sending{};  ///< when the ask of `last` was sent
         bool done = false;
 
@@ -92,12 +92,23 @@ private:
         bool hung_up = false;
         std::optional<Ending::Kind> end{};
 
-        /// True if nobody can learn of its grant. With an Idempotency-Key, a repeat may have.
-        bool is_abandoned() const { return hung_up && intent.idempotency_key.empty(); }
+        /// True if nobody can learn of its grant. With an Idempotency-Key, a repeat may have. A
+        /// caller that is not queued may only have closed its sending side.
+        bool is_abandoned() const { return hung_up && queued && intent.idempotency_key.empty(); }
+    };
+    /// The reply to a read can have a megabyte, and shares its link with renewals and with Raft. So
+    /// only a few reads of one kind ask at a time.
+    struct Lane {
+        std::set<CallId> asking;
+        std::set<CallId> deferred;
     };
 
     // gateway.cpp
     std::optional<Ending::Kind> refuse(const Intent& intent) const;
+    Lane* lane_of(const Call& call);
+    bool is_deferred(const Call& call);
+    void fill(Lane& lane, LocalTime now);
+    void set_alarm(Call& call, LocalTime at);
     void advance(Call& call, LocalTime now);
     void send(Call& call, Part& part, LocalTime now);
     void forget_sendings(Part& part);
@@ -127,6 +138,8 @@ private:
     std::map<std::uint64_t, std::pair<CallId, std::size_t>> asked_;  ///< each unanswered sending
     std::set<std::pair<LocalTime, CallId>> alarms_;
     std::set<std::pair<std::uint64_t, CallId>> waiters_;  ///< calls that were queued, by their key
+    Lane shows_;
+    Lane lists_;
     std::uint64_t last_ask_;  ///< begins at random, so that no reply to an earlier life matches
     bool stopping_ = false;
 };

@@ -39,21 +39,22 @@ CallId move_call(std::uint32_t group) {
 
 }  // namespace
 
-struct Group {
-    Group(const Config& config, std::uint32_t number, raft::Stored stored, Prng prng,
-          LocalTime start, std::vector<Letter>& mail)
-        : server(config_of(config, number), std::move(stored), prng, start, effects),
-          leader_side(config, number, server, effects, mail) {}
-
-    server::Effects effects;
-    server::Server server;
-    LeaderSide leader_side;
-    LogIndex address_checked;  ///< the members in which this node has last looked for its address
-    bool moving = false;       ///< a call to correct the address is open
-    bool led = false;          ///< it has begun to hand this group over, because it leaves
-};
-
 struct Node::Parts {
+    struct Group {
+        Group(const Config& config, std::uint32_t number, raft::Stored stored, Prng prng,
+              LocalTime start, std::vector<Letter>& mail)
+            : server(config_of(config, number), std::move(stored), prng, start, effects),
+              leader_side(config, number, server, effects, mail) {}
+
+        server::Effects effects;
+        server::Server server;
+        LeaderSide leader_side;
+        /// The members in which this node has last looked for its address.
+        LogIndex address_checked;
+        bool moving = false;        ///< a call to correct the address is open
+        bool handing_over = false;  ///< because the node leaves
+    };
+
     Parts(Config settings, Prng prng) : config(std::move(settings)), gateway(config, prng, mail) {}
 
     /// Call this after each step of a group's server.
@@ -158,7 +159,7 @@ void Node::Parts::hand_over(Now now, Effects& effects) {
         const raft::Replica& replica = group.server.replica();
         if (!replica.leads() || replica.transfers()) continue;
         const NodeId successor = replica.best_successor(now.local);
-        group.led = bool(successor);
+        group.handing_over = bool(successor);
         if (!successor) continue;
         group.server.change({events::ChangeKind::Transfer, successor}, now.local, group.effects);
         collect(number, now, effects);
@@ -203,7 +204,7 @@ void Node::on_request(CallId call, const Request& request, Now now, Effects& eff
     } else if (intent->verb == Verb::Status) {
         std::vector<const server::Server*> servers;
         servers.reserve(config().groups);
-        for (const Group& group : parts_->groups) servers.push_back(&group.server);
+        for (const Parts::Group& group : parts_->groups) servers.push_back(&group.server);
         effects.answers.push_back({call, render_status(config(), servers)});
     } else {
         parts_->gateway.begin(call, std::move(*intent), now.local);
@@ -226,7 +227,7 @@ std::string Node::on_frame(std::span<const std::byte> bytes, Now now, Effects& e
 
 void Node::on_link_reset(NodeId peer, Now now, Effects& effects) {
     for (std::uint32_t number = 0; number < config().groups; ++number) {
-        Group& group = parts_->groups[number];
+        Parts::Group& group = parts_->groups[number];
         group.server.step(server::LinkReset{peer}, now.local, group.effects);
         parts_->collect(number, now, effects);
     }
@@ -235,7 +236,7 @@ void Node::on_link_reset(NodeId peer, Now now, Effects& effects) {
 }
 
 void Node::on_persisted(std::uint32_t number, PersistId id, Now now, Effects& effects) {
-    Group& group = parts_->groups[number];
+    Parts::Group& group = parts_->groups[number];
     group.server.step(server::Persisted{id}, now.local, group.effects);
     parts_->collect(number, now, effects);
     parts_->settle(now, effects);
@@ -243,7 +244,7 @@ void Node::on_persisted(std::uint32_t number, PersistId id, Now now, Effects& ef
 
 void Node::tick(Now now, Effects& effects) {
     for (std::uint32_t number = 0; number < config().groups; ++number) {
-        Group& group = parts_->groups[number];
+        Parts::Group& group = parts_->groups[number];
         if (group.server.wake_at() > now.local) continue;
         group.server.step(server::Tick{}, now.local, group.effects);
         parts_->collect(number, now, effects);
@@ -255,7 +256,8 @@ void Node::tick(Now now, Effects& effects) {
 
 LocalTime Node::wake_at() const {
     LocalTime first = std::min(parts_->gateway.wake_at(), parts_->hand_over_at);
-    for (const Group& group : parts_->groups) first = std::min(first, group.server.wake_at());
+    for (const Parts::Group& group : parts_->groups)
+        first = std::min(first, group.server.wake_at());
     return first;
 }
 
@@ -270,9 +272,9 @@ void Node::leave(Now now, Effects& effects) {
 // The successor may need this node's vote, so the node stays until it has heard of a new leader.
 bool Node::has_left() const {
     return parts_->leaving && open_calls() == 0 &&
-           std::ranges::none_of(parts_->groups, [](const Group& group) {
+           std::ranges::none_of(parts_->groups, [](const Parts::Group& group) {
                const raft::Replica& replica = group.server.replica();
-               return group.led && (replica.leads() || !replica.leader());
+               return group.handing_over && (replica.leads() || !replica.leader());
            });
 }
 
@@ -285,7 +287,7 @@ const server::Server& Node::server(std::uint32_t group) const {
 }
 
 std::string Node::address_of(NodeId member) const {
-    for (const Group& group : parts_->groups) {
+    for (const Parts::Group& group : parts_->groups) {
         const raft::Member* found = group.server.replica().members().find(member);
         if (found != nullptr && !found->address.empty()) return found->address;
     }

@@ -127,8 +127,9 @@ public:
             value = whole_number(*member);
         }
         if (value && *value >= least && *value <= most) return *value;
-        complain(fmt::format("{} is {}; expected a whole number from {} to {}", name,
-                             has(name) ? "invalid" : "missing", least, most));
+        complain(fmt::format("{} is {}; expected a whole number from {} to {}{}", name,
+                             has(name) ? "invalid" : "missing", least, most,
+                             member != nullptr && member->is_string() ? ", without quotes" : ""));
         return least;
     }
 

@@ -251,11 +251,13 @@ Response render(const Intent& intent, const Ending& ending, const Config& config
         case Ending::Kind::Answered:
             break;
     }
-    // A join that failed may have left its member in some groups only.
-    const bool removed =
-        intent.verb == Verb::Remove && std::ranges::any_of(ending.replies, succeeded);
-    const auto failed = std::ranges::find_if_not(ending.replies, [removed](const Reply& reply) {
-        return succeeded(reply) || (removed && reply.change == ChangeStatus::NotAMember);
+    // A failed join leaves its member in some groups only, and a session expires in each by itself.
+    const bool ended = (intent.verb == Verb::Remove || intent.verb == Verb::CloseSession) &&
+                       std::ranges::any_of(ending.replies, succeeded);
+    const auto failed = std::ranges::find_if_not(ending.replies, [ended](const Reply& reply) {
+        const bool absent =
+            reply.change == ChangeStatus::NotAMember || reply.status == Reply::Status::SessionOver;
+        return succeeded(reply) || (ended && absent);
     });
     if (failed == ending.replies.end()) return success(intent, ending, config, now);
     const auto [status, message] = why_refused(intent.verb, *failed);

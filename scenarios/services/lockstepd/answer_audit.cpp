@@ -206,7 +206,8 @@ bool HttpAudit::session_over(const Call& call) const {
 void HttpAudit::check_session(const Record& record, const Answer& answer) {
     const Call& call = record.call;
     if (call.verb == Verb::Open && !answer.ok()) return;
-    if (call.verb == Verb::Close || !answer.ok()) {
+    if (call.verb == Verb::Close) return check_close(record, answer);
+    if (!answer.ok()) {
         LOCKSTEP_ASSERT(session_over(call), "{}, but the session lives", told(record, answer));
         return;
     }
@@ -221,6 +222,19 @@ void HttpAudit::check_session(const Record& record, const Answer& answer) {
         if (call.verb == Verb::RenewSession) check_listing(record, answer, id);
     }
     if (answer.locks.size() > 1) scene_.hit("http-session-renewed");
+}
+
+/// Each client closes a session only once.
+void HttpAudit::check_close(const Record& record, const Answer& answer) {
+    bool closed_any = false;
+    for (const SessionId id : sessions_in(record.call.session)) {
+        const Claims::Session* session = scene_.claims.session(id);
+        const bool over_in_every_shard =
+            session != nullptr && session->ended != sim::SimTime::never();
+        LOCKSTEP_ASSERT(over_in_every_shard, "{}, but the session lives", told(record, answer));
+        closed_any = closed_any || session->expired == sim::SimTime::never();
+    }
+    LOCKSTEP_ASSERT(closed_any == answer.ok(), "{}", told(record, answer));
 }
 
 void HttpAudit::check_listing(const Record& record, const Answer& answer, SessionId id) {

@@ -32,7 +32,7 @@ Answer Caller::call(const Call& call, Text text, Duration patience) {
     process_.send_value(server, HttpRequest{id, call.verb, std::move(text)});
     while (!pending.answer && process_.wait_until(answered_, sent + patience)) {
     }
-    if (!pending.answer) process_.send_value(server, HangUp{id});
+    if (!pending.answer) hang_up({server, id});
     Answer answer = std::move(pending.answer).value_or(Answer());
     pending_.erase(id);
     answer.sent = sent;
@@ -40,10 +40,15 @@ Answer Caller::call(const Call& call, Text text, Duration patience) {
     return answer;
 }
 
-void Caller::post(const Call& call) {
+Caller::Posted Caller::post(const Call& call) {
     const sim::ProcessId server = home_ && call.verb != Verb::Acquire ? home_ : any_server();
     const node::CallId id = scene_.audit.sent(process_.id(), call);
     process_.send_value(server, HttpRequest{id, call.verb, write(call)});
+    return {server, id};
+}
+
+void Caller::hang_up(Posted call) {
+    process_.send_value(call.server, HangUp{call.id});
 }
 
 void Caller::learn(sim::ProcessId server, const Answer& answer) {

@@ -14,13 +14,19 @@ namespace lockstep::services::lockstepd {
 /// tries another, as a load balancer would.
 class Caller {
 public:
+    struct Posted {
+        sim::ProcessId server;
+        node::CallId id;
+    };
+
     Caller(sim::Process& process, Scene& scene) : process_(process), scene_(scene) {}
 
     /// Blocks until the answer comes. Hangs up after `patience`.
     Answer call(const Call& call, Duration patience);
     Answer call(const Call& call, Text text, Duration patience);
     /// Does not wait for the answer. An acquire goes to a random server.
-    void post(const Call& call);
+    Posted post(const Call& call);
+    void hang_up(Posted call);
 
     /// Returns false if the message is for somebody else.
     bool on_message(sim::Envelope& message);

@@ -84,6 +84,7 @@ private:
     void check_renewal(const Record& record, const Answer& answer);
     void check_release(const Record& record, const Answer& answer);
     void check_session(const Record& record, const Answer& answer);
+    void check_close(const Record& record, const Answer& answer);
     void check_listing(const Record& record, const Answer& answer, SessionId id);
     void check_shown(const Record& record, const Answer& answer);
     void check_list(const Record& record, const Answer& answer);

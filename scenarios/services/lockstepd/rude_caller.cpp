@@ -90,7 +90,26 @@ void RudeCaller::acquire_rudely(LockId lock) {
         report_end(ask, answer, answer.token > token);
         token = std::max(token, answer.token);
     }
-    if (token && prng.below(4) != 0) call({Verb::Release, lock, ask.client, token});
+    const Call release{Verb::Release, lock, ask.client, token};
+    const std::uint64_t ending = token ? prng.below(4) : 0;
+    if (ending == 1) hang_up_at_grant(release);
+    if (ending > 1) call(release);
+}
+
+/// Waits behind its own grant, releases that, and hangs up while the lock passes on.
+void RudeCaller::hang_up_at_grant(const Call& release) {
+    Prng& prng = process_.prng();
+    Call ask{Verb::Acquire,      release.lock,      release.client, {}, {},
+             scene_.times.lease, scene_.times.lease};
+    if (prng.below(3) == 0) ask.key = fmt::format("{}-{:x}", process_.name(), prng.next());
+    ask.ask = scene_.claims.new_ask(process_.id(), ask);
+    scene_.claims.begin(ask.ask, Duration::max());
+    const Caller::Posted waiting = caller_.post(ask);
+    process_.sleep(scene_.times.request);
+    caller_.post(release);
+    process_.sleep(prng.between(Duration(), scene_.times.request / 4));
+    caller_.hang_up(waiting);
+    scene_.claims.end(ask, {}, false);
 }
 
 /// It relies on a new grant for no longer than an instant.

@@ -1,6 +1,9 @@
 #include "tests/core/node/nodes.hpp"
 #include "tests/support/catch.hpp"
 
+#include <cstddef>
+#include <vector>
+
 namespace lockstep::test {
 
 TEST_CASE("node: a minority grants and renews nothing") {
@@ -68,6 +71,31 @@ TEST_CASE("node: a hang-up gives a grant back only if no repeat can have been to
         nodes.hang_up(via, call);
         CHECK(nodes.call(via, "GET", "/locks/job").body["held"] == !key.empty());
     }
+}
+
+TEST_CASE("node: a caller that closes its sending side still gets a free lock") {
+    Nodes nodes(3);
+    const std::uint32_t via = nodes.follower();
+    nodes.cut(via, nodes.leader());
+    const auto call = nodes.begin(via, "POST", "/locks/job/acquire", wanting("a", 30'000, 60'000));
+    nodes.hang_up(via, call);
+    nodes.heal();
+    CHECK(nodes.await(call).status == 200);
+}
+
+TEST_CASE("node: many lists take turns, and all are answered") {
+    Nodes nodes(3);
+    const std::uint32_t via = nodes.follower();
+    nodes.cut(via, nodes.leader());
+    std::vector<node::CallId> lists(100);
+    node::Effects effects;
+    for (std::size_t i = 0; i < lists.size(); ++i) {
+        lists[i] = node::CallId(1'000'000 + i);
+        nodes.at(via).on_request(lists[i], {"GET", "/locks", ""}, nodes.now(), effects);
+    }
+    CHECK(effects.frames.size() == 2);
+    nodes.heal();
+    for (const node::CallId list : lists) CHECK(nodes.await(list).status == 200);
 }
 
 TEST_CASE("node: overload refuses acquires before renewals") {

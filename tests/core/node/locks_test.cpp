@@ -174,6 +174,31 @@ TEST_CASE("node: a table's limits give 429") {
     CHECK(nodes.call(1, "POST", "/locks/third/acquire", wanting("c")).status == 429);
 }
 
+TEST_CASE("node: the locks of a shared session count against the limit of leases") {
+    Nodes nodes(1, [](node::Config& config) { config.server.limits.sessions = 2; });
+    const auto id = nodes.call(1, "POST", "/sessions", wanting("a")).body["sessionId"];
+    const nlohmann::json own{{"clientId", "a"}, {"sessionId", id}};
+    const auto token = nodes.call(1, "POST", "/locks/a/acquire", own).token();
+    CHECK(nodes.call(1, "POST", "/locks/b/acquire", own).status == 200);
+    CHECK(nodes.call(1, "POST", "/locks/c/acquire", own).status == 429);
+    CHECK(nodes.call(1, "DELETE", "/locks/a", holding("a", token)).status == 200);
+    CHECK(nodes.call(1, "POST", "/locks/c/acquire", own).status == 200);
+}
+
+TEST_CASE("node: a session that has expired in one shard only is closed with 200") {
+    Nodes nodes(1, [](node::Config& config) { config.groups = 2; });
+    const std::string id =
+        nodes.call(1, "POST", "/sessions", wanting("a", 1'000)).body["sessionId"];
+    nodes.pass(milliseconds(600));
+    REQUIRE(nodes.call(1, "POST", "/locks/job/acquire", {{"clientId", "a"}, {"sessionId", id}})
+                .status == 200);
+    nodes.pass(milliseconds(600));
+    CHECK(nodes.call(1, "POST", "/sessions/" + id + "/renew", {{"clientId", "a"}}).status == 409);
+    CHECK(nodes.call(1, "DELETE", "/sessions/" + id, {{"clientId", "a"}}).status == 200);
+    CHECK(nodes.call(1, "GET", "/locks/job").body["held"] == false);
+    CHECK(nodes.call(1, "DELETE", "/sessions/" + id, {{"clientId", "a"}}).status == 409);
+}
+
 TEST_CASE("node: a snapshot keeps callers and their keys") {
     Nodes nodes(1);
     const auto id = nodes.call(1, "POST", "/sessions", wanting("s"), "k").body["sessionId"];

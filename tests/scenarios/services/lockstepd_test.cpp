@@ -5,11 +5,11 @@
 #include "harness/judge.hpp"
 #include "harness/marks.hpp"
 #include "harness/run.hpp"
+#include "scenarios/scenario_toml.hpp"
 #include "scenarios/services/lockstepd/calls.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 #include "scenarios/services/none/no_lock.hpp"
 #include "tests/support/catch.hpp"
-#include "tests/support/scenario_text.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -44,8 +44,9 @@ std::uint64_t times(const harness::Outcome& outcome, Mark mark) {
 }
 
 std::string objection_to(const std::string& text) {
-    const auto objection = harness::check_service(scenario_from(text));
-    return objection ? objection->key + ": " + objection->message : "none";
+    const auto parsed =
+        scenario::parse_scenario(text, "test.toml", {"raft", harness::check_service});
+    return parsed ? "none" : parsed.error().message;
 }
 
 }  // namespace
