@@ -136,7 +136,7 @@ void Callers::take_request(Connection& connection) {
                                                        "the request has an Origin header"));
     if (path == peer_path) return upgrade(connection);
     if (path == "/metrics" && role != node::Role::Stranger) return serve_metrics(connection);
-    if (spare && path.ends_with("/acquire"))
+    if (spare && request_.method == "POST" && path.ends_with("/acquire"))
         return refuse(connection, node::error_response(503,
                                                        "the server has too many connections; "
                                                        "try again, or raise --max-connections"));
@@ -178,10 +178,10 @@ void Callers::refuse(Connection& connection, const node::Response& response) {
 
 void Callers::respond(Connection& connection, const node::Response& response) {
     Stream& stream = *connection.stream;
-    // A 409 is an ordinary answer.
-    if (response.status >= 400 && response.status != 409)
+    // A 409 and a failed health check are ordinary answers.
+    if (response.status >= 400 && response.status != 409 && response.call != "health")
         refusals_.log(fmt::format("answered {} with {} {}", stream.remote().text(), response.status,
-                                  std::string_view(response.body).substr(0, 300)));
+                                  response.body.substr(0, response.body.find('\n'))));
     connection.framing.keep_alive = connection.framing.keep_alive && keeping_alive_;
     append_response(stream.output(), response, connection.framing);
     stream.flush();

@@ -16,6 +16,7 @@
 #include <chrono>
 #include <fcntl.h>
 #include <thread>
+#include <utility>
 #include <vector>
 
 namespace lockstep::serve {
@@ -44,6 +45,17 @@ Backup read_backup(const RestoreOptions& options) {
     const Result<Backup> read = parse_backup(File(options.backup, O_RDONLY).read_text(65'536));
     if (!read) throw Fatal(options.backup + " " + read.error().message);
     return read.value();
+}
+
+/// Throws unless the clock is above every token that was issued after the backup.
+void check_clock(const Backup& backup, std::uint64_t clock) {
+    const bool ahead = std::cmp_greater_equal(backup.highest_token, backup.taken_at_us + 1'000);
+    if (!ahead && std::cmp_greater_equal(clock, backup.taken_at_us)) return;
+    throw Fatal(fmt::format(
+        "{}, so later tokens could repeat; add --tokens-above N with a number above every token in "
+        "your stores",
+        ahead ? "the tokens of the backup were ahead of the clock"
+              : "this machine's clock is earlier than the backup"));
 }
 
 /// Repeats the call only while it is certain that nothing was done.
@@ -117,6 +129,7 @@ void join_cluster(const JoinOptions& options) {
 void restore_cluster(const RestoreOptions& options) {
     const Backup backup = read_backup(options);
     const auto clock = static_cast<std::uint64_t>(std::max<std::int64_t>(unix_microseconds(), 0));
+    if (options.tokens_above == 0) check_clock(backup, clock);
     const LogIndex first(std::max({clock, backup.highest_token + 1, options.tokens_above}));
     if (first.value > highest_first_token)
         throw Fatal("the clock of this machine is centuries ahead; set it, and try again");

@@ -33,7 +33,8 @@ void Daemon::step(const Call& call) {
 }
 
 Daemon::Daemon(const DataFolder& folder, DaemonSettings settings)
-    : settings_(std::move(settings)),
+    : folder_(folder),
+      settings_(std::move(settings)),
       terminate_(loop_, Watch::For::Signal, SIGTERM, [this] { on_signal(); }),
       interrupt_(loop_, Watch::For::Signal, SIGINT, [this] { on_signal(); }),
       callers_(*this, metrics_, settings_.callers, settings_.accepting != nullptr),
@@ -146,6 +147,7 @@ void Daemon::run_timers() {
     callers_.sweep(now);
     peers_.sweep(now);
     listener_->resume();
+    folder_.check_exists();
 }
 
 /// Passes the writes to the logs. The disk sees nothing of them before GroupLog::submit.

@@ -65,6 +65,7 @@ private:
     void write_logs();
     void carry_out();
 
+    const DataFolder& folder_;
     DaemonSettings settings_;
     Loop loop_;
     Watch terminate_;

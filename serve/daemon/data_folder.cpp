@@ -6,6 +6,7 @@
 
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/identity_file.hpp"
+#include "serve/daemon/log_writer.hpp"
 #include "serve/daemon/system.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
@@ -46,6 +47,14 @@ void create_durably(const File& folder, const std::string& name, std::span<const
 
 }  // namespace
 
+void refuse_data(const std::string& path, const std::string& why) {
+    throw Fatal(fmt::format(
+        "cannot use {}: {}. Nothing was changed. If a majority of the cluster works, replace "
+        "this member: `lockstepctl member remove`, then `lockstepd join` with an empty folder. "
+        "Otherwise see: lockstepd restore --help",
+        path, why));
+}
+
 DataFolder::DataFolder(const std::string& path) : folder_(path, O_RDONLY | O_DIRECTORY) {
     if (::flock(folder_.descriptor(), LOCK_EX | LOCK_NB) == 0) return;
     if (errno != EWOULDBLOCK) throw_system_failure("cannot lock " + path);
@@ -58,6 +67,9 @@ DataFolder DataFolder::open(const std::string& path) {
     if (fs::exists(path, unreadable) || unreadable) {
         DataFolder folder(path);
         if (folder.folder_.has(identity_name)) return folder;
+        const File& files = folder.folder_;
+        if ((files.has("log") || files.has("log-0")) && !files.has(unfinished_identity))
+            refuse_data(path + "/" + identity_name, "the file is missing");
     }
     throw Fatal(fmt::format(
         "{0} is no data folder: it has no file `identity`. To start a new cluster, type: lockstepd "
@@ -76,7 +88,7 @@ DataFolder DataFolder::open_empty(const std::string& path) {
     std::vector<std::string> left_over;
     for (const fs::directory_entry& entry : fs::directory_iterator(path)) {
         const std::string name = entry.path().filename();
-        if (interrupted && (name == "log" || name.starts_with("log-")))
+        if (interrupted && (name == "log" || name == "log.synced" || name.starts_with("log-")))
             left_over.push_back(name);
         else if (name != "lost+found" && name != unfinished_identity)
             throw Fatal(fmt::format("{} is not empty: it has {}; choose a new or empty folder",
@@ -96,7 +108,9 @@ void DataFolder::fill(const raft::Identity& identity, const raft::Stored& first)
         Writer log;
         raft::wal::encode_file({own, random_number()}, first.hard, first.snapshot, first.entries,
                                log);
-        create_durably(folder_, raft::LogFile::name_of(own), log.bytes());
+        const std::string name = raft::LogFile::name_of(own);
+        folder_.open(name, O_WRONLY | O_CREAT | O_TRUNC).write(log.bytes());
+        LogWriter(folder_, name).sync(name, log.size());
     }
     const std::string text = identity_text(identity);
     create_durably(folder_, unfinished_identity, std::as_bytes(std::span(text)));
@@ -105,10 +119,17 @@ void DataFolder::fill(const raft::Identity& identity, const raft::Stored& first)
     folder_.sync_names();
 }
 
+void DataFolder::check_exists() const {
+    struct stat status{};
+    if (::fstat(folder_.descriptor(), &status) != 0)
+        throw_system_failure("cannot look at " + folder_.path());
+    if (status.st_nlink == 0) refuse_data(folder_.path(), "the folder was removed");
+}
+
 raft::Identity DataFolder::identity() const {
     const File file = folder_.open(identity_name, O_RDONLY);
     const Result<raft::Identity> identity = parse_identity(file.read_text(4'096));
-    if (!identity) throw Fatal(file.path() + " " + identity.error().message);
+    if (!identity) refuse_data(file.path(), "it " + identity.error().message);
     return identity.value();
 }
 

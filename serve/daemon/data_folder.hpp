@@ -9,6 +9,9 @@
 
 namespace lockstep::serve {
 
+/// Throws a Fatal for a file that is missing or damaged, and says what to do.
+[[noreturn]] void refuse_data(const std::string& path, const std::string& why);
+
 /// The folder of one member: an identity file, and a log for each group. No other process can use
 /// it while this object lives. All functions throw a Fatal.
 class DataFolder {
@@ -23,6 +26,8 @@ public:
     void fill(const raft::Identity& identity, const raft::Stored& first) const;
     /// The identity of group 0.
     raft::Identity identity() const;
+    /// Throws if somebody has removed the folder: all later grants would be lost.
+    void check_exists() const;
     const File& files() const { return folder_; }
 
 private:

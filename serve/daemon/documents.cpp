@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include <charconv>
+#include <ctime>
 
 namespace lockstep::serve {
 namespace {
@@ -40,6 +41,18 @@ private:
     std::string problem_;
 };
 
+/// Reads "2030-01-31T23:59:59.123Z". Returns microseconds since 1970, or a negative number.
+std::int64_t microseconds_of(const std::string& timestamp) {
+    std::tm fields{};
+    const char* const rest = ::strptime(timestamp.c_str(), "%Y-%m-%dT%H:%M:%S.", &fields);
+    if (rest == nullptr) return -1;
+    const char* const end = timestamp.data() + timestamp.size();
+    std::uint16_t ms = 0;
+    if (end - rest != 4 || std::from_chars(rest, end, ms).ptr != end - 1 || rest[3] != 'Z')
+        return -1;
+    return ::timegm(&fields) * million + std::int64_t{ms} * 1'000;
+}
+
 }  // namespace
 
 Result<Backup> parse_backup(std::string_view text) {
@@ -58,6 +71,9 @@ Result<Backup> parse_backup(std::string_view text) {
     backup.lease_max =
         milliseconds(static_cast<std::int64_t>(members.number("leaseMaxMs", 1, year_ms)));
     if (!members.problem().empty()) return failure(members.problem());
+    backup.taken_at_us = microseconds_of(members.text("takenAt"));
+    if (backup.taken_at_us < 0)
+        return failure("has no valid \"takenAt\"; expected a time like 2030-01-31T23:59:59.000Z");
     return backup;
 }
 

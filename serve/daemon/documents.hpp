@@ -19,6 +19,7 @@ struct Backup {
     std::uint32_t shards = 1;
     std::uint64_t highest_token = 0;
     Duration lease_max;
+    std::int64_t taken_at_us = 0;  ///< since 1970, rounded down to a millisecond
 };
 
 /// An error continues "The file ...".

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 
+#include "serve/daemon/data_folder.hpp"
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
@@ -21,17 +22,23 @@ GroupLog::GroupLog(Crew& crew, Metrics& metrics, const File& folder, const raft:
       log_(*this, *this, identity),
       writer_(folder, log_.name()) {
     log_.open(std::nullopt);
-    if (const std::uint64_t whole = size(log_.name()); whole < noted_size_)
+    const std::uint64_t whole = size(log_.name());
+    if (!noted_size_) {
+        // No crash removes the note. So if the log has a bad end too, do not blame a crash.
+        if (whole < zeros_from_ && !writer_.has_note())
+            refuse(fmt::format("it is damaged at byte {}, and its file .synced is missing", whole));
+        log_warning(
+            fmt::format("{}/{}.synced is missing, damaged or old, so a lost end of the log would "
+                        "not be noticed. This is normal only after a crash",
+                        folder_.path(), log_.name()));
+    } else if (whole < *noted_size_) {
         refuse(fmt::format("it is damaged or cut off at byte {}, but {} bytes were durable", whole,
-                           noted_size_));
+                           *noted_size_));
+    }
 }
 
 void GroupLog::refuse(const std::string& why) const {
-    throw Fatal(fmt::format(
-        "cannot use {}/{}: {}. Nothing was changed. If a majority of the cluster works, replace "
-        "this member: `lockstepctl member remove`, then `lockstepd join` with an empty folder. "
-        "Otherwise see: lockstepd restore --help",
-        folder_.path(), log_.name(), why));
+    refuse_data(folder_.path() + "/" + log_.name(), why);
 }
 
 void GroupLog::on_event(const events::Event& event) {
@@ -39,7 +46,7 @@ void GroupLog::on_event(const events::Event& event) {
     if (const auto* refused = std::get_if<events::StorageRefused>(&event))
         refuse(fmt::format("{} (at byte {})", log_.refusal_of(read(log_.name())), refused->offset));
     const auto* torn = std::get_if<events::TornTailCut>(&event);
-    if (torn != nullptr && torn->offset >= noted_size_ && torn->offset < zeros_from_)
+    if (torn != nullptr && torn->offset >= noted_size_.value_or(0) && torn->offset < zeros_from_)
         log_warning(fmt::format("{}/{} ends with an unfinished write at byte {}, which is dropped",
                                 folder_.path(), log_.name(), torn->offset));
 }

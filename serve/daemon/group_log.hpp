@@ -71,7 +71,7 @@ private:
     std::optional<raft::Stored> stored_;
     PersistId durable_;
     std::map<std::string, std::uint64_t> sizes_;  ///< as they will be after all jobs
-    std::uint64_t noted_size_ = 0;
+    std::optional<std::uint64_t> noted_size_;
     std::uint64_t zeros_from_ = 0;  ///< where the padding of the recovered file begins
 
     std::string appended_to_;

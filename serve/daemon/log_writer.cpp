@@ -29,12 +29,13 @@ std::uint64_t note_checksum(std::uint64_t head_sum, std::uint64_t size) {
 LogWriter::LogWriter(const File& folder, std::string log)
     : folder_(folder), log_(std::move(log)), note_name_(log_ + ".synced") {}
 
-std::uint64_t LogWriter::noted_size(std::span<const std::byte> content) const {
-    if (!folder_.has(note_name_)) return 0;
+std::optional<std::uint64_t> LogWriter::noted_size(std::span<const std::byte> content) const {
+    if (!has_note()) return std::nullopt;
     const std::vector<std::byte> note = folder_.open(note_name_, O_RDONLY).read(1 << 20);
     Reader in(note);
     const std::uint64_t size = in.u64();
-    return in.u64() == note_checksum(head_sum_of(content), size) && !in.failed() ? size : 0;
+    if (in.u64() != note_checksum(head_sum_of(content), size) || in.failed()) return std::nullopt;
+    return size;
 }
 
 void LogWriter::write_note() {

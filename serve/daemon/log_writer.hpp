@@ -21,8 +21,9 @@ class LogWriter {
 public:
     LogWriter(const File& folder, std::string log);
 
-    /// How many bytes of the log with this content were durable; zero if that is not known.
-    std::uint64_t noted_size(std::span<const std::byte> content) const;
+    /// How many bytes of the log with this content were durable, if the note tells that.
+    std::optional<std::uint64_t> noted_size(std::span<const std::byte> content) const;
+    bool has_note() const { return folder_.has(note_name_); }
 
     void write(const std::string& name, std::uint64_t offset, std::span<const std::byte> bytes);
     void truncate(const std::string& name, std::uint64_t size);

@@ -130,7 +130,7 @@ void add_limits(CLI::App& app, RunOptions& options) {
     add_number(app, "--max-waiting", node.waiting_max, 1, most,
                "Acquires that wait for a lock on this server");
     add_number(app, "--max-leases", node.server.limits.sessions, 1, most,
-               "Held locks, waiters and sessions in each shard");
+               "In each shard: each session, and each holder or waiter without one");
 }
 
 void add_run(CLI::App& parent, RunOptions& options) {
@@ -152,9 +152,6 @@ void add_run(CLI::App& parent, RunOptions& options) {
 
 int parse_and_run(int argc, char** argv) {
     CLI::App app("lockstepd serves locks with leases and fencing tokens over HTTP.", "lockstepd");
-    app.footer(
-        "Example:\n  lockstepd init --data DIR\n  lockstepd run --data DIR\n\n"
-        "Exit codes: 0 success, 1 failure, 2 wrong command line.");
     app.set_version_flag("--version", "lockstepd " LOCKSTEP_VERSION);
     app.require_subcommand(0, 1);
     InitOptions init;
@@ -165,6 +162,10 @@ int parse_and_run(int argc, char** argv) {
     add_run(app, run);
     add_join(app, join);
     add_restore(app, restore);
+    // Commands that are added later would inherit this.
+    app.footer(
+        "Example:\n  lockstepd init --data DIR\n  lockstepd run --data DIR\n\n"
+        "Exit codes: 0 success, 1 failure, 2 wrong command line.");
     try {
         app.parse(argc, argv);
     } catch (const CLI::ParseError& error) {

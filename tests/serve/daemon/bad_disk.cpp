@@ -1,18 +1,31 @@
 // A library for LD_PRELOAD. Files in the folder $BAD_DISK decide what a sync does: the next one
-// fails if `fail` exists, and each hangs while `hang` exists. A hanging sync creates `hanging`.
+// fails if `fail` exists, and each hangs while `hang` exists. A hanging sync creates `hanging`. The
+// file `trace` lists all syncs and renames.
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <string>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 namespace {
 
-int bad_sync(long call, int descriptor) {
+std::filesystem::path flag_folder() {
     const char* const folder = std::getenv("BAD_DISK");
     if (folder == nullptr) std::abort();
-    const std::filesystem::path flags(folder);
+    return folder;
+}
+
+int bad_sync(long call, int descriptor) {
+    const std::filesystem::path flags = flag_folder();
+    std::ofstream(flags / "trace", std::ios::app)
+        << "sync "
+        << std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(descriptor))
+               .filename()
+               .string()
+        << '\n';
     while (std::filesystem::exists(flags / "hang")) {
         const std::ofstream hanging(flags / "hanging");
         ::usleep(5'000);
@@ -33,5 +46,10 @@ extern "C" int fsync(int descriptor) {
 
 extern "C" int fdatasync(int descriptor) {
     return bad_sync(SYS_fdatasync, descriptor);
+}
+
+extern "C" int renameat(int from_folder, const char* from, int to_folder, const char* to) noexcept {
+    std::ofstream(flag_folder() / "trace", std::ios::app) << "rename " << from << '\n';
+    return ::renameat2(from_folder, from, to_folder, to, 0);
 }
 // NOLINTEND(readability-inconsistent-declaration-parameter-name)

@@ -45,7 +45,7 @@ class CommandsTest(unittest.TestCase):
         self.assert_fails(1, "Not a directory", LOCKSTEPD, "init", "--data", data / "identity")
         (data / "identity").rename(data / "identity.new")
         must_run(LOCKSTEPD, "init", "--data", data)
-        self.assertEqual(sorted(path.name for path in data.iterdir()), ["identity", "log"])
+        self.assertEqual(sorted(path.name for path in data.iterdir()), ["identity", "log", "log.synced"])
 
     def test_a_port_in_use_and_a_taken_address_are_refused(self):
         cluster = Cluster(self)
@@ -92,6 +92,9 @@ class CommandsTest(unittest.TestCase):
         data = cluster.folder / "never"
         for words, text in (("not a whole backup", ""), ("not a whole backup", json.dumps(document)[:-9]),
                             ("version 2", json.dumps(document | {"version": 2})),
+                            ("ahead of the clock", json.dumps(document | {"highestToken": 7 * 10**15})),
+                            ("earlier than the backup", json.dumps(document | {"takenAt": "2200-01-01T00:00:00.000Z"})),
+                            ("takenAt", json.dumps(document | {"takenAt": "today"})),
                             ("highestToken", json.dumps(document | {"highestToken": 2**53})),
                             ("leaseMaxMs", json.dumps(document | {"leaseMaxMs": -1})), ("too large", " " * 100_000)):
             backup.write_text(text)

@@ -55,9 +55,25 @@ class DiskTest(unittest.TestCase):
         self.assertIn(str(self.server.data), done.stderr)
         self.assertEqual(content(self.server.data), before)
 
+    def bad_disk(self):
+        return {"LD_PRELOAD": str(BUILD / "tests/libbad_disk.so"), "BAD_DISK": str(self.cluster.folder)}
+
     def start_on_bad_disk(self):
         self.server.stop()
-        self.server.start(env={"LD_PRELOAD": str(BUILD / "tests/libbad_disk.so"), "BAD_DISK": str(self.cluster.folder)})
+        self.server.start(env=self.bad_disk())
+
+    def trace(self):
+        return (self.cluster.folder / "trace").read_text()
+
+    def test_init_makes_the_log_durable_before_the_identity(self):
+        run(LOCKSTEPD, "init", "--data", self.cluster.folder / "new", env=self.bad_disk())
+        self.assertEqual(self.trace().splitlines()[-5:],
+                         ["sync log", "sync identity.new", "sync new", "rename identity.new", "sync new"])
+
+    def test_a_removed_folder_stops_the_server(self):
+        shutil.rmtree(self.server.data)
+        self.assertEqual(self.server.process.wait(PATIENCE), 1)
+        self.assertIn("the folder was removed", self.server.log())
 
     def test_grants_survive_each_kind_of_stop(self):
         tokens = {}
@@ -66,7 +82,7 @@ class DiskTest(unittest.TestCase):
             stop()
             self.server.start()
             self.assert_held(tokens)
-            self.assertNotIn("unfinished write", self.server.log())
+            self.assertNotIn("warning", self.server.log())
         self.assertEqual(len(tokens), 90)
 
     def test_the_folder_is_private(self):
@@ -115,7 +131,7 @@ class DiskTest(unittest.TestCase):
             identity.write_text(text)
             self.assert_refused(words)
         identity.unlink()
-        self.assert_refused("no data folder")
+        self.assert_refused("identity: the file is missing")
         self.assertIn("is not empty", run(LOCKSTEPD, "init", "--data", self.server.data).stderr)
 
     def test_an_unfinished_write_and_a_lost_note_do_no_harm(self):
@@ -123,10 +139,13 @@ class DiskTest(unittest.TestCase):
         self.server.kill()
         with (self.server.data / "log").open("ab") as log:
             log.write(b"\x4c\xf5\x61\x70 half a record")
+        (self.server.data / "log.synced").unlink()
+        self.assert_refused(".synced is missing")
         (self.server.data / "log.new").write_bytes(b"half a rewrite")
         (self.server.data / "log.synced").write_bytes(b"\xff" * 16)
         self.server.start()
         self.assertIn("unfinished write", self.server.log())
+        self.assertIn("would not be noticed", self.server.log())
         self.assert_held({"job": token})
 
     def test_a_full_disk_stops_the_server(self):
@@ -171,6 +190,7 @@ class DiskTest(unittest.TestCase):
         self.assertEqual(self.server.stop(), 0)
 
     def test_a_rewritten_log_keeps_its_grants(self):
+        self.start_on_bad_disk()
         tokens = {"early": self.server.acquire("early")}
         log = self.server.data / "log"
         head = log.read_bytes()[:16]
@@ -186,6 +206,8 @@ class DiskTest(unittest.TestCase):
         until(lambda: self.server.groups()[0]["locks"] == 1, "all expiries")  # so that the last record is durable
         tokens["late"] = self.server.acquire("late")
         self.server.kill()
+        self.assertTrue(self.trace().startswith("sync log\nsync server-1\n"))
+        self.assertIn("sync log.new\nrename log.new\nsync server-1\n", self.trace())
         good = log.read_bytes()
         log.write_bytes(good.rstrip(b"\0")[:-1])
         self.assert_refused("Nothing was changed")
