@@ -196,6 +196,19 @@ server::Input draw_stray(const server::Server& server, const raft::Config& confi
     return server::Tick{};
 }
 
+/// A power loss may keep a later page of unsynced records, and lose an earlier one.
+void lose_unsynced_page(std::span<const std::byte> durable, const raft::wal::Head& head) {
+    Writer unsynced;
+    raft::wal::encode_append({}, unsynced, durable.size(), head.salt);
+    std::vector file(durable.begin(), durable.end());
+    file.resize(file.size() + unsynced.size());
+    file.insert(file.end(), unsynced.bytes().begin(), unsynced.bytes().end());
+    const raft::wal::Recovery recovery = raft::wal::recover_own(file, head.identity);
+    LOCKSTEP_ASSERT(!recovery.refused && recovery.valid_bytes == durable.size(),
+                    "recovery would not cut a log after a lost page that was never synced: {}",
+                    recovery.reason);
+}
+
 }  // namespace
 
 void deliver_stray(server::Server& server, const raft::Config& config, LocalTime now) {
@@ -282,6 +295,7 @@ void damage_file(const raft::Stored& stored, LocalTime now) {
         other.group = 1;
     LOCKSTEP_ASSERT(raft::wal::recover_own(out.bytes(), other).refused,
                     "recovery would accept the log of another member or group");
+    lose_unsynced_page(out.bytes(), head);
     const std::size_t created = out.size();
     raft::wal::encode_append({}, out, created, head.salt);
     const std::size_t witnessed = out.size();
