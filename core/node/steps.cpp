@@ -194,7 +194,7 @@ void Gateway::on_change_reply(Call& call, Part& part, LocalTime now) {
     part.done = true;
     const bool added = changing && reply.change == ChangeStatus::Done;
     if (call.intent.verb != Verb::Join || part.group != 0 || !added) return;
-    Ask ask = part.ask;
+    const Ask ask = part.ask;
     for (std::uint32_t group = 1; group < config_.groups; ++group)
         call.parts.push_back({group, ask, now});
 }

@@ -50,7 +50,7 @@ void HttpAudit::on_change(const Claim& claim) {
         LOCKSTEP_ASSERT(holder_asked, "{} (token {}) was released, but by no call of its holder",
                         lock, claim.token.value);
     } else if (claim.end == Claim::End::Withdrawn && claim.token) {
-        const bool nobody_was_told = !told_.contains(&claim);
+        const bool nobody_was_told = !told_.contains({claim.lock, claim.token});
         LOCKSTEP_ASSERT(nobody_was_told, "{} (token {}) was given back after a caller had got it",
                         lock, claim.token.value);
         const bool nobody_can_be_told = !scene_.claims[claim.ask].has_key;
@@ -130,7 +130,7 @@ void HttpAudit::check_grant(const Record& record, const Answer& answer) {
     LOCKSTEP_ASSERT(grant_lasts, "{}, with token {}, whose grant had ended", told(record, answer),
                     answer.token.value);
     promise(record, answer, claim->session);
-    told_.insert(claim);
+    told_.emplace(claim->lock, claim->token);
     count_grant(record, *claim);
 }
 

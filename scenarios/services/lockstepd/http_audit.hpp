@@ -99,7 +99,7 @@ private:
     sim::SimTime crowded_at_{-1};  ///< when a limit of open calls could last have been reached
     std::map<AskId, Causes> acquires_;
     std::map<Grant, Causes> releases_;  ///< only calls with the holder's clientId
-    std::set<const Claim*> told_;
+    std::set<Grant> told_;
     std::map<SessionId, Promise> promises_;
     std::map<std::string, std::pair<sim::ProcessId, std::string>> openers_;  ///< by sessionId
 };
