@@ -163,7 +163,7 @@ void Gateway::on_other_reply(Call& call, Part& part, LocalTime now) {
         return next_ask(part, Ask::Kind::RenewSession, now);
     }
     if (status == Reply::Status::Done) call.acted = true;
-    // Another sending of this very call may have ended the grant or session.
+    // An unanswered copy of this call may have released the lock or closed the session.
     const bool ends = verb == Verb::Release || verb == Verb::CloseSession;
     if (ends && status != Reply::Status::Done && !part.unanswered.empty())
         call.end = Ending::Kind::Unknown;

@@ -27,7 +27,7 @@ public:
 
     void write(const std::string& name, std::uint64_t offset, std::span<const std::byte> bytes);
     void truncate(const std::string& name, std::uint64_t size);
-    /// `size` is the size of the file.
+    /// Makes the file durable. For the log, also records `size` as its durable length.
     void sync(const std::string& name, std::uint64_t size);
     void rename(const std::string& from, const std::string& to);
     void sync_folder();

@@ -21,7 +21,7 @@ public:
     /// Reports trouble that no event shows.
     void disturb(sim::SimTime now) { disturbed_ = now; }
 
-    /// Zero if the group has none.
+    /// Returns zero if the group has no leader.
     sim::ProcessId leader_of(std::uint32_t group) const { return leaders_[group].server; }
     bool down(sim::ProcessId server) const;
     /// True if each group has had the same leader, and nothing has gone wrong, from well before

@@ -16,7 +16,7 @@ public:
 
     /// Never null if Resolved::has_groups().
     virtual Groups* groups() const = 0;
-    /// Zero if the group has none.
+    /// Returns zero if the group has no leader.
     virtual sim::ProcessId leader_of(std::uint32_t group) const = 0;
     /// How often the run has reached a mark that no event shows.
     virtual std::uint64_t reached(std::string_view /*mark*/) const { return 0; }
