@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string_view>
 #include <utility>
 
 namespace lockstep {
@@ -39,6 +40,9 @@ public:
         return rep_ == nullptr
                    ? std::span<const std::byte>()
                    : std::span(reinterpret_cast<const std::byte*>(rep_ + 1), rep_->size);
+    }
+    std::string_view text() const {
+        return {reinterpret_cast<const char*>(bytes().data()), size()};
     }
     bool operator==(const Blob& o) const;
 

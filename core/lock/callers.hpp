@@ -3,6 +3,7 @@
 #include "core/base/blob.hpp"
 #include "core/base/codec.hpp"
 #include "core/base/flat_map.hpp"
+#include "core/base/hash_map.hpp"
 #include "core/base/strong.hpp"
 #include "core/base/tree_map.hpp"
 
@@ -51,7 +52,7 @@ public:
 
 private:
     TreeMap<SessionId, Caller> callers_;
-    TreeMap<std::uint64_t, Keyed> keyed_;  ///< copied from `callers_`
+    HashMap<std::uint64_t, Keyed> keyed_;  ///< copied from `callers_`
     std::uint64_t sum_ = 0;
 };
 

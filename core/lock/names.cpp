@@ -2,13 +2,6 @@
 
 /// Locks with names. A name keeps its number only while its lock is in the table.
 namespace lockstep::lock {
-namespace {
-
-std::string_view text_of(const Blob& name) {
-    return {reinterpret_cast<const char*>(name.bytes().data()), name.size()};
-}
-
-}  // namespace
 
 Table Table::after(LogIndex applied) {
     Table table;
@@ -22,7 +15,7 @@ LockId Table::number_of(std::string_view name) const {
 }
 
 LockId Table::number_of(const Blob& name) const {
-    return number_of(text_of(name));
+    return number_of(name.text());
 }
 
 Blob Table::name_of(LockId id) const {
@@ -33,7 +26,7 @@ Blob Table::name_of(LockId id) const {
 /// Returns the number that the name has, or else `wished` if it is free. Many clients wish for the
 /// same few numbers, so the search for another one starts at the name's hash.
 LockId Table::number_for(const Blob& name, LockId wished) const {
-    if (const LockId known = number_of(text_of(name))) return known;
+    if (const LockId known = number_of(name.text())) return known;
     if (!wished || locks_.contains(wished))
         wished = LockId(static_cast<std::uint32_t>(name.hash()));
     while (!wished || locks_.contains(wished)) wished = wished.next();
@@ -43,11 +36,11 @@ LockId Table::number_for(const Blob& name, LockId wished) const {
 /// Returns false if another lock has this name.
 bool Table::set_name(LockId id, Lock& lock, const Blob& name) {
     lock.name = name;
-    return numbers_.emplace(text_of(lock.name), id).second;
+    return numbers_.emplace(lock.name.text(), id).second;
 }
 
 void Table::forget_name(const Lock& lock) {
-    numbers_.erase(text_of(lock.name));
+    numbers_.erase(lock.name.text());
 }
 
 }  // namespace lockstep::lock

@@ -36,7 +36,7 @@ void Table::encode(Writer& out) const {
         }
     }
     out.varint(locks_.size());
-    for (const auto& [id, lock] : locks_) {
+    locks_.for_each([&](LockId id, const Lock& lock) {
         out.id(id);
         out.id(lock.holder);
         out.id(lock.seq);
@@ -49,7 +49,7 @@ void Table::encode(Writer& out) const {
             out.id(waiter.seq);
             out.id(waiter.since);
         });
-    }
+    });
     std::size_t remembered = 0;
     for (const auto& [id, client] : clients_) remembered += client.ended.empty() ? 0 : 1;
     out.varint(remembered);

@@ -2,6 +2,7 @@
 
 #include "core/base/codec.hpp"
 #include "core/base/flat_map.hpp"
+#include "core/base/hash_map.hpp"
 #include "core/base/tree_map.hpp"
 #include "core/events/event.hpp"
 #include "core/lock/callers.hpp"
@@ -161,7 +162,8 @@ public:
     /// lock, `delay` is not zero and the token is that of the previous grant.
     template <class Visitor>
     void for_each_lock(Visitor&& visitor) const {
-        for (const auto& [id, lock] : locks_) visitor(Hold{id, lock.token}, lock.delay);
+        locks_.for_each(
+            [&](LockId id, const Lock& lock) { visitor(Hold{id, lock.token}, lock.delay); });
     }
 
     /// The number of the lock with this name, or zero if it is neither held nor delayed.
@@ -331,7 +333,7 @@ private:
     LogIndex applied_;
     std::uint64_t sum_ = 0;
     TreeMap<SessionId, Session> sessions_;
-    TreeMap<LockId, Lock> locks_;
+    HashMap<LockId, Lock> locks_;
     /// Copied from `locks_`. A key points into its lock's name, which copies of the table share.
     std::map<std::string_view, LockId> numbers_;
     TreeMap<NodeId, Client> clients_;

@@ -105,8 +105,5 @@ Result<Letter> open_letter(std::span<const std::byte> bytes, const Config& own);
 inline Blob blob_of(std::string_view text) {
     return Blob::copy_of(std::as_bytes(std::span(text)));
 }
-inline std::string_view text_of(const Blob& blob) {
-    return {reinterpret_cast<const char*>(blob.bytes().data()), blob.size()};
-}
 
 }  // namespace lockstep::node

@@ -165,9 +165,9 @@ SessionId LeaderSide::session_to_renew(const Ask& ask) const {
 Reply LeaderSide::read(NodeId from, const Ask& ask) {
     Reply reply{ask.id, Status::Done};
     if (ask.kind == Ask::Kind::Show) {
-        reply.locks.push_back(show_lock(table(), text_of(ask.order.name)));
+        reply.locks.push_back(show_lock(table(), ask.order.name.text()));
     } else if (ask.kind == Ask::Kind::List) {
-        reply.locks = list_locks(table(), text_of(ask.order.name), ask.after, ask.limit);
+        reply.locks = list_locks(table(), ask.order.name.text(), ask.after, ask.limit);
     } else if (ask.kind == Ask::Kind::Position) {
         reply.token = FencingToken(table().applied().value);
     } else if (ask.kind == Ask::Kind::RenewSession) {

@@ -33,7 +33,7 @@ void Gateway::plan(Call& call, LocalTime now) {
                         : now + (changes ? config_.change_timeout : config_.call_timeout);
 
     std::optional<std::uint32_t> only = intent.group;
-    if (verb <= Verb::Show) only = wire::group_of(text_of(intent.name), config_.groups);
+    if (verb <= Verb::Show) only = wire::group_of(intent.name.text(), config_.groups);
     if (verb == Verb::Join) only = 0;  // this group hands out the ids
     for (std::uint32_t group = 0; group < config_.groups; ++group)
         if (only.value_or(group) == group)

@@ -8,7 +8,7 @@ namespace {
 
 std::string label_of(const lock::Table& table, SessionId session) {
     const auto* caller = table.callers().find(session);
-    return caller == nullptr ? std::string() : std::string(text_of(caller->label));
+    return caller == nullptr ? std::string() : std::string(caller->label.text());
 }
 
 LockView summary(const lock::Table& table, std::string_view name, LockId lock) {
@@ -46,7 +46,7 @@ std::vector<LockView> locks_of(const lock::Table& table, SessionId session) {
     std::vector<LockView> views;
     views.reserve(grants.size());
     for (const wire::HeldGrant& grant : grants)
-        views.push_back({std::string(text_of(table.name_of(grant.lock))), {}, grant.token});
+        views.push_back({std::string(table.name_of(grant.lock).text()), {}, grant.token});
     return views;
 }
 

@@ -268,6 +268,8 @@ const std::vector<Exception>& exceptions() {
     static const std::vector<Exception> all = {
         {"core/base/assert.cpp", "exception",
          "an assertion that fails is a mistake of this program's"},
+        {"core/base/hash_map.hpp", "unordered", "it shows its keys only sorted"},
+        {"core/base/hash_map.hpp", "sort", "the keys are distinct"},
         {"core/node/parse.cpp", "floating-point", "it only asks whether a JSON number is whole"},
         {"core/node/render.cpp", "wall-clock", "it uses the calendar, and reads no clock"},
         {"sim/fiber.cpp", "catch-all",

@@ -103,8 +103,8 @@ void Claims::take(const node::Effects::Write& write) {
         const std::pair place(entry.index, entry.term);
         if (entry.kind != raft::EntryKind::Command || entries_.contains(place)) continue;
         const auto order = lock::decode_order(entry.command.bytes());
-        entries_.emplace(
-            place, order ? Entry{order->key, lock_called(node::text_of(order->name))} : Entry());
+        entries_.emplace(place,
+                         order ? Entry{order->key, lock_called(order->name.text())} : Entry());
     }
 }
 

@@ -46,7 +46,7 @@ std::string text_of_letter(const node::Content& content) {
             [](const node::Ask& ask) {
                 return fmt::format("forward id={} term={} kind={} order={} lock={}",
                                    ask.id % 10'000, ask.term.value, static_cast<int>(ask.kind),
-                                   static_cast<int>(ask.order.kind), node::text_of(ask.order.name));
+                                   static_cast<int>(ask.order.kind), ask.order.name.text());
             },
             [](const node::Reply& reply) {
                 return fmt::format("forward-reply id={} status={} token={}", reply.id % 10'000,

@@ -1,6 +1,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/blob.hpp"
 #include "core/base/flat_map.hpp"
+#include "core/base/hash_map.hpp"
 #include "core/base/prng.hpp"
 #include "core/base/result.hpp"
 #include "core/base/tree_map.hpp"
@@ -80,6 +81,18 @@ TEST_CASE("base: a tree map gives a new key no erased value") {
     CHECK(copy[4].empty());
     CHECK(map.begin()->first == 2);
     CHECK(copy.begin()->second == "three");
+}
+
+TEST_CASE("base: a hash map shows its keys in their order") {
+    HashMap<std::uint64_t, int> map;
+    for (const std::uint64_t key : {~0ULL, 7ULL, 1ULL << 40, 0ULL, 20ULL}) map[key] = 1;
+    CHECK(map.erase(20));
+    CHECK_FALSE(map.erase(20));
+    CHECK(map.find(20) == nullptr);
+    CHECK(map[20] == 0);
+    std::vector<std::uint64_t> keys;
+    map.for_each([&](std::uint64_t key, int) { keys.push_back(key); });
+    CHECK(keys == std::vector<std::uint64_t>{0, 7, 20, 1ULL << 40, ~0ULL});
 }
 
 TEST_CASE("base: blobs share their bytes and compare by them") {
