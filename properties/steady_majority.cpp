@@ -16,6 +16,11 @@ constexpr int timeouts_to_catch_up = 3;
 
 }  // namespace
 
+void SteadyMajority::on(const Stamp& stamp, const events::VoteCast& e) {
+    if (voted_in_ <= term_) overtaken_at_ = stamp.at;
+    voted_in_ = std::max(voted_in_, e.term);
+}
+
 void SteadyMajority::on(const Stamp& stamp, const events::BecameLeader& e) {
     if (e.term < term_) return;
     office_ends(stamp, true);
@@ -74,6 +79,9 @@ void SteadyMajority::office_ends(const Stamp& stamp, bool lost) {
     // A slow disk may do the same: a candidate from long ago may have stored its vote only now.
     if (stamp.at < settled || majority.any_disk_troubled()) return;
     if (lost && !heard_by_majority(stamp)) return;
+    // So may a candidate from before the majority had settled, whose link has held it back.
+    if (lost && voted_in_ > term_ && overtaken_at_ < later(steady, timeout * timeouts_to_settle))
+        return;
     context_.ledger.checked(PropertyId::Avail2);
     if (!lost) return;
     context_.ledger.object(PropertyId::Avail2, "healthy-leader-replaced", stamp, [&] {

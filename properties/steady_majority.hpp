@@ -17,6 +17,7 @@ class SteadyMajority {
 public:
     explicit SteadyMajority(Context& context) : context_(context) {}
 
+    void on(const Stamp& stamp, const events::VoteCast& e);
     void on(const Stamp&, const events::BecameLeader&);
     void on(const Stamp&, const events::SteppedDown&);
     void on(const Stamp&, const events::Appended&);
@@ -71,6 +72,9 @@ private:
     Term term_;              ///< the highest term that had a leader
     sim::ProcessId leader_;  ///< the leader of that term; zero if it no longer leads
     sim::SimTime leads_since_;
+    Term voted_in_;  ///< the highest term in which a server has voted
+    /// When a server first voted in a term above `term_`, if `voted_in_` is such a term.
+    sim::SimTime overtaken_at_;
     sim::SimTime left_at_;      ///< when the last leader stopped leading
     sim::SimTime last_change_;  ///< of any server, or of any link between servers
     sim::SimTime last_return_;  ///< when a server or such a link last recovered

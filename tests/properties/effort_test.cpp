@@ -25,6 +25,17 @@ TEST_CASE("properties: AVAIL-2 counts servers that only the leader can reach") {
     CHECK(story.end(Avail2).verdict == Verdict::Violated);
 }
 
+TEST_CASE("properties: AVAIL-2 lets a leader go that an early candidate reaches late") {
+    const bool early = GENERATE(true, false);
+    Story story;
+    all_up(story);
+    does(story, 1);
+    story.by(n3, sim::LinkTroubled{n1, true, false});
+    story.at(seconds(early ? 2 : 30)).by(n3, VoteCast{Term(2), NodeId(3)});
+    story.at(seconds(60)).by(n1, SteppedDown{Term(1), StepDownReason::HigherTerm});
+    CHECK((story.end(Avail2).verdict != Verdict::Violated) == early);
+}
+
 TEST_CASE("properties: AVAIL-2 lets a leader go that a majority missed by bad luck") {
     // A storm of seed 7517: each follower missed a message that was sent again 200 ms later, at the
     // same time, and they elected one of them.
