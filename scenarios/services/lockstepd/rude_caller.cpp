@@ -91,9 +91,10 @@ void RudeCaller::acquire_rudely(LockId lock) {
         token = std::max(token, answer.token);
     }
     const Call release{Verb::Release, lock, ask.client, token};
-    const std::uint64_t ending = token ? prng.below(4) : 0;
+    const std::uint64_t ending = token ? prng.below(5) : 0;
     if (ending == 1) hang_up_at_grant(release);
-    if (ending > 1) call(release);
+    if (ending == 2) time_out_at_grant(release);
+    if (ending > 2) call(release);
 }
 
 /// Waits behind its own grant, releases that, and hangs up while the lock passes on.
@@ -109,6 +110,24 @@ void RudeCaller::hang_up_at_grant(const Call& release) {
     caller_.post(release);
     process_.sleep(prng.between(Duration(), scene_.times.request / 4));
     caller_.hang_up(waiting);
+    scene_.claims.end(ask, {}, false);
+}
+
+/// Waits behind its own grant with two calls that share a key, and releases that grant just before
+/// the shorter wait ends.
+void RudeCaller::time_out_at_grant(const Call& release) {
+    Prng& prng = process_.prng();
+    const Duration lease = scene_.times.lease;
+    Call ask{Verb::Acquire, release.lock, release.client, {}, {}, lease, lease};
+    ask.key = fmt::format("{}-{:x}", process_.name(), prng.next());
+    ask.ask = scene_.claims.new_ask(process_.id(), ask);
+    scene_.claims.begin(ask.ask, Duration::max());
+    caller_.post(ask);
+    ask.wait = milliseconds(1 + std::min(scene_.times.request, lease / 2).ns / 1'000'000);
+    caller_.post(ask);
+    process_.sleep(ask.wait - prng.between(Duration(), ask.wait / 8));
+    caller_.post(release);
+    process_.sleep(scene_.times.request);
     scene_.claims.end(ask, {}, false);
 }
 

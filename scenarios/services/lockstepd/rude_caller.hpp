@@ -28,6 +28,7 @@ private:
     void use_wrong_grant(LockId lock);
     void acquire_rudely(LockId lock);
     void hang_up_at_grant(const Call& release);
+    void time_out_at_grant(const Call& release);
     void report_end(const Call& ask, const Answer& answer, bool is_new);
     Answer call(const Call& call) { return caller_.call(call, call.wait + patience()); }
     Duration patience() const;
