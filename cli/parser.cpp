@@ -323,7 +323,7 @@ void add_check(CLI::App& app, CheckArguments& arguments) {
     command->footer(
         "docs/history-format.md describes the format. docs/record.md has recorders. A\n"
         "property is undecidable if the history does not show enough to judge it.\n"
-        "Several files are merged by time.\n"
+        "Several files are merged by time. Files of `lockstepd run --events` work, too.\n"
         "Exit codes: 0 held, 1 violated, 2 bad input, 3 undecidable, or nothing to judge,\n"
         "4 inconclusive: nobody got the lock, or a unit is doubtful.\n"
         "\n"

@@ -9,7 +9,7 @@ void add_compare(CLI::App& app, CompareArguments& arguments) {
         app.add_subcommand("compare", "Shows which trouble the known lock services survive");
     command
         ->add_option("services", arguments.services,
-                     "Services to compare (default: all that `list services` prints)")
+                     "Services to compare (default: the table in docs/compare.md)")
         ->type_name("SERVICE");
     command
         ->add_option("--faults", arguments.faults,
