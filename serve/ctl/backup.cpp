@@ -1,4 +1,4 @@
-#include "serve/common/descriptor.hpp"
+#include "posix/descriptor.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/service.hpp"
@@ -42,7 +42,7 @@ public:
         if (result != 0 && errno == EINVAL) result = link(from, to);  // NFS lacks that flag
         checked(result, trouble);
         const std::string folder = std::filesystem::absolute(destination_).parent_path();
-        const serve::Descriptor entries(
+        const posix::Descriptor entries(
             checked(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC), trouble));
         checked(fsync(entries.get()), trouble);
     }
@@ -51,7 +51,7 @@ private:
     std::string destination_;
     std::string trouble_;
     std::string path_;
-    serve::Descriptor file_;
+    posix::Descriptor file_;
 };
 
 void refuse_to_clobber(const Options& options) {

@@ -1,6 +1,6 @@
 #include "serve/ctl/descendants.hpp"
 
-#include "serve/common/descriptor.hpp"
+#include "posix/descriptor.hpp"
 #include "serve/ctl/failure.hpp"
 
 #include <array>
@@ -23,7 +23,7 @@ namespace {
 /// Returns 0 if the process is gone.
 pid_t parent_of(pid_t process) {
     const std::string path = "/proc/" + std::to_string(process) + "/stat";
-    const serve::Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    const posix::Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
     std::array<char, 256> line{};
     if (!file || read(file.get(), line.data(), line.size() - 1) <= 0) return 0;
     // "PID (NAME) S PARENT ...". The name may contain brackets.

@@ -22,8 +22,8 @@ Guardian::Guardian(const Job& job, const Waker& waker) : waker_(waker) {
     spared_ = signal_descendants(0);
     std::array<int, 2> ends{};
     checked(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()), "socketpair");
-    socket_ = serve::Descriptor(ends[0]);
-    serve::Descriptor other_end(ends[1]);
+    socket_ = posix::Descriptor(ends[0]);
+    posix::Descriptor other_end(ends[1]);
     process_ = checked(fork(), "fork");
     if (process_ != 0) return;
     socket_.close();

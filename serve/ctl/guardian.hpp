@@ -1,6 +1,6 @@
 #pragma once
 
-#include "serve/common/descriptor.hpp"
+#include "posix/descriptor.hpp"
 #include "serve/ctl/guardian_protocol.hpp"
 #include "serve/ctl/waker.hpp"
 
@@ -32,7 +32,7 @@ public:
 private:
     const Waker& waker_;
     std::set<pid_t> spared_;  ///< what the process had started before it became the wrapper
-    serve::Descriptor socket_;
+    posix::Descriptor socket_;
     pid_t process_ = 0;  ///< 0 once it has ended
     std::optional<Outcome> outcome_;
 };

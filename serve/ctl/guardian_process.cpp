@@ -59,8 +59,8 @@ void rename_guardian(std::span<char*> arguments) {
 pid_t start_job(const Job& job, const Order& start) {
     std::array<int, 2> ends{};
     checked(pipe2(ends.data(), O_CLOEXEC), "pipe");
-    const serve::Descriptor gate(ends[0]);
-    serve::Descriptor opener(ends[1]);
+    const posix::Descriptor gate(ends[0]);
+    posix::Descriptor opener(ends[1]);
     const pid_t child = checked(fork(), "fork");
     if (child == 0) {
         opener.close();
@@ -73,7 +73,7 @@ pid_t start_job(const Job& job, const Order& start) {
 
 class Watch {
 public:
-    Watch(const Job& job, serve::Descriptor& wrapper, const Waker& waker, const Order& start)
+    Watch(const Job& job, posix::Descriptor& wrapper, const Waker& waker, const Order& start)
         : wrapper_(wrapper),
           waker_(waker),
           grace_(job.grace),
@@ -144,7 +144,7 @@ private:
         return now + std::clamp(now - *kill_at_, between_kills, seconds(1));
     }
 
-    serve::Descriptor& wrapper_;
+    posix::Descriptor& wrapper_;
     const Waker& waker_;
     Duration grace_;
     Schedule schedule_;
@@ -155,7 +155,7 @@ private:
     Outcome outcome_;
 };
 
-void guard(const Job& job, serve::Descriptor& wrapper) {
+void guard(const Job& job, posix::Descriptor& wrapper) {
     sigset_t all;
     sigfillset(&all);
     const Waker waker(all);
@@ -170,7 +170,7 @@ void guard(const Job& job, serve::Descriptor& wrapper) {
 
 }  // namespace
 
-void run_guardian(const Job& job, serve::Descriptor wrapper) {
+void run_guardian(const Job& job, posix::Descriptor wrapper) {
     try {
         guard(job, wrapper);
         _exit(0);

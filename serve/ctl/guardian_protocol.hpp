@@ -2,7 +2,7 @@
 
 #include "core/base/time.hpp"
 
-#include "serve/common/descriptor.hpp"
+#include "posix/descriptor.hpp"
 #include "serve/ctl/schedule.hpp"
 #include "serve/ctl/waker.hpp"
 
@@ -40,6 +40,6 @@ struct Outcome {
 };
 
 /// The guardian's whole life. Call it right after fork().
-[[noreturn]] void run_guardian(const Job& job, serve::Descriptor wrapper);
+[[noreturn]] void run_guardian(const Job& job, posix::Descriptor wrapper);
 
 }  // namespace lockstep::ctl

@@ -2,7 +2,7 @@
 
 #include "core/base/time.hpp"
 
-#include "serve/common/descriptor.hpp"
+#include "posix/descriptor.hpp"
 
 #include <csignal>
 #include <optional>
@@ -28,8 +28,8 @@ public:
     int descriptor() const { return signals_.get(); }
 
 private:
-    serve::Descriptor signals_;
-    serve::Descriptor timer_;
+    posix::Descriptor signals_;
+    posix::Descriptor timer_;
 };
 
 }  // namespace lockstep::ctl

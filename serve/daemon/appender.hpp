@@ -1,6 +1,6 @@
 #pragma once
 
-#include "serve/common/descriptor.hpp"
+#include "posix/descriptor.hpp"
 #include "serve/daemon/files.hpp"
 
 #include <cstddef>
@@ -25,7 +25,7 @@ private:
     std::span<std::byte> zeroed_blocks(std::size_t bytes);
     void write_blocks(const File& file, std::uint64_t offset, std::span<const std::byte> blocks);
 
-    Descriptor direct_;  ///< none if the file system has no direct writes
+    posix::Descriptor direct_;  ///< none if the file system has no direct writes
     std::uint64_t size_;
     std::uint64_t padded_size_;
     std::vector<std::byte> last_block_;  ///< its bytes below `size_`

@@ -16,8 +16,8 @@ constexpr Duration grace = milliseconds(20);
 /// After so long without a quick batch, no thread wakes up to look at the loop.
 constexpr Duration watch_for = milliseconds(100);
 
-Descriptor new_bell() {
-    Descriptor bell(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+posix::Descriptor new_bell() {
+    posix::Descriptor bell(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
     if (!bell) throw_system_failure("cannot create an eventfd");
     return bell;
 }

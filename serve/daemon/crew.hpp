@@ -2,7 +2,7 @@
 
 #include "core/base/time.hpp"
 
-#include "serve/common/descriptor.hpp"
+#include "posix/descriptor.hpp"
 #include "serve/daemon/loop.hpp"
 
 #include <condition_variable>
@@ -63,7 +63,7 @@ private:
     void run_next_batch(Lock& lock);
     void ring(Lock& lock) const;
 
-    Descriptor bell_;
+    posix::Descriptor bell_;
     Watch rung_;
     Turn turn_;
     std::vector<std::thread> threads_;

@@ -46,7 +46,7 @@ Daemon::Daemon(const DataFolder& folder, DaemonSettings settings)
     const node::Config& config = settings_.node;
     std::vector<raft::Stored> stored = recover(folder);
     listener_ = std::make_unique<Listener>(
-        loop_, settings_.listen, [this](Descriptor socket, const SocketAddress& from) {
+        loop_, settings_.listen, [this](posix::Descriptor socket, const SocketAddress& from) {
             callers_.add(
                 Stream::accepted(loop_, std::move(socket), from, settings_.accepting.get()));
         });

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "serve/common/descriptor.hpp"
+#include "posix/descriptor.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -41,7 +41,7 @@ private:
     [[noreturn]] void fail(const char* verb) const;
 
     std::string path_;
-    Descriptor descriptor_;
+    posix::Descriptor descriptor_;
 };
 
 }  // namespace lockstep::serve

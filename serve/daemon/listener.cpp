@@ -12,7 +12,7 @@ namespace lockstep::serve {
 namespace {
 
 /// Accepted sockets inherit the options. The probes find a vanished caller within half a minute.
-bool listen_on(const Descriptor& socket, const SocketAddress& address) {
+bool listen_on(const posix::Descriptor& socket, const SocketAddress& address) {
     const auto set = [&socket](int level, int option, int value) {
         return ::setsockopt(socket.get(), level, option, &value, sizeof(value)) == 0;
     };
@@ -29,7 +29,7 @@ Listener::Listener(Loop& loop, std::span<const SocketAddress> addresses, OnAccep
     : on_accept_(std::move(on_accept)) {
     std::string problem;
     for (const SocketAddress& address : addresses) {
-        Descriptor socket(
+        posix::Descriptor socket(
             ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
         if (!listen_on(socket, address)) {
             const int error = errno;
@@ -56,7 +56,7 @@ void Listener::resume() {
 void Listener::accept_some(const Port& port) {
     for (int taken = 0; taken < 32; ++taken) {
         SocketAddress from;
-        Descriptor socket(
+        posix::Descriptor socket(
             ::accept4(port.socket.get(), from.get(), &from.size, SOCK_NONBLOCK | SOCK_CLOEXEC));
         const int error = errno;
         if (socket) {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "serve/common/descriptor.hpp"
+#include "posix/descriptor.hpp"
 #include "serve/daemon/address.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/loop.hpp"
@@ -15,7 +15,7 @@ namespace lockstep::serve {
 /// The listening sockets for all addresses of one host name.
 class Listener {
 public:
-    using OnAccept = std::function<void(Descriptor, const SocketAddress&)>;
+    using OnAccept = std::function<void(posix::Descriptor, const SocketAddress&)>;
 
     /// Throws a Fatal if an address is in use, or if this machine has none of them.
     Listener(Loop& loop, std::span<const SocketAddress> addresses, OnAccept on_accept);
@@ -25,7 +25,7 @@ public:
 
 private:
     struct Port {
-        Descriptor socket;
+        posix::Descriptor socket;
         std::unique_ptr<Watch> watch;
     };
 

@@ -43,15 +43,15 @@ void Stream::FreeTls::operator()(SSL* tls) const {
     SSL_free(tls);
 }
 
-Stream::Stream(Loop& loop, Descriptor socket, const SocketAddress& remote)
+Stream::Stream(Loop& loop, posix::Descriptor socket, const SocketAddress& remote)
     : socket_(std::move(socket)),
       remote_(remote),
       // The copies outlive the stream.
       readable_(loop, Watch::For::Reading, socket_.get(), [this] { std::function{on_ready_}(); }),
       writable_(loop, Watch::For::Writing, socket_.get(), [this] { std::function{on_ready_}(); }) {}
 
-std::unique_ptr<Stream> Stream::accepted(Loop& loop, Descriptor socket, const SocketAddress& from,
-                                         const TlsContext* tls) {
+std::unique_ptr<Stream> Stream::accepted(Loop& loop, posix::Descriptor socket,
+                                         const SocketAddress& from, const TlsContext* tls) {
     auto stream = std::make_unique<Stream>(loop, std::move(socket), from);
     if (tls != nullptr && stream->start_tls(*tls)) SSL_set_accept_state(stream->tls_.get());
     return stream;
@@ -59,7 +59,7 @@ std::unique_ptr<Stream> Stream::accepted(Loop& loop, Descriptor socket, const So
 
 Result<std::unique_ptr<Stream>> Stream::dial(Loop& loop, const SocketAddress& to,
                                              const std::string& host, const TlsContext* tls) {
-    Descriptor socket(
+    posix::Descriptor socket(
         ::socket(to.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const int on = 1;
     if (!socket || ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) != 0 ||

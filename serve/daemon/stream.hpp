@@ -1,6 +1,6 @@
 #pragma once
 
-#include "serve/common/descriptor.hpp"
+#include "posix/descriptor.hpp"
 #include "serve/common/tls.hpp"
 #include "serve/daemon/address.hpp"
 #include "serve/daemon/loop.hpp"
@@ -20,13 +20,13 @@ namespace lockstep::serve {
 class Stream {
 public:
     /// `tls` may be null. Destroy the stream before the context.
-    static std::unique_ptr<Stream> accepted(Loop& loop, Descriptor socket,
+    static std::unique_ptr<Stream> accepted(Loop& loop, posix::Descriptor socket,
                                             const SocketAddress& from, const TlsContext* tls);
     /// Begins to connect. With TLS, the stream sends nothing until the other side has proved that
     /// it is `host` and has the role `server`.
     static Result<std::unique_ptr<Stream>> dial(Loop& loop, const SocketAddress& to,
                                                 const std::string& host, const TlsContext* tls);
-    Stream(Loop& loop, Descriptor socket, const SocketAddress& remote);
+    Stream(Loop& loop, posix::Descriptor socket, const SocketAddress& remote);
 
     /// Sets what is called when receive() or flush() can go on. It may destroy the stream.
     void on_ready(std::function<void()> call);
@@ -67,7 +67,7 @@ private:
     void note_socket_error();
     void note_tls_result(int result);
 
-    Descriptor socket_;
+    posix::Descriptor socket_;
     SocketAddress remote_;
     std::unique_ptr<SSL, FreeTls> tls_;
     std::function<void()> on_ready_;

@@ -3,7 +3,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::serve {
+namespace lockstep::posix {
 
 /// Owns a file descriptor, and closes it.
 class Descriptor {
@@ -31,4 +31,4 @@ private:
     int number_ = -1;
 };
 
-}  // namespace lockstep::serve
+}  // namespace lockstep::posix
