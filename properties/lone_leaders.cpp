@@ -35,11 +35,26 @@ void LoneLeaders::on(const Stamp& stamp, const sim::Paused&) {
 }
 
 void LoneLeaders::on(const Stamp& stamp, const sim::Resumed&) {
+    may_answer_late(stamp);
     look(stamp);
+}
+
+/// A server that goes on after a pause, or whose disk does, answers what it got before. That
+/// reaches a leader that can only receive, whose time then begins again.
+void LoneLeaders::may_answer_late(const Stamp& stamp) {
+    if (!context_.majority.is_server(stamp.process)) return;
+    for (Leader& leader : leaders_) {
+        if (leader.process == stamp.process || leader.alone_since == sim::SimTime::never() ||
+            !context_.majority.reaches(stamp.process, leader.process))
+            continue;
+        stopped_in_time(stamp, leader);
+        leader.alone_since = stamp.at;
+    }
 }
 
 void LoneLeaders::on(const Stamp& stamp, const sim::DiskStalled& e) {
     disks_[stamp.process].hangs = e.on;
+    if (!e.on) may_answer_late(stamp);
     for (Leader& leader : leaders_) {
         if (leader.process != stamp.process) continue;
         stopped_in_time(stamp, leader);

@@ -41,6 +41,7 @@ private:
     };
 
     void look(const Stamp&);
+    void may_answer_late(const Stamp& stamp);
     void over(const Stamp&, sim::ProcessId);
     /// Call this when the reason to stop is gone, when the server no longer leads, or when the run
     /// is over.

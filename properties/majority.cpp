@@ -152,9 +152,7 @@ Majority::Set Majority::in_good_touch(sim::ProcessId server) {
 }
 
 bool Majority::cut(sim::ProcessId a, sim::ProcessId b) const {
-    const Trouble* there = links_.find({a, b});
-    const Trouble* back = links_.find({b, a});
-    return (there && there->cut) || (back && back->cut);
+    return !reaches(a, b) || !reaches(b, a);
 }
 
 void Majority::choose(const Stamp& stamp) {

@@ -250,6 +250,13 @@ TEST_CASE("properties: TIME-8 counts who can answer a leader") {
         story.at(seconds(20) + at_most + (too_long ? tick : Duration{}));
         CHECK((story.end(Time8).verdict == Verdict::Violated) == too_long);
     }
+    SECTION("the other cannot hear it, but answers late after its disk hung") {
+        story.by(n3, sim::DiskStalled{true}).by(n1, sim::LinkTroubled{n3, true, true});
+        story.at(seconds(11)).by(n3, sim::DiskStalled{false});
+        const bool too_long = GENERATE(false, true);
+        story.at(seconds(11) + at_most + (too_long ? tick : Duration{}));
+        CHECK((story.end(Time8).verdict == Verdict::Violated) == too_long);
+    }
     SECTION("the other's last answers were slow when it was cut off") {
         // storm of seed 58947: they had been lost, and were sent again.
         story.by(n3, sim::LinkTroubled{n1, true, false}).by(n3, sim::LinkTroubled{n1, true, true});
