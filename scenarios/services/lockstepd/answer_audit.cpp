@@ -105,6 +105,7 @@ void HttpAudit::check_content(const Record& record, const Answer& answer, Durati
         check_session(record, answer);
     if (verb == Verb::Show) check_shown(record, answer);
     if (verb == Verb::List) check_list(record, answer);
+    if (verb == Verb::Backup) check_backup(record, answer);
 }
 
 /// A server cannot know how long a call was on its way. So the lease must last from the arrival.
@@ -250,8 +251,9 @@ void HttpAudit::check_shown(const Record& record, const Answer& answer) {
     const Claims& claims = scene_.claims;
     const Claim* shown = claims.grant(record.call.lock, answer.token);
     const bool held_meanwhile =
-        !answer.held || (shown != nullptr && shown->ended >= record.received &&
-                         claims[shown->ask].client == answer.holder);
+        !answer.held ||
+        (shown != nullptr && shown->ended >= record.received &&
+         claims[shown->ask].client == answer.holder && answer.valid_for == scene_.times.lease);
     LOCKSTEP_ASSERT(held_meanwhile, "{}, with an earlier holder", told(record, answer));
     const Claims::Lock& lock = claims[record.call.lock];
     if (lock.changed >= record.received) return;
@@ -263,19 +265,43 @@ void HttpAudit::check_shown(const Record& record, const Answer& answer) {
 }
 
 void HttpAudit::check_list(const Record& record, const Answer& answer) {
-    constexpr std::size_t limit = 1'000;
+    const Call& call = record.call;
+    const std::vector<std::string>& listed = answer.listed;
+    const auto wanted = [&](const std::string& name) {
+        return name.starts_with(call.prefix) && name > call.after;
+    };
+    const bool one_page = std::ranges::is_sorted(listed) && std::ranges::all_of(listed, wanted) &&
+                          (answer.more ? listed.size() == call.limit : listed.size() <= call.limit);
+    LOCKSTEP_ASSERT(one_page, "{}, with a wrong page", told(record, answer));
     LockId id;
+    std::size_t may_follow = 0;
     for (const std::string& name : scene_.settings.locks) {
         const Claims::Lock& lock = scene_.claims[id = id.next()];
-        if (lock.changed >= record.received || id.value > limit) continue;
+        if (!wanted(name)) continue;
+        const bool changed = lock.changed >= record.received;
+        const bool taken = lock.holder() != nullptr || lock.delayed;
+        if (answer.more && name > listed.back()) {
+            may_follow += changed || taken ? 1 : 0;
+            continue;
+        }
         const auto found =
             std::ranges::find(answer.locks, name, &std::pair<std::string, FencingToken>::first);
+        const FencingToken token = found == answer.locks.end() ? FencingToken() : found->second;
         const bool lists_the_table =
-            found == answer.locks.end()
-                ? lock.holder() == nullptr || scene_.settings.locks.size() > limit
-                : lock.holder() != nullptr && lock.holder()->token == found->second;
+            changed ||
+            (std::ranges::count(listed, name) == (taken ? 1 : 0) &&
+             token == (lock.holder() != nullptr ? lock.holder()->token : FencingToken()));
         LOCKSTEP_ASSERT(lists_the_table, "{}, and is wrong about {}", told(record, answer), name);
     }
+    LOCKSTEP_ASSERT(!answer.more || may_follow > 0, "{}, and promises more", told(record, answer));
+}
+
+/// After a restore, tokens begin above the backup's.
+void HttpAudit::check_backup(const Record& record, const Answer& answer) const {
+    for (LockId id(1); id.value <= scene_.settings.locks.size(); id = id.next())
+        for (const Claim* claim : scene_.claims[id].grants)
+            LOCKSTEP_ASSERT(claim->granted >= record.received || claim->token <= answer.token,
+                            "{}, without token {}", told(record, answer), claim->token.value);
 }
 
 }  // namespace lockstep::services::lockstepd

@@ -65,7 +65,14 @@ Text text_of(const Call& call, std::string_view lock, Prng& prng) {
         case Verb::Show:
             return {"GET", path};
         case Verb::List:
-            return {"GET", "/locks?limit=1000"};
+            return {"GET", fmt::format("/locks?prefix={}&after={}&limit={}", call.prefix,
+                                       call.after, call.limit)};
+        case Verb::Health:
+            return {"GET", "/health", "", "", node::Role::Stranger};
+        case Verb::Status:
+            return {"GET", "/cluster", "", "", node::Role::Admin};
+        case Verb::Backup:
+            return {"GET", "/cluster/backup", "", "", node::Role::Admin};
         default:
             LOCKSTEP_ASSERT(false, "verb {} has no text of its own", static_cast<int>(call.verb));
     }

@@ -4,6 +4,7 @@
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
 #include "core/node/http.hpp"
+#include "core/node/node.hpp"
 #include "scenarios/resolve.hpp"
 
 #include <cstddef>
@@ -27,16 +28,18 @@ enum class Verb : std::uint8_t {
     Acquire,
     RenewSession,
     Release,
-    Show,    ///< GET /locks/{key}
-    List,    ///< GET /locks
-    Look,    ///< another GET, which changes nothing
+    Show,  ///< GET /locks/{key}
+    List,  ///< GET /locks
+    Health,
+    Status,  ///< GET /cluster
+    Backup,
     Change,  ///< of members or of the leader
     Bad,     ///< must be refused
 };
 
 /// What a caller means. Servers get only the Text.
 struct Call {
-    Verb verb = Verb::Look;
+    Verb verb = Verb::Health;
     LockId lock{};
     std::string client{};
     FencingToken token{};
@@ -46,6 +49,10 @@ struct Call {
     AskId ask{};
     std::string key{};  ///< the Idempotency-Key, if any
     int refusal = 0;    ///< the status that a bad call must get
+    // Which locks a list should have.
+    std::string prefix{};
+    std::string after{};
+    std::size_t limit = 1'000;
 };
 
 struct Text {
@@ -64,12 +71,15 @@ std::pair<Text, int> draw_bad_text(std::string_view lock, Prng& prng);
 struct Answer {
     int status = 0;  ///< zero: the caller has hung up, or its connection broke
     bool held = false;
-    FencingToken token{};  ///< of the grant, or of the holder
-    Duration valid_for{};
+    FencingToken token{};         ///< of the grant, of the holder, or the highest of a backup
+    Duration valid_for{};         ///< or the lease of a holder that is shown
+    std::int64_t expires_ms = 0;  ///< since 1970
     std::string session{};
     std::string holder{};
     std::vector<std::pair<std::string, FencingToken>> locks{};  ///< that are held
     std::vector<std::string> waiters{};
+    std::vector<std::string> listed{};  ///< also locks that are blocked
+    bool more = false;
     std::string flaw{};  ///< why the body is not as documented; empty if it is
     LocalTime sent{};    ///< the call, on the caller's clock
 
@@ -85,5 +95,7 @@ struct Answer {
 };
 
 Answer read_answer(Verb verb, int status, std::string_view body);
+/// True if `body`, an answer to GET /cluster, says what the node knows.
+bool describes(std::string_view body, const node::Node& node);
 
 }  // namespace lockstep::services::lockstepd

@@ -44,6 +44,7 @@ const HttpAudit::Record* HttpAudit::received(const sim::Process& server, node::C
     record.server = server.id();
     record.received = server.true_now();
     record.began = server.now();
+    record.too_late = servers_[server.id()].leaving;
     const node::Config& config = scene_.config;
     record.due = record.began + record.call.wait +
                  (record.call.verb == Verb::Change ? config.change_timeout : config.call_timeout);
@@ -56,10 +57,25 @@ bool HttpAudit::hung_up(const sim::Process& server, node::CallId id) {
     const auto found = calls_.find(id);
     if (found == calls_.end() || found->second.server != server.id()) return false;
     if (std::exchange(found->second.hung_up, true)) return false;
+    end_wait(found->second, server.now());
     const std::vector<const Claim*>& claims = scene_.claims[found->second.call.ask].claims;
     if (!claims.empty() && !claims.back()->token && !claims.back()->over())
         scene_.hit("http-hung-up");
     return true;
+}
+
+void HttpAudit::leaves(const sim::Process& server) {
+    servers_[server.id()].leaving = true;
+    for (auto& [id, record] : calls_)
+        if (record.server == server.id()) end_wait(record, server.now());
+}
+
+void HttpAudit::end_wait(Record& record, LocalTime now) {
+    if (record.call.wait.ns == 0) return;
+    auto& open = servers_[record.server].open;
+    open.erase({record.due, record.id});
+    record.due = std::min(record.due, now + scene_.config.call_timeout);
+    open.emplace(record.due, record.id);
 }
 
 void HttpAudit::started(sim::ProcessId server) {
@@ -83,7 +99,7 @@ void HttpAudit::stepped(const sim::Process& server, LocalTime wake_at, bool tick
                     server.name(), id.value);
 }
 
-HttpAudit::Record HttpAudit::answered(const sim::Process& server,
+HttpAudit::Record HttpAudit::answered(const sim::Process& server, const node::Node& node,
                                       const node::Effects::Answer& given) {
     const auto found = calls_.find(given.call);
     const bool one_answer = found != calls_.end() && found->second.server == server.id();
@@ -95,16 +111,27 @@ HttpAudit::Record HttpAudit::answered(const sim::Process& server,
 
     const Answer answer = read_answer(record.call.verb, given.response.status, given.response.body);
     check_form(record, answer, server.true_now() == record.received);
+    check_report(record, answer, given.response.body, node);
+    check_expiry(record, answer, server);
     if (answer.failed() || answer.status == 429) check_failure(record, answer, given.response.body);
     if (scene_.weather.disks_honest()) check_content(record, answer, server.now() - record.began);
     return record;
 }
 
 std::string HttpAudit::told(const Record& record, const Answer& answer) const {
-    constexpr std::array verbs{
-        "open a session", "renew", "close a session", "acquire", "renew a session",
-        "release",        "show",  "list locks",      "look",    "change the cluster",
-        "do nonsense"};
+    constexpr std::array verbs{"open a session",
+                               "renew",
+                               "close a session",
+                               "acquire",
+                               "renew a session",
+                               "release",
+                               "show",
+                               "list locks",
+                               "ask for health",
+                               "ask for the status",
+                               "make a backup",
+                               "change the cluster",
+                               "do nonsense"};
     const Call& call = record.call;
     return fmt::format(
         "{} answered {} to call {} (to {}{}{}), which it took at {} ms",
@@ -131,6 +158,36 @@ void HttpAudit::check_form(const Record& record, const Answer& answer, bool at_o
         server.open.size() + scene_.groups.size() >= scene_.config.calls_max * 2;
     LOCKSTEP_ASSERT(renewals_come_first, "{}, with only {} calls open", told(record, answer),
                     server.open.size());
+}
+
+/// What a server says about itself.
+void HttpAudit::check_report(const Record& record, const Answer& answer, std::string_view body,
+                             const node::Node& node) {
+    const Verb verb = record.call.verb;
+    if (verb == Verb::Status) {
+        LOCKSTEP_ASSERT(describes(body, node), "{}, with a wrong status", told(record, answer));
+    } else if (verb == Verb::Health) {
+        bool serves = !record.too_late;
+        for (std::uint32_t group = 0; group < scene_.groups.size(); ++group) {
+            const server::Server& server = node.server(group);
+            const NodeId leader = server.replica().leader();
+            serves = serves && (leader == record.server ? server.serves() : bool(leader));
+        }
+        LOCKSTEP_ASSERT(answer.ok() == serves, "{}", told(record, answer));
+    } else if (record.too_late && verb != Verb::Bad) {
+        LOCKSTEP_ASSERT(answer.status == 503, "{}, after SIGTERM", told(record, answer));
+    }
+}
+
+/// The lease began during the call. A wall clock may have jumped since, so only its reading at the
+/// answer counts. Three roundings to milliseconds lie between.
+void HttpAudit::check_expiry(const Record& record, const Answer& answer,
+                             const sim::Process& server) const {
+    if (!answer.ok() || answer.valid_for.ns == 0 || record.call.verb == Verb::Show) return;
+    const Duration left = milliseconds(answer.expires_ms - server.wall().ns / million);
+    const Duration least = answer.valid_for - (server.now() - record.began) - milliseconds(3);
+    LOCKSTEP_ASSERT(left >= least && left <= scene_.times.lease, "{}, with an expiry in {} ms",
+                    told(record, answer), left.ns / million);
 }
 
 void HttpAudit::check_failure(const Record& record, const Answer& answer, std::string_view body) {

@@ -32,6 +32,7 @@ public:
         LocalTime began{};  ///< on the server's clock, like the next
         LocalTime due{};
         bool hung_up = false;
+        bool too_late = false;  ///< it came when the server was already leaving
     };
 
     explicit HttpAudit(Scene& scene) : scene_(scene) {}
@@ -42,11 +43,12 @@ public:
     /// Returns false unless this server has still to answer the call, and knew of no hang-up.
     bool hung_up(const sim::Process& server, node::CallId id);
     /// Returns the call.
-    Record answered(const sim::Process& server, const node::Effects::Answer& answer);
+    Record answered(const sim::Process& server, const node::Node& node,
+                    const node::Effects::Answer& answer);
     /// Call this after each step of a node. After a tick, nothing may be overdue.
     void stepped(const sim::Process& server, LocalTime wake_at, bool ticked);
     void started(sim::ProcessId server);
-    void leaves(sim::ProcessId server) { servers_[server].leaving = true; }
+    void leaves(const sim::Process& server);
     std::vector<node::CallId> open_calls(sim::ProcessId server, sim::ProcessId caller);
 
     void on_change(const Claim& claim) override;
@@ -70,8 +72,12 @@ private:
 
     // http_audit.cpp: calls and their times
     Causes* causes_of(const Call& call);
+    void end_wait(Record& record, LocalTime now);
     void check_form(const Record& record, const Answer& answer, bool at_once);
     void check_failure(const Record& record, const Answer& answer, std::string_view body);
+    void check_report(const Record& record, const Answer& answer, std::string_view body,
+                      const node::Node& node);
+    void check_expiry(const Record& record, const Answer& answer, const sim::Process& server) const;
     bool crowded() const;
     std::string told(const Record& record, const Answer& answer) const;
 
@@ -88,6 +94,7 @@ private:
     void check_listing(const Record& record, const Answer& answer, SessionId id);
     void check_shown(const Record& record, const Answer& answer);
     void check_list(const Record& record, const Answer& answer);
+    void check_backup(const Record& record, const Answer& answer) const;
     void promise(const Record& record, const Answer& answer, SessionId id);
     const Claim* own_grant(const Call& call) const;
     bool session_over(const Call& call) const;

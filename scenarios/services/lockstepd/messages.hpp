@@ -21,7 +21,7 @@ inline constexpr std::uint16_t node_family = world::OperatorFamily + 0x100;
 struct HttpRequest {
     static constexpr const char* name = "http-request";
     node::CallId id;
-    Verb verb = Verb::Look;
+    Verb verb = Verb::Health;
     Text request;
 
     std::string text() const;
@@ -39,7 +39,7 @@ struct HttpRequest {
 struct HttpResponse {
     static constexpr const char* name = "http-reply";
     node::CallId id;
-    Verb verb = Verb::Look;
+    Verb verb = Verb::Health;
     int status = 0;
     std::string body;
 

@@ -1,6 +1,7 @@
 #include "scenarios/services/lockstepd/node_server.hpp"
 
 #include "core/base/assert.hpp"
+#include "scenarios/services/lockstepd/reader_audit.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "sim/disk.hpp"
 
@@ -15,6 +16,17 @@ namespace {
 /// After SIGTERM, the process ends at this time at the latest.
 Duration longest_leave(const Scene& scene) {
     return scene.config.change_timeout + scene.settings.election_max;
+}
+
+/// After a reset, no leader may count on what it has sent to the peer.
+void check_reset(const node::Node& node, NodeId peer) {
+    for (std::uint32_t group = 0; group < node.config().groups; ++group) {
+        const auto* leader = std::get_if<raft::Leader>(&node.server(group).replica().role());
+        if (leader == nullptr) continue;
+        const auto found = std::ranges::find(leader->peers, peer, &raft::Peer::id);
+        LOCKSTEP_ASSERT(found == leader->peers.end() || !found->listens(),
+                        "the leader of group {} ignores a reset of its link", group);
+    }
 }
 
 }  // namespace
@@ -136,11 +148,16 @@ void NodeServer::on_frame(const PeerFrame& frame) {
         const std::string refusal = node.on_frame(frame.bytes.bytes(), now(), effects_);
         LOCKSTEP_ASSERT(refusal.empty(), "the server refuses a peer's frame: {}", refusal);
     });
+    if (Prng luck(frame.bytes.hash()); luck.below(64) == 0)
+        audit_frame(frame.bytes.bytes(), config_, luck);
 }
 
 void NodeServer::on_reset(sim::Process& process, sim::ProcessId peer) {
     if (peer.value <= scene_.settings.servers.size())
-        return step([&](node::Node& node) { node.on_link_reset(peer, now(), effects_); });
+        return step([&](node::Node& node) {
+            node.on_link_reset(peer, now(), effects_);
+            check_reset(node, peer);
+        });
     for (const node::CallId id : scene_.audit.open_calls(process.id(), peer))
         if (scene_.audit.hung_up(process, id))
             step([&](node::Node& node) { node.on_hangup(id, now(), effects_); });
@@ -163,7 +180,7 @@ void NodeServer::on_timer(sim::Process& process, sim::TimerId timer) {
 void NodeServer::on_signal() {
     if ((process_.true_now() + longest_leave(scene_)).ns >= scene_.settings.faults_for.ns) return;
     scene_.recorder.note(process_.id(), "gets SIGTERM");
-    scene_.audit.leaves(process_.id());
+    scene_.audit.leaves(process_);
     leaving_since_ = process_.true_now();
     process_.set_timer(Exit, process_.now() + longest_leave(scene_));
     step([&](node::Node& node) { node.leave(now(), effects_); });
@@ -177,7 +194,7 @@ void NodeServer::report(node::Node& node, bool ticked) {
     follow_members(node);
     while (seen_.answers < effects_.answers.size()) {
         node::Effects::Answer& answer = effects_.answers[seen_.answers++];
-        const HttpAudit::Record record = scene_.audit.answered(process_, answer);
+        const HttpAudit::Record record = scene_.audit.answered(process_, node, answer);
         if (record.call.verb == Verb::Change)
             desk_.on_answer(record.id, answer.response.status);
         else if (!record.hung_up)

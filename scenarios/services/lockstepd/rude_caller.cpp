@@ -1,11 +1,16 @@
 #include "scenarios/services/lockstepd/rude_caller.hpp"
 
+#include "scenarios/audit/order_audit.hpp"
+#include "scenarios/services/lockstepd/reader_audit.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace lockstep::services::lockstepd {
 
@@ -27,6 +32,9 @@ Duration RudeCaller::patience() const {
 void RudeCaller::act(LockId lock) {
     switch (process_.prng().below(8)) {
         case 0: {
+            Prng luck(process_.prng().next());
+            audit::play_orders(luck);
+            for (int i = 0; i < 8; ++i) audit_parser(scene_.config, luck);
             auto [text, status] =
                 draw_bad_text(scene_.settings.locks[lock.value - 1], process_.prng());
             caller_.call({.verb = Verb::Bad, .refusal = status}, std::move(text), patience());
@@ -51,12 +59,20 @@ void RudeCaller::act(LockId lock) {
 }
 
 void RudeCaller::look() {
-    constexpr std::array targets{"/health", "/cluster", "/cluster/backup"};
-    const std::size_t which = process_.prng().below(targets.size() * 2);
-    if (which >= targets.size())
-        call({Verb::List});
-    else
-        caller_.call({}, {"GET", targets[which], "", "", node::Role::Admin}, patience());
+    Prng& prng = process_.prng();
+    constexpr std::array verbs{Verb::Health, Verb::Status, Verb::Backup, Verb::List, Verb::List};
+    Call ask{verbs.at(prng.below(verbs.size()))};
+    const std::vector<std::string>& names = scene_.settings.locks;
+    if (ask.verb == Verb::List && prng.below(2) == 0) {
+        const std::string& name = names[prng.below(names.size())];
+        ask.prefix = name.substr(0, name.size() - prng.below(2));
+        if (prng.below(2) == 0) ask.after = names[prng.below(names.size())];
+        ask.limit = 1 + prng.below(2);
+    }
+    // A server asks its leader for only two lists at a time.
+    if (ask.verb == Verb::List && prng.below(4) == 0)
+        for (int i = 0; i < 3; ++i) caller_.post(ask);
+    call(ask);
 }
 
 /// Tokens can be guessed. The call has the token of a live grant and another clientId, or all of a

@@ -1,0 +1,199 @@
+#include "scenarios/services/lockstepd/reader_audit.hpp"
+
+#include "core/base/assert.hpp"
+#include "core/node/call.hpp"
+#include "scenarios/services/lockstepd/spelling.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <variant>
+#include <vector>
+
+namespace lockstep::services::lockstepd {
+namespace {
+
+using node::Intent;
+using node::Role;
+using Meant = node::Verb;
+
+/// The calls of docs/openapi.yaml, in the order of node::Verb. `{}` stands for a key or an id.
+struct Route {
+    std::string_view method;
+    std::string_view path;
+    Role role = Role::Client;
+};
+constexpr std::array<Route, 15> routes{{
+    {"POST", "/locks/{}/acquire"},
+    {"POST", "/locks/{}/renew"},
+    {"DELETE", "/locks/{}"},
+    {"GET", "/locks/{}"},
+    {"GET", "/locks"},
+    {"POST", "/sessions"},
+    {"POST", "/sessions/{}/renew"},
+    {"DELETE", "/sessions/{}"},
+    {"GET", "/health", Role::Stranger},
+    {"GET", "/cluster", Role::Admin},
+    {"POST", "/cluster/members", Role::Admin},
+    {"POST", "/cluster/members/{}/promote", Role::Admin},
+    {"DELETE", "/cluster/members/{}", Role::Admin},
+    {"POST", "/cluster/leader", Role::Admin},
+    {"GET", "/cluster/backup", Role::Admin},
+}};
+constexpr std::size_t longest_key = 1'024;
+
+Duration span(Spelling& call, std::string_view name, Duration least, Duration most) {
+    const auto ms = [](std::int64_t ns) { return static_cast<std::uint64_t>(ns / million); };
+    return milliseconds(
+        static_cast<std::int64_t>(call.number(name, ms(least.ns + million - 1), ms(most.ns))));
+}
+
+std::string session_id(Spelling& call, const node::Config& config, Intent& meant) {
+    std::string id;
+    for (std::uint32_t group = 0; group < config.groups; ++group) {
+        meant.sessions.emplace_back(1 + call.luck.below(1'000));
+        id += fmt::format("{}{}", group == 0 ? "" : "-", meant.sessions.back().value);
+    }
+    if (!call.spoils("session id is invalid")) return id;
+    const std::string zero_first = "0" + id.substr(std::min(id.find('-'), id.size()));
+    return call.one_of<std::string>({id + "-1", id + "x", zero_first});
+}
+
+std::string member_id(Spelling& call, Intent& meant) {
+    if (call.spoils("member id is invalid"))
+        return call.one_of<std::string>({"0", "4294967296", "1x", "-1"});
+    meant.member = NodeId(call.one_of<std::uint32_t>({1, 7, UINT32_MAX}));
+    return std::to_string(meant.member.value);
+}
+
+void spell_acquire(Spelling& call, const node::Config& config, Intent& meant) {
+    if (call.optional()) meant.wait = span(call, "waitMs", {}, config.wait_max);
+    if (call.luck.below(2) == 0) {
+        meant.ttl = span(call, "leaseDurationMs", config.server.ttl_min, config.server.ttl_max);
+        return;
+    }
+    call.put("sessionId", session_id(call, config, meant));
+    if (call.spoils("leave out leaseDurationMs")) call.put("leaseDurationMs", "1000");
+}
+
+void spell_list(Spelling& call, Intent& meant) {
+    if (call.optional()) meant.name = node::blob_of(call.text("prefix", 0, longest_key));
+    if (call.optional()) meant.after = call.text("after", 0, longest_key);
+    meant.limit =
+        call.optional() ? static_cast<std::uint32_t>(call.number("limit", 1, 1'000)) : 100;
+}
+
+void spell_address(Spelling& call, Intent& meant) {
+    meant.address =
+        call.spoils("address is invalid")
+            ? call.one_of<std::string>({":1", "7400", "h:0", "h:65536", "h:", "a b:1", "a/b:1"})
+            : call.one_of<std::string>({"h:1", "[::1]:65535", "10.0.0.4:7400"});
+    call.put("address", meant.address);
+}
+
+/// Returns the variable part of the path.
+std::string spell(Spelling& call, const node::Config& config, Intent& meant) {
+    const Meant verb = meant.verb;
+    if (verb <= Meant::CloseSession && verb != Meant::Show && verb != Meant::List)
+        meant.caller = node::blob_of(call.text("clientId", 1, 256));
+    if (verb == Meant::Acquire) spell_acquire(call, config, meant);
+    if (verb == Meant::Renew || verb == Meant::Release)
+        meant.token = FencingToken(call.number("fencingToken", 0, UINT64_MAX));
+    if (verb == Meant::List) spell_list(call, meant);
+    if (verb == Meant::OpenSession)
+        meant.ttl = span(call, "leaseDurationMs", config.server.ttl_min, config.server.ttl_max);
+    if (verb == Meant::Join) spell_address(call, meant);
+    if (verb == Meant::Transfer) {
+        meant.member = NodeId(static_cast<std::uint32_t>(call.number("member", 1, UINT32_MAX)));
+        if (call.optional())
+            meant.group = static_cast<std::uint32_t>(call.number("group", 0, config.groups - 1));
+    }
+    if (verb == Meant::RenewSession || verb == Meant::CloseSession)
+        return session_id(call, config, meant);
+    if (verb == Meant::Promote || verb == Meant::Remove) return member_id(call, meant);
+    if (verb > Meant::Show) return {};
+    const std::string key = call.value("the resource key", 1, longest_key);
+    meant.name = node::blob_of(key);
+    return call.escaped(key, false);
+}
+
+bool same(const Intent& a, const Intent& b) {
+    const auto all = [](const Intent& i) {
+        return std::tie(i.verb, i.name, i.caller, i.idempotency_key, i.token, i.ttl, i.wait,
+                        i.sessions, i.after, i.limit, i.member, i.address, i.group);
+    };
+    return all(a) == all(b);
+}
+
+/// Returns the methods that the route's path allows.
+std::string_view methods_of(const Route& route) {
+    return route.path == "/locks/{}" ? "GET, DELETE" : route.method;
+}
+
+}  // namespace
+
+void audit_parser(const node::Config& config, Prng& luck) {
+    const std::size_t place = luck.below(routes.size());
+    const Route& route = routes.at(place);
+    Intent meant{static_cast<Meant>(place)};
+    Spelling call(luck);
+    std::string path = fmt::format(fmt::runtime(route.path), spell(call, config, meant));
+    std::string_view method = route.method == "GET" && luck.below(4) == 0 ? "HEAD" : route.method;
+    Role role = luck.below(4) == 0 ? Role::Admin : route.role;
+    if (call.optional()) meant.idempotency_key.assign(call.one_of<std::size_t>({1, 256}), 'k');
+
+    if (call.spoils("Idempotency-Key has over")) meant.idempotency_key.assign(257, 'k');
+    if (call.spoils("malformed"))
+        path = call.one_of<std::string>({path.substr(1), path + "%", path + "%4", path + "%4g"});
+    if (role != Role::Stranger && call.spoils("no such call", 404)) path += "/other/path";
+    if (role != Role::Stranger && call.spoils("wrong method", 405)) method = "PUT";
+    if (route.role == Role::Admin && call.spoils("OU=admin", 403)) role = Role::Client;
+    if (call.spoils("client certificate", 401)) {
+        role = Role::Stranger;
+        if (route.role == Role::Stranger || luck.below(2) == 0) method = "PUT";
+    }
+    const std::string target = path + call.query();
+    const std::string body = call.body();
+
+    const auto read = node::parse({method, target, body, meant.idempotency_key, role}, config);
+    const auto* intent = std::get_if<Intent>(&read);
+    const auto* refusal = std::get_if<node::Response>(&read);
+    const bool as_meant = call.flaw().empty()
+                              ? intent != nullptr && same(*intent, meant)
+                              : refusal != nullptr && refusal->status == call.status() &&
+                                    refusal->body.find(call.flaw()) != std::string::npos &&
+                                    (refusal->status != 405 || refusal->allow == methods_of(route));
+    LOCKSTEP_ASSERT(as_meant, "a server would misread {} {:.200} {:.200}; flaw: '{}'; answer: {}",
+                    method, target, body, call.flaw(), refusal != nullptr ? refusal->body : "none");
+}
+
+void audit_frame(std::span<const std::byte> frame, const node::Config& own, Prng& luck) {
+    node::Letter letter = node::open_letter(frame, own).value();
+    node::Config sender{own.cluster, letter.peer, own.groups};
+    letter.peer = own.self;
+    Writer copy;
+    node::encode(letter, sender, copy);
+    LOCKSTEP_ASSERT(std::ranges::equal(copy.bytes(), frame),
+                    "a frame of member {} does not survive the codec", sender.self.value);
+
+    const std::uint64_t flaw = luck.below(8);
+    if (flaw == 0) ++sender.cluster;
+    if (flaw == 1) sender.self = luck.below(2) == 0 ? own.self : NodeId();
+    if (flaw == 2) letter.peer = own.self.next();
+    if (flaw == 3) letter.group = own.groups;
+    if (flaw == 4) letter.content = node::Reply{.ttl = node::longest_lease + Duration{1}};
+    if (flaw == 5) letter.content = node::Ask{.order = {.ttl = node::longest_lease + Duration{1}}};
+    copy.clear();
+    node::encode(letter, sender, copy);
+    if (flaw == 6) copy.u8(0);
+    const auto bytes = flaw == 7 ? frame.first(luck.below(frame.size())) : copy.bytes();
+    LOCKSTEP_ASSERT(!node::open_letter(bytes, own).ok(),
+                    "a server would accept a frame with flaw {}", flaw);
+}
+
+}  // namespace lockstep::services::lockstepd
