@@ -181,19 +181,24 @@ void audit_frame(std::span<const std::byte> frame, const node::Config& own, Prng
     LOCKSTEP_ASSERT(std::ranges::equal(copy.bytes(), frame),
                     "a frame of member {} does not survive the codec", sender.self.value);
 
-    const std::uint64_t flaw = luck.below(8);
+    const std::uint64_t flaw = luck.below(10);
     if (flaw == 0) ++sender.cluster;
     if (flaw == 1) sender.self = luck.below(2) == 0 ? own.self : NodeId();
     if (flaw == 2) letter.peer = own.self.next();
     if (flaw == 3) letter.group = own.groups;
     if (flaw == 4) letter.content = node::Reply{.ttl = node::longest_lease + Duration{1}};
     if (flaw == 5) letter.content = node::Ask{.order = {.ttl = node::longest_lease + Duration{1}}};
+    // Number 9 is no flaw: it has the longest name.
+    if (flaw >= 8) {
+        const std::string name(longest_key + 9 - flaw, 'x');
+        letter.content = node::Ask{.order = {.name = node::blob_of(name)}};
+    }
     copy.clear();
     node::encode(letter, sender, copy);
     if (flaw == 6) copy.u8(0);
     const auto bytes = flaw == 7 ? frame.first(luck.below(frame.size())) : copy.bytes();
-    LOCKSTEP_ASSERT(!node::open_letter(bytes, own).ok(),
-                    "a server would accept a frame with flaw {}", flaw);
+    LOCKSTEP_ASSERT(node::open_letter(bytes, own).ok() == (flaw == 9),
+                    "a server would misjudge a frame with flaw {}", flaw);
 }
 
 }  // namespace lockstep::services::lockstepd
