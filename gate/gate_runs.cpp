@@ -30,6 +30,11 @@ constexpr int seeds_until_after_failure = 60;
 /// Swarm seeds end at this percentage of these times, if other scenarios still have seeds to run.
 constexpr int swarm_share = 80;
 
+/// `lockstepd` is the same core as `raft`, behind its HTTP interface.
+bool is_own(const std::string& service) {
+    return service == default_service() || (service == "lockstepd" && default_service() == "raft");
+}
+
 /// Returns the scenarios with a swarm. If some of them test this program's own service, returns
 /// only those.
 std::vector<std::size_t> swarm_subjects(const GatePlan& plan) {
@@ -37,7 +42,7 @@ std::vector<std::size_t> swarm_subjects(const GatePlan& plan) {
     std::vector<std::size_t> others;
     for (std::size_t i = 0; i < plan.scenarios.size(); ++i)
         if (plan.scenarios[i].swarm)
-            (plan.scenarios[i].service == default_service() ? own : others).push_back(i);
+            (is_own(plan.scenarios[i].service) ? own : others).push_back(i);
     return own.empty() ? others : own;
 }
 

@@ -73,10 +73,11 @@ TEST_CASE("gate: without time for causes, failures block, or are undecided if th
 TEST_CASE("gate: swarms of the service under test get more seeds, unless --seeds says how many") {
     const program::Folder folder;
     const auto more = folder.lockstep_says(
-        "gate calm redis-trouble storm --corpus 0 --seeds 1 --swarm-seeds 2 --twice 0");
+        "gate calm redis-trouble storm lockstepd-storm --corpus 0 --seeds 1 --swarm-seeds 2 "
+        "--twice 0");
     INFO(more.out);
-    CHECK(says(more, "2 more seeds each of storm)"));
-    CHECK(says(more, "after 5 runs"));
+    CHECK(says(more, "2 more seeds each of storm, lockstepd-storm)"));
+    CHECK(says(more, "after 7 runs"));
     const auto has_default = [&](const std::string& options) {
         return says(folder.lockstep_says("gate storm --budget 1ms --json - " + options),
                     "\"seeds\": 5000");
