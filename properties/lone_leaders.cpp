@@ -39,14 +39,16 @@ void LoneLeaders::on(const Stamp& stamp, const sim::Resumed&) {
     look(stamp);
 }
 
-/// A server that goes on after a pause, or whose disk does, answers what it got before. That
-/// reaches a leader that can only receive, whose time then begins again.
+/// After a pause or a hanging disk, a server answers old messages. A leader that can receive but
+/// not send may then hear a majority once more, so its two timeouts begin again.
 void LoneLeaders::may_answer_late(const Stamp& stamp) {
-    if (!context_.majority.is_server(stamp.process)) return;
+    Majority& majority = context_.majority;
+    if (!majority.is_server(stamp.process)) return;
     for (Leader& leader : leaders_) {
-        if (leader.process == stamp.process || leader.alone_since == sim::SimTime::never() ||
-            !context_.majority.reaches(stamp.process, leader.process))
+        if (leader.process == stamp.process || leader.alone_since == sim::SimTime::never())
             continue;
+        const Majority::Set heard = majority.heard_by(leader.process);
+        if ((heard & majority.only(stamp.process)) == 0 || !majority.is_majority(heard)) continue;
         stopped_in_time(stamp, leader);
         leader.alone_since = stamp.at;
     }

@@ -142,6 +142,15 @@ bool Majority::in_touch(sim::ProcessId server, events::ServerSet voters) {
     return servers_.empty() || std::popcount(heard & all) * 2 > std::popcount(all);
 }
 
+Majority::Set Majority::heard_by(sim::ProcessId server) {
+    Set heard = only(server);
+    for (const sim::ProcessId other : servers_) {
+        const Trouble* trouble = links_.find({other, server});
+        if (nodes_[other].up && (trouble == nullptr || !trouble->cut)) heard |= only(other);
+    }
+    return heard;
+}
+
 Majority::Set Majority::in_good_touch(sim::ProcessId server) {
     if (!nodes_[server].fit()) return 0;
     Set found = 0;
@@ -152,7 +161,9 @@ Majority::Set Majority::in_good_touch(sim::ProcessId server) {
 }
 
 bool Majority::cut(sim::ProcessId a, sim::ProcessId b) const {
-    return !reaches(a, b) || !reaches(b, a);
+    const Trouble* there = links_.find({a, b});
+    const Trouble* back = links_.find({b, a});
+    return (there && there->cut) || (back && back->cut);
 }
 
 void Majority::choose(const Stamp& stamp) {

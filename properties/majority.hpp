@@ -76,11 +76,8 @@ public:
     /// Returns the server and all fit servers that have an undisturbed link to it. They may be
     /// unable to talk to each other. Returns the empty set if the server is not fit.
     Set in_good_touch(sim::ProcessId server);
-    /// False if the link in this direction is cut.
-    bool reaches(sim::ProcessId from, sim::ProcessId to) const {
-        const Trouble* trouble = links_.find({from, to});
-        return trouble == nullptr || !trouble->cut;
-    }
+    /// Returns the servers that are up and whose messages can reach this one, and this one itself.
+    Set heard_by(sim::ProcessId server);
     /// Returns the set with this server only. Returns the empty set if the process is not a server.
     Set only(sim::ProcessId server) { return bit(nodes_[server]); }
     bool is_majority(Set set) const {

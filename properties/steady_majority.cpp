@@ -23,7 +23,7 @@ void SteadyMajority::on(const Stamp& stamp, const events::VoteCast& e) {
 
 void SteadyMajority::on(const Stamp& stamp, const events::BecameLeader& e) {
     if (e.term < term_) return;
-    office_ends(stamp, true);
+    office_ends(stamp, Office::Deposed);
     term_ = e.term;
     if (context_.majority.has(stamp.process)) vacancy_ends(stamp, true);
     leader_ = stamp.process;
@@ -32,9 +32,10 @@ void SteadyMajority::on(const Stamp& stamp, const events::BecameLeader& e) {
     last_ = e.last_index;
 }
 
-void SteadyMajority::on(const Stamp& stamp, const events::SteppedDown&) {
+void SteadyMajority::on(const Stamp& stamp, const events::SteppedDown& e) {
     if (stamp.process != leader_) return;
-    office_ends(stamp, true);
+    office_ends(stamp,
+                e.reason == events::StepDownReason::HigherTerm ? Office::Deposed : Office::GivenUp);
     leader_ = {};
     left_at_ = stamp.at;
 }
@@ -48,7 +49,7 @@ void SteadyMajority::on(const Stamp& stamp, const sim::ProcessStopped&) {
 
 void SteadyMajority::before_change(const Stamp& stamp) {
     if (!last_) return;
-    office_ends(stamp, false);
+    office_ends(stamp, Office::Kept);
     last_change_ = stamp.at;
     vacancy_ends(stamp, false);
     if (leads_majority())
@@ -57,7 +58,8 @@ void SteadyMajority::before_change(const Stamp& stamp) {
 
 // AVAIL-2
 
-void SteadyMajority::office_ends(const Stamp& stamp, bool lost) {
+void SteadyMajority::office_ends(const Stamp& stamp, Office office) {
+    const bool lost = office != Office::Kept;
     if (!leader_ || !last_ || transferred_in_ == term_) return;
     // A leader that is no voter must step down.
     const auto members = context_.members.in_log_of(leader_);
@@ -79,8 +81,9 @@ void SteadyMajority::office_ends(const Stamp& stamp, bool lost) {
     // A slow disk may do the same: a candidate from long ago may have stored its vote only now.
     if (stamp.at < settled || majority.any_disk_troubled()) return;
     if (lost && !heard_by_majority(stamp)) return;
-    // So may a candidate from before the majority had settled, whose link has held it back.
-    if (lost && voted_in_ > term_ && overtaken_at_ < later(steady, timeout * timeouts_to_settle))
+    // A slow link may deliver a higher term that began before the majority had settled.
+    if (office == Office::Deposed && voted_in_ > term_ &&
+        overtaken_at_ < later(steady, timeout * timeouts_to_settle))
         return;
     context_.ledger.checked(PropertyId::Avail2);
     if (!lost) return;

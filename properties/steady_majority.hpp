@@ -3,6 +3,8 @@
 #include "core/events/raft_events.hpp"
 #include "properties/context.hpp"
 
+#include <cstdint>
+
 namespace lockstep::properties {
 
 /// Checks promises about a majority of servers that is up, connected and undisturbed:
@@ -57,8 +59,12 @@ private:
     /// Judges everything that was due until now, with the majority from before the change.
     void before_change(const Stamp&);
     bool leads_majority() const { return leader_ && context_.majority.has(leader_); }
-    /// `lost`: the leader no longer leads. Otherwise the majority is about to change.
-    void office_ends(const Stamp&, bool lost);
+    enum class Office : std::uint8_t {
+        Kept,     ///< the majority is about to change
+        Deposed,  ///< by a higher term
+        GivenUp,
+    };
+    void office_ends(const Stamp&, Office office);
     /// True if a majority of servers could talk to the leader during the last election timeouts, in
     /// spite of hiccups.
     bool heard_by_majority(const Stamp&);

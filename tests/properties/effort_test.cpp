@@ -27,13 +27,15 @@ TEST_CASE("properties: AVAIL-2 counts servers that only the leader can reach") {
 
 TEST_CASE("properties: AVAIL-2 lets a leader go that an early candidate reaches late") {
     const bool early = GENERATE(true, false);
+    const auto reason = GENERATE(StepDownReason::HigherTerm, StepDownReason::QuorumLost);
     Story story;
     all_up(story);
     does(story, 1);
     story.by(n3, sim::LinkTroubled{n1, true, false});
     story.at(seconds(early ? 2 : 30)).by(n3, VoteCast{Term(2), NodeId(3)});
-    story.at(seconds(60)).by(n1, SteppedDown{Term(1), StepDownReason::HigherTerm});
-    CHECK((story.end(Avail2).verdict != Verdict::Violated) == early);
+    story.at(seconds(60)).by(n1, SteppedDown{Term(1), reason});
+    const bool excused = early && reason == StepDownReason::HigherTerm;
+    CHECK((story.end(Avail2).verdict != Verdict::Violated) == excused);
 }
 
 TEST_CASE("properties: AVAIL-2 lets a leader go that a majority missed by bad luck") {
