@@ -110,10 +110,11 @@ public:
         if (value != nullptr && value->size() >= shortest && value->size() <= longest &&
             is_plain_text(*value))
             return *value;
-        complain(fmt::format(
-            "{} is {}; expected a string of {} to {} bytes, in UTF-8 and without "
-            "control characters",
-            name, value != nullptr || has(name) ? "invalid" : "missing", shortest, longest));
+        complain(
+            fmt::format("{} is {}; expected a string of {} to {} bytes, in UTF-8 and without "
+                        "control characters{}",
+                        name, value != nullptr || has(name) ? "invalid" : "missing", shortest,
+                        longest, value == nullptr && has(name) ? ", in quotes" : ""));
         return {};
     }
 

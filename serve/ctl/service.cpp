@@ -48,10 +48,11 @@ Failure Reply::failure() const {
     if (problem == Problem::Credentials || status == 401 || status == 403)
         return {Exit::Credentials, text + "; check --tls-cert, --tls-key and --tls-ca"};
     if (status == 200) return {Exit::Unavailable, text + "; check that --server names a lockstepd"};
-    if (status == 0)
+    if (problem == Problem::NotSent)
         return {Exit::Unavailable,
                 text + "; check that lockstepd runs there, or name other servers with --server"};
-    if (is_transient()) return {Exit::Unavailable, text + "; check: lockstepctl status"};
+    if (status == 0 || is_transient())
+        return {Exit::Unavailable, text + "; check: lockstepctl status"};
     const bool is_usage = status == 400 || status == 413 || status == 414 || status == 431;
     return {is_usage ? Exit::Usage : Exit::Refused, in_our_words(text)};
 }
