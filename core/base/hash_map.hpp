@@ -9,7 +9,7 @@
 namespace lockstep {
 
 /// A map for numbers that are hashes already. In a large tree, each such key would miss the cache
-/// on many levels. The order of a hash table depends on the library, so nobody can see it here.
+/// on many levels. A hash table's order depends on the library, so this class has no iterators.
 template <class Key, class Value>
 class HashMap {
 public:

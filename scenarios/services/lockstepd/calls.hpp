@@ -72,7 +72,7 @@ struct Answer {
     int status = 0;  ///< zero: the caller has hung up, or its connection broke
     bool held = false;
     FencingToken token{};         ///< of the grant, of the holder, or the highest of a backup
-    Duration valid_for{};         ///< or the lease of a holder that is shown
+    Duration valid_for{};         ///< validForMs; for Verb::Show, the holder's leaseDurationMs
     std::int64_t expires_ms = 0;  ///< since 1970
     std::string session{};
     std::string holder{};

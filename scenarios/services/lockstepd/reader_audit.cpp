@@ -181,24 +181,35 @@ void audit_frame(std::span<const std::byte> frame, const node::Config& own, Prng
     LOCKSTEP_ASSERT(std::ranges::equal(copy.bytes(), frame),
                     "a frame of member {} does not survive the codec", sender.self.value);
 
-    const std::uint64_t flaw = luck.below(10);
-    if (flaw == 0) ++sender.cluster;
-    if (flaw == 1) sender.self = luck.below(2) == 0 ? own.self : NodeId();
-    if (flaw == 2) letter.peer = own.self.next();
-    if (flaw == 3) letter.group = own.groups;
-    if (flaw == 4) letter.content = node::Reply{.ttl = node::longest_lease + Duration{1}};
-    if (flaw == 5) letter.content = node::Ask{.order = {.ttl = node::longest_lease + Duration{1}}};
-    // Number 9 is no flaw: it has the longest name.
-    if (flaw >= 8) {
-        const std::string name(longest_key + 9 - flaw, 'x');
+    enum Flaw : std::uint8_t {
+        None,
+        Cluster,
+        Sender,
+        Receiver,
+        Group,
+        Lease,
+        Order,
+        Name,
+        Longer,
+        Cut
+    };
+    const auto flaw = static_cast<Flaw>(luck.below(Cut + 1));
+    const Duration too_long = node::longest_lease + Duration{1};
+    const std::string name(flaw == Name ? longest_key + 1 : longest_key, 'x');
+    if (flaw == Cluster) ++sender.cluster;
+    if (flaw == Sender) sender.self = luck.below(2) == 0 ? own.self : NodeId();
+    if (flaw == Receiver) letter.peer = own.self.next();
+    if (flaw == Group) letter.group = own.groups;
+    if (flaw == Lease) letter.content = node::Reply{.ttl = too_long};
+    if (flaw == Order) letter.content = node::Ask{.order = {.ttl = too_long}};
+    if (flaw == Name || flaw == None)
         letter.content = node::Ask{.order = {.name = node::blob_of(name)}};
-    }
     copy.clear();
     node::encode(letter, sender, copy);
-    if (flaw == 6) copy.u8(0);
-    const auto bytes = flaw == 7 ? frame.first(luck.below(frame.size())) : copy.bytes();
-    LOCKSTEP_ASSERT(node::open_letter(bytes, own).ok() == (flaw == 9),
-                    "a server would misjudge a frame with flaw {}", flaw);
+    if (flaw == Longer) copy.u8(0);
+    const auto bytes = flaw == Cut ? frame.first(luck.below(frame.size())) : copy.bytes();
+    LOCKSTEP_ASSERT(node::open_letter(bytes, own).ok() == (flaw == None),
+                    "a server would misjudge a frame with flaw {}", static_cast<int>(flaw));
 }
 
 }  // namespace lockstep::services::lockstepd
