@@ -133,7 +133,12 @@ TEST_CASE("lockstepd: the simulated client notices a body that is not as documen
     const auto flawed = [](int status, const char* body) {
         return !read_answer(services::lockstepd::Verb::Acquire, status, body).flaw.empty();
     };
-    CHECK_FALSE(flawed(200, R"({"acquired":true,"fencingToken":7,"validForMs":100})"));
+    const char* const grant =
+        R"({"acquired":true,"fencingToken":7,"validForMs":100,"expiresAt":"2024-03-01T00:00:01.250Z"})";
+    CHECK_FALSE(flawed(200, grant));
+    CHECK(read_answer(services::lockstepd::Verb::Acquire, 200, grant).expires_ms ==
+          1'709'251'201'250);
+    CHECK(flawed(504, R"({"acquired":false,"error":"unknown"})"));
     CHECK_FALSE(flawed(409, R"({"acquired":false,"error":"held"})"));
     CHECK(flawed(200, R"({"acquired":true,"fencingToken":7})"));
     CHECK(flawed(200, R"({"acquired":true,"fencingToken":7,"validForMs":100)"));
