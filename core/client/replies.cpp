@@ -182,10 +182,9 @@ void Client::on(NodeId from, const wire::RequestReply& reply, LocalTime now, Eff
             heard(from, now);
         return;
     }
-    if (std::erase_if(closing_, [&](const Closing& c) {
-            return c.id == reply.session && reply.status == AnswerStatus::SessionOver;
-        }) > 0)
-        return;
+    // A service that has lost data may have given the current session the same number.
+    if (reply.status == AnswerStatus::SessionOver)
+        std::erase_if(closing_, [&](const Closing& c) { return c.id == reply.session; });
     if (!session_ || reply.session != session_->id) return;
     heard(from, now);
     if (reply.status == AnswerStatus::SessionOver) {

@@ -109,6 +109,19 @@ TEST_CASE("client: a session whose TTL is shorter than the way to the client is 
     CHECK(d.client.opening());
 }
 
+TEST_CASE("client: a session that has the number of a closing one can end") {
+    ClientDriver d;
+    d.with_session();
+    d.close();
+    d.with_session();
+    const RequestSeq seq = d.acquire(lock_a, seconds(5));
+    d.receive(
+        d.target(),
+        wire::RequestReply{
+            Operation::Acquire, AnswerStatus::SessionOver, SessionId(100), seq, lock_a, {}, {}});
+    CHECK(d.told<client::AcquireDone>().at(0).outcome == AcquireOutcome::SessionOver);
+}
+
 TEST_CASE("client: a session given up is closed until answered, or a TTL long") {
     ClientDriver d;
     d.with_session();
