@@ -197,7 +197,8 @@ TEST_CASE("server-events: damaged and incomplete files are refused") {
     TwoServers run;
     run.grant(2);
     run.text(1).replace(run.text(1).find(one[0]), one[0].size(), one[1]);
-    CHECK_THAT(run.objections(), Catch::Contains(one[2]));
+    INFO(run.objections());
+    CHECK(run.objections().find(one[2]) != std::string::npos);
 }
 
 }  // namespace
