@@ -94,7 +94,9 @@ void HttpAudit::stepped(const sim::Process& server, LocalTime wake_at, bool tick
     const auto& open = servers_[server.id()].open;
     if (open.empty()) return;
     const auto [due, id] = *open.begin();
-    const bool answered_in_time = wake_at <= due && (!ticked || due > server.now());
+    // If the timer is late, another step may come first. A tick must then be due at once.
+    const bool answered_in_time =
+        wake_at <= std::max(due, server.now()) && (!ticked || due > server.now());
     LOCKSTEP_ASSERT(answered_in_time, "{} does not answer call {} within its wait and timeout",
                     server.name(), id.value);
 }
