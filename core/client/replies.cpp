@@ -182,7 +182,7 @@ void Client::on(NodeId from, const wire::RequestReply& reply, LocalTime now, Eff
             heard(from, now);
         return;
     }
-    // A service that has lost data may have given the current session the same number.
+    // No return here: after a loss of data, a closing and an open session can share an id.
     if (reply.status == AnswerStatus::SessionOver)
         std::erase_if(closing_, [&](const Closing& c) { return c.id == reply.session; });
     if (!session_ || reply.session != session_->id) return;

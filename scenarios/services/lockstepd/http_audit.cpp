@@ -94,7 +94,7 @@ void HttpAudit::stepped(const sim::Process& server, LocalTime wake_at, bool tick
     const auto& open = servers_[server.id()].open;
     if (open.empty()) return;
     const auto [due, id] = *open.begin();
-    // If the timer is late, another step may come first. A tick must then be due at once.
+    // A coarse timer fires late, so a call can be overdue. The node must then ask for a tick now.
     const bool answered_in_time =
         wake_at <= std::max(due, server.now()) && (!ticked || due > server.now());
     LOCKSTEP_ASSERT(answered_in_time, "{} does not answer call {} within its wait and timeout",

@@ -13,7 +13,7 @@ namespace lockstep::services::lockstepd {
 /// exactly what was meant, or refuse the call and name the flaw.
 void audit_parser(const node::Config& config, Prng& luck);
 
-/// `frame` is one that `own` accepts. A cut, longer or misaddressed copy must be refused.
+/// Damages a copy of a valid frame, and asserts that the node `own` refuses this copy.
 void audit_frame(std::span<const std::byte> frame, const node::Config& own, Prng& luck);
 
 }  // namespace lockstep::services::lockstepd

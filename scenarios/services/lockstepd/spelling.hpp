@@ -19,7 +19,7 @@ public:
 
     /// True if the caller must now add a flaw, whose refusal has these words and this status.
     bool spoils(std::string words, int status = 400);
-    /// True if the caller should write an optional field. That field will then not be left out.
+    /// Decides at random whether the call has the next optional field. If true, write it next.
     bool optional() { return optional_ = luck.below(2) == 0; }
     template <class T>
     T one_of(std::initializer_list<T> choices) {
