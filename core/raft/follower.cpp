@@ -106,6 +106,8 @@ void Replica::handle(NodeId from, SnapshotRequest& request, Step& s) {
             install(std::move(request.snapshot), s);
         else
             return;
+    } else if (index >= log_.oldest_index() && log_.term_at(index) != request.snapshot.term) {
+        return;  // it contradicts a committed entry that is still here: a majority has lost data
     }
     send_when_durable(from, SnapshotReply{term(), index, request.round}, disk_.needed_for(index),
                       s);

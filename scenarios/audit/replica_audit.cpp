@@ -29,6 +29,7 @@ void ReplicaAudit::before(const server::Input& input) {
     expected_ = {};
     expected_.nothing_due = std::holds_alternative<server::Tick>(input);
     commit_ = replica_.commit_index();
+    oldest_ = replica_.log().oldest_index();
     if (const auto* done = std::get_if<server::Persisted>(&input)) durable_ = done->id;
     if (const auto* reset = std::get_if<server::LinkReset>(&input))
         if (replica_.members().find(reset->peer) != nullptr) listening_ &= ~bit_of(reset->peer);
@@ -78,8 +79,11 @@ void ReplicaAudit::expect(NodeId from, const raft::SnapshotRequest& request) {
     expected_.term = request.term;
     if (request.total > 0 && request.term >= replica_.term())
         return;  // pieces may come in any order
-    if (follows(from, request.term)) expected_.commit = request.snapshot.index;
-    if (follows(from, request.term) || request.term < replica_.term())
+    const LogIndex index = request.snapshot.index;
+    const bool forked = index <= commit_ && index >= replica_.log().oldest_index() &&
+                        replica_.log().term_at(index) != request.snapshot.term;
+    if (follows(from, request.term)) expected_.commit = index;
+    if ((follows(from, request.term) && !forked) || request.term < replica_.term())
         owed_[kind_of_reply<raft::SnapshotReply>()] |= bit_of(from);
 }
 
@@ -103,6 +107,9 @@ void ReplicaAudit::expect(NodeId from, const raft::SnapshotReply& reply) {
     expected_.peer = from;
     expected_.match = reply.index;
     expected_.round = reply.round;
+    if (!replica_.leads() || reply.index < commit_) return;
+    for (const raft::Peer& peer : std::get<raft::Leader>(replica_.role()).peers)
+        expected_.catches_up |= peer.id() == from && peer.match() < commit_;
 }
 
 void ReplicaAudit::after(const server::Effects& effects, LocalTime now) {
@@ -117,6 +124,10 @@ void ReplicaAudit::after(const server::Effects& effects, LocalTime now) {
     const auto* leader = std::get_if<raft::Leader>(&replica_.role());
     if (leader != nullptr) check_leader(*leader, effects);
     if (leader != nullptr) check_transfer(*leader, effects, now);
+    if (leader != nullptr) check_sample(*leader, now);
+    if (leader != nullptr) check_confirmed(*leader);
+    if (!effects.events.empty() && std::holds_alternative<events::Compacted>(effects.events.back()))
+        check_tail(now);
     if (leader != nullptr && leader->round > round_) check_progress(*leader, now);
     if (leader != nullptr && !leader->asked.empty()) {
         const raft::Leader::Asked& newest = leader->asked.back();
@@ -223,6 +234,41 @@ void ReplicaAudit::check_transfer(const raft::Leader& leader, const server::Effe
                     "the leader still waits for server {}", leader.successor.value);
 }
 
+void ReplicaAudit::check_confirmed(const raft::Leader& leader) {
+    if (std::exchange(round_acked_, leader.round_acked) == leader.round_acked || round_ == 0)
+        return;
+    std::size_t confirm = replica_.votes() ? 1 : 0;
+    for (const raft::Peer& peer : leader.voters())
+        confirm += peer.round_acked() >= leader.round_acked ? 1 : 0;
+    LOCKSTEP_ASSERT(2 * confirm > replica_.voters().size() || replica_.members().since > commit_,
+                    "the leader counts round {} without a majority", leader.round_acked);
+}
+
+/// After a snapshot, the log keeps what peers that answer still need, and no more than its limit.
+void ReplicaAudit::check_tail(LocalTime now) const {
+    const raft::Log& log = replica_.log();
+    LogIndex needed = log.base_index();
+    if (const auto* leader = std::get_if<raft::Leader>(&replica_.role()))
+        for (const raft::Peer& peer : leader->peers)
+            if (now - peer.heard_at() < config_.election_max)
+                needed = std::min(needed, peer.match());
+    const std::uint64_t tail = log.base_index().value - log.oldest_index().value;
+    const std::uint64_t wanted = log.base_index().value - std::max(needed, oldest_).value;
+    LOCKSTEP_ASSERT(tail == std::min<std::uint64_t>(wanted, config_.max_tail_entries),
+                    "the log keeps {} entries before its snapshot; peers need {}", tail, wanted);
+}
+
+/// A peer keeps up if it has what was committed about an election timeout ago.
+void ReplicaAudit::check_sample(const raft::Leader& leader, LocalTime now) {
+    const bool due =
+        round_ == 0 || (leader.round > round_ && now - sampled_at_ >= config_.election_min);
+    const LogIndex before = std::exchange(committed_lately_, leader.committed_lately);
+    if (due) sampled_at_ = now;
+    const bool fresh = committed_lately_ >= std::max(commit_, leader.opening);
+    LOCKSTEP_ASSERT(due ? fresh : committed_lately_ == before,
+                    "the leader measures its peers by entry {}", committed_lately_.value);
+}
+
 /// Called when the leader begins a round.
 void ReplicaAudit::check_progress(const raft::Leader& leader, LocalTime now) {
     const LogIndex commit = replica_.commit_index();
@@ -266,7 +312,8 @@ void ReplicaAudit::check_peer(const raft::Peer& peer, bool new_round,
                         "the leader keeps entry {} from server {}", peer.next().value, id);
     }
     const LogIndex commit = replica_.commit_index();
-    if (new_round || (config_.announce_commits && commit > commit_ && peer.match() >= commit))
+    const bool news = commit > commit_ || (expected_.catches_up && peer.id() == expected_.peer);
+    if (new_round || (config_.announce_commits && news && peer.match() >= commit))
         LOCKSTEP_ASSERT(is_told(), "server {} does not hear of a new {}", id,
                         new_round ? "round" : "commit");
 }

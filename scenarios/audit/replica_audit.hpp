@@ -27,6 +27,7 @@ private:
         LogIndex next;                           ///< of `peer`, exactly; zero: any
         std::optional<raft::AppendReply> reply;  ///< if it is sent at once
         bool nothing_due = false;
+        bool catches_up = false;  ///< `peer` lacked a committed entry, and now has them all
     };
 
     void expect(NodeId from, const raft::VoteRequest& request);
@@ -42,6 +43,9 @@ private:
     void check_snapshot(NodeId to);
     void check_leader(const raft::Leader& leader, const server::Effects& effects) const;
     void check_progress(const raft::Leader& leader, LocalTime now);
+    void check_sample(const raft::Leader& leader, LocalTime now);
+    void check_confirmed(const raft::Leader& leader);
+    void check_tail(LocalTime now) const;
     void check_peer(const raft::Peer& peer, bool new_round, const server::Effects& effects) const;
 
     const raft::Replica& replica_;
@@ -55,6 +59,10 @@ private:
     std::uint64_t context_ = 0;   ///< of the newest request for a confirmation
     std::uint64_t progress_ = 0;  ///< changes when a commit comes closer
     LocalTime stuck_since_;
+    LocalTime sampled_at_;
+    std::uint64_t round_acked_ = 0;
+    LogIndex oldest_;  ///< of the log, before this step
+    LogIndex committed_lately_;
     std::uint64_t listening_ = 0;  ///< peers that answered since their last snapshot or reset
     PersistId written_;
     PersistId durable_;

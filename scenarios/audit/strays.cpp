@@ -149,6 +149,11 @@ server::Input unasked(const raft::Replica& replica, NodeId from, Prng& luck) {
     const Term term = replica.term();
     const LogIndex last = replica.last_index();
     if (const auto* leader = std::get_if<raft::Leader>(&replica.role())) {
+        const auto peer = std::ranges::find(leader->peers, from, &raft::Peer::id);
+        // A very late refusal must not make the leader forget what the peer has stored since.
+        if (peer != leader->peers.end() && peer->match() && peer->round_acked() > 0 &&
+            luck.below(2) == 0)
+            return PeerMessage{from, raft::AppendReply{term, LogIndex(), Term(), 1, false}};
         if (luck.below(2) == 0)
             return PeerMessage{from, raft::SnapshotReply{term, last, leader->round + 1}};
         return PeerMessage{from, raft::AppendReply{term, last.next(), Term(), 0, true}};
@@ -168,7 +173,10 @@ server::Input draw_stray(const server::Server& server, const raft::Config& confi
     const bool second_leader = replica.leader() && replica.leader() != member;
     switch (luck.below(11)) {
         case 9:
-            break;
+            if (replica.leads() || !replica.leader() || !replica.commit_index() ||
+                replica.log().term_at(replica.commit_index()) == replica.term())
+                break;
+            return PeerMessage{replica.leader(), snapshot_from(server.table(), replica.term())};
         case 0:
             return PeerMessage{member, flawed_append(replica, luck)};
         case 1:
