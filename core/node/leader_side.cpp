@@ -46,6 +46,12 @@ void LeaderSide::on_ask(NodeId from, Ask ask, LocalTime now) {
         case Ask::Kind::Order:
             return order(from, ask, now);
         case Ask::Kind::Change:
+            // A deposed leader may have missed the join, and a removal would then count as done.
+            if (const raft::Membership& members = server_.replica().members();
+                ask.change.kind != events::ChangeKind::AddLearner &&
+                members.since >= ask.change.after && members.find(ask.change.server) == nullptr)
+                return confirm(from, std::move(ask), now);
+            [[fallthrough]];
         case Ask::Kind::Join:
         case Ask::Kind::Move:
             return send(from, change(ask, now));
@@ -137,7 +143,7 @@ void LeaderSide::on_confirmed(const wire::KeepAliveReply& confirmed, LocalTime n
     if (needed && needed != renewed)
         confirm(from, std::move(ask), now);
     else
-        send(from, read(from, ask));
+        send(from, ask.kind == Ask::Kind::Change ? change(ask, now) : read(from, ask));
 }
 
 /// The server never answers the renewal of a session whose expiry it has proposed. An ended session

@@ -182,6 +182,14 @@ TEST_CASE("node: a member that a failed join has left in one shard can be remove
     CHECK(nodes.call(first, "DELETE", "/cluster/members/5").status == 409);
 }
 
+TEST_CASE("node: a leader that may be deposed does not deny that a member exists") {
+    Nodes nodes(3);
+    const std::uint32_t leader = nodes.leader();
+    CHECK(nodes.call(leader, "DELETE", "/cluster/members/4").status == 409);
+    nodes.isolate(leader);
+    CHECK(nodes.call(leader, "DELETE", "/cluster/members/4").status == 504);
+}
+
 TEST_CASE("node: a removal that would leave no majority is refused") {
     Nodes nodes(3);
     const std::uint32_t leader = nodes.leader();
