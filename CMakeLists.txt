@@ -62,6 +62,8 @@ if(toml11_VERSION VERSION_GREATER_EQUAL 4)
   target_compile_options(lockstep_scenario PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 endif()
 lockstep_library(audit scenarios/audit lockstep::server lockstep::client lockstep::resource)
+# g++ 12 wrongly warns about moves of a raft::Message.
+target_compile_options(lockstep_audit PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 lockstep_library(world scenarios/world lockstep::scenario lockstep::audit)
 lockstep_library(services_raft scenarios/services/raft lockstep::world)
 lockstep_library(services_kv scenarios/services/kv lockstep::world)
@@ -138,6 +140,16 @@ if(NOT LOCKSTEP_LTO)
 endif()
 
 lockstep_link_time_optimised(lockstep_base lockstep_sim)
+# Most steps of a run happen in these libraries, and many of their calls are short.
+if(LOCKSTEP_LTO AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  foreach(name IN ITEMS sim raft lock server services_raft)
+    target_compile_options(lockstep_${name} PRIVATE -O3)
+  endforeach()
+  foreach(name IN ITEMS raft server)
+    target_compile_options(lockstep_${name} PRIVATE --param=max-inline-insns-auto=80
+      --param=inline-unit-growth=100 -fno-tree-vectorize)
+  endforeach()
+endif()
 
 # Optimising instrumented code takes minutes, and these builds hardly run the libraries below.
 if(LOCKSTEP_SANITIZE)

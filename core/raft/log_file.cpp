@@ -51,7 +51,7 @@ void LogFile::open(std::optional<Stored> first) {
 }
 
 void LogFile::begin(Stored stored) {
-    durable_bytes_ = disk_.size(file_);
+    durable_bytes_ = written_bytes_ = disk_.size(file_);
     owner_.on_opened(std::move(stored));
 }
 
@@ -101,6 +101,7 @@ void LogFile::write(std::span<const Persist> requests) {
             if (bytes.size() > kept_buffer) encoded_ = Writer();
         } else if (disk_.append(file_, encoded_.bytes())) {
             written_ = persist.id;
+            written_bytes_ += encoded_.size();
         } else {
             return storage_failed(true);
         }
@@ -114,6 +115,7 @@ void LogFile::write_rewrite() {
     while (!held_.empty() && !held_.front().rewrite) {
         if (!disk_.append(file_, held_.front().bytes)) return storage_failed(true);
         written_ = held_.front().id;
+        written_bytes_ += held_.front().bytes.size();
         held_.pop_front();
     }
     if (held_.empty()) return;
@@ -127,7 +129,7 @@ void LogFile::on_rewritten() {
     held_.pop_front();
     rewriting_ = false;
     written_ = id;
-    durable_bytes_ = disk_.size(file_);
+    durable_bytes_ = written_bytes_ = disk_.size(file_);
     write_rewrite();
     sync();
     durable(id, true);
@@ -136,7 +138,7 @@ void LogFile::on_rewritten() {
 void LogFile::sync() {
     if (syncing_ || rewriting_ || failed_ || !written_) return;
     syncing_ = true;
-    syncing_bytes_ = disk_.size(file_);
+    syncing_bytes_ = written_bytes_;
     covered_ = written_;
     disk_.sync(file_, Sync::Appended);
 }

@@ -106,7 +106,8 @@ private:
     PersistId written_;
     PersistId covered_;  ///< what was written when the current sync began
     PersistId durable_;
-    std::uint64_t durable_bytes_ = 0;  ///< in the log file
+    std::uint64_t written_bytes_ = 0;  ///< in the log file, like the next
+    std::uint64_t durable_bytes_ = 0;
     std::uint64_t syncing_bytes_ = 0;  ///< its size when the current sync began
     bool syncing_ = false;
     bool rewriting_ = false;

@@ -156,7 +156,7 @@ std::optional<LogIndex> Server::submit(const lock::Order& order, LocalTime now, 
 
 /// Handles the effects of the replica, and the effects that follow from them, until there are none
 /// left.
-void Server::settle(LocalTime now, Effects& effects) {
+[[gnu::always_inline]] inline void Server::settle(LocalTime now, Effects& effects) {
     while (true) {
         follow_leadership(effects);
         move_to_end(raft_.send, effects.to_peers);

@@ -52,6 +52,7 @@ void Recorder::count(sim::SimTime now) {
     if (now != instant_) {
         instant_ = now;
         before_ = ordinal_;
+        return;
     }
     LOCKSTEP_ASSERT(ordinal_ - before_ <= events_per_instant,
                     "{} events at {} ns of simulated time: a program loops without waiting",
