@@ -1,6 +1,7 @@
 #include "scenarios/audit/change_audit.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/wire/shards.hpp"
 
 #include <algorithm>
 #include <set>
@@ -69,6 +70,40 @@ ChangeStatus expected_status(const raft::Replica& replica, const raft::Config& c
                                                               : ChangeStatus::NoMajority;
 }
 
+void try_change(const raft::Replica& replica, const raft::Config& config, LocalTime now) {
+    Prng luck(static_cast<std::uint64_t>(now.ns));
+    raft::Membership members = replica.members();
+    const NodeId id(1 +
+                    static_cast<std::uint32_t>(luck.below(members.members.back().id.value + 1)));
+    const raft::Change change{static_cast<ChangeKind>(luck.below(4)), id};
+    const bool transfer = change.kind == ChangeKind::Transfer;
+    const ChangeStatus right = transfer ? expected_status(replica, config, change, now)
+                                        : status_by_members(members, config.self, change);
+    const ChangeStatus status = transfer ? replica.may_transfer(id, now) : apply(change, members);
+    LOCKSTEP_ASSERT(status == right || status == ChangeStatus::TooMany,
+                    "an operator would be told '{}'; expected '{}'", events::to_string(status),
+                    events::to_string(right));
+    LOCKSTEP_ASSERT(raft::decode_members(encode(members)) == members,
+                    "the members {} would not survive the codec", to_string(members));
+    if (luck.below(16) != 0) return;
+    for (std::uint32_t added = 0; added < raft::Membership::most; ++added)
+        apply({ChangeKind::AddLearner, NodeId(1'000 + added)}, members);
+    const bool full = members.members.size() == raft::Membership::most;
+    LOCKSTEP_ASSERT(full && raft::decode_members(encode(members)) == members,
+                    "a group could grow to {} members", members.members.size());
+}
+
+void check_retired(const raft::Replica& replica) {
+    const raft::Membership& now = replica.members();
+    // After a loss of data, a follower may have members from two histories.
+    if (!replica.leads() || now.since <= replica.log().base_index()) return;
+    const raft::Membership& before = replica.members_at(now.since.prev());
+    bool known = std::ranges::includes(now.retired, before.retired);
+    for (const raft::Member& member : before.members)
+        known &= now.find(member.id) != nullptr || std::ranges::count(now.retired, member.id) == 1;
+    LOCKSTEP_ASSERT(known, "the members {} forget an id that was used", to_string(now));
+}
+
 void check_peers(const raft::Replica& replica, const raft::Config& config) {
     const auto* leader = std::get_if<raft::Leader>(&replica.role());
     if (leader == nullptr) return;
@@ -80,6 +115,28 @@ void check_peers(const raft::Replica& replica, const raft::Config& config) {
         fit = fit && member != nullptr && member->votes == (i < leader->voting);
     }
     LOCKSTEP_ASSERT(fit, "the leader's peers are not the members {}", to_string(members));
+}
+
+void check_placement(Prng& luck) {
+    const auto up_to = [&](std::uint64_t most) {
+        return 1 + static_cast<std::uint32_t>(luck.below(most));
+    };
+    const std::uint32_t servers = up_to(7);
+    const std::uint32_t size = up_to(servers);
+    std::vector<int> hosted(servers);
+    std::vector<int> led(servers);
+    for (const wire::Placement& group : wire::place_groups(up_to(9), servers, size)) {
+        bool fits = group.voters.size() == size && std::ranges::is_sorted(group.voters) &&
+                    std::ranges::count(group.voters, group.leader) == 1;
+        for (const NodeId voter : group.voters) {
+            ++hosted.at(voter.value - 1);
+            fits = fits && led.at(group.leader.value - 1) <= led.at(voter.value - 1);
+        }
+        const auto [fewest, most] = std::ranges::minmax(hosted);
+        LOCKSTEP_ASSERT(fits && most - fewest <= 1,
+                        "groups of {} would be spread unevenly over {} servers", size, servers);
+        ++led.at(group.leader.value - 1);
+    }
 }
 
 }  // namespace lockstep::audit

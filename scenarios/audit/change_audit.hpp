@@ -12,4 +12,13 @@ events::ChangeStatus expected_status(const raft::Replica& replica, const raft::C
 /// Asserts that a leader has a peer for each other member, voters first.
 void check_peers(const raft::Replica& replica, const raft::Config& config);
 
+/// Asks a leader what it would say to a random change, and compares. Operators ask seldom.
+void try_change(const raft::Replica& replica, const raft::Config& config, LocalTime now);
+
+/// Asserts that the newest change of members keeps each earlier id, so that none is used again.
+void check_retired(const raft::Replica& replica);
+
+/// Asserts that groups are spread evenly over a random number of servers, and so are leaders.
+void check_placement(Prng& luck);
+
 }  // namespace lockstep::audit

@@ -64,7 +64,7 @@ void ElectionAudit::before(const server::Input& input, LocalTime now) {
     expected_ = {};
     expected_.same_timer = !replica_.leads();
     if (std::holds_alternative<server::Tick>(input) && now >= wake_at_ && !replica_.leads()) {
-        expected_.full_timeout = true;
+        expected_.full_timeout = expected_.timed_out = true;
         votes_.clear();
     }
     if (const auto* done = std::get_if<server::Persisted>(&input)) {
@@ -92,6 +92,7 @@ void ElectionAudit::after(const server::Effects& effects, LocalTime now) {
     if (!effects.persist.empty()) written_ = effects.persist.back().id;
     check_vote(effects);
     check_count();
+    if (expected_.timed_out) check_campaign(now);
     check_timer(now);
 }
 
@@ -117,6 +118,21 @@ void ElectionAudit::check_count() {
                         new_role ? "wins" : "does not win", votes, voters);
     }
     if (new_role) votes_.clear();
+}
+
+/// A server campaigns until its removal is committed, because it may have the only log that can
+/// win.
+void ElectionAudit::check_campaign(LocalTime now) const {
+    const raft::Membership& members = replica_.members();
+    const bool member = members.find(config_.self) != nullptr;
+    const bool votes = member ? members.votes(config_.self)
+                              : members.since > replica_.commit_index() &&
+                                    replica_.members_at(members.since.prev()).votes(config_.self);
+    const bool campaigns = !std::holds_alternative<raft::Follower>(replica_.role());
+    const bool disk_works = durable_ == written_ || now - syncs_since_ < config_.election_min;
+    LOCKSTEP_ASSERT(campaigns ? votes || member : !votes || !disk_works,
+                    "the replica {} in term {}", campaigns ? "campaigns" : "does not campaign",
+                    term_.value);
 }
 
 void ElectionAudit::check_timer(LocalTime now) const {

@@ -25,6 +25,7 @@ private:
         bool full_timeout = false;
         bool same_timer = false;
         bool takes_over = false;
+        bool timed_out = false;
         Duration gives_way;   ///< the replica waits this long for the campaign of `from`
         bool counts = false;  ///< the vote of `from`
     };
@@ -34,6 +35,7 @@ private:
     void expect(const auto& message, LocalTime now);
     void check_vote(const server::Effects& effects) const;
     void check_count();
+    void check_campaign(LocalTime now) const;
     void check_timer(LocalTime now) const;
 
     const raft::Replica& replica_;

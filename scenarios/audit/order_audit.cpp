@@ -44,7 +44,7 @@ public:
         FencingToken token{};
     };
 
-    explicit OrderModel(std::uint64_t limit) : limit_(limit) {}
+    explicit OrderModel(const lock::Limits& limits) : limits_(limits) {}
 
     Answer apply(const Order& order, LogIndex index) {
         index_ = index;
@@ -111,7 +111,7 @@ private:
             if (session.key == order.key && session.caller == order.caller)
                 return {AnswerStatus::Ok, id};
         if (is_used(order.key)) return {AnswerStatus::SessionOver};
-        if (sessions.size() >= limit_) return {AnswerStatus::LimitReached};
+        if (sessions.size() >= limits_.sessions) return {AnswerStatus::LimitReached};
         sessions[SessionId(index_.value)] = {order.caller, order.key};
         return {AnswerStatus::Ok, SessionId(index_.value)};
     }
@@ -124,10 +124,15 @@ private:
             if (claim.session == order.session && claim.name == order.name)
                 return {claim.token ? AnswerStatus::AlreadyHeld : AnswerStatus::AlreadyWaiting};
         const bool taken = holder(order.name) != nullptr;
+        const auto own = std::ranges::count(claims, order.session, &Claim::session);
+        if (std::cmp_greater_equal(own, limits_.locks_per_session))
+            return {AnswerStatus::LimitReached};
         if (taken && !order.waits) return {AnswerStatus::Held};
+        if (std::cmp_greater(std::ranges::count(claims, order.name, &Claim::name), limits_.waiters))
+            return {AnswerStatus::LimitReached};
         const auto locks = std::ranges::count_if(claims, [](const Claim& c) { return !!c.token; });
-        if (order.session ? !taken && std::cmp_greater_equal(locks, limit_)
-                          : sessions.size() >= limit_)
+        if (order.session ? !taken && std::cmp_greater_equal(locks, limits_.sessions)
+                          : sessions.size() >= limits_.sessions)
             return {AnswerStatus::LimitReached};
         const SessionId id = order.session ? order.session : SessionId(index_.value);
         if (!order.session) sessions[id] = {order.caller};
@@ -147,7 +152,7 @@ private:
                 claim.token = FencingToken(index_.value);
     }
 
-    std::uint64_t limit_;
+    lock::Limits limits_;
     LogIndex index_;
 };
 
@@ -206,8 +211,10 @@ void restore(lock::Table& table, const lock::Limits& limits, Prng& luck) {
 void play_orders(Prng& luck) {
     lock::Limits limits;
     limits.sessions = 2 + luck.below(6);
+    limits.locks_per_session = 1 + luck.below(4);
+    limits.waiters = 1 + luck.below(4);
     lock::Table table(limits);
-    OrderModel model(limits.sessions);
+    OrderModel model(limits);
     lock::Outcome out;
     for (LogIndex index(1); index.value <= 32; index = index.next()) {
         if (luck.below(16) == 0) {

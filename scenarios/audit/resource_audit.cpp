@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <set>
 
 namespace lockstep::audit {
 namespace {
@@ -17,16 +18,16 @@ resource::Record record_of(const resource::Machine& machine) {
     return store != nullptr ? store->record() : resource::Record();
 }
 
-/// An endpoint refuses only calls that are older than all that it must remember.
-bool endpoint_accepts(const resource::Endpoint& endpoint, const wire::ResourceRequest& request) {
-    const auto* call = std::get_if<wire::Call>(&request);
-    if (call == nullptr) return false;
-    bool recent = true;
-    endpoint.for_each([&](const resource::TakenCall& taken) {
-        recent &=
-            taken.key >> 32 != call->key >> 32 || taken.key < call->key + resource::Endpoint::kept;
+/// An endpoint remembers the newest calls of each series, and no others.
+void check_memory(const resource::Endpoint& endpoint, std::set<std::uint64_t>& keys) {
+    std::vector<std::uint64_t> remembered;
+    endpoint.for_each([&](const resource::TakenCall& call) { remembered.push_back(call.key); });
+    std::erase_if(keys, [&](std::uint64_t key) {
+        const auto newer = keys.lower_bound(key + resource::Endpoint::kept);
+        return newer != keys.end() && resource::series_of(*newer) == resource::series_of(key);
     });
-    return recent;
+    LOCKSTEP_ASSERT(std::ranges::equal(remembered, keys),
+                    "an endpoint would remember {} of {} calls", remembered.size(), keys.size());
 }
 
 bool is_accepted(const resource::Reply& reply) {
@@ -34,6 +35,20 @@ bool is_accepted(const resource::Reply& reply) {
 }
 
 }  // namespace
+
+/// An endpoint refuses only calls that are older than all that it must remember.
+ResourceAudit::Verdict ResourceAudit::decide(const wire::ResourceRequest& request,
+                                             const resource::Endpoint& endpoint) {
+    const auto* call = std::get_if<wire::Call>(&request);
+    if (call == nullptr) return {};
+    Verdict verdict{true, resource::TakenCall{call->key, call->op, call->value, call->token}};
+    endpoint.for_each([&](const resource::TakenCall& taken) {
+        verdict.accepted &=
+            taken.key >> 32 != call->key >> 32 || taken.key < call->key + resource::Endpoint::kept;
+        if (taken.key == call->key) verdict.effective = taken;
+    });
+    return verdict.accepted ? verdict : Verdict{};
+}
 
 /// Applies the request to `record` as a store or row should. Returns false for a refusal.
 bool ResourceAudit::decide(const wire::ResourceRequest& request, resource::Record& record) const {
@@ -62,15 +77,22 @@ void ResourceAudit::step(resource::Machine& machine, const resource::Input& inpu
     LOCKSTEP_ASSERT(machine.index() == static_cast<std::size_t>(kind_),
                     "the resource was recovered as kind {}", machine.index());
     resource::Record expected = record_of(machine);
+    bool changes = false;
     if (const auto* asked = std::get_if<resource::Request>(&input)) {
         check_round_trip(asked->request);
         ++unanswered_;
-        verdicts_.push_back(endpoint != nullptr ? endpoint_accepts(*endpoint, asked->request)
-                                                : decide(asked->request, expected));
+        const auto* call = std::get_if<wire::Call>(&asked->request);
+        const resource::Record before = expected;
+        verdicts_.push_back(endpoint != nullptr ? decide(asked->request, *endpoint)
+                                                : Verdict{decide(asked->request, expected)});
+        changes = expected != before || (endpoint != nullptr && verdicts_.back().accepted &&
+                                         call != nullptr && endpoint->find(call->key) == nullptr);
     } else {
         durable_ = std::get<resource::Persisted>(input).id;
     }
     resource::step(machine, resource::Input(input), effects);
+    LOCKSTEP_ASSERT(effects.persist.empty() != changes, "the resource {}",
+                    changes ? "does not store a change" : "writes without a change");
     for (const resource::Persist& persist : effects.persist) {
         resource::encode(persist.entry, file_);
         written_ = persist.id;
@@ -81,8 +103,13 @@ void ResourceAudit::step(resource::Machine& machine, const resource::Input& inpu
     for (const resource::Reply& reply : effects.replies) {
         check_round_trip(reply.reply);
         if (verdicts_.empty()) continue;
-        LOCKSTEP_ASSERT(is_accepted(reply) == verdicts_.front(), "the resource decides wrongly: {}",
-                        wire::to_string(reply.reply));
+        const auto& [accepted, effective] = verdicts_.front();
+        const auto* called = std::get_if<wire::CallReply>(&reply.reply);
+        const bool names_effect =
+            !effective || (called != nullptr && called->first == (called->op == effective->op) &&
+                           called->value == effective->value);
+        LOCKSTEP_ASSERT(is_accepted(reply) == accepted && names_effect,
+                        "the resource decides wrongly: {}", wire::to_string(reply.reply));
         verdicts_.pop_front();
     }
     LOCKSTEP_ASSERT(
@@ -138,6 +165,33 @@ void ResourceAudit::check_file(const resource::Machine& machine) {
     resource::encode_file(machine, file_);
     LOCKSTEP_ASSERT(whole && std::ranges::equal(file_.bytes(), restored.bytes()),
                     "after {} writes, a restart would change the resource", written_);
+}
+
+void play_resource(Prng& luck) {
+    using resource::Kind;
+    const auto kind = static_cast<Kind>(luck.below(3));
+    const auto fencing = static_cast<resource::Fencing>(luck.below(3));
+    resource::Machine machine = resource::recover(kind, fencing, {}).machine;
+    ResourceAudit audit(kind, fencing, machine);
+    std::set<std::uint64_t> keys;
+    std::uint64_t written = 0;
+    for (std::uint32_t op = 1; op <= 24; ++op) {
+        const FencingToken token(1 + op / 4 + luck.below(3));
+        const std::uint64_t key = resource::call_key(op % 2, op + luck.below(24));
+        const std::uint64_t version = record_of(machine).version + (luck.below(4) == 0 ? 1 : 0);
+        wire::ResourceRequest request = wire::Write{{}, token, 1 + luck.below(4), op, version, op};
+        if (luck.below(3) == 0) request = wire::Read{{}, token, op};
+        if (kind == Kind::Endpoint) request = wire::Call{{}, token, key, op, op};
+        resource::Effects effects;
+        audit.step(machine, resource::Request{NodeId(1), request}, effects);
+        written += effects.persist.size();
+        if (const auto* endpoint = std::get_if<resource::Endpoint>(&machine)) {
+            if (!effects.persist.empty()) keys.insert(key);
+            check_memory(*endpoint, keys);
+        }
+        effects.clear();
+        if (luck.below(2) == 0) audit.step(machine, resource::Persisted{written}, effects);
+    }
 }
 
 }  // namespace lockstep::audit

@@ -1,8 +1,10 @@
 #pragma once
 
+#include "core/base/prng.hpp"
 #include "core/resource/machine.hpp"
 
 #include <deque>
+#include <optional>
 
 namespace lockstep::audit {
 
@@ -20,6 +22,12 @@ public:
     void step(resource::Machine& machine, const resource::Input& input, resource::Effects& effects);
 
 private:
+    struct Verdict {
+        bool accepted = false;
+        std::optional<resource::TakenCall> effective{};  ///< the call with this key that counts
+    };
+
+    static Verdict decide(const wire::ResourceRequest& request, const resource::Endpoint& endpoint);
     bool decide(const wire::ResourceRequest& request, resource::Record& record) const;
     void check_file(const resource::Machine& machine);
     void check_strays(resource::Machine copy) const;
@@ -27,11 +35,14 @@ private:
     resource::Kind kind_;
     resource::Fencing fencing_;
     Writer file_;
-    std::deque<bool> verdicts_;  ///< for each unanswered request, whether to accept
-    resource::Request old_;      ///< a request that took effect
+    std::deque<Verdict> verdicts_;  ///< for each unanswered request
+    resource::Request old_;         ///< a request that took effect
     std::int64_t unanswered_ = 0;
     std::uint64_t written_ = 0;
     std::uint64_t durable_ = 0;
 };
+
+/// Audits a resource of its own with random requests, whose tokens and keys come in any order.
+void play_resource(Prng& luck);
 
 }  // namespace lockstep::audit

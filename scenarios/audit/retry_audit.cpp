@@ -13,8 +13,7 @@ using events::AnswerStatus;
 using events::Operation;
 
 void RetryAudit::before(const client::Input& input, LocalTime now) {
-    if (const auto* reset = std::get_if<client::LinkReset>(&input))
-        if (!target_ || reset->peer == target_ || client_.opening()) may_switch(now);
+    if (const auto* reset = std::get_if<client::LinkReset>(&input)) take_reset(reset->peer, now);
     const auto* received = std::get_if<client::Receive>(&input);
     if (received == nullptr) return;
     const RequestKey key = key_of(received->reply);
@@ -37,6 +36,15 @@ void RetryAudit::before(const client::Input& input, LocalTime now) {
     }
     if (received->from == target_) silent_since_ = std::max(silent_since_, now);
     std::visit([&](const auto& reply) { take(received->from, reply, now); }, received->reply);
+}
+
+void RetryAudit::take_reset(NodeId peer, LocalTime now) {
+    const bool certain = target_ && !client_.opening();
+    if (certain && peer != target_) return;
+    may_switch(now);
+    if (!certain || client_.wake_at() <= now) return;
+    for (auto& [key, request] : open_)
+        request.latest = std::min(request.latest, now + config_.retry_every / 10);
 }
 
 void RetryAudit::may_switch(LocalTime now) {
@@ -106,14 +114,21 @@ void RetryAudit::take(NodeId from, const wire::RequestReply& reply, LocalTime no
 
 void RetryAudit::after(const client::Effects& effects, LocalTime now) {
     follow_calls(effects, now);
+    try_old_renewal(effects, now);
     one_server_ |= client_.servers().size() == 1;
     for (const client::SendRequest& send : effects.send) {
         if (++sent_ % 4 == 0) check_round_trip(send.request);
         if (sent_ % 64 == 0) try_rare_replies(send, now);
+        if (sent_ % 64 == 32) try_missing_leader(send, now);
+        if (sent_ % 8 == 1) try_renewal(send, now);
+        if (sent_ % 8 == 2) check_name(send, now);
         check_target(send, now);
         check_sending(send.request, now);
     }
     if (!effects.send.empty()) one_server_ = client_.servers().size() == 1;
+    for (const events::Event& event : effects.events)
+        if (const auto* told = std::get_if<events::GrantTold>(&event))
+            granted_[told->lock] = told->token;
     hint_ = NodeId();
     offered_ = SessionId();
     const LocalTime wake_at = client_.wake_at();
@@ -147,6 +162,67 @@ void RetryAudit::try_rare_replies(const client::SendRequest& send, LocalTime now
     const bool told = !expired.session() && !effects.events.empty() &&
                       std::holds_alternative<events::SessionOverTold>(effects.events.front());
     LOCKSTEP_ASSERT(told, "the client would ignore: {}", wire::to_string(over));
+}
+
+void RetryAudit::try_missing_leader(const client::SendRequest& send, LocalTime now) const {
+    const RequestKey key = key_of(send.request);
+    if (!session_ || key.session != session_ || key.operation != Operation::KeepAlive) return;
+    client::Client copy = client_;
+    client::Effects effects;
+    copy.step(client::Receive{send.to, wire::NotLeader{{}, key.operation, key.session, key.seq}},
+              now, effects);
+    LOCKSTEP_ASSERT(copy.wake_at() <= now + config_.retry_every / 5,
+                    "the client would stay with server {}, which knows no leader", send.to.value);
+}
+
+/// The service may give a lock with a name another number than the client does.
+void RetryAudit::check_name(const client::SendRequest& send, LocalTime now) const {
+    const auto* acquire = std::get_if<wire::Acquire>(&send.request);
+    if (acquire == nullptr || config_.lock_names.empty() || acquire->session != session_) return;
+    LOCKSTEP_ASSERT(acquire->name == config_.lock_names[acquire->lock.value - 1],
+                    "the client asks for lock {} by another name", acquire->lock.value);
+    client::Client copy = client_;
+    client::Effects effects;
+    const wire::RequestReply granted{
+        Operation::Acquire,   AnswerStatus::Granted, session_, acquire->seq,
+        acquire->lock.next(), FencingToken(1),       {}};
+    copy.step(client::Receive{send.to, granted}, now, effects);
+    LOCKSTEP_ASSERT(!effects.notices.empty(), "the client would ignore a grant of lock {}",
+                    acquire->lock.value);
+}
+
+/// The answer names new servers, and none of the client's grants.
+void RetryAudit::try_renewal(const client::SendRequest& send, LocalTime now) const {
+    const auto* renewal = std::get_if<wire::KeepAlive>(&send.request);
+    if (renewal == nullptr || renewal->session != session_ || opened_.hold_max.ns == 0) return;
+    const wire::Roster roster{LogIndex(UINT64_MAX), {send.to}};
+    const wire::KeepAliveReply reply{session_, renewal->sending,    AnswerStatus::Ok, {},
+                                     {},       wire::encode(roster)};
+    client::Client copy = client_;
+    client::Effects effects;
+    copy.step(client::Receive{send.to, reply}, now, effects);
+    LOCKSTEP_ASSERT(copy.servers() == roster.servers, "the client would ignore new servers");
+    const auto held = std::ranges::count_if(
+        granted_, [&](const auto& grant) { return client_.holds(grant.first, grant.second); });
+    const auto lost = std::ranges::count_if(effects.notices, [](const auto& notice) {
+        return std::holds_alternative<client::Lost>(notice);
+    });
+    LOCKSTEP_ASSERT(lost >= held, "the client would report {} of {} lost grants", lost, held);
+}
+
+/// The answer to a renewal that was sent before a grant need not list that grant.
+void RetryAudit::try_old_renewal(const client::Effects& effects, LocalTime now) const {
+    if (!open_.contains({Operation::KeepAlive, session_}) || client_.wake_at() <= now) return;
+    for (const events::Event& event : effects.events) {
+        const auto* told = std::get_if<events::GrantTold>(&event);
+        if (told == nullptr || !client_.holds(told->lock, told->token)) continue;
+        client::Client copy = client_;
+        client::Effects unused;
+        const wire::KeepAliveReply old{session_, sending_, AnswerStatus::Ok, {}};
+        copy.step(client::Receive{target_, old}, now, unused);
+        LOCKSTEP_ASSERT(copy.holds(told->lock, told->token),
+                        "an older answer would take token {} from the client", told->token.value);
+    }
 }
 
 /// Adds the requests that the client now owes, and removes those that it no longer needs.

@@ -33,6 +33,11 @@ private:
     void take(NodeId from, const wire::KeepAliveReply& reply, LocalTime now);
     void take(NodeId from, const wire::RequestReply& reply, LocalTime now);
     void try_rare_replies(const client::SendRequest& send, LocalTime now) const;
+    void try_old_renewal(const client::Effects& effects, LocalTime now) const;
+    void take_reset(NodeId peer, LocalTime now);
+    void try_missing_leader(const client::SendRequest& send, LocalTime now) const;
+    void try_renewal(const client::SendRequest& send, LocalTime now) const;
+    void check_name(const client::SendRequest& send, LocalTime now) const;
     void may_switch(LocalTime now);
     void follow_calls(const client::Effects& effects, LocalTime now);
     void check_target(const client::SendRequest& send, LocalTime now);
@@ -41,6 +46,7 @@ private:
     const client::Client& client_;
     const client::Config config_;
     std::map<RequestKey, Unanswered> open_;
+    std::map<LockId, FencingToken> granted_;  ///< before this step; the newest of each lock
     NodeId target_;           ///< zero if the client may have switched since its last request
     NodeId hint_;             ///< where the requests of this step must go, or zero
     bool redirected_ = true;  ///< since the last useful answer

@@ -4,6 +4,11 @@
 #include "core/wire/codec.hpp"
 #include "core/wire/roster.hpp"
 #include "scenarios/audit/change_audit.hpp"
+#include "scenarios/audit/command_audit.hpp"
+#include "scenarios/audit/log_file_audit.hpp"
+#include "scenarios/audit/order_audit.hpp"
+#include "scenarios/audit/outbox_audit.hpp"
+#include "scenarios/audit/resource_audit.hpp"
 #include "scenarios/audit/round_trip.hpp"
 #include "scenarios/audit/strays.hpp"
 #include "scenarios/audit/table_audit.hpp"
@@ -11,6 +16,20 @@
 #include <cstring>
 
 namespace lockstep::audit {
+namespace {
+
+/// Some states of the core's parts are too rare in whole runs.
+void play_parts(LocalTime now) {
+    Prng luck(static_cast<std::uint64_t>(now.ns));
+    play_commands(luck);
+    play_orders(luck);
+    play_log_file(luck);
+    play_outbox(luck);
+    play_resource(luck);
+    check_placement(luck);
+}
+
+}  // namespace
 
 ServerAudit::ServerAudit(server::Server& server, const server::Config& config, TableAudit& table,
                          LocalTime now)
@@ -56,12 +75,37 @@ void ServerAudit::check_handover(const server::Effects& effects, LocalTime now) 
         if (std::holds_alternative<events::MembersChanged>(event) ||
             std::holds_alternative<events::BecameLeader>(event))
             check_peers(replica, config_.raft);
-        if (std::holds_alternative<events::TransferBegan>(event)) transfer_began_ = now;
+        if (std::holds_alternative<events::MembersChanged>(event)) check_retired(replica);
+        if (std::holds_alternative<events::BecameLeader>(event)) balance_rests_ = 5;
+        if (std::holds_alternative<events::TransferBegan>(event)) {
+            transfer_began_ = now;
+            balance_rests_ = std::min<std::int64_t>(balance_rests_ * 2, 1'000);
+        }
         if (std::holds_alternative<events::TransferAborted>(event))
             LOCKSTEP_ASSERT(now - transfer_began_ >= config_.raft.election_min,
                             "the leader gives its successor only {} ns",
                             (now - transfer_began_).ns);
     }
+}
+
+/// A leader makes way for the preferred one, and waits twice as long after each attempt.
+void ServerAudit::check_balance(LocalTime now) {
+    const raft::Replica& replica = server_.replica();
+    if (server_.serves() && !replica.votes() && applied_ < replica.members().since)
+        LOCKSTEP_ASSERT(
+            replica.may_transfer(replica.best_successor(now), now) != events::ChangeStatus::Begun,
+            "a removed leader does not hand leadership over");
+    const bool could =
+        config_.preferred_leader && config_.lock_delay.ns == 0 && server_.serves() &&
+        replica.may_transfer(config_.preferred_leader, now) == events::ChangeStatus::Begun;
+    if (!could || applied_ < replica.members().since || server_.wake_at() <= now)
+        could_balance_since_ = LocalTime::never();
+    else if (could_balance_since_ == LocalTime::never())
+        could_balance_since_ = now;
+    else
+        LOCKSTEP_ASSERT(now - could_balance_since_ <= config_.raft.election_max * balance_rests_,
+                        "the leader does not make way for server {}",
+                        config_.preferred_leader.value);
 }
 
 void ServerAudit::after(const server::Effects& effects, LocalTime now) {
@@ -70,6 +114,7 @@ void ServerAudit::after(const server::Effects& effects, LocalTime now) {
     events_.after(effects);
     if (!effects.events.empty()) follow_log(effects);
     check_handover(effects, now);
+    check_balance(now);
     if (arrived_) {
         const Asked asked = *arrived_;
         arrived_.reset();
@@ -84,7 +129,10 @@ void ServerAudit::after(const server::Effects& effects, LocalTime now) {
                     "the server has applied {} of {} committed entries", applied_.value,
                     server_.replica().commit_index().value);
     if (steps_ % 512 == 64) damage_file(server_.replica().stored(), now);
-    if (++steps_ % 16 == 0) server_.check_invariants();
+    if (steps_ % 512 == 320) play_parts(now);
+    if (++steps_ % 16 != 0) return;
+    server_.check_invariants();
+    if (server_.replica().leads()) try_change(server_.replica(), config_.raft, now);
 }
 
 void ServerAudit::follow_log(const server::Effects& effects) {

@@ -38,6 +38,7 @@ private:
     void check_waiters_told(const server::Effects& effects);
     void check_all_answered();
     void check_handover(const server::Effects& effects, LocalTime now);
+    void check_balance(LocalTime now);
 
     server::Server& server_;
     const server::Config& config_;
@@ -55,6 +56,8 @@ private:
     std::uint64_t steps_ = 0;
     events::ChangeStatus owed_status_{};
     LocalTime transfer_began_;
+    LocalTime could_balance_since_ = LocalTime::never();
+    std::int64_t balance_rests_ = 0;  ///< the longest pause between attempts, in election timeouts
 };
 
 }  // namespace lockstep::audit

@@ -105,6 +105,10 @@ void compare_answers(const lock::Command& command, const lock::Outcome& out,
                     told.token.value);
     LOCKSTEP_ASSERT(!out.limit || answer.status == AnswerStatus::LimitReached,
                     "'{}' is accepted, but reports a limit", lock::to_string(command));
+    const bool refuses_session =
+        answer.operation == Operation::Open && answer.status == AnswerStatus::LimitReached;
+    LOCKSTEP_ASSERT(out.limit || !refuses_session, "'{}' is refused, but reports no limit",
+                    lock::to_string(command));
     const auto tells = [](const lock::Notice& notice, const LockModel::Hold& hold) {
         return notice.session == hold.by.session &&
                notice.grant == wire::HeldGrant{hold.lock, hold.by.seq, hold.token};

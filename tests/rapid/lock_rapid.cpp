@@ -1,5 +1,6 @@
 #include "core/base/prng.hpp"
 #include "core/lock/table.hpp"
+#include "scenarios/audit/command_audit.hpp"
 #include "scenarios/audit/table_audit.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/rapid.hpp"
@@ -7,24 +8,9 @@
 #include <map>
 #include <ostream>
 
-namespace lockstep::test {
-namespace {
+namespace lockstep::audit {
 
-using audit::LockModel;
-using events::AnswerStatus;
-using events::Operation;
-
-/// One entry, as numbers that are given their meaning by what there is when its turn comes.
-struct Step {
-    int kind;     ///< see command_of
-    int who;      ///< a session, of those that ever were
-    int seq;      ///< 1 to 6: so few that repeats and crossings are common
-    int mark;     ///< mostly low, or everything would be stale
-    int lock;     ///< 1 to 3
-    int variant;  ///< try-only, right or wrong token, right or wrong term
-};
-
-std::ostream& operator<<(std::ostream& out, const Step& s) {
+std::ostream& operator<<(std::ostream& out, const CommandSketch& s) {
     static const char* const kinds[] = {"open",     "close",     "acquire",    "acquire",
                                         "acquire",  "acquire",   "cancel",     "release",
                                         "release",  "expire",    "snapshot",   "no-op",
@@ -32,6 +18,16 @@ std::ostream& operator<<(std::ostream& out, const Step& s) {
     return out << kinds[s.kind] << "{who " << s.who << " seq " << s.seq << " mark " << s.mark
                << " lock " << s.lock << " variant " << s.variant << "}";
 }
+
+}  // namespace lockstep::audit
+
+namespace lockstep::test {
+namespace {
+
+using audit::LockModel;
+using events::AnswerStatus;
+using events::Operation;
+using Step = audit::CommandSketch;
 
 rc::Gen<Step> step_gen() {
     return rc::gen::build<Step>(
@@ -48,66 +44,6 @@ rc::Gen<std::vector<Step>> steps_gen() {
 }
 
 constexpr Term term(4);
-
-/// Nothing for what is not a command (snapshot, no-op).
-std::optional<lock::Command> command_of(const Step& s, const LockModel& model) {
-    const auto count = static_cast<int>(model.sessions.size());
-    // Mostly the newest sessions, of which some live.
-    const int place = std::max(0, count - 1 - s.who);
-    const SessionId session = count == 0 ? SessionId(1) : model.sessions[place].id;
-    const RequestSeq seq(s.seq), mark(s.mark);
-    const LockId lock(s.lock);
-    switch (s.kind) {
-        case 0: {
-            const NodeId client(1 + s.who % 3);
-            // A nonce of the past one time in four.
-            const Nonce nonce(s.variant == 0 ? 1 + s.seq : 1 + count);
-            return lock::Open{nonce, seconds(s.seq), client};
-        }
-        case 1:
-            return lock::Close{session, seq};
-        case 2:
-        case 3:
-        case 4:
-        case 5:
-            return lock::Acquire{session, seq, mark, lock, s.variant == 0};
-        case 6:
-            return lock::Cancel{session, seq, mark, lock};
-        case 7:
-        case 8: {
-            const LockModel::Hold* hold = model.hold_of(lock);
-            FencingToken token = hold == nullptr ? FencingToken(1) : hold->token;
-            if (s.variant == 0) token = FencingToken(token.value - 1);
-            // One time in two by who holds it.
-            const bool by_holder = s.variant % 2 == 1 && hold != nullptr;
-            return lock::Release{by_holder ? hold->by.session : session, seq, mark, lock, token};
-        }
-        case 9:
-            return lock::Expire{session, s.variant == 0 ? term.prev() : term,
-                                seconds(s.variant == 1 ? s.seq : 0)};
-        case 12:
-        case 13: {
-            // Mostly the grant or delay that there is, in this term.
-            const auto* of = s.kind == 12 ? model.hold_of(lock) : model.delay_of(lock);
-            FencingToken token = of == nullptr ? FencingToken(s.seq) : of->token;
-            if (s.variant == 0) token = FencingToken(token.value - 1);
-            const Term in = s.variant == 1 ? term.prev() : term;
-            if (s.kind == 12) return lock::EndHold{lock, token, in};
-            return lock::EndDelay{lock, token, in};
-        }
-        case 14: {
-            lock::Checkpoint checkpoint{s.variant == 0 ? term.prev() : term, {}};
-            for (const auto& known : model.sessions)
-                if (known.id.value % 4 != static_cast<std::uint64_t>(s.variant))
-                    checkpoint.leases.push_back({known.id, seconds(s.seq - 1)});
-            return checkpoint;
-        }
-        case 15:
-            return lock::ClearCheckpoint{session};
-        default:
-            return std::nullopt;
-    }
-}
 
 std::vector<std::byte> bytes_of(const lock::Table& table) {
     Writer out;
@@ -142,7 +78,7 @@ lock::Table play(const std::vector<Step>& steps, Each&& each) {
     LockModel model;
     lock::Outcome out;
     for (const Step& step : steps) {
-        const auto command = command_of(step, model);
+        const auto command = command_of(step, model, term);
         const LogIndex index = table.applied().next();
         if (!command) {
             table.skip(index);
@@ -164,7 +100,7 @@ TEST_CASE("lock: the table does what the model does") {
         LockModel model(limits);
         lock::Outcome out;
         for (const Step& step : *steps_gen()) {
-            const auto command = command_of(step, model);
+            const auto command = command_of(step, model, term);
             const LogIndex index = table.applied().next();
             if (command) {
                 const lock::Table before = table;
@@ -193,7 +129,7 @@ TEST_CASE("lock: a request applied twice in a row is as one applied once") {
         lock::Table table(limits);
         LockModel model(limits);
         for (const Step& step : *steps_gen()) {
-            const auto command = command_of(step, model);
+            const auto command = command_of(step, model, term);
             const LogIndex index = table.applied().next();
             if (!command) continue;
             lock::Outcome first, second;
@@ -271,7 +207,7 @@ TEST_CASE("lock: a damaged snapshot is refused, or is a table that works") {
         const LockModel nobody;
         lock::Outcome out;
         for (const Step& step : *steps_gen()) {
-            auto command = command_of(step, nobody);
+            auto command = command_of(step, nobody, term);
             if (!command) continue;
             const SessionId session(prng.below(12));
             std::visit(

@@ -1,4 +1,9 @@
 #include "scenarios/audit/call_audit.hpp"
+#include "scenarios/audit/change_audit.hpp"
+#include "scenarios/audit/command_audit.hpp"
+#include "scenarios/audit/log_file_audit.hpp"
+#include "scenarios/audit/order_audit.hpp"
+#include "scenarios/audit/outbox_audit.hpp"
 #include "scenarios/audit/resource_audit.hpp"
 #include "scenarios/audit/retry_audit.hpp"
 #include "scenarios/audit/server_audit.hpp"
@@ -79,6 +84,13 @@ TEST_CASE("audit: a store must not take an old write again") {
         }
     };
     CHECK(objects(write_often) == (fencing == Fencing::None));
+}
+
+TEST_CASE("audit: the core's parts pass their random inputs") {
+    Prng luck(1);
+    for (const auto play :
+         {play_commands, play_orders, play_log_file, play_outbox, play_resource, check_placement})
+        for (int turn = 0; turn < 200; ++turn) REQUIRE_FALSE(objects([&] { play(luck); }));
 }
 
 }  // namespace lockstep::audit::tests

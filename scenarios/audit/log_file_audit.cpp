@@ -1,0 +1,150 @@
+#include "scenarios/audit/log_file_audit.hpp"
+
+#include "core/base/assert.hpp"
+#include "core/raft/log_file.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace lockstep::audit {
+namespace {
+
+using raft::LogFile;
+using Bytes = std::vector<std::byte>;
+using Files = std::map<std::string, Bytes>;
+
+/// One life of a process: its files in memory, and what its LogFile has told it.
+class Life final : LogFile::Disk, LogFile::Owner {
+public:
+    Life(Files kept, const raft::Identity& identity)
+        : files(std::move(kept)), log(*this, *this, identity) {}
+
+    void end_sync(Prng& luck, bool ok = true) {
+        std::swap(syncs[luck.below(syncs.size())], syncs.back());
+        const LogFile::Sync purpose = syncs.back();
+        syncs.pop_back();
+        log.on_synced(purpose, ok);
+    }
+    void settle(Prng& luck) {
+        while (!syncs.empty()) end_sync(luck);
+    }
+
+    Files files;
+    LogFile log;
+    std::vector<LogFile::Sync> syncs;  ///< that have not ended
+    std::optional<Term> opened;        ///< the term that the file had
+    PersistId durable;
+    bool full = false;
+    int refusals = 0;
+    int failures = 0;
+    int reported = 0;  ///< of these failures
+
+private:
+    bool exists(const std::string& file) override { return files.contains(file); }
+    Bytes read(const std::string& file) override { return files.at(file); }
+    void install(const std::string& file, std::span<const std::byte> bytes) override {
+        append(file, bytes);
+    }
+    std::uint64_t size(const std::string& file) override { return files.at(file).size(); }
+    bool append(const std::string& file, std::span<const std::byte> bytes) override {
+        if (!full) files[file].insert(files[file].end(), bytes.begin(), bytes.end());
+        return !full;
+    }
+    void truncate(const std::string& file, std::uint64_t size) override {
+        files.at(file).resize(size);
+    }
+    void rename(const std::string& from, const std::string& to) override {
+        files[to] = std::move(files.extract(from).mapped());
+    }
+    void remove(const std::string& file) override { files.erase(file); }
+    void sync(const std::string&, LogFile::Sync purpose) override { syncs.push_back(purpose); }
+    void sync_folder(LogFile::Sync purpose) override { syncs.push_back(purpose); }
+
+    void on_opened(raft::Stored stored) override { opened = stored.hard.term; }
+    void on_durable(PersistId id, bool /*rewritten*/) override {
+        const Term stored = raft::wal::promises(files.at(log.name())).hard.term;
+        LOCKSTEP_ASSERT(id > durable && stored.value >= id.value,
+                        "a log would call write {} durable twice, or before it has it", id.value);
+        durable = id;
+    }
+    void on_event(const events::Event& event) override {
+        refusals += std::holds_alternative<events::StorageRefused>(event) ? 1 : 0;
+        reported += std::holds_alternative<events::StorageFailed>(event) ? 1 : 0;
+    }
+    void on_failed() override { ++failures; }
+    std::uint64_t life() override { return 1; }
+};
+
+/// Write number n stores term n.
+void write_term(Life& life, std::uint64_t number, bool rewrite) {
+    const raft::Persist persist{PersistId(number), rewrite, true, {Term(number), {}}, {}, {}, {}};
+    life.log.write(std::span(&persist, 1));
+}
+
+/// Returns the number of the last write.
+std::uint64_t write_some(Life& life, Prng& luck) {
+    std::uint64_t last = life.opened.value_or(Term()).value;
+    for (std::uint64_t left = luck.below(8); left > 0; --left) {
+        write_term(life, ++last, luck.below(3) == 0);
+        while (!life.syncs.empty() && luck.below(3) == 0) life.end_sync(luck);
+    }
+    return last;
+}
+
+/// Each record says how much of the file was durable before it. So damage there is no torn write.
+void check_damage(Life& life, std::uint64_t last, const raft::Identity& identity, Prng& luck) {
+    const std::size_t durable = life.files.at(life.log.name()).size();
+    write_term(life, last + 1, false);
+    Life next(life.files, identity);
+    next.files.at(life.log.name()).at(durable - 1 - luck.below(8)) ^= std::byte{1};
+    const Files damaged = next.files;
+    next.log.open({});
+    next.settle(luck);
+    LOCKSTEP_ASSERT(next.refusals == 1 && !next.opened && next.files == damaged,
+                    "a server would use or change a log that is damaged before byte {}", durable);
+}
+
+void check_failure(Life& life, std::uint64_t last, Prng& luck) {
+    life.full = luck.below(2) == 0;
+    write_term(life, last + 1, luck.below(2) == 0);
+    while (!life.syncs.empty()) life.end_sync(luck, false);
+    LOCKSTEP_ASSERT(
+        life.failures == 1 && life.reported == 1 && life.log.failed() && life.durable.value <= last,
+        "a failed disk would be reported {} times", life.failures);
+}
+
+}  // namespace
+
+void play_log_file(Prng& luck) {
+    const auto group = static_cast<std::uint32_t>(luck.below(2));
+    const raft::Identity identity{7, NodeId(1), group, group + 1};
+    Life first({}, identity);
+    first.log.open(raft::Stored());
+    const std::uint64_t stored = write_some(first, luck);
+    first.settle(luck);
+    const bool named =
+        first.files.size() == 1 && first.files.contains(group == 0 ? "log" : "log-1");
+    LOCKSTEP_ASSERT(named && first.durable.value == stored,
+                    "a log would not store {} writes under its name", stored);
+
+    Life second(first.files, identity);
+    if (luck.below(2) == 0) second.files[first.log.name()].push_back(std::byte{0});
+    if (luck.below(2) == 0) second.files[first.log.name() + ".new"].push_back(std::byte{0});
+    second.log.open({});
+    second.settle(luck);
+    LOCKSTEP_ASSERT(second.opened == Term(stored) && second.files == first.files,
+                    "a restart after {} writes would lose some, or keep a torn one", stored);
+    const std::uint64_t last = write_some(second, luck);
+    if (luck.below(2) == 0) return check_failure(second, last, luck);
+    second.settle(luck);
+    check_damage(second, last, identity, luck);
+}
+
+}  // namespace lockstep::audit
