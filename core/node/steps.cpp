@@ -51,7 +51,9 @@ Ask Gateway::first_ask(const Call& call, std::uint32_t group) const {
                    .limit = intent.limit + 1};  // one more shows whether the list goes on
     };
     const auto about_members = [&](Ask::Kind kind, ChangeKind change) {
-        return Ask{.kind = kind, .change = {change, intent.member, intent.address}};
+        return Ask{.kind = kind,
+                   .order = {.key = call.key},  // names the call, for audits
+                   .change = {change, intent.member, intent.address}};
     };
     switch (intent.verb) {
         case Verb::Acquire:

@@ -30,25 +30,13 @@ public:
 
 private:
     struct Step {
-        std::uint32_t group = 0;
         raft::Change change;
         node::CallId open;
-        bool joining = false;  ///< when the call began, some group had not added the server
-        int status = 0;        ///< of the last call, until the operator has heard of it
+        int status = 0;  ///< of the last call, until the operator has heard of it
     };
 
-    /// What the committed members of all groups say about a server.
-    struct Standing {
-        std::uint32_t member_of = 0;  ///< so many groups, like the next
-        std::uint32_t voter_of = 0;
-        bool removed = false;  ///< from any group, like the next
-        bool last_voter = false;
-    };
-
-    Standing standing_of(NodeId server) const;
     events::ChangeStatus status_of(const Step& step) const;
     NodeId next_id() const;
-    Text text_for(const Step& step) const;
 
     sim::Process& process_;
     Scene& scene_;

@@ -1,5 +1,6 @@
 // Compares what answers say with what the servers have applied.
 #include "core/base/assert.hpp"
+#include "core/node/config.hpp"
 #include "scenarios/services/lockstepd/http_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 
@@ -106,6 +107,8 @@ void HttpAudit::check_content(const Record& record, const Answer& answer, Durati
     if (verb == Verb::Show) check_shown(record, answer);
     if (verb == Verb::List) check_list(record, answer);
     if (verb == Verb::Backup) check_backup(record, answer);
+    if (verb == Verb::Change)
+        answer.ok() ? check_change(record, answer) : check_unchanged(record, answer, took);
 }
 
 /// A server cannot know how long a call was on its way. So the lease must last from the arrival.
@@ -158,6 +161,8 @@ void HttpAudit::check_refusal(const Record& record, const Answer& answer, Durati
     const bool was_taken = lock.holder() != nullptr || lock.delayed ||
                            lock.changed >= record.received || session_over(call);
     LOCKSTEP_ASSERT(was_taken, "{}, but the lock was free", told(record, answer));
+    const bool explained = answer.says("is held") || (answer.says("session") && session_over(call));
+    LOCKSTEP_ASSERT(explained, "{}, and says: {}", told(record, answer), answer.error);
     const bool waited =
         took >= call.wait || !call.session.empty() || servers_[record.server].leaving;
     LOCKSTEP_ASSERT(waited, "{}, before waitMs was over", told(record, answer));
@@ -268,7 +273,7 @@ void HttpAudit::check_list(const Record& record, const Answer& answer) {
     const Call& call = record.call;
     const std::vector<std::string>& listed = answer.listed;
     const auto wanted = [&](const std::string& name) {
-        return name.starts_with(call.prefix) && name > call.after;
+        return name.starts_with(call.prefix) && name > call.after && name != node::quiet_lock;
     };
     const bool one_page = std::ranges::is_sorted(listed) && std::ranges::all_of(listed, wanted) &&
                           (answer.more ? listed.size() == call.limit : listed.size() <= call.limit);

@@ -76,6 +76,10 @@ void read_success(Verb verb, const Json& body, Answer& answer) {
     }
     if (verb == Verb::Backup)
         answer.token = FencingToken(body.at("highestToken").get<std::uint64_t>());
+    if (verb == Verb::Change && body.contains("cluster"))
+        answer.member = NodeId(body.at("member").get<std::uint32_t>());
+    else if (verb == Verb::Change && body.at("done") != true)
+        answer.flaw = "the body contradicts the status";
     if (verb == Verb::List) {
         answer.more = body.at("more").get<bool>();
         for (const Json& lock : body.at("locks"))
@@ -104,7 +108,7 @@ Answer read_answer(Verb verb, int status, std::string_view body) {
             answer.flaw = "the body contradicts the status";
         if (answer.ok())
             read_success(verb, parsed, answer);
-        else if (parsed.at("error").get<std::string>().empty())
+        else if (parsed.at("error").get_to(answer.error).empty())
             answer.flaw = "the error is empty";
         else if (parsed.contains("fencingToken"))
             answer.flaw = "a refusal names a token";

@@ -42,6 +42,28 @@ std::string lease_members(const Call& call) {
     return members;
 }
 
+Text text_of_change(const Call& call) {
+    const std::uint32_t id = call.change.server.value;
+    Text text{"POST", "/cluster/members", "", "", node::Role::Admin};
+    switch (call.change.kind) {
+        case events::ChangeKind::AddLearner:
+            text.body = fmt::format(R"({{"address":"{}"}})", call.change.address);
+            break;
+        case events::ChangeKind::Promote:
+            text.target += fmt::format("/{}/promote", id);
+            break;
+        case events::ChangeKind::Remove:
+            text.method = "DELETE";
+            text.target += fmt::format("/{}", id);
+            break;
+        case events::ChangeKind::Transfer:
+            text.target = "/cluster/leader";
+            text.body = fmt::format(R"({{"member":{},"group":{}}})", id, call.group);
+            break;
+    }
+    return text;
+}
+
 }  // namespace
 
 Text text_of(const Call& call, std::string_view lock, Prng& prng) {
@@ -73,6 +95,8 @@ Text text_of(const Call& call, std::string_view lock, Prng& prng) {
             return {"GET", "/cluster", "", "", node::Role::Admin};
         case Verb::Backup:
             return {"GET", "/cluster/backup", "", "", node::Role::Admin};
+        case Verb::Change:
+            return text_of_change(call);
         default:
             LOCKSTEP_ASSERT(false, "verb {} has no text of its own", static_cast<int>(call.verb));
     }

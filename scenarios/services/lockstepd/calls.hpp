@@ -53,6 +53,9 @@ struct Call {
     std::string prefix{};
     std::string after{};
     std::size_t limit = 1'000;
+    raft::Change change{};
+    std::uint32_t group = 0;  ///< whose leader should change
+    bool idle = false;        ///< the change is done already, or can never be done
 };
 
 struct Text {
@@ -63,7 +66,7 @@ struct Text {
     node::Role role = node::Role::Client;
 };
 
-/// Writes a call about a lock or session, in one of the spellings that must mean the same.
+/// Writes a call in one of the spellings that must mean the same.
 Text text_of(const Call& call, std::string_view lock, Prng& prng);
 /// Returns a request that must be refused, and the status of the refusal.
 std::pair<Text, int> draw_bad_text(std::string_view lock, Prng& prng);
@@ -80,6 +83,8 @@ struct Answer {
     std::vector<std::string> waiters{};
     std::vector<std::string> listed{};  ///< also locks that are blocked
     bool more = false;
+    NodeId member{};  ///< that has joined
+    std::string error{};
     std::string flaw{};  ///< why the body is not as documented; empty if it is
     LocalTime sent{};    ///< the call, on the caller's clock
 
@@ -87,6 +92,7 @@ struct Answer {
     LocalTime deadline(const scenario::Resolved& settings) const {
         return sent + shrink(valid_for, settings.drift_bound) - settings.margin;
     }
+    bool says(std::string_view words) const { return error.find(words) != std::string::npos; }
     bool ok() const { return status == 200; }
     /// The call may have taken effect, now or later.
     bool unknown() const { return status == 0 || status == 504; }

@@ -45,6 +45,7 @@ const HttpAudit::Record* HttpAudit::received(const sim::Process& server, node::C
     record.received = server.true_now();
     record.began = server.now();
     record.too_late = servers_[server.id()].leaving;
+    record.joining = !scene_.serves_all(record.call.change.server);
     const node::Config& config = scene_.config;
     record.due = record.began + record.call.wait +
                  (record.call.verb == Verb::Change ? config.change_timeout : config.call_timeout);
@@ -115,8 +116,9 @@ HttpAudit::Record HttpAudit::answered(const sim::Process& server, const node::No
     check_form(record, answer, server.true_now() == record.received);
     check_report(record, answer, given.response.body, node);
     check_expiry(record, answer, server);
-    if (answer.failed() || answer.status == 429) check_failure(record, answer, given.response.body);
-    if (scene_.weather.disks_honest()) check_content(record, answer, server.now() - record.began);
+    const Duration took = server.now() - record.began;
+    if (answer.failed() || answer.status == 429) check_failure(record, answer, took);
+    if (scene_.weather.disks_honest()) check_content(record, answer, took);
     return record;
 }
 
@@ -192,12 +194,25 @@ void HttpAudit::check_expiry(const Record& record, const Answer& answer,
                     told(record, answer), left.ns / million);
 }
 
-void HttpAudit::check_failure(const Record& record, const Answer& answer, std::string_view body) {
+void HttpAudit::check_failure(const Record& record, const Answer& answer, Duration took) {
     const Call& call = record.call;
+    const bool reads =
+        call.verb == Verb::Show || call.verb == Verb::List || call.verb == Verb::Backup;
+    LOCKSTEP_ASSERT(!reads || answer.status != 504, "{}, although it changes nothing",
+                    told(record, answer));
+    const bool changes = call.verb == Verb::Change;
+    // These learn early that an unanswered copy may have taken effect.
+    const bool doubts =
+        call.verb == Verb::Acquire || call.verb == Verb::Release || call.verb == Verb::Close;
+    const bool timed_out = answer.says("reaches no leader") || (!doubts && answer.status == 504);
+    const Duration timeout = changes ? scene_.config.change_timeout : scene_.config.call_timeout;
+    LOCKSTEP_ASSERT(!timed_out || took >= timeout, "{}, before its timeout", told(record, answer));
     const bool restored = record.received <= scene_.claims.quiet_until();
     if (answer.status == 503) scene_.hit("http-unavailable");
-    if (body.find("overloaded") != std::string_view::npos) scene_.hit("http-overloaded");
-    if (body.find("restored") != std::string_view::npos) scene_.hit("http-quiet");
+    if (answer.says("overloaded")) scene_.hit("http-overloaded");
+    if (answer.says("restored")) scene_.hit("http-quiet");
+    LOCKSTEP_ASSERT(!answer.says("restored") || call.verb == Verb::Acquire,
+                    "{}, because of a restore", told(record, answer));
     if (answer.status == 429 || crowded_at_ >= record.received ||
         (restored && call.verb == Verb::Acquire)) {
         // AVAIL-1 excuses a call that a limit refuses.
@@ -207,7 +222,7 @@ void HttpAudit::check_failure(const Record& record, const Answer& answer, std::s
                                events::LimitMet{limit, operation_of(call.verb), record.caller});
         return;
     }
-    const bool healthy = call.verb != Verb::Change && !servers_[record.server].leaving &&
+    const bool healthy = (!changes || call.idle) && !servers_[record.server].leaving &&
                          scene_.serves_all(record.server) &&
                          scene_.weather.healthy_since(record.received) &&
                          scene_.config.call_timeout >= scene_.times.request * 4;

@@ -33,6 +33,7 @@ public:
         LocalTime due{};
         bool hung_up = false;
         bool too_late = false;  ///< it came when the server was already leaving
+        bool joining = false;   ///< some group had not added the server that it should change
     };
 
     explicit HttpAudit(Scene& scene) : scene_(scene) {}
@@ -74,7 +75,7 @@ private:
     Causes* causes_of(const Call& call);
     void end_wait(Record& record, LocalTime now);
     void check_form(const Record& record, const Answer& answer, bool at_once);
-    void check_failure(const Record& record, const Answer& answer, std::string_view body);
+    void check_failure(const Record& record, const Answer& answer, Duration took);
     void check_report(const Record& record, const Answer& answer, std::string_view body,
                       const node::Node& node);
     void check_expiry(const Record& record, const Answer& answer, const sim::Process& server) const;
@@ -98,6 +99,10 @@ private:
     void promise(const Record& record, const Answer& answer, SessionId id);
     const Claim* own_grant(const Call& call) const;
     bool session_over(const Call& call) const;
+
+    // admin_audit.cpp: what answers to an administrator say
+    void check_change(const Record& record, const Answer& answer);
+    void check_unchanged(const Record& record, const Answer& answer, Duration took);
 
     Scene& scene_;
     std::map<node::CallId, Record> calls_;  ///< that are not answered yet

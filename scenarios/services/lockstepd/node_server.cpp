@@ -18,17 +18,6 @@ Duration longest_leave(const Scene& scene) {
     return scene.config.change_timeout + scene.settings.election_max;
 }
 
-/// After a reset, no leader may count on what it has sent to the peer.
-void check_reset(const node::Node& node, NodeId peer) {
-    for (std::uint32_t group = 0; group < node.config().groups; ++group) {
-        const auto* leader = std::get_if<raft::Leader>(&node.server(group).replica().role());
-        if (leader == nullptr) continue;
-        const auto found = std::ranges::find(leader->peers, peer, &raft::Peer::id);
-        LOCKSTEP_ASSERT(found == leader->peers.end() || !found->listens(),
-                        "the leader of group {} ignores a reset of its link", group);
-    }
-}
-
 }  // namespace
 
 NodeServer::NodeServer(sim::Process& process, Scene& scene)
@@ -49,7 +38,9 @@ NodeServer::NodeServer(sim::Process& process, Scene& scene)
             report_of_log(group, event);
         };
         const auto on_durable = [this, group](PersistId id) {
-            step([&](node::Node& node) { node.on_persisted(group, id, now(), effects_); });
+            step([&](node::Node& node, NodeAudit&) {
+                node.on_persisted(group, id, now(), effects_);
+            });
         };
         logs_.emplace_back(process, report, on_durable, config_.identity(group));
     }
@@ -99,15 +90,15 @@ bool NodeServer::failed() const {
 
 template <class Step>
 void NodeServer::step(const Step& step, bool ticks) {
-    if (!node_ || failed()) return;
-    step(*node_);
-    report(*node_, ticks);
+    if (!node_ || !audit_ || failed()) return;
+    step(*node_, *audit_);
+    report(*node_, *audit_, ticks);
 }
 
 void NodeServer::begin() {
     node::Node& node =
         node_.emplace(config_, std::move(stored_), Prng(process_.prng().next()), now(), effects_);
-    report(node, false);
+    report(node, audit_.emplace(node, process_, scene_), false);
     if (const Duration every = leave_every.in(scene_.settings); every.ns > 0)
         process_.set_timer(Signal, process_.now() + process_.prng().between(Duration(), every * 2));
 }
@@ -120,7 +111,7 @@ void NodeServer::on_message(sim::Process& process, sim::Envelope& message) {
     if (payload.holds<HangUp>()) {
         const node::CallId id = payload.get<HangUp>().id;
         if (scene_.audit.hung_up(process, id))
-            step([&](node::Node& node) { node.on_hangup(id, now(), effects_); });
+            step([&](node::Node& node, NodeAudit&) { node.on_hangup(id, now(), effects_); });
         return;
     }
     for (std::uint32_t group = 0; group < config_.groups; ++group)
@@ -132,7 +123,8 @@ void NodeServer::on_request(const HttpRequest& message) {
     const HttpAudit::Record* record = scene_.audit.received(process_, message.id);
     if (record == nullptr) return;
     const Text& text = message.request;
-    step([&](node::Node& node) {
+    step([&](node::Node& node, NodeAudit& audit) {
+        audit.before_call(message.id, record->call);
         node.on_request(message.id, {text.method, text.target, text.body, text.key, text.role},
                         now(), effects_);
         if (const std::uint64_t key = node.key_of(message.id); key != 0 && record->call.ask)
@@ -144,7 +136,8 @@ void NodeServer::on_request(const HttpRequest& message) {
 void NodeServer::on_frame(const PeerFrame& frame) {
     if (scene_.arrived[frame.number]) return;
     scene_.arrived[frame.number] = true;
-    step([&](node::Node& node) {
+    step([&](node::Node& node, NodeAudit& audit) {
+        audit.before_frame(frame.bytes);
         const std::string refusal = node.on_frame(frame.bytes.bytes(), now(), effects_);
         LOCKSTEP_ASSERT(refusal.empty(), "the server refuses a peer's frame: {}", refusal);
     });
@@ -154,18 +147,19 @@ void NodeServer::on_frame(const PeerFrame& frame) {
 
 void NodeServer::on_reset(sim::Process& process, sim::ProcessId peer) {
     if (peer.value <= scene_.settings.servers.size())
-        return step([&](node::Node& node) {
+        return step([&](node::Node& node, NodeAudit& audit) {
             node.on_link_reset(peer, now(), effects_);
-            check_reset(node, peer);
+            audit.after_reset(peer);
         });
     for (const node::CallId id : scene_.audit.open_calls(process.id(), peer))
         if (scene_.audit.hung_up(process, id))
-            step([&](node::Node& node) { node.on_hangup(id, now(), effects_); });
+            step([&](node::Node& node, NodeAudit&) { node.on_hangup(id, now(), effects_); });
 }
 
 void NodeServer::on_timer(sim::Process& process, sim::TimerId timer) {
     if (failed()) return;
-    if (timer == Tick) step([&](node::Node& node) { node.tick(now(), effects_); }, true);
+    if (timer == Tick)
+        step([&](node::Node& node, NodeAudit&) { node.tick(now(), effects_); }, true);
     if (timer == Flush) flush();
     if (timer == Signal) on_signal();
     if (timer != Exit) return;
@@ -183,10 +177,17 @@ void NodeServer::on_signal() {
     scene_.audit.leaves(process_);
     leaving_since_ = process_.true_now();
     process_.set_timer(Exit, process_.now() + longest_leave(scene_));
-    step([&](node::Node& node) { node.leave(now(), effects_); });
+    step([&](node::Node& node, NodeAudit& audit) {
+        audit.before_leave();
+        node.leave(now(), effects_);
+    });
 }
 
-void NodeServer::report(node::Node& node, bool ticked) {
+void NodeServer::report(node::Node& node, NodeAudit& audit, bool ticked) {
+    audit.after(std::span(effects_.frames).subspan(seen_.frames),
+                std::span(effects_.answers).subspan(seen_.answers),
+                std::span(effects_.reports).subspan(seen_.reports));
+    seen_.frames = effects_.frames.size();
     while (seen_.writes < effects_.writes.size())
         scene_.claims.take(effects_.writes[seen_.writes++]);
     while (seen_.reports < effects_.reports.size())
@@ -195,7 +196,7 @@ void NodeServer::report(node::Node& node, bool ticked) {
     while (seen_.answers < effects_.answers.size()) {
         node::Effects::Answer& answer = effects_.answers[seen_.answers++];
         const HttpAudit::Record record = scene_.audit.answered(process_, node, answer);
-        if (record.call.verb == Verb::Change)
+        if (record.caller == process_.id())
             desk_.on_answer(record.id, answer.response.status);
         else if (!record.hung_up)
             responses_.push_back({record.caller,

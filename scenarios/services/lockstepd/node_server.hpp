@@ -3,6 +3,7 @@
 #include "core/node/node.hpp"
 #include "scenarios/services/lockstepd/admin_desk.hpp"
 #include "scenarios/services/lockstepd/messages.hpp"
+#include "scenarios/services/lockstepd/node_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 #include "scenarios/world/raft_log.hpp"
 #include "sim/process.hpp"
@@ -30,6 +31,7 @@ private:
     enum Timer : std::uint8_t { Tick, Flush, Signal, Exit };
     /// How much of `effects_` has been reported already.
     struct Seen {
+        std::size_t frames = 0;
         std::size_t writes = 0;
         std::size_t reports = 0;
         std::size_t answers = 0;
@@ -45,7 +47,7 @@ private:
     void on_request(const HttpRequest& request);
     void on_frame(const PeerFrame& frame);
     void on_signal();
-    void report(node::Node& node, bool ticked);
+    void report(node::Node& node, NodeAudit& audit, bool ticked);
     void follow_members(const node::Node& node);
     void flush();
     bool failed() const;
@@ -59,6 +61,7 @@ private:
     std::deque<world::RaftLog> logs_;
     std::vector<raft::Stored> stored_;  ///< of the logs that are open, until the node begins
     std::optional<node::Node> node_;
+    std::optional<NodeAudit> audit_;  ///< of `node_`
     node::Effects effects_;
     Seen seen_;
     std::vector<std::pair<sim::ProcessId, HttpResponse>> responses_;

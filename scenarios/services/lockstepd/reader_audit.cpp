@@ -61,7 +61,8 @@ std::string session_id(Spelling& call, const node::Config& config, Intent& meant
     }
     if (!call.spoils("session id is invalid")) return id;
     const std::string zero_first = "0" + id.substr(std::min(id.find('-'), id.size()));
-    return call.one_of<std::string>({id + "-1", id + "x", zero_first});
+    const std::string shorter = config.groups > 1 ? id.substr(0, id.rfind('-')) : "-";
+    return call.one_of<std::string>({id + "-1", id + "x", zero_first, shorter});
 }
 
 std::string member_id(Spelling& call, Intent& meant) {

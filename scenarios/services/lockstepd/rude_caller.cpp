@@ -1,6 +1,7 @@
 #include "scenarios/services/lockstepd/rude_caller.hpp"
 
 #include "scenarios/audit/order_audit.hpp"
+#include "scenarios/services/lockstepd/admin_desk.hpp"
 #include "scenarios/services/lockstepd/reader_audit.hpp"
 
 #include <fmt/core.h>
@@ -17,6 +18,7 @@ namespace lockstep::services::lockstepd {
 void RudeCaller::start(sim::Process& process) {
     process.spawn("rude", [this] {
         Prng& prng = process_.prng();
+        if (quiet.in(scene_.settings).ns > 0) call({Verb::List});
         while (!stopping_) {
             act(LockId(1 + static_cast<std::uint32_t>(prng.below(scene_.settings.locks.size()))));
             process_.sleep(prng.between(Duration(), scene_.settings.election_max));
@@ -30,7 +32,7 @@ Duration RudeCaller::patience() const {
 }
 
 void RudeCaller::act(LockId lock) {
-    switch (process_.prng().below(8)) {
+    switch (process_.prng().below(9)) {
         case 0: {
             Prng luck(process_.prng().next());
             audit::play_orders(luck);
@@ -44,11 +46,14 @@ void RudeCaller::act(LockId lock) {
             return look();
         case 2:
         case 3:
+            if (process_.prng().below(4) == 0) caller_.post({Verb::Show, lock});
             call({Verb::Show, lock});
             return;
         case 4:
         case 5:
             return use_wrong_grant(lock);
+        case 6:
+            return change_nothing();
         default:
             // Abandoned grants must not keep the workers from their first turn, or from showing
             // that the service has recovered.
@@ -73,6 +78,25 @@ void RudeCaller::look() {
     if (ask.verb == Verb::List && prng.below(4) == 0)
         for (int i = 0; i < 3; ++i) caller_.post(ask);
     call(ask);
+}
+
+/// Asks, as an administrator, for a change that is done already or can never be done.
+void RudeCaller::change_nothing() {
+    using events::ChangeKind;
+    Prng& prng = process_.prng();
+    const scenario::Resolved& settings = scene_.settings;
+    constexpr std::array kinds{ChangeKind::Promote, ChangeKind::Remove, ChangeKind::Transfer};
+    std::vector<raft::Change> changes{{kinds.at(prng.below(kinds.size())), NodeId(1'000)}};
+    const NodeId server(1 + static_cast<std::uint32_t>(prng.below(settings.servers.size())));
+    const Standing is = scene_.standing_of(server);
+    if (is.voter_of == scene_.groups.size()) changes.push_back({ChangeKind::Promote, server});
+    if (is.removed && is.member_of == 0)
+        for (const ChangeKind kind : kinds) changes.push_back({kind, server});
+    if (settings.operations.empty() && is.last_voter)
+        changes.push_back({ChangeKind::Remove, server});
+    if (settings.operations.empty() && !settings.mixed_settings)
+        changes.push_back({ChangeKind::AddLearner, server, address_of(settings, server)});
+    call({.verb = Verb::Change, .change = changes[prng.below(changes.size())], .idle = true});
 }
 
 /// Tokens can be guessed. The call has the token of a live grant and another clientId, or all of a

@@ -41,4 +41,16 @@ bool Scene::serves_all(sim::ProcessId server) const {
     return true;
 }
 
+Standing Scene::standing_of(NodeId server) const {
+    Standing standing;
+    for (std::uint32_t group = 0; group < groups.size(); ++group) {
+        const raft::Membership& members = groups[group].known;
+        standing.member_of += members.find(server) != nullptr ? 1 : 0;
+        standing.voter_of += members.votes(server) ? 1 : 0;
+        standing.removed = standing.removed || std::ranges::count(members.retired, server) > 0;
+        standing.last_voter = standing.last_voter || members.voters() == std::vector{server};
+    }
+    return standing;
+}
+
 }  // namespace lockstep::services::lockstepd

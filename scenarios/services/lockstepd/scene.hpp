@@ -11,10 +11,21 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
+#include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace lockstep::services::lockstepd {
+
+/// What the committed members of all groups say about a server.
+struct Standing {
+    std::uint32_t member_of = 0;  ///< so many groups, like the next
+    std::uint32_t voter_of = 0;
+    bool removed = false;  ///< from any group, like the next
+    bool last_voter = false;
+};
 
 /// What the processes of one run share. It outlives their crashes.
 struct Scene {
@@ -26,6 +37,7 @@ struct Scene {
     void hit(std::string_view mark) { ++marks[mark]; }
     /// True if the server is a member of every group.
     bool serves_all(sim::ProcessId server) const;
+    Standing standing_of(NodeId server) const;
 
     const scenario::Resolved& settings;
     world::Recorder& recorder;
@@ -36,7 +48,8 @@ struct Scene {
     Weather weather;
     HttpAudit audit;
     Claims claims;
-    std::vector<bool> arrived;  ///< by PeerFrame::number
+    std::set<std::pair<NodeId, std::string>> addresses;  ///< that any log has named
+    std::vector<bool> arrived;                           ///< by PeerFrame::number
     std::map<std::string_view, std::uint64_t> marks;
 };
 
