@@ -113,7 +113,8 @@ void check_damage(Life& life, std::uint64_t last, const raft::Identity& identity
 
 void check_failure(Life& life, std::uint64_t last, Prng& luck) {
     life.full = luck.below(2) == 0;
-    write_term(life, last + 1, luck.below(2) == 0);
+    if (life.full) life.settle(luck);
+    if (!life.log.failed()) write_term(life, last + 1, luck.below(2) == 0);
     while (!life.syncs.empty()) life.end_sync(luck, false);
     LOCKSTEP_ASSERT(
         life.failures == 1 && life.reported == 1 && life.log.failed() && life.durable.value <= last,

@@ -71,7 +71,15 @@ void ReplicaAudit::expect(NodeId from, const raft::AppendRequest& request) {
             hint = hint.prev();
         expected_.reply = {{}, hint, {}, 0, false};
     }
-    if (fits || request.term < replica_.term() || (follower && request.prev_index > commit_))
+    // A repeated append may begin within the snapshot.
+    const LogIndex base = replica_.log().base_index();
+    const bool overlaps =
+        request.prev_index < base &&
+        (last <= base ||
+         (commit_ == base && request.entries[base.value - request.prev_index.value - 1].term ==
+                                 replica_.log().term_at(base)));
+    if (fits || request.term < replica_.term() ||
+        (follower && (overlaps || request.prev_index > commit_)))
         owed_[kind_of_reply<raft::AppendReply>()] |= bit_of(from);
 }
 

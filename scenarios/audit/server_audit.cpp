@@ -38,6 +38,7 @@ ServerAudit::ServerAudit(server::Server& server, const server::Config& config, T
       table_(table),
       replica_(server.replica(), config.raft),
       election_(server.replica(), config.raft, now),
+      step_down_(server.replica(), config.raft),
       events_(server),
       applied_(server.table().applied()),
       hash_(server.table().state_hash()) {}
@@ -111,6 +112,7 @@ void ServerAudit::check_balance(LocalTime now) {
 void ServerAudit::after(const server::Effects& effects, LocalTime now) {
     replica_.after(effects, now);
     election_.after(effects, now);
+    step_down_.after(effects, now);
     events_.after(effects);
     if (!effects.events.empty()) follow_log(effects);
     check_handover(effects, now);

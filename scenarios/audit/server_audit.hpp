@@ -5,6 +5,7 @@
 #include "scenarios/audit/event_audit.hpp"
 #include "scenarios/audit/replica_audit.hpp"
 #include "scenarios/audit/request_key.hpp"
+#include "scenarios/audit/step_down_audit.hpp"
 
 #include <deque>
 #include <set>
@@ -45,6 +46,7 @@ private:
     TableAudit& table_;
     ReplicaAudit replica_;
     ElectionAudit election_;
+    StepDownAudit step_down_;
     EventAudit events_;
     std::optional<Asked> arrived_;       ///< in this step
     std::multiset<Asked> open_;          ///< one for each unanswered copy of a request

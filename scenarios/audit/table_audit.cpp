@@ -143,6 +143,9 @@ void TableAudit::apply_command(const raft::Entry& entry) {
                         lock::encode(command).hash() == entry.command.hash();
     LOCKSTEP_ASSERT(intact, "entry {} is not read as it was written: {}", entry.index.value,
                     lock::to_string(command));
+    const auto* checkpoint = std::get_if<lock::Checkpoint>(&command);
+    LOCKSTEP_ASSERT(checkpoint == nullptr || !checkpoint->leases.empty(),
+                    "entry {} is a checkpoint of nothing", entry.index.value);
     table_.apply(command, entry.index, entry.term, outcome_);
     compare_answers(command, outcome_, model_.apply(command, entry.index, entry.term), model_);
     std::visit(

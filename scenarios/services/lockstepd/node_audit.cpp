@@ -60,6 +60,7 @@ void NodeAudit::before_frame(const Blob& frame) {
     if (ask->kind == node::Ask::Kind::Order &&
         backlog < node_.config().server.pending * (takes ? 1 : 2))
         has_room_ = ask->id;
+    if (ask->kind == node::Ask::Kind::Change && own.voters().size() > 1) unconfirmed_ = ask->id;
     if (ask->kind == node::Ask::Kind::Order && own.transfers() && has_room_ == ask->id &&
         !node_.server(letter->group).table().number_of(node::quiet_lock))
         too_early_ = ask->id;
@@ -123,6 +124,7 @@ void NodeAudit::after(std::span<const node::Effects::Frame> frames,
     for (const node::Effects::Frame& frame : frames) take(frame);
     for (const node::Effects::Report& report : reports) take(report);
     has_room_.reset();
+    unconfirmed_.reset();
     LOCKSTEP_ASSERT(!too_early_, "{} does not turn away an ask that it cannot serve",
                     process_.name());
     for (std::uint32_t group = 0; group < groups_.size(); ++group) {
@@ -165,6 +167,8 @@ void NodeAudit::take(const node::Effects::Frame& frame) {
     LOCKSTEP_ASSERT(asked, "{} answers an ask twice, or one of an earlier term", process_.name());
     LOCKSTEP_ASSERT(has_room_ != reply->id || reply->status != node::Reply::Status::Overloaded,
                     "{} is overloaded below its limit", process_.name());
+    LOCKSTEP_ASSERT(unconfirmed_ != reply->id || reply->change != events::ChangeStatus::NotAMember,
+                    "{} denies a member without confirming that it leads", process_.name());
     if (too_early_ == reply->id && reply->status == node::Reply::Status::Later) too_early_.reset();
 }
 

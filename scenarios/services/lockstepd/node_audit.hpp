@@ -67,8 +67,9 @@ private:
     std::map<node::CallId, std::uint64_t> keys_;  ///< of the open calls
     std::set<node::CallId> doomed_;   ///< changes for a server that this node knew to be removed
     std::optional<Arrival> arrival_;  ///< in this step
-    std::optional<std::uint64_t> too_early_;  ///< the ask of this step must be turned away
-    std::optional<std::uint64_t> has_room_;   ///< for the order that the ask of this step has
+    std::optional<std::uint64_t> too_early_;    ///< the ask of this step must be turned away
+    std::optional<std::uint64_t> has_room_;     ///< for the order that the ask of this step has
+    std::optional<std::uint64_t> unconfirmed_;  ///< this step's ask, which needs a peer's answer
     bool leaving_ = false;
 };
 
