@@ -1,0 +1,37 @@
+#include "core/node/gateway.hpp"
+
+#include "tests/support/catch.hpp"
+
+#include <variant>
+#include <vector>
+
+namespace lockstep::test {
+
+TEST_CASE("node: a late reply does not undo a removal that one shard has committed") {
+    const node::Config config{.self = NodeId(2), .groups = 2};
+    std::vector<node::Letter> mail;
+    node::Gateway gateway(config, Prng(1), mail);
+    raft::Membership first;
+    const raft::Membership second;
+    gateway.follow(0, {NodeId(1), Term(2), &first}, {});
+    gateway.follow(1, {NodeId(3), Term(2), &second}, {});
+    gateway.begin(node::CallId(1), {.verb = node::Verb::Remove, .member = NodeId(1)}, {});
+    REQUIRE(mail.size() == 2);
+    const auto id_for = [&](std::size_t group) {
+        return std::get<node::Ask>(mail.at(group).content).id;
+    };
+
+    first.retired = {NodeId(1)};
+    const LocalTime later = gateway.wake_at();
+    gateway.tick(later);
+    gateway.on_reply({id_for(0), node::Reply::Status::Later}, later);
+    gateway.on_reply({.id = id_for(1),
+                      .status = node::Reply::Status::Changing,
+                      .change = events::ChangeStatus::Done},
+                     later);
+    REQUIRE(gateway.finished.size() == 1);
+    const node::Gateway::Finished& call = gateway.finished.front();
+    CHECK(node::render(call.intent, call.ending, config, {}).status == 200);
+}
+
+}  // namespace lockstep::test
