@@ -158,6 +158,7 @@ void Gateway::advance(Call& call, LocalTime now) {
     if (call.resting && call.parts.front().due <= now) wake(call, now);
     for (Part& part : call.parts) {
         if (part.done || !is_committed(part)) continue;
+        call.acted = call.acted || !part.unanswered.empty();
         forget_sendings(part);  // a late reply must not replace this outcome
         part.last = {.status = Reply::Status::Done};
         part.done = true;

@@ -14,9 +14,10 @@ TEST_CASE("node: a late reply does not undo a removal that one shard has committ
     raft::Membership first;
     const raft::Membership second;
     gateway.follow(0, {NodeId(1), Term(2), &first}, {});
-    gateway.follow(1, {NodeId(3), Term(2), &second}, {});
+    const bool both_led = GENERATE(true, false);
+    gateway.follow(1, {NodeId(both_led ? 3 : 0), Term(2), &second}, {});
     gateway.begin(node::CallId(1), {.verb = node::Verb::Remove, .member = NodeId(1)}, {});
-    REQUIRE(mail.size() == 2);
+    REQUIRE(mail.size() == (both_led ? 2 : 1));
     const auto id_for = [&](std::size_t group) {
         return std::get<node::Ask>(mail.at(group).content).id;
     };
@@ -25,13 +26,16 @@ TEST_CASE("node: a late reply does not undo a removal that one shard has committ
     const LocalTime later = gateway.wake_at();
     gateway.tick(later);
     gateway.on_reply({id_for(0), node::Reply::Status::Later}, later);
-    gateway.on_reply({.id = id_for(1),
-                      .status = node::Reply::Status::Changing,
-                      .change = events::ChangeStatus::Done},
-                     later);
+    if (both_led)
+        gateway.on_reply({.id = id_for(1),
+                          .status = node::Reply::Status::Changing,
+                          .change = events::ChangeStatus::Done},
+                         later);
+    else
+        gateway.tick(later + config.change_timeout);
     REQUIRE(gateway.finished.size() == 1);
     const node::Gateway::Finished& call = gateway.finished.front();
-    CHECK(node::render(call.intent, call.ending, config, {}).status == 200);
+    CHECK(node::render(call.intent, call.ending, config, {}).status == (both_led ? 200 : 504));
 }
 
 }  // namespace lockstep::test
