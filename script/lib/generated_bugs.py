@@ -29,7 +29,7 @@ import changes
 from checkout import ROOT, Checkout, add_options, output_of, positive, refuse, tree_of
 
 # The core, and the code that drives it and so has copies of its inline functions.
-REBUILT = re.compile(r"/core/|lockstep_(services_raft|world|audit)\.dir/")
+REBUILT = re.compile(r"/core/|lockstep_(services_raft|services_lockstepd|world|audit)\.dir/")
 FAILURE = re.compile(r"^(?:FAIL|GAVE UP)  (\S+) seed (\d+):? +(.*)", re.MULTILINE)
 BAD_ENDS = {"no result": "hang", "stuck": "stuck", "assertion failed": "assertion",
             "crashed": "crash"}
