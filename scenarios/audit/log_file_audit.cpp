@@ -27,6 +27,7 @@ public:
         : files(std::move(kept)), log(*this, *this, identity) {}
 
     void end_sync(Prng& luck, bool ok = true) {
+        LOCKSTEP_ASSERT(++ended_ < 100, "a log would never stop syncing");
         std::swap(syncs[luck.below(syncs.size())], syncs.back());
         const LogFile::Sync purpose = syncs.back();
         syncs.pop_back();
@@ -80,6 +81,8 @@ private:
     }
     void on_failed() override { ++failures; }
     std::uint64_t life() override { return 1; }
+
+    int ended_ = 0;  ///< syncs
 };
 
 /// Write number n stores term n.
