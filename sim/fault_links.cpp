@@ -14,6 +14,18 @@ void mix(std::vector<ProcessId>& order, Prng& luck) {
     for (std::size_t i = order.size(); i > 1; --i) std::swap(order[i - 1], order[luck.below(i)]);
 }
 
+/// A black hole swallows only new messages. So those that the cut has held back arrive now, even if
+/// the link still counts as cut. The events then report that it was slow in between.
+void heal_link(World& world, ProcessId from, ProcessId to) {
+    Network& network = world.network();
+    const SimTime before = network.latest_arrival(from, to);
+    network.heal(from, to);
+    if (network.health(from, to) != Network::Health::Cut) return;
+    if (network.latest_arrival(from, to) <= before) return;
+    world.emit(from, LinkTroubled{to, true, false});
+    world.emit(from, LinkTroubled{to, true, true});
+}
+
 }  // namespace
 
 /// Starts or ends the fault on the links between the target and its peers, in the fault's
@@ -55,7 +67,7 @@ void FaultInjector::link(std::size_t fault, ProcessId from, ProcessId to, bool o
             if (on)
                 network.cut(from, to);
             else
-                network.heal(from, to);
+                heal_link(world_, from, to);
             break;
         case FaultKind::BlackHole:
             if (on)
@@ -125,7 +137,7 @@ void FaultInjector::cut_off(ProcessId p, bool on) {
             if (on)
                 network.cut(from, to);
             else
-                network.heal(from, to);
+                heal_link(world_, from, to);
             tell_link(from, to);
         }
     }

@@ -98,6 +98,17 @@ TEST_CASE("fault: what is sent into a black hole is gone, and nobody is told, th
     }
 }
 
+TEST_CASE("fault: a link is reported as slow when held messages pass its black hole") {
+    const bool held = GENERATE(false, true);
+    Three w({outward(make(FaultKind::Cut, seconds(1), seconds(2))),
+             outward(make(FaultKind::BlackHole, seconds(2), seconds(2)))});
+    w.run_to(1'500);
+    if (held) w.send(a, b, 1);
+    w.run_to(3'500);
+    CHECK(w.said() == (held ? Lines{"b got 1"} : Lines{}));
+    CHECK(w.troubles() == (held ? "1>2 cut, 1>2 on, 1>2 cut" : "1>2 cut"));
+}
+
 TEST_CASE("fault: a link is troubled until its delayed messages have arrived") {
     for (const LinkMode mode : {LinkMode::Ordered, LinkMode::Datagram}) {
         Fault delay = outward(make(FaultKind::Delay, seconds(1), seconds(1)));
