@@ -156,12 +156,14 @@ void Gateway::tick(LocalTime now) {
 /// Does what is due, and then either finishes the call or sets its alarm to a later time.
 void Gateway::advance(Call& call, LocalTime now) {
     if (call.resting && call.parts.front().due <= now) wake(call, now);
-    for (Part& part : call.parts) {
-        if (part.done || !is_committed(part)) continue;
-        call.acted = call.acted || !part.unanswered.empty();
-        forget_sendings(part);  // a late reply must not replace this outcome
-        part.last = {.status = Reply::Status::Done};
-        part.done = true;
+    for (std::size_t place = 0; place < call.parts.size(); ++place) {
+        if (Part& part = call.parts[place]; !part.done && is_committed(part)) {
+            call.acted = call.acted || !part.unanswered.empty();
+            forget_sendings(part);  // a late reply must not replace this outcome
+            part.last = {.status = Reply::Status::Done};
+            part.done = true;
+        }
+        spread_change(call, now);
     }
     if (call.end) return finish(call, *call.end, now);
     if (std::ranges::all_of(call.parts, &Part::done))

@@ -126,6 +126,7 @@ private:
     void ask_about_wait(Call& call, Ask::Kind kind, lock::Order::Kind order, LocalTime now);
     void wake(Call& call, LocalTime now);
     void on_change_reply(Call& call, Part& part, LocalTime now);
+    void spread_change(Call& call, LocalTime now);
     void on_other_reply(Call& call, Part& part, LocalTime now);
     bool is_committed(const Part& part) const;
     Duration pause() const { return config_.server.raft.heartbeat / 4; }

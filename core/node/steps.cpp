@@ -34,7 +34,7 @@ void Gateway::plan(Call& call, LocalTime now) {
 
     std::optional<std::uint32_t> only = intent.group;
     if (verb <= Verb::Show) only = wire::group_of(intent.name.text(), config_.groups);
-    if (verb == Verb::Join) only = 0;  // this group hands out the ids
+    if (verb == Verb::Join || verb == Verb::Remove) only = 0;  // see spread_change()
     for (std::uint32_t group = 0; group < config_.groups; ++group)
         if (only.value_or(group) == group)
             call.parts.push_back({group, first_ask(call, group), now});
@@ -192,11 +192,22 @@ void Gateway::on_change_reply(Call& call, Part& part, LocalTime now) {
         const bool has_id = began && part.ask.kind == Ask::Kind::Join;
         return next_ask(part, has_id ? Ask::Kind::Change : part.ask.kind, now + pause());
     }
+    call.acted = call.acted || !part.unanswered.empty();
     forget_sendings(part);
     part.done = true;
-    const bool added = changing && reply.change == ChangeStatus::Done;
-    if (call.intent.verb != Verb::Join || part.group != 0 || !added) return;
-    const Ask ask = part.ask;
+}
+
+/// Group 0 decides a join or removal first. It hands out the ids, and it keeps its last voter.
+/// Otherwise simultaneous removals could leave no server that is a member of every group.
+void Gateway::spread_change(Call& call, LocalTime now) {
+    const Verb verb = call.intent.verb;
+    if ((verb != Verb::Join && verb != Verb::Remove) || call.parts.size() > 1) return;
+    const Part& first = call.parts.front();
+    const bool agreed =
+        first.last.status == Reply::Status::Done ||
+        (first.last.status == Reply::Status::Changing && first.last.change == ChangeStatus::Done);
+    if (!first.done || !agreed) return;
+    const Ask ask = first.ask;
     for (std::uint32_t group = 1; group < config_.groups; ++group)
         call.parts.push_back({group, ask, now});
 }

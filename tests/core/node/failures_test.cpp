@@ -182,6 +182,20 @@ TEST_CASE("node: a member that a failed join has left in one shard can be remove
     CHECK(nodes.call(first, "DELETE", "/cluster/members/5").status == 409);
 }
 
+TEST_CASE("node: simultaneous removals of all members leave the same one in each shard") {
+    Nodes nodes(3, [](node::Config& config) { config.groups = 3; });
+    nodes.pass(seconds(10));
+    for (std::uint32_t id = 1; id <= 3; ++id)
+        nodes.begin(id % 3 + 1, "DELETE", "/cluster/members/" + std::to_string(id));
+    nodes.pass(seconds(30));
+    const auto voters_of = [&](std::uint32_t group) {
+        return nodes.at(nodes.leader(group)).server(group).replica().voters();
+    };
+    const std::vector<NodeId> kept = voters_of(0);
+    REQUIRE(kept.size() < 3);
+    for (const std::uint32_t group : {1, 2}) CHECK(std::ranges::includes(voters_of(group), kept));
+}
+
 TEST_CASE("node: a leader that may be deposed does not deny that a member exists") {
     Nodes nodes(3);
     const std::uint32_t leader = nodes.leader();

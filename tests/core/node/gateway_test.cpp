@@ -17,7 +17,7 @@ TEST_CASE("node: a late reply does not undo a removal that one shard has committ
     const bool both_led = GENERATE(true, false);
     gateway.follow(1, {NodeId(both_led ? 3 : 0), Term(2), &second}, {});
     gateway.begin(node::CallId(1), {.verb = node::Verb::Remove, .member = NodeId(1)}, {});
-    REQUIRE(mail.size() == (both_led ? 2 : 1));
+    REQUIRE(mail.size() == 1);
     const auto id_for = [&](std::size_t group) {
         return std::get<node::Ask>(mail.at(group).content).id;
     };
