@@ -96,7 +96,8 @@ void ForwardAudit::sent(NodeId leader, std::uint32_t group, const Ask& ask, Loca
     LOCKSTEP_ASSERT(call.shared || (!part.over && (!repeats || now >= part.earliest)),
                     "the leader of group {} is asked again too early, or without need", group);
     const LocalTime lost = now + config_.server.raft.election_min;
-    part = {leader, ask.term, ask.id, false, false, lost, lost};
+    // The step of a reset may first send an ask, and then learn that it is lost.
+    part = {leader, ask.term, ask.id, false, false, now == reset_at_ ? now : lost, lost};
     sendings_[ask.id] = {ask.order.key, group};
     check_reads(call.verb);
 }
@@ -113,6 +114,7 @@ void ForwardAudit::check_reads(Verb verb) const {
 }
 
 void ForwardAudit::was_reset(NodeId peer, LocalTime now) {
+    reset_at_ = now;
     for (auto& [key, call] : open_)
         for (auto& [group, part] : call.parts) {
             if (part.leader != peer) continue;

@@ -64,6 +64,7 @@ private:
     const node::Config& config_;
     std::map<std::uint64_t, Open> open_;         ///< by key
     std::map<std::uint64_t, Sending> sendings_;  ///< that are not answered, by id
+    LocalTime reset_at_ = LocalTime::never();    ///< of any link
 };
 
 }  // namespace lockstep::services::lockstepd

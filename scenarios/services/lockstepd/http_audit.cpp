@@ -222,10 +222,14 @@ void HttpAudit::check_failure(const Record& record, const Answer& answer, Durati
                                events::LimitMet{limit, operation_of(call.verb), record.caller});
         return;
     }
+    // If one datagram overtakes another, an append may have to be repeated.
+    const bool overtakes = scene_.settings.server_link.mode == sim::LinkMode::Datagram;
+    const Duration enough =
+        scene_.times.request * 4 + (overtakes ? scene_.settings.election_max * 2 : Duration());
     const bool healthy = (!changes || call.idle) && !servers_[record.server].leaving &&
                          scene_.serves_all(record.server) &&
                          scene_.weather.healthy_since(record.received) &&
-                         scene_.config.call_timeout >= scene_.times.request * 4;
+                         scene_.config.call_timeout >= enough;
     LOCKSTEP_ASSERT(!healthy, "{}, beside a healthy cluster", told(record, answer));
 }
 
