@@ -17,8 +17,26 @@ constexpr int timeouts_to_catch_up = 3;
 }  // namespace
 
 void SteadyMajority::on(const Stamp& stamp, const events::VoteCast& e) {
-    if (voted_in_ <= term_) overtaken_at_ = stamp.at;
+    if (voted_in_ <= term_) {
+        overtaken_at_ = stamp.at;
+        // The candidate may count on a pre-vote that has been on a slow link for long.
+        for (const Trouble& link : troubles_)
+            if (link.to == stamp.process && link.from != leader_ && !link.cut)
+                overtaken_at_ = std::min(overtaken_at_, link.since);
+    }
     voted_in_ = std::max(voted_in_, e.term);
+}
+
+void SteadyMajority::on(const Stamp& stamp, const sim::LinkTroubled& e) {
+    if (!context_.majority.is_server(e.peer) || !context_.majority.is_server(stamp.process)) return;
+    changes(stamp, !e.on);
+    sim::SimTime since = stamp.at;
+    std::erase_if(troubles_, [&](const Trouble& link) {
+        if (link.from != stamp.process || link.to != e.peer) return false;
+        since = link.since;
+        return true;
+    });
+    if (e.on) troubles_.push_back({stamp.process, e.peer, since, e.cut});
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::BecameLeader& e) {

@@ -4,6 +4,7 @@
 #include "properties/context.hpp"
 
 #include <cstdint>
+#include <vector>
 
 namespace lockstep::properties {
 
@@ -44,9 +45,7 @@ public:
     void on(const Stamp& stamp, const sim::DiskTroubled& e) { changes(stamp, !e.on); }
     void on(const Stamp& stamp, const sim::FaultStarted&) { changes(stamp, false); }
     void on(const Stamp& stamp, const sim::FaultEnded&) { changes(stamp, true); }
-    void on(const Stamp& stamp, const sim::LinkTroubled& e) {
-        if (context_.majority.is_server(e.peer)) changes(stamp, !e.on);
-    }
+    void on(const Stamp& stamp, const sim::LinkTroubled& e);
     void on(const Stamp&, const sim::LinkHiccup&);
     void finish(const Stamp& stamp) { before_change(stamp); }
 
@@ -79,11 +78,18 @@ private:
     sim::ProcessId leader_;  ///< the leader of that term; zero if it no longer leads
     sim::SimTime leads_since_;
     Term voted_in_;  ///< the highest term in which a server has voted
-    /// When a server first voted in a term above `term_`, if `voted_in_` is such a term.
+    /// If `voted_in_` is above `term_`: the earliest time at which that campaign may have begun.
     sim::SimTime overtaken_at_;
-    sim::SimTime left_at_;      ///< when the last leader stopped leading
-    sim::SimTime last_change_;  ///< of any server, or of any link between servers
-    sim::SimTime last_return_;  ///< when a server or such a link last recovered
+    struct Trouble {
+        sim::ProcessId from;
+        sim::ProcessId to;
+        sim::SimTime since;
+        bool cut = false;
+    };
+    std::vector<Trouble> troubles_;  ///< of links between servers
+    sim::SimTime left_at_;           ///< when the last leader stopped leading
+    sim::SimTime last_change_;       ///< of any server, or of any link between servers
+    sim::SimTime last_return_;       ///< when a server or such a link last recovered
     /// Servers with which the leader has talked undisturbed since `company_since_`.
     Majority::Set company_ = 0;
     sim::SimTime company_since_;

@@ -80,6 +80,19 @@ TEST_CASE("properties: AVAIL-2 adds up messages that are lost one after the othe
     CHECK((story.end(Avail2).verdict != Verdict::Violated) == (lost == 9));
 }
 
+TEST_CASE("properties: AVAIL-2 excuses a pre-vote that a slow link has carried for long") {
+    // shards-chaos of seed 5011882: it was granted during a cut, and arrived a second later.
+    const bool slow_from_start = GENERATE(false, true);
+    Story story;
+    all_up(story);
+    does(story, 1);
+    if (slow_from_start) story.by(n3, sim::LinkTroubled{n2, true, false});
+    story.at(seconds(30)).by(n3, sim::LinkTroubled{n2, true, false});
+    story.at(seconds(60)).by(n2, VoteCast{Term(2), n2});
+    story.by(n1, SteppedDown{Term(1), StepDownReason::HigherTerm});
+    CHECK((story.end(Avail2).verdict != Verdict::Violated) == slow_from_start);
+}
+
 TEST_CASE("properties: AVAIL-3 adds up all elections of a run") {
     const Duration timeout = stretch(cast().election_timeout_max, cast().drift_bound);
     Story story;
