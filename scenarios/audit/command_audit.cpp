@@ -1,11 +1,9 @@
 #include "scenarios/audit/command_audit.hpp"
 
-#include "core/base/assert.hpp"
 #include "scenarios/audit/table_audit.hpp"
 
 #include <algorithm>
 #include <cstdint>
-#include <utility>
 
 namespace lockstep::audit {
 namespace {
@@ -13,7 +11,7 @@ namespace {
 CommandSketch draw_sketch(const LockModel& model, Prng& luck) {
     const auto below = [&](int end) { return static_cast<int>(luck.below(end)); };
     const bool nobody = std::ranges::none_of(model.sessions, &LockModel::Session::live);
-    // Requests come more often than the rest, so that sessions reach their limits.
+    // Favour acquires, cancels and releases, so that sessions reach their limits.
     const int kind = below(2) == 0 ? 2 + below(7) : below(16);
     return {nobody ? 0 : kind, below(below(4) == 0 ? 8 : 2),
             1 + below(6),      below(6) == 0 ? 1 + below(5) : 1,
@@ -98,12 +96,7 @@ void play_commands(Prng& luck) {
             continue;
         }
         table.skip(index);
-        Writer snapshot;
-        table.encode(snapshot);
-        auto restored = lock::Table::decode(snapshot.bytes(), limits);
-        LOCKSTEP_ASSERT(restored && restored->state_hash() == table.state_hash(),
-                        "a snapshot would not restore the effect of {} commands", index.value);
-        table = *std::move(restored);
+        restore_table(table, limits);
         compare_states(table, model);
     }
     compare_states(table, model);

@@ -3,6 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/lock/table.hpp"
 #include "scenarios/audit/damaged_snapshot.hpp"
+#include "scenarios/audit/table_audit.hpp"
 
 #include <algorithm>
 #include <array>
@@ -196,16 +197,6 @@ bool agree(const lock::Table& table, const OrderModel& model) {
            });
 }
 
-void restore(lock::Table& table, const lock::Limits& limits, Prng& luck) {
-    Writer out;
-    table.encode(out);
-    damage_snapshot(out.bytes(), luck);
-    auto restored = lock::Table::decode(out.bytes(), limits);
-    LOCKSTEP_ASSERT(restored && restored->state_hash() == table.state_hash(),
-                    "a snapshot would not restore the effect of {} orders", table.applied().value);
-    table = *std::move(restored);
-}
-
 }  // namespace
 
 void play_orders(Prng& luck) {
@@ -234,7 +225,7 @@ void play_orders(Prng& luck) {
         }
         LOCKSTEP_ASSERT(agree(table, model),
                         "after {} orders, the table would differ from its model", index.value);
-        if (index.value % 16 == 0) restore(table, limits, luck);
+        if (index.value % 16 == 0) damage_snapshot(restore_table(table, limits).bytes(), luck);
     }
 }
 

@@ -14,7 +14,8 @@
 namespace lockstep::audit {
 namespace {
 
-/// Replies with one subject say the same as a single one with their highest index and round.
+/// Receiver, kind, term, success and pre-vote. Replies that agree in all five may be merged into
+/// one with the highest index and round.
 using Subject = std::tuple<NodeId, std::size_t, Term, bool, bool>;
 using Said = std::map<Subject, std::pair<LogIndex, std::uint64_t>>;
 

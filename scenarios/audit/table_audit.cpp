@@ -117,6 +117,16 @@ void compare_answers(const lock::Command& command, const lock::Outcome& out,
                     "'{}' tells other waiters than the model", lock::to_string(command));
 }
 
+Writer restore_table(lock::Table& table, const lock::Limits& limits) {
+    Writer snapshot;
+    table.encode(snapshot);
+    auto restored = lock::Table::decode(snapshot.bytes(), limits);
+    LOCKSTEP_ASSERT(restored && restored->state_hash() == table.state_hash(),
+                    "a snapshot after entry {} would not restore the table", table.applied().value);
+    table = *std::move(restored);
+    return snapshot;
+}
+
 void TableAudit::applied(const raft::Entry& entry, std::uint64_t before, std::uint64_t after) {
     if (entry.index != table_.applied().next() || before != table_.state_hash()) return;
     if (entry.command.empty() || entry.kind == raft::EntryKind::Members) {
@@ -162,13 +172,7 @@ void TableAudit::apply_command(const raft::Entry& entry) {
 
 /// Continues with the table's snapshot, so that the model also judges what a restart rebuilds.
 void TableAudit::restore() {
-    Writer out;
-    table_.encode(out);
-    auto restored = lock::Table::decode(out.bytes());
-    LOCKSTEP_ASSERT(restored && restored->state_hash() == table_.state_hash(),
-                    "a snapshot after entry {} would not restore the table",
-                    table_.applied().value);
-    table_ = *std::move(restored);
+    const Writer out = restore_table(table_, {});
     names_.restore();
     check_stale_timers(table_);
     Prng luck(table_.state_hash());

@@ -11,6 +11,9 @@ void compare_states(const lock::Table& table, const LockModel& model);
 void compare_answers(const lock::Command& command, const lock::Outcome& out,
                      const LockModel::Told& told, const LockModel& model);
 
+/// Replaces the table by what its snapshot restores, which must be equal. Returns the snapshot.
+Writer restore_table(lock::Table& table, const lock::Limits& limits);
+
 /// Applies the committed log of a cluster to a lock table and to the model, and compares them.
 class TableAudit {
 public:

@@ -81,7 +81,7 @@ TEST_CASE("properties: AVAIL-2 adds up messages that are lost one after the othe
 }
 
 TEST_CASE("properties: AVAIL-2 excuses a pre-vote that a slow link has carried for long") {
-    // shards-chaos of seed 5011882: it was granted during a cut, and arrived a second later.
+    // shards-chaos of seed 5011882: a pre-vote arrived a second after it was granted.
     const bool slow_from_start = GENERATE(false, true);
     Story story;
     all_up(story);

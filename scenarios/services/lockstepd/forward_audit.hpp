@@ -6,8 +6,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
-#include <utility>
 
 namespace lockstep::services::lockstepd {
 
@@ -28,7 +26,7 @@ public:
     void check_timer();
 
 private:
-    /// A call's business with one group.
+    /// What one call has sent to the leader of one group.
     struct Part {
         NodeId leader;  ///< zero: the times below are not known
         Term term;

@@ -100,7 +100,7 @@ private:
     const Claim* own_grant(const Call& call) const;
     bool session_over(const Call& call) const;
 
-    // admin_audit.cpp: what answers to an administrator say
+    // admin_audit.cpp: checks the answers to changes of members and leaders
     void check_change(const Record& record, const Answer& answer);
     void check_unchanged(const Record& record, const Answer& answer, Duration took);
 

@@ -61,7 +61,7 @@ void NodeAudit::before_frame(const Blob& frame) {
         backlog < node_.config().server.pending * (takes ? 1 : 2))
         has_room_ = ask->id;
     if (ask->kind == node::Ask::Kind::Change && own.voters().size() > 1) unconfirmed_ = ask->id;
-    if (ask->kind == node::Ask::Kind::Order && own.transfers() && has_room_ == ask->id &&
+    if (own.transfers() && has_room_ == ask->id &&
         !node_.server(letter->group).table().number_of(node::quiet_lock))
         too_early_ = ask->id;
 }
@@ -97,7 +97,7 @@ void NodeAudit::before_leave() {
     }
 }
 
-/// After a reset, no leader may count on what it has sent to the peer.
+/// When a connection is reset, a leader must assume that its last messages to the peer are lost.
 void NodeAudit::after_reset(NodeId peer) {
     forwards_.was_reset(peer, process_.now());
     for (std::uint32_t group = 0; group < groups_.size(); ++group) {
