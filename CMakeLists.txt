@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(lockstep VERSION 0.2.0 LANGUAGES CXX)
+project(lockstep VERSION 0.3.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_OPTIMIZE_DEPENDENCIES ON)  # no library waits for another one to be built
@@ -160,6 +160,14 @@ if(LOCKSTEP_SANITIZE)
     list(APPEND cold history logs input)
   endif()
   foreach(name IN LISTS cold)
+    target_compile_options(lockstep_${name} PRIVATE -O0)
+  endforeach()
+endif()
+
+# A run spends no time in these libraries, so the everyday build does not wait for their optimisation.
+option(LOCKSTEP_QUICK_BUILD "Do not optimise code that runs rarely" OFF)
+if(LOCKSTEP_QUICK_BUILD)
+  foreach(name IN ITEMS cli compare gate shrink explain timeline live adapter lease_known)
     target_compile_options(lockstep_${name} PRIVATE -O0)
   endforeach()
 endif()
