@@ -23,7 +23,10 @@ using harness::escaped;
 
 constexpr std::string_view title = "Which lock survives what";
 
-std::string_view style_of(Grade grade) {
+/// A lost update must stand out from two holders, and both from a wait, which damages no data.
+std::string_view style_of(Grade grade, std::string_view word) {
+    if (word == "lost") return "bad lost";
+    if (word == "stuck") return "stuck";
     switch (grade) {
         case Grade::Good:
             return "good";
@@ -67,9 +70,9 @@ private:
     void put_legend() {
         out_ += "<ul class=\"legend\">\n";
         for (const Meaning& meaning : legend_of(comparison_))
-            out_ +=
-                fmt::format("<li><span class=\"word {}\">{}</span><span>{}</span></li>\n",
-                            style_of(meaning.grade), escaped(meaning.word), escaped(meaning.text));
+            out_ += fmt::format("<li><span class=\"word {}\">{}</span><span>{}</span></li>\n",
+                                style_of(meaning.grade, meaning.word), escaped(meaning.word),
+                                escaped(meaning.text));
         out_ += "</ul>\n";
     }
 
@@ -118,7 +121,7 @@ private:
         const std::string attributes =
             fmt::format(R"(data-trouble="{}" title="{}")",
                         escaped(comparison_.columns[column].title), escaped(verdict_of(trial)));
-        out_ += fmt::format("<td class=\"{}\">", style_of(grade_of(trial)));
+        out_ += fmt::format("<td class=\"{}\">", style_of(grade_of(trial), word_of(trial)));
         out_ += link.empty()
                     ? fmt::format("<span {}>{}</span></td>", attributes, text)
                     : fmt::format("<a href=\"{}\" {}>{}</a></td>", escaped(link), attributes, text);

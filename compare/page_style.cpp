@@ -13,6 +13,8 @@ h2 { scroll-margin-top: 8px; }
 .good { background: var(--good-ground); color: var(--good); }
 .fenced { background: var(--excused-ground); color: var(--excused); }
 .bad { background: var(--bad-ground); color: var(--bad); }
+.lost { background: var(--bad); color: var(--ground); }
+.stuck { background: var(--grid); color: var(--ink); }
 .skipped { color: var(--soft); }
 table { border-collapse: separate; border-spacing: 3px; font-size: 13.5px; font-variant-numeric: tabular-nums; width: 100%; }
 thead th { font-weight: 400; color: var(--soft); font-size: 12.5px; line-height: 1.2; vertical-align: bottom; padding: 0 2px 4px; hyphens: auto; }
@@ -54,6 +56,7 @@ code { font: 12.5px/1.45 ui-monospace, Consolas, "DejaVu Sans Mono", monospace; 
   .matrix td { height: auto; }
   .matrix td > * { padding: 5px 2px; min-height: 54px; }
   .matrix td > *::before { content: attr(data-trouble); font-size: 11.5px; color: var(--soft); }
+  .matrix td.lost > *::before { color: inherit; }
 }
 @media print {
   body { max-width: none; padding: 0; font-size: 10pt; }

@@ -28,6 +28,13 @@ constexpr std::size_t indent = 2;
 constexpr std::size_t gap = 2;         ///< between the columns of a table
 constexpr std::size_t head_width = 8;  ///< heads with several words are broken into lines
 
+/// Tables also fit this width in a file or a pipe, whose width is unknown.
+Printing for_tables(Printing how) {
+    constexpr std::size_t widest = 120;
+    if (how.width == 0 || how.width > widest) how.width = widest;
+    return how;
+}
+
 std::vector<std::string> lines_of(std::string_view head) {
     std::vector<std::string> lines{""};
     while (!head.empty()) {
@@ -222,10 +229,11 @@ std::string chapter_text(const Comparison& comparison, const Chapter& chapter,
 }  // namespace
 
 std::string table_text(const Comparison& comparison, const Printing& how) {
-    std::string out =
-        locks(comparison, how) + "\n" + overview(comparison, how) + "\n" + legend(comparison, how);
+    const Printing narrow = for_tables(how);
+    std::string out = locks(comparison, narrow) + "\n" + overview(comparison, narrow) + "\n" +
+                      legend(comparison, narrow);
     for (std::size_t row = 0; row < comparison.rows.size(); ++row)
-        out += verdicts(comparison, row, Grade::Unproven, how);
+        out += verdicts(comparison, row, Grade::Unproven, narrow);
     if (comparison.exploration.interrupted)
         out += fmt::format(
             "\n{}: interrupted after {} runs; \"-\" stands for what was not measured\n",
@@ -235,7 +243,7 @@ std::string table_text(const Comparison& comparison, const Printing& how) {
                            how.paint(Tone::Warn, "incomplete"),
                            harness::grouped(comparison.exploration.done),
                            harness::grouped(comparison.exploration.total));
-    if (comparison.with_costs()) out += "\n" + costs(comparison, how);
+    if (comparison.with_costs()) out += "\n" + costs(comparison, narrow);
     if (how.verbose)
         for (const Chapter& chapter : chapters_of(comparison))
             out += chapter_text(comparison, chapter, how);

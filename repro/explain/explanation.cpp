@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <cctype>
 #include <string_view>
-#include <type_traits>
 #include <utility>
 
 namespace lockstep::harness {
@@ -206,25 +205,21 @@ void merge_twins(Telling& t, std::vector<Place>& shown) {
     }
 }
 
-/// True for routine records: messages, renewals, checks of a hold, reads and writes.
+bool is_renewal(const Chronicle& log, Place place) {
+    return log.event<events::RenewalSent>(place) != nullptr ||
+           log.event<events::RenewalReceived>(place) != nullptr ||
+           log.event<events::RenewalAnswered>(place) != nullptr ||
+           log.event<events::DeadlineMoved>(place) != nullptr;
+}
+
+/// True for routine records: messages, checks of a hold, reads and writes.
 bool is_routine(const Chronicle& log, Place place) {
     if (const auto* message = std::get_if<MessageLine>(&log.at(place).what))
         return !message->is_note;
-    const auto* event = std::get_if<events::Event>(&log.at(place).what);
-    if (event == nullptr) return false;
-    return std::visit(
-        [](const auto& e) {
-            using E = std::decay_t<decltype(e)>;
-            constexpr bool renewal = std::is_same_v<E, events::RenewalSent> ||
-                                     std::is_same_v<E, events::RenewalReceived> ||
-                                     std::is_same_v<E, events::RenewalAnswered> ||
-                                     std::is_same_v<E, events::DeadlineMoved>;
-            constexpr bool work =
-                std::is_same_v<E, events::MayActAsked> || std::is_same_v<E, events::WriteSent> ||
-                std::is_same_v<E, events::WriteAccepted> || std::is_same_v<E, events::ReadAccepted>;
-            return renewal || work;
-        },
-        *event);
+    return log.event<events::MayActAsked>(place) != nullptr ||
+           log.event<events::WriteSent>(place) != nullptr ||
+           log.event<events::WriteAccepted>(place) != nullptr ||
+           log.event<events::ReadAccepted>(place) != nullptr;
 }
 
 /// Keeps only the last 60 routine records of the chain. Steps of the story always stay.
@@ -238,14 +233,14 @@ void thin_out(const Telling& t, std::vector<std::size_t>& chain) {
 }
 
 /// Returns what led to the violation: the steps of the story, the relevant records in the causal
-/// past, and the messages behind them.
+/// past, and the messages behind them. A renewal that is no step of the story was harmless.
 std::vector<std::size_t> chain_of(const Telling& t, const Causality& causes, Place begins) {
     std::vector<std::size_t> chain;
     const std::vector<bool> past = causes.past_of(t.at);
     const Relevance relevant(t);
     for (Place place = begins; place <= t.at && place < t.log.size(); ++place) {
         const bool told = t.steps.contains(place);
-        if (!told && (!past[place] || !relevant(place))) continue;
+        if (!told && (!past[place] || !relevant(place) || is_renewal(t.log, place))) continue;
         chain.push_back(place);
         const Place message = causes.message_behind(place);
         if (message != nowhere && message >= begins) chain.push_back(message);

@@ -374,13 +374,17 @@ private:
         std::vector<Write> writes;
         for (const Write& w : model_.writes)
             if (w.fate != Write::Fate::ReadAccepted) writes.push_back(w);
-        rows(run, "writes", writes, at_once, [](const Write& w) -> Json {
+        // A row accepts a write only if its version is current, so an old token does no harm.
+        const bool by_version = settings_.resource == scenario::ResourceKind::Row;
+        rows(run, "writes", writes, at_once, [by_version](const Write& w) -> Json {
             const bool read = w.fate == Write::Fate::ReadRejected;
             const char* fate = read || w.fate == Write::Fate::Rejected ? "refused"
                                : w.fate == Write::Fate::Repeated       ? "repeated"
                                                                        : "accepted";
-            return {w.resource.value, us(w.at), w.client.value,       exact(w.token),
-                    exact(w.n),       fate,     read ? "a read" : "", w.fate == Write::Fate::Stale};
+            return {w.resource.value,     us(w.at),
+                    w.client.value,       exact(w.token),
+                    exact(w.n),           fate,
+                    read ? "a read" : "", w.fate == Write::Fate::Stale && !by_version};
         });
     }
 

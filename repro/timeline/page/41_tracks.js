@@ -24,7 +24,7 @@ function drawLock(parent, row) {
   const grants = grantsOfLock.get(row.lock) || [];
   bars(parent, grants, ([, client, from, to, token, why]) =>
       [from, to, client % 2 ? "holder odd" : "holder",
-       client ? [processName(client) + " · " + token, processName(client), shortName(client)] : [String(token)],
+       client ? [withToken(processName(client), " · token ", token), processName(client), shortName(client)] : [withToken("", "token ", token), withToken("", "#", token)],
        lockName(row.lock) + " granted to " + (client ? processName(client) : "an unknown client") + ", token " + token + "\n" + range(from, to) +
        (why ? "\nended: " + why : "")], row.top, 18);
   bars(parent, delaysOf.get(row.lock) || [], ([, from, to]) =>
@@ -54,8 +54,8 @@ function drawLease(parent, client, part, y) {
   const top = part.trouble ? y + 19 : y;
   const many = run.locks.length > 1;
   bars(parent, part.mine, ([, lock, from, to, token, why]) =>
-      [from, to, "belief", many ? [withToken(lockName(lock) + " · believes", " · ", token), withToken(lockName(lock), " · ", token), lockName(lock)]
-         : [withToken("believes", " · ", token), "believes", withToken("", "", token)],
+      [from, to, "belief", many ? [withToken(lockName(lock) + " · believes", " · token ", token), withToken(lockName(lock), " · token ", token), lockName(lock)]
+         : [withToken("believes", " · token ", token), "believes", withToken("", "#", token)],
        withToken(processName(client) + " believes that it holds " + lockName(lock), ", token ", token) + "\n" + range(from, to) +
        (why ? "\nended: " + why : "")], top, 12);
   for (const [, lock, , to, token, , news] of part.mine) {

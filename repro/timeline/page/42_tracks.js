@@ -36,12 +36,12 @@ function drawResource(parent, row) {
   }
   for (const write of notable.slice(0, 200)) {
     const stale = staleWrites.has(write);
-    label(x(write[1]), level(write), withToken("", "", write[3]) + (stale ? " stale, accepted" : " refused"), stale ? "stale-text" : "refused-text");
+    label(x(write[1]), level(write), (stale ? "stale " : "") + (withToken("", "token ", write[3]) || "write") + (stale ? " accepted" : " refused"), stale ? "stale-text" : "refused-text");
   }
   for (const write of writes) taken.length < 700 && taken.push([x(write[1]) - 4, x(write[1]) + 4, level(write)]);
   for (const write of writes) {
     if (notable.includes(write) || taken.length > 900 || Math.abs(x(write[1]) - labelled) < 14) continue;
-    label(x(write[1]), level(write), withToken("", "", write[3]), "write-text");
+    label(x(write[1]), level(write), withToken("", "#", write[3]), "write-text");
     labelled = x(write[1]);
   }
 }

@@ -125,7 +125,7 @@ function drawLegend() {
   entry(run.renewals.length, (p) => svg(p, "path", { d: "M12 4v11M20 4v11", class: "renewal" }), "renewal, answered");
   entry(run.renewals.some((r) => r[2] === null), (p) => svg(p, "circle", { cx: 17, cy: 10, r: 4, class: "renewal-lost" }), "renewal, never answered");
   entry(run.clock.length, (p) => svg(p, "path", { d: "M1 15H14V6H33", class: "clock-line" }), "the client's clock minus simulated time");
-  entry(run.writes.length, (p) => svg(p, "circle", { cx: 17, cy: 10, r: 4.5, class: "write" }), run.tokens ? "write accepted; a higher position means a higher token" : "write accepted");
+  entry(run.writes.length, (p) => svg(p, "circle", { cx: 17, cy: 10, r: 4.5, class: "write" }), run.tokens ? "write accepted; #6 means token 6, and a higher token is drawn higher" : "write accepted");
   entry(staleWrites.size, (p) => svg(p, "path", { d: "M10 10l7 -7l7 7l-7 7z", class: "write-stale" }), run.tokens ? "write with a stale token, accepted" : "write of an earlier holder, accepted");
   entry(run.writes.some((w) => w[5] === "refused"), (p) => (svg(p, "circle", { cx: 17, cy: 10, r: 6, class: "write-refused" }),
     svg(p, "path", { d: "M13 6l8 8m0 -8l-8 8", class: "write-cross" })), "write refused");
