@@ -89,6 +89,17 @@ std::string Storyteller::holder_of(FencingToken token) const {
     return it != grants_.end() ? names_.process(it->second.client) : "an unknown client";
 }
 
+std::string Storyteller::with_token(FencingToken token) const {
+    return rows_ ? "" : fmt::format(", token {}", token.value);
+}
+
+bool Storyteller::has_rows(const Outcome& outcome) {
+    // Resources are named after their kind (scenario::resource_names).
+    return std::ranges::any_of(outcome.process_names, [](const std::string& name) {
+        return name == "row" || name == "row-1";
+    });
+}
+
 std::string Storyteller::in_group(std::string text) const {
     return group_ == world::no_group ? text : fmt::format("{} (group {})", text, group_);
 }
@@ -165,8 +176,8 @@ void Storyteller::tell(const events::Granted& e) {
     grants_[e.token] = {client != sessions_.end() ? client->second : sim::ProcessId(), e.lock, at_,
                         taken_ + lines_.size()};
     held_[e.session][e.lock] = e.token;
-    ordinary("grants", fmt::format("grants {} to {}, token {}", names_.lock(e.lock),
-                                   client_of(e.session), e.token.value));
+    ordinary("grants", fmt::format("grants {} to {}{}", names_.lock(e.lock), client_of(e.session),
+                                   with_token(e.token)));
 }
 void Storyteller::tell(const events::Queued& e) {
     ordinary("waits", fmt::format("{} waits for {}{}", client_of(e.session), names_.lock(e.lock),
@@ -180,8 +191,8 @@ void Storyteller::tell(const events::Refused& e) {
 }
 void Storyteller::tell(const events::Released& e) {
     held_[e.session].erase(e.lock);
-    ordinary("releases", fmt::format("{} releases {}, token {}", client_of(e.session),
-                                     names_.lock(e.lock), e.token.value));
+    ordinary("releases", fmt::format("{} releases {}{}", client_of(e.session), names_.lock(e.lock),
+                                     with_token(e.token)));
 }
 void Storyteller::tell(const events::Cancelled& e) {
     if (e.effect == events::CancelEffect::ReleasedGrant) held_[e.session].erase(e.lock);
@@ -226,16 +237,16 @@ void Storyteller::tell(const events::GrantTold& e) {
     // Prefer the grants that servers report. If servers report none, use what clients learn.
     if (grant == grants_.end() || (grant->second.told && grant->second.client != process_)) {
         grants_[e.token] = {process_, e.lock, at_, taken_ + lines_.size(), true};
-        ordinary("grants", fmt::format("learns that it holds {}, token {}", names_.lock(e.lock),
-                                       e.token.value));
+        ordinary("grants", fmt::format("learns that it holds {}{}", names_.lock(e.lock),
+                                       with_token(e.token)));
     } else if (grant != grants_.end() && at_ - grant->second.at > late_notice)
-        ordinary("late notices", fmt::format("learns only now that it holds {}, token {}",
-                                             names_.lock(e.lock), e.token.value));
+        ordinary("late notices", fmt::format("learns only now that it holds {}{}",
+                                             names_.lock(e.lock), with_token(e.token)));
 }
 void Storyteller::tell(const events::MayActAsked& e) {
     if (e.yes)
         ordinary("lock checks",
-                 fmt::format("still holds {}? yes, token {}", names_.lock(e.lock), e.token.value));
+                 fmt::format("still holds {}? yes{}", names_.lock(e.lock), with_token(e.token)));
     else
         important(fmt::format("still holds {}? NO, its deadline has passed", names_.lock(e.lock)));
 }
@@ -244,15 +255,15 @@ void Storyteller::tell(const events::LossTold& e) {
     const char* why = "a server says that its session is over";
     if (e.reason == events::LossReason::DeadlinePassed) why = "its deadline has passed";
     if (e.reason == events::LossReason::HoldEnded) why = "it has held the lock for too long";
-    important(fmt::format("learns that it lost {}, token {}: {}", names_.lock(e.lock),
-                          e.token.value, why));
+    important(
+        fmt::format("learns that it lost {}{}: {}", names_.lock(e.lock), with_token(e.token), why));
 }
 void Storyteller::tell(const events::ReleaseCalled& e) {
     beliefs_.erase({process_, e.token});
     const auto grant = grants_.find(e.token);
     if (grant != grants_.end() && grant->second.told)
         ordinary("releases",
-                 fmt::format("releases {}, token {}", names_.lock(e.lock), e.token.value));
+                 fmt::format("releases {}{}", names_.lock(e.lock), with_token(e.token)));
 }
 void Storyteller::tell(const events::SessionOverTold&) {
     ordinary("sessions ended", "learns that its session is over");
@@ -269,13 +280,13 @@ void Storyteller::tell(const events::WriteTold& e) {
 void Storyteller::tell(const events::WriteAccepted& e) {
     Store& store = stores_[process_];
     const std::string who = holder_of(e.token);
-    const bool late = e.token < store.highest;
+    const bool late = !rows_ && e.token < store.highest;
     const bool lost = e.read_version != e.prior_version;
     if (late || lost) {
         promote(e.token);
         promote(store.highest);
         std::string text =
-            fmt::format("ACCEPTS {}'s {}write, token {}", who, late ? "late " : "", e.token.value);
+            fmt::format("ACCEPTS {}'s {}write{}", who, late ? "late " : "", with_token(e.token));
         if (late) text += fmt::format(", although it has seen token {}", store.highest.value);
         if (lost)
             text +=
@@ -283,15 +294,17 @@ void Storyteller::tell(const events::WriteAccepted& e) {
                             e.read_version, e.prior_version, holder_of(store.last_writer));
         important(std::move(text), Tone::Bad);
     } else {
-        ordinary("writes", fmt::format("accepts {}'s write, token {}: version {}", who,
-                                       e.token.value, e.version));
+        ordinary("writes", fmt::format("accepts {}'s write{}: version {}", who, with_token(e.token),
+                                       e.version));
     }
     store.highest = std::max(store.highest, e.token);
     store.last_writer = e.token;
 }
 void Storyteller::tell(const events::WriteRejected& e) {
     const std::string who = holder_of(e.token);
-    if (e.token < e.held_token) {
+    if (rows_) {
+        important(fmt::format("refuses {}'s write: the version has changed", who), Tone::Good);
+    } else if (e.token < e.held_token) {
         promote(e.token);
         promote(e.held_token);
         important(fmt::format("REFUSES {}'s late write: token {} is below {}", who, e.token.value,

@@ -31,7 +31,7 @@ struct StoryLine {
 class Storyteller {
 public:
     Storyteller(const Outcome& outcome, const sim::FaultPlan& plan)
-        : names_(outcome, plan), few_faults_(plan.size() <= 5) {}
+        : names_(outcome, plan), few_faults_(plan.size() <= 5), rows_(has_rows(outcome)) {}
 
     void hear(const LoggedEvent& logged, bool raw_too);
     /// Adds a line for a violation. Call this after all events up to its time.
@@ -115,9 +115,13 @@ private:
     std::string in_group(std::string text) const;
     std::string client_of(SessionId session) const;
     std::string holder_of(FencingToken token) const;
+    /// Returns ", token 3", or an empty string if the resources are rows.
+    std::string with_token(FencingToken token) const;
+    static bool has_rows(const Outcome& outcome);
 
     Names names_;
     const bool few_faults_;  ///< if so, the end of each fault is important, too
+    const bool rows_;        ///< the resources compare versions, so tokens mean nothing
     std::vector<StoryLine> lines_;
     std::size_t taken_ = 0;  ///< lines before the first of `lines_`
     sim::SimTime at_{};

@@ -242,6 +242,9 @@ public:
         return text;
     }
     std::string operator()(const events::WriteRejected& e) const {
+        if (!e.held_token && words_.who(place_).starts_with("row"))  // a row keeps no token
+            return fmt::format("refuses {}'s write: the version has changed",
+                               words_.holder(e.token, place_));
         return fmt::format("REFUSES {}'s write: token {} is below {}",
                            words_.holder(e.token, place_), e.token.value, e.held_token.value);
     }
