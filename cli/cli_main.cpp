@@ -149,6 +149,9 @@ int dispatch(int argc, char** argv) {
     if (command == "live")
         if (const auto error = cli::hand_over_live(argv))
             return static_cast<int>(cli::bad_input(*error));
+    arguments.run.seed_given = app.get_subcommand("run")->count("--seed") > 0;
+    arguments.shrink.seed_given = app.get_subcommand("shrink")->count("--seed") > 0;
+    arguments.pinpoint.seed_given = app.get_subcommand("pinpoint")->count("--seed") > 0;
     if (!arguments.no_config && cli::has_settings(command))
         if (const auto error = cli::apply_settings(app, arguments, app.count("--config") > 0))
             return static_cast<int>(cli::bad_input(*error));

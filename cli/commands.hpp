@@ -35,11 +35,12 @@ struct RunArguments {
     std::string json;    ///< file for the verdicts as JSON; "-": standard output
     std::string budget;  ///< maximum wall time, "5m"; empty: no limit
     std::string until;   ///< simulated time at which the run is cut off, "12.5s"; empty: at its end
-    std::string history;   ///< file for the history of the run; empty: none
-    std::string html;      ///< file for the timeline as an HTML page; empty: none
-    std::string perfetto;  ///< file for the timeline as Perfetto trace events; empty: none
+    std::string history;      ///< file for the history of the run; empty: none
+    std::string html;         ///< file for the timeline as an HTML page; empty: none
+    std::string perfetto;     ///< file for the timeline as Perfetto trace events; empty: none
+    bool seed_given = false;  ///< on the command line; otherwise a repro has its own seed
 };
-ExitCode run(const RunArguments& arguments);
+ExitCode run(const RunArguments& given);
 
 struct ShowArguments {
     std::string scenario;  ///< its name in the catalogue
@@ -168,6 +169,7 @@ struct ConfirmArguments {
     std::string repro;
     std::uint64_t seeds = 1'000;
     std::uint64_t jobs = 0;
+    std::vector<std::string> sets = {};  ///< a repair to try
 };
 ExitCode confirm(const ConfirmArguments& arguments);
 
@@ -221,6 +223,7 @@ struct PinpointArguments {
     std::string html;
     std::vector<std::string> sets;
     Origin sets_from = {};
+    bool seed_given = false;  ///< on the command line; otherwise a repro has its own seed
 };
 ExitCode pinpoint(const PinpointArguments& arguments);
 
@@ -233,7 +236,8 @@ struct ShrinkArguments {
     std::vector<std::string> sets;
     Origin sets_from = {};
     bool reproduce_without_config =
-        false;  ///< the command that reproduces the run needs --no-config
+        false;                ///< the command that reproduces the run needs --no-config
+    bool seed_given = false;  ///< on the command line; otherwise a repro has its own seed
 };
 ExitCode shrink(const ShrinkArguments& arguments);
 
@@ -242,6 +246,7 @@ struct ReplayArguments {
     /// File with the events of another run of the same repro; empty: no comparison.
     std::string against;
     std::string events;  ///< file for the events as JSON lines; "-": standard output
+    std::vector<std::string> sets = {};  ///< a repair to try
 };
 ExitCode replay(const ReplayArguments& arguments);
 

@@ -83,35 +83,43 @@ Confirmed run_seeds(const harness::Repro& repro, std::uint64_t first, std::uint6
     return all;
 }
 
-std::string own_text(const Confirmed& own) {
+std::string why_not_counted(const harness::Repro& repro) {
+    return repro.needs_grant ? "a fault hit nobody or no client got the lock"
+                             : "a fault hit nobody";
+}
+
+std::string own_text(const harness::Repro& repro, const Confirmed& own) {
     if (own.runs == 0) return "gave no result";
     if (own.again > 0) return "fails for this reason";
     if (own.otherwise > 0) return "fails for another reason";
-    return own.missed > 0 ? "does not fail, but a fault hit nobody" : "does not fail";
+    return own.missed > 0 ? "does not fail, but " + why_not_counted(repro) : "does not fail";
 }
 
 void print(const harness::Repro& repro, const Confirmed& own, const Confirmed& others,
-           std::uint64_t seeds) {
+           const ConfirmArguments& arguments) {
+    const std::uint64_t seeds = arguments.seeds;
     fmt::print("{}\n", to_string(repro.fingerprint));
-    fmt::print("before: failed with seed {}, as the repro says (program {})\n", repro.seed,
+    fmt::print("before: failed with seed {}, as the repro says (program {})\n",
+               repro.digest_seed.value_or(repro.seed),
                repro.build.empty() ? "unknown" : repro.build);
-    fmt::print("now:    seed {} {}\n", repro.seed, own_text(own));
+    if (!arguments.sets.empty()) fmt::print("tried:  {}\n", sets_text(arguments.sets));
+    fmt::print("now:    seed {} {}\n", repro.seed, own_text(repro, own));
     if (others.runs == 0) return;
     fmt::print("        {} of {} other seeds fail for this reason\n",
                harness::grouped(others.again), harness::grouped(others.runs));
     if (others.otherwise > 0)
         fmt::print("        {} fail for another reason\n", harness::grouped(others.otherwise));
     if (others.missed > 0)
-        fmt::print("        {} do not fail, but a fault hit nobody: these runs do not count\n",
-                   harness::grouped(others.missed));
+        fmt::print("        {} do not fail, but {}: these runs do not count\n",
+                   harness::grouped(others.missed), why_not_counted(repro));
     const std::uint64_t telling = others.runs - others.missed;
     if (telling > 0)
         fmt::print("        the failure rate is at most {:.3g}%, with 95% confidence\n",
                    harness::rate_at_most(others.again, telling, doubt) * 100);
     else
-        fmt::print(
-            "        the failure rate is unknown; edit the repro so that its faults hit "
-            "somebody\n");
+        fmt::print("        the failure rate is unknown; {}\n",
+                   arguments.sets.empty() ? "edit the repro so that its faults hit somebody"
+                                          : "`replay` with the same --set says what is missing");
     if (others.runs < seeds)
         fmt::print("unfinished: {} of {} runs gave a result\n", harness::grouped(others.runs),
                    harness::grouped(seeds));
@@ -121,7 +129,7 @@ void print(const harness::Repro& repro, const Confirmed& own, const Confirmed& o
 
 ExitCode confirm(const ConfirmArguments& arguments) {
     if (const auto fits = check_seeds(1, arguments.seeds); !fits) return bad_input(fits.error());
-    const auto loaded = harness::load_repro(arguments.repro);
+    const auto loaded = harness::load_repro(arguments.repro, arguments.sets);
     if (!loaded) return bad_input(loaded.error());
     const harness::Repro& repro = loaded.value();
     const auto jobs = jobs_of(arguments.jobs);
@@ -132,7 +140,7 @@ ExitCode confirm(const ConfirmArguments& arguments) {
     Confirmed others;
     if (!own.unfinished)
         others = run_seeds(repro, 1, arguments.seeds + (among ? 1 : 0), jobs, false);
-    print(repro, own, others, arguments.seeds);
+    print(repro, own, others, arguments);
     if (own.again + own.otherwise + others.again + others.otherwise > 0) return ExitCode::Violated;
     const bool telling = others.runs > others.missed;
     return own.unfinished || others.unfinished || !telling ? ExitCode::Undecided

@@ -5,6 +5,7 @@
 #include "scenarios/scenario_values.hpp"
 
 #include "input/document.hpp"
+#include "text/paths.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -76,6 +77,17 @@ Result<std::vector<scenario::Scenario>> load_scenarios(const Selection& selectio
         scenarios.push_back(std::move(scenario).value());
     }
     return scenarios;
+}
+
+std::uint64_t seed_for(const scenario::Scenario& scenario, std::uint64_t seed, bool given) {
+    return scenario.repro && !given ? scenario.repro->seed : seed;
+}
+
+std::string sets_text(const std::vector<std::string>& sets) {
+    std::string text;
+    for (const std::string& set : sets)
+        text += (text.empty() ? "--set " : " --set ") + harness::shell_word(set);
+    return text;
 }
 
 std::string path_of(const std::string& scenario) {

@@ -33,6 +33,12 @@ Result<scenario::Scenario> load_scenario(const std::string& name, const Selectio
 /// Returns `names` without duplicates, or all names in the catalogue if `names` is empty.
 std::vector<std::string> or_catalogue(const std::vector<std::string>& names);
 
+/// Returns the seed of a repro, unless `seed` was given on the command line. Otherwise returns
+/// `seed`.
+std::uint64_t seed_for(const scenario::Scenario& scenario, std::uint64_t seed, bool given);
+/// Returns "--set a=1 --set b=2", as a shell reads it.
+std::string sets_text(const std::vector<std::string>& sets);
+
 /// Returns the path if the scenario is given as a path, or "".
 std::string path_of(const std::string& scenario);
 

@@ -17,7 +17,7 @@ namespace {
 void add_run(CLI::App& app, RunArguments& arguments) {
     CLI::App* command = app.add_subcommand("run", "Runs one seed and prints its story");
     command->add_option("scenario", arguments.scenario, scenario_help)->required();
-    command->add_option("--seed", arguments.seed, "Random seed (default 1)")
+    command->add_option("--seed", arguments.seed, "Random seed (default: a repro's, or 1)")
         ->type_name("N")
         ->check(whole_number());
     add_sets(command, arguments.sets);
@@ -242,6 +242,7 @@ void add_confirm(CLI::App& app, ConfirmArguments& arguments) {
         ->type_name("N")
         ->check(whole_number());
     add_jobs(command, arguments.jobs);
+    add_sets(command, arguments.sets);
     command->footer(
         "Prints whether the repro still fails, how many other seeds fail, and an upper\n"
         "limit for the failure rate (95% confidence). Use it after a fix: no failure in n\n"
@@ -249,7 +250,8 @@ void add_confirm(CLI::App& app, ConfirmArguments& arguments) {
         "Exit codes: 0 no failure, 1 a failure, 3 undecided.\n"
         "\n"
         "Examples:\n"
-        "  lockstep confirm scenarios/regressions/lost-update.toml --seeds 10000");
+        "  lockstep confirm scenarios/regressions/lost-update.toml --seeds 10000\n"
+        "  lockstep confirm mine.toml --set resource.fencing=fenced");
 }
 
 void add_digest(CLI::App& app, DigestArguments& arguments) {

@@ -8,7 +8,7 @@ void add_shrink(CLI::App& app, ShrinkArguments& arguments) {
     CLI::App* command =
         app.add_subcommand("shrink", "Finds the smallest scenario that fails in the same way");
     command->add_option("scenario", arguments.scenario, scenario_help)->required();
-    command->add_option("--seed", arguments.seed, "Seed that fails (default 1)")
+    command->add_option("--seed", arguments.seed, "Seed that fails (default: a repro's, or 1)")
         ->type_name("N")
         ->check(whole_number());
     command
@@ -26,7 +26,7 @@ void add_shrink(CLI::App& app, ShrinkArguments& arguments) {
         "Removes faults, processes and settings as long as the run still fails in the same\n"
         "way. Then explains the failure and writes a repro: a scenario that contains the\n"
         "seed and all faults, for `replay` and `accept`. Exit codes: 0 done, 2 nothing\n"
-        "fails, 3 interrupted.\n"
+        "fails, 3 interrupted, 4 the repro does not replay.\n"
         "\n"
         "Examples:\n"
         "  lockstep shrink fencing-none\n"
@@ -43,12 +43,15 @@ void add_replay(CLI::App& app, ReplayArguments& arguments) {
     command
         ->add_option("--events", arguments.events, "Writes the events as JSON lines; - for stdout")
         ->type_name("FILE");
+    add_sets(command, arguments.sets);
     command->footer(
+        "With --set, tries a repair, and leaves the file as it is.\n"
         "Exit codes: 0 it no longer fails, 1 it fails, 3 undecided, because a fault no\n"
         "longer hits anybody, 4 the same program computes another digest than before.\n"
         "\n"
         "Examples:\n"
         "  lockstep replay .lockstep/repros/chaos-LOCK-3-4711.toml\n"
+        "  lockstep replay mine.toml --set service_settings.appendfsync=always\n"
         "  lockstep replay mine.toml --events a.jsonl   # with one program, then with another\n"
         "  lockstep replay mine.toml --against a.jsonl");
 }

@@ -76,8 +76,7 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
     const scenario::Scenario& scenario = loaded.value();
     const auto property = property_for(arguments, scenario);
     if (!property) return bad_input(property.error());
-    std::uint64_t seed = arguments.seed.value_or(1);
-    if (!arguments.seed && scenario.repro) seed = scenario.repro->seed;
+    const std::uint64_t seed = seed_for(scenario, arguments.seed.value_or(1), arguments.seed_given);
 
     auto html = OutputFile::open("--html", arguments.html);
     if (!html) return bad_input(html.error());

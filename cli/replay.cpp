@@ -7,9 +7,10 @@
 #include "harness/stop_signals.hpp"
 
 #include "gate/shrunk_failure.hpp"
+#include "repro/explain/every_fault.hpp"
 #include "repro/explain/failure_report.hpp"
-#include "repro/explain/last_steps.hpp"
 #include "repro/repro.hpp"
+#include "text/paths.hpp"
 #include <fmt/core.h>
 
 #include <cstdio>
@@ -33,8 +34,8 @@ std::string why_text(const Repro& repro, const Replay& replay, const Fingerprint
                                          harness::width_for(STDOUT_FILENO));
     };
     if (violation != nullptr)
-        return text_of(harness::explain(replay.outcome, settings, *violation));
-    const auto steps = harness::last_steps(replay.outcome, settings);
+        return text_of(harness::explain_repro(replay.outcome, settings, *violation));
+    const auto steps = harness::last_steps_of_repro(replay.outcome, settings);
     return fmt::format("{}  {}\n", steps.story.empty() ? "" : text_of(steps),
                        replay.outcome.end_detail);
 }
@@ -53,23 +54,35 @@ void print_result(const Repro& repro, const Replay& replay, const Paint& paint) 
             fmt::print("  the failure of the repro, {}, did not occur\n", was);
             return;
         case Replay::Result::Held:
+            if (harness::failed_at(replay.outcome, repro.fingerprint, true))
+                return fmt::print("{}{}  {} occurred, but only after an assumption was broken\n",
+                                  why_text(repro, replay, repro.fingerprint, paint),
+                                  paint(Tone::Warn, "EXCUSED"), was);
             fmt::print("{}  {} did not occur, and every fault hit its target\n",
                        paint(Tone::Good, "HELD"), was);
             return;
         case Replay::Result::NoLongerExercises:
-            fmt::print("{}  {} did not occur, but some faults missed their targets:\n",
-                       paint(Tone::Warn, "NO LONGER EXERCISES"), was);
+            fmt::print("{}  {} did not occur, but {}\n", paint(Tone::Warn, "NO LONGER EXERCISES"),
+                       was,
+                       repro.needs_grant && replay.outcome.exercise.no_grant
+                           ? "no client got the lock"
+                           : "some faults missed their targets:");
             for (const auto& label : replay.missed)
                 fmt::print("  missed: {}\n", harness::printable(label));
             return;
     }
 }
 
-void print_seeds(const Repro& repro, const Replay& replay) {
+void print_seeds(const Repro& repro, const Replay& replay, bool with_sets) {
     if (const auto drawn = harness::drawn_in_another_epoch(repro))
         fmt::print("  {} was drawn in plan epoch {}; the same seed may now draw another value\n",
                    harness::printable(*drawn), repro.plan_epoch);
     if (replay.other_seeds == 0) return;
+    if (with_sets)
+        return fmt::print(
+            "  another release wrote this repro, so {} other seeds were tried, too; the result "
+            "is that of seed {}\n",
+            harness::grouped(replay.other_seeds), replay.outcome.seed);
     fmt::print("  another release wrote this repro, and its seed {} no longer shows the failure\n",
                repro.seed);
     if (replay.result == Replay::Result::FailsAgain)
@@ -101,6 +114,31 @@ void print_digest(const Repro& repro, const Replay& replay, const Paint& paint) 
                                                         : "another build wrote it");
 }
 
+/// Says what --set achieved. That depends on whether the repro fails without it.
+void print_repair(const ReplayArguments& arguments, const Repro& tried, const Replay& replay) {
+    using enum Replay::Result;
+    const std::string sets = sets_text(arguments.sets);
+    const auto original = harness::load_repro(arguments.file);
+    if (!original) return;
+    if (original.value().scenario == tried.scenario)
+        return fmt::print("  {} changes nothing: the repro already has these values\n", sets);
+    if (replay.result == FailsAgain) return fmt::print("  {} does not prevent it\n", sets);
+    if (replay.result == FailsOtherwise)
+        return fmt::print("  with {}, the run has this other failure\n", sets);
+    if (replay.result == NoLongerExercises)
+        return fmt::print("  so this run does not show whether {} is a repair\n", sets);
+    harness::RunOptions options;
+    options.stop = harness::StopSignals::caught;
+    const Replay before = harness::replay_any_seed(original.value(), options);
+    if (before.outcome.end == harness::End::OutOfTime) return;
+    if (before.result != FailsAgain)
+        return fmt::print("  it does not occur without {} either\n", sets);
+    fmt::print(
+        "  {0} prevents it under these faults; without that, it fails again\n"
+        "  try more seeds: {1} confirm {2} {0}\n",
+        sets, harness::shell_word(harness::program_name()), harness::shell_path(arguments.file));
+}
+
 /// Prints where the events first differ from those of another run. Returns an error if the other
 /// run's events cannot be read.
 Result<bool> compare(const ReplayArguments& arguments, const Repro& repro, const Replay& replay) {
@@ -123,7 +161,7 @@ Result<bool> compare(const ReplayArguments& arguments, const Repro& repro, const
 }  // namespace
 
 ExitCode replay(const ReplayArguments& arguments) {
-    const auto loaded = harness::load_repro(arguments.file);
+    const auto loaded = harness::load_repro(arguments.file, arguments.sets);
     if (!loaded) return bad_input(loaded.error());
     const Repro& repro = loaded.value();
     if (same_file(arguments.file, arguments.events) ||
@@ -161,10 +199,12 @@ ExitCode replay(const ReplayArguments& arguments) {
     }
     const Paint paint = harness::paint_for(STDOUT_FILENO);
     print_result(repro, replay, paint);
-    print_seeds(repro, replay);
+    if (!arguments.sets.empty()) print_repair(arguments, repro, replay);
+    print_seeds(repro, replay, !arguments.sets.empty());
     if (wants_events && replay.outcome.seed != repro.seed)
         fmt::print("  the events are those of the repro's own seed, {}\n", repro.seed);
-    if (!fatal && replay.outcome.seed == repro.seed) print_digest(repro, replay, paint);
+    if (!fatal && replay.outcome.seed == repro.seed && (arguments.sets.empty() || !replay.edited))
+        print_digest(repro, replay, paint);
     if (const auto compared = compare(arguments, repro, own); !compared)
         return bad_input(compared.error());
     if (replay.untrustworthy) return ExitCode::Inconclusive;

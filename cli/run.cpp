@@ -15,6 +15,7 @@
 #include "scenarios/resolve.hpp"
 
 #include "history/writer.hpp"
+#include "repro/explain/every_fault.hpp"
 #include "repro/explain/failure_report.hpp"
 #include "repro/story.hpp"
 #include "repro/timeline/timeline.hpp"
@@ -151,7 +152,8 @@ std::optional<harness::Explanation> why_violated(const scenario::Scenario& scena
     const properties::Violation* violation = first_violation(outcome);
     if (violation == nullptr || harness::StopSignals::caught()) return std::nullopt;
     const auto settings = harness::resolve(scenario, outcome.seed);
-    if (options.keep_messages) return harness::explain(outcome, settings, *violation);
+    const auto tell = scenario.repro ? harness::explain_repro : harness::explain;
+    if (options.keep_messages) return tell(outcome, settings, *violation);
     harness::RunOptions with_messages = options;
     with_messages.keep_messages = true;
     if (outcome.log.empty()) {
@@ -161,7 +163,7 @@ std::optional<harness::Explanation> why_violated(const scenario::Scenario& scena
                                        violation->at + settings.longest_wait());
     }
     const Outcome full = harness::run(scenario, outcome.seed, with_messages);
-    return harness::explain(full, settings, *violation);
+    return tell(full, settings, *violation);
 }
 
 std::string why_text(const std::optional<harness::Explanation>& why, const Outcome& outcome,
@@ -191,12 +193,14 @@ void write_timelines(const std::string& title, const std::string& command, const
 
 }  // namespace
 
-ExitCode run(const RunArguments& arguments) {
+ExitCode run(const RunArguments& given) {
+    RunArguments arguments = given;
     const std::vector<std::string> names{arguments.scenario};
     const Selection selection{names, arguments.sets, {}, arguments.sets_from};
     const auto loaded = load_scenario(arguments.scenario, selection);
     if (!loaded) return bad_input(loaded.error());
     const scenario::Scenario& scenario = loaded.value();
+    arguments.seed = seed_for(scenario, given.seed, given.seed_given);
     const auto demanded = harness::demands_of(scenario, arguments.seed);
     if (!demanded) return bad_input(demanded.error());
     const harness::Demands& demands = demanded.value();

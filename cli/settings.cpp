@@ -99,6 +99,9 @@ Result<std::vector<CLI::Option*>> options_for(CLI::App& app, const Setting& sett
             if (key == "out" && command->get_name() == "probe") continue;
             // Outside of [compare], `lease` is the range that the command `lease` tries.
             if (key == "lease" && command->get_name() == "compare") continue;
+            // A repro already contains the settings with which it was found.
+            const std::string& name = command->get_name();
+            if (key == "set" && (name == "replay" || name == "confirm")) continue;
             if (CLI::Option* option = option_of(*command, key)) options.push_back(option);
         }
         if (options.empty()) return refuse(unknown(app, key));

@@ -42,12 +42,22 @@ Result<std::chrono::milliseconds> time_for(const ShrinkArguments& arguments) {
     return parse_wall_time("--for", arguments.span);
 }
 
+/// Without a property, prefers the failure that a repro was written for.
+std::optional<harness::Fingerprint> failure_to_shrink(const scenario::Scenario& scenario,
+                                                      const harness::Outcome& outcome,
+                                                      std::optional<PropertyId> property) {
+    if (!property && scenario.repro)
+        if (const auto named = harness::parse_fingerprint(scenario.repro->fingerprint))
+            if (auto own = harness::failure_in(outcome, named->property)) return own;
+    return harness::failure_in(outcome, property);
+}
+
 /// Returns the folder and the name for the repro.
 std::pair<std::string, std::string> place_of(const ShrinkArguments& arguments,
                                              const std::string& scenario,
-                                             const harness::Fingerprint& why) {
+                                             const harness::Fingerprint& why, std::uint64_t seed) {
     if (arguments.out.empty())
-        return {".lockstep/repros", harness::repro_name(scenario, why, arguments.seed)};
+        return {".lockstep/repros", harness::repro_name(scenario, why, seed)};
     const fs::path path(arguments.out);
     return {path.has_parent_path() ? path.parent_path().string() : ".", path.filename().string()};
 }
@@ -59,6 +69,7 @@ ExitCode shrink(const ShrinkArguments& arguments) {
         arguments.scenario, {{arguments.scenario}, arguments.sets, {}, arguments.sets_from});
     if (!loaded) return bad_input(loaded.error());
     const scenario::Scenario& scenario = loaded.value();
+    const std::uint64_t seed = seed_for(scenario, arguments.seed, arguments.seed_given);
     const auto property = property_of(arguments.property);
     if (!property) return bad_input(property.error());
     const auto span = time_for(arguments);
@@ -74,27 +85,26 @@ ExitCode shrink(const ShrinkArguments& arguments) {
         return harness::StopSignals::caught() ||
                (span.value().count() > 0 && std::chrono::steady_clock::now() > hangs_at);
     };
-    const harness::Outcome outcome = harness::run_isolated(scenario, arguments.seed, bare);
+    const harness::Outcome outcome = harness::run_isolated(scenario, seed, bare);
     if (outcome.end == harness::End::OutOfTime) {
         if (!harness::StopSignals::caught())
             fmt::print(stderr,
                        "shrink: seed {} had no result in time; increase --for, or look for an "
                        "endless loop with a debugger\n",
-                       arguments.seed);
+                       seed);
         return ExitCode::Undecided;
     }
-    auto why = harness::failure_in(outcome, property.value());
+    auto why = failure_to_shrink(scenario, outcome, property.value());
     if (!why)
         return bad_input(Error{
             fmt::format("{} with seed {} does not {}; `{} explore {}` looks for a seed that does",
-                        harness::printable(arguments.scenario), arguments.seed,
+                        harness::printable(arguments.scenario), seed,
                         arguments.property.empty() ? "fail" : "violate " + arguments.property,
                         harness::program_name(), harness::shell_path(arguments.scenario)),
             {}});
 
     if (why->property) {
-        const harness::Failure failure{arguments.seed, outcome.digest, outcome.end, "",
-                                       outcome.reports};
+        const harness::Failure failure{seed, outcome.digest, outcome.end, "", outcome.reports};
         const auto examined = harness::examine({{&scenario, &failure}}, 1, {}, span.value());
         for (const harness::Fingerprint& found : examined.front())
             if (found.property == why->property) why = found;
@@ -108,11 +118,11 @@ ExitCode shrink(const ShrinkArguments& arguments) {
     auto told = harness::shrink_and_explain(
         {&scenario,
          {arguments.scenario, arguments.sets, arguments.reproduce_without_config},
-         arguments.seed,
+         seed,
          *why},
         options);
     progress.finish();
-    const auto [directory, name] = place_of(arguments, scenario.name, *why);
+    const auto [directory, name] = place_of(arguments, scenario.name, *why, seed);
     const auto path = harness::keep_repro(told.repro, directory, name);
     if (!path) return bad_input(path.error());
     harness::tell_where(told.facts, path.value(), told.repro.seed);
@@ -121,7 +131,8 @@ ExitCode shrink(const ShrinkArguments& arguments) {
     fmt::print("\n{} scenarios were tried in {}; the repro is {}\n",
                harness::grouped(told.shrunk.tried),
                harness::span_text(milliseconds(told.shrunk.elapsed.count())), path.value());
-    return harness::StopSignals::caught() ? ExitCode::Undecided : ExitCode::AsExpected;
+    if (harness::StopSignals::caught()) return ExitCode::Undecided;
+    return told.facts.doubt.empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
 }
 
 }  // namespace lockstep::cli

@@ -3,12 +3,13 @@
 #include "core/base/joined.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict.hpp"
-#include "scenarios/scenario_toml.hpp"
 
 #include "compare/explanations.hpp"
 #include "compare/verdict.hpp"
 #include "repro/cause_finder.hpp"
+#include "repro/explain/every_fault.hpp"
 #include "repro/fingerprint.hpp"
+#include "repro/repro.hpp"
 #include "repro/shrink/shrink.hpp"
 #include "repro/timeline/timeline.hpp"
 #include <fmt/core.h>
@@ -75,17 +76,22 @@ bool write_story(const Comparison& comparison, std::size_t position, const Story
         harness::Shrunk shrunk = harness::shrink(scenario, seed, *why, shrinking);
         scenario = std::move(shrunk.scenario);
         seed = shrunk.seed;
-        page.command = harness::repeat_command({file.string() + ".toml", {}, true}, seed);
-        if (!write(file.string() + ".toml", scenario::to_toml(scenario))) return false;
     }
     harness::RunOptions logged;
     logged.keep_log = true;
     logged.keep_messages = true;
     const harness::Outcome outcome = harness::run(scenario, seed, logged);
     const scenario::Resolved settings = harness::resolve(scenario, seed);
-    if (why)
-        if (const auto* violation = harness::violation_of(outcome, *why))
-            page.explanation = harness::explain(outcome, settings, *violation);
+    if (const auto* violation = why ? harness::violation_of(outcome, *why) : nullptr) {
+        page.explanation = harness::explain_repro(outcome, settings, *violation);
+        scenario.story = page.explanation->harm + "\n\n" + page.explanation->cause;
+        const harness::Repro repro = harness::make_repro(scenario, outcome, *why);
+        // Without a repro that replays, the page keeps the command for the whole run.
+        if (harness::replay_doubt(repro).empty()) {
+            if (!write(file.string() + ".toml", harness::to_toml(repro))) return false;
+            page.command = harness::repeat_command({file.string() + ".toml", {}, true}, seed);
+        }
+    }
     return write(file.string() + ".html", harness::timeline_html(outcome, settings, page));
 }
 

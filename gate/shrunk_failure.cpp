@@ -4,7 +4,7 @@
 #include "harness/isolated.hpp"
 #include "harness/services.hpp"
 
-#include "repro/explain/last_steps.hpp"
+#include "repro/explain/every_fault.hpp"
 #include "text/paths.hpp"
 #include <fmt/core.h>
 
@@ -56,8 +56,8 @@ std::string reduction_text(const Shrunk& shrunk) {
     if (shrunk.before.locks != 1) count(shrunk.before.locks, shrunk.after.locks, "lock");
     parts.push_back(
         fmt::format("{} to {}", span_text(shrunk.before.horizon), span_text(shrunk.after.horizon)));
-    return fmt::format("{}{}", joined(parts),
-                       shrunk.minimal ? "" : " (not minimal: the time limit was reached)");
+    const std::string remark = shrinking_remark(shrunk);
+    return joined(parts) + (remark.empty() ? "" : " (" + remark + ")");
 }
 
 std::optional<Fingerprint> failure_in(const Outcome& outcome,
@@ -91,7 +91,7 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
         facts.until = fmt::format("{}ms", told.shrunk.after.horizon.ns / 1'000'000);
     scenario::Scenario pinned = told.shrunk.scenario;
     if (const auto* violation = violation_of(told.outcome, failure.why)) {
-        facts.explanation = explain(
+        facts.explanation = explain_repro(
             told.outcome, harness::resolve(told.shrunk.scenario, told.shrunk.seed), *violation);
         pinned.story = facts.explanation.harm + "\n\n" + facts.explanation.cause;
     } else {
@@ -100,9 +100,11 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
                                                            : told.outcome.end_detail;
         pinned.story = told.outcome.end_detail;
         if (told.outcome.end == End::Crashed)
-            facts.before_end = last_steps(told.outcome, harness::resolve(pinned, told.shrunk.seed));
+            facts.before_end =
+                last_steps_of_repro(told.outcome, harness::resolve(pinned, told.shrunk.seed));
     }
     told.repro = make_repro(pinned, told.outcome, failure.why);
+    if (told.outcome.end != End::OutOfTime) facts.doubt = replay_doubt(told.repro, options.stop);
     return told;
 }
 

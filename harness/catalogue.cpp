@@ -89,7 +89,7 @@ std::optional<Error> refuse_fencing(const scenario::Scenario& scenario,
                                     const std::string& name_or_path,
                                     const std::vector<std::string>& sets) {
     const ServiceEntry* service = find_service(scenario.service);
-    if (service == nullptr || service->face.gives_tokens || scenario.repro) return std::nullopt;
+    if (service == nullptr || service->face.gives_tokens) return std::nullopt;
     const std::string message = fmt::format(
         "resource.fencing: service {} has no fencing tokens that a resource could check; expected "
         "\"none\", or no such setting",
@@ -97,7 +97,7 @@ std::optional<Error> refuse_fencing(const scenario::Scenario& scenario,
     for (const std::string& set : sets)
         if (set.starts_with("resource.fencing=") && !set.ends_with("=none"))
             return Error{"--set " + message, ""};
-    if (!is_path(name_or_path)) return std::nullopt;
+    if (!is_path(name_or_path) || scenario.repro) return std::nullopt;
     const auto keys = scenario::load_settings(name_or_path);
     if (!keys) return std::nullopt;
     for (const scenario::Setting& key : keys.value())

@@ -360,6 +360,7 @@ private:
                                       service_.name, joined(all_messages(service_))));
     }
     void event(const std::string& name) {
+        if (scenario_.repro) return;  // patterns of a swarm wait for any event, with any service
         const auto all = reported_events(service_);
         if (service_.name != "raft" && !is_lockstepd(service_) &&
             std::find(all.begin(), all.end(), name) == all.end())

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 #include <variant>
@@ -98,10 +99,15 @@ CauseFinder::CauseFinder(const Scenario& scenario, std::uint64_t seed, RunOption
 
 CauseFinder::Rerun CauseFinder::run(const Scenario& scenario) {
     Rerun rerun{harness::run(scenario, seed_, options_), {}, {}};
+    std::map<std::uint32_t, Term> newest;  // of each group
     for (const LoggedEvent& logged : rerun.outcome.log) {
         const auto* reported = std::get_if<events::Event>(&logged.what);
-        if (reported != nullptr && std::holds_alternative<events::BecameLeader>(*reported))
+        const auto* leads = std::get_if<events::BecameLeader>(reported);
+        // A deposed leader that restarts may claim its old term. That is no failover.
+        if (leads != nullptr && leads->term >= newest[logged.group]) {
+            newest[logged.group] = leads->term;
             rerun.leads.push_back({logged.process, logged.at});
+        }
         const auto* event = std::get_if<sim::WorldEvent>(&logged.what);
         if (event == nullptr) continue;
         if (const auto* started = std::get_if<sim::FaultStarted>(event))

@@ -2,7 +2,10 @@
 
 #include "harness/catalogue.hpp"
 #include "harness/explore_store.hpp"
+#include "harness/isolated.hpp"
+#include "harness/judge.hpp"
 #include "harness/services.hpp"
+#include "scenarios/repro_layout.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_toml.hpp"
@@ -10,11 +13,13 @@
 #include "input/document.hpp"
 #include "repro/cause_finder.hpp"
 #include "repro/checksum.hpp"
+#include "text/text.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <sstream>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -112,6 +117,20 @@ bool was_edited(const Repro& repro) {
            repro.digest_seed.value_or(repro.seed) != repro.seed;
 }
 
+/// Returns the text in the layout of the version that wrote the repro.
+std::string in_layout_of(const std::string& version, const Scenario& scenario) {
+    return numbers_of(version) < numbers_of("0.3.0") ? scenario::to_toml(scenario)
+                                                     : scenario::to_repro_toml(scenario);
+}
+
+/// A story quotes the tested code, which may print anything. A TOML comment must be plain text.
+std::string plain_story(const std::string& story) {
+    std::string plain;
+    std::istringstream lines(story);
+    for (std::string line; std::getline(lines, line);) plain += printable(line) + "\n";
+    return plain;
+}
+
 /// True if the file has the values and the seed for which its checksum was computed.
 bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checksum) {
     const auto file = data::read_document(path);
@@ -119,8 +138,16 @@ bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checks
     if (repro_checksum(file.value(), repro.seed, repro.version) == checksum) return true;
     // The file may only have been formatted in another way. Read it without former defaults.
     const auto written = scenario::parse_scenario(file.value(), path, {default_service(), nullptr});
-    return written && repro_checksum(scenario::to_toml(written.value()), repro.seed,
+    return written && repro_checksum(in_layout_of(repro.version, written.value()), repro.seed,
                                      repro.version) == checksum;
+}
+
+/// A shrunk run without a quiet period ends right after its failure. A setting that only delays the
+/// failure would then look like a repair.
+void let_run_on(Scenario& scenario) {
+    if (scenario.run.budget != scenario::Budget::Unlimited) return;
+    const Duration more = std::max(seconds(30), scenario.lease.ttl.max * 3);
+    scenario.run.faults_for = std::min(scenario.run.faults_for + more, scenario::limits::longest);
 }
 
 bool all_started(const Outcome& outcome) {
@@ -158,9 +185,11 @@ Repro make_repro(const Scenario& pinned, const Outcome& outcome, const Fingerpri
 
 std::string to_toml(const Repro& repro) {
     Scenario scenario = repro.scenario;
+    scenario.story = plain_story(scenario.story);
     const std::uint64_t checksum =
-        was_edited(repro) ? repro.content
-                          : repro_checksum(scenario::to_toml(scenario), repro.seed, repro.version);
+        was_edited(repro)
+            ? repro.content
+            : repro_checksum(in_layout_of(repro.version, scenario), repro.seed, repro.version);
     scenario.repro = scenario::ReproNote{repro.seed,
                                          repro.plan_epoch,
                                          to_string(repro.fingerprint),
@@ -168,7 +197,7 @@ std::string to_toml(const Repro& repro) {
                                          fmt::format("{:016x}", checksum),
                                          repro.build,
                                          repro.version};
-    return scenario::to_toml(scenario);
+    return in_layout_of(repro.version, scenario);
 }
 
 Result<Repro> load_repro(const std::string& name) {
@@ -207,6 +236,54 @@ Result<Repro> load_repro(const std::string& name) {
     return repro;
 }
 
+Result<Repro> load_repro(const std::string& path, const std::vector<std::string>& sets) {
+    auto repro = load_repro(path);
+    if (!repro || sets.empty()) return repro;
+    for (const std::string& set : sets)
+        if (set.starts_with("repro.") && !set.starts_with("repro.seed="))
+            return Error{fmt::format("--set {}: [repro] only records the failure; expected a "
+                                     "setting of the scenario, or repro.seed",
+                                     set),
+                         {}};
+    auto changed = load_scenario(path_to(path), sets);
+    if (!changed) return changed.error();
+    Repro& tried = repro.value();
+    tried.needs_grant = !run_isolated(tried.scenario, tried.seed).exercise.no_grant;
+    const bool same_end = changed.value().run.faults_for == tried.scenario.run.faults_for;
+    if (same_end && changed.value() != tried.scenario) let_run_on(changed.value());
+    tried.scenario = std::move(changed).value();
+    tried.seed = tried.scenario.repro->seed;
+    return repro;
+}
+
+std::string replay_doubt(const Repro& repro, const std::function<bool()>& stop) {
+    const auto check_program = [](const Scenario& scenario) {
+        const auto objection = check_service(scenario);
+        return objection ? objection : check_names(scenario);
+    };
+    const auto read =
+        scenario::parse_scenario(to_toml(repro), "", {default_service(), check_program});
+    if (!read) return "the repro cannot be read: " + read.error().message;
+    if (!parse_fingerprint(read.value().repro->fingerprint))
+        return "the repro's fingerprint cannot be read";
+    const auto wanted = [&](const Outcome& outcome) {
+        return failed_at(outcome, repro.fingerprint, true).has_value();
+    };
+    // Only the child has the names that a fingerprint may need.
+    IsolatedJobs child([&](std::size_t) {
+        Outcome outcome = harness::run(read.value(), read.value().repro->seed);
+        outcome.measured = {wanted(outcome) ? 1 : 0};
+        return outcome;
+    });
+    const Outcome outcome = child.run(0, stop);
+    if (outcome.end == End::OutOfTime) return "";
+    if (outcome.measured.empty() ? !wanted(outcome) : outcome.measured.front() == 0)
+        return "the repro does not fail in this way when it is replayed";
+    if (!is_fatal(outcome.end_detail) && outcome.digest != repro.digest)
+        return "the repro gives another run when it is replayed";
+    return "";
+}
+
 bool of_another_release(const Repro& repro) {
     return repro.version != own_version() || repro.plan_epoch != scenario::plan_epoch;
 }
@@ -236,8 +313,11 @@ Replay replay(const Repro& repro, const RunOptions& options) {
     std::vector<Fingerprint> all = fingerprints(replay.outcome);
     if (repro.fingerprint.cause) add_causes(all, repro.scenario, repro.seed, options);
     if (options.stop && options.stop()) replay.outcome.end = End::OutOfTime;
+    // The very same run has the same failure, even if another release named another cause.
+    Fingerprint wanted = repro.fingerprint;
+    if (replay.same_digest && of_another_release(repro)) wanted.cause.reset();
     for (const Fingerprint& found : all) {
-        if (covers(repro.fingerprint, found)) {
+        if (covers(wanted, found)) {
             replay.found = all;
             replay.result = Replay::Result::FailsAgain;
             return replay;
@@ -251,7 +331,8 @@ Replay replay(const Repro& repro, const RunOptions& options) {
         replay.result = Replay::Result::FailsOtherwise;
         return replay;
     }
-    if (all_started(replay.outcome)) return replay;
+    const bool idle = repro.needs_grant && replay.outcome.exercise.no_grant;
+    if (all_started(replay.outcome) && !idle) return replay;
     replay.result = Replay::Result::NoLongerExercises;
     RunOptions logged = options;
     logged.keep_log = true;

@@ -7,6 +7,7 @@
 #include "repro/fingerprint.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,6 +28,8 @@ struct Repro {
     std::string version;        ///< version of the program that wrote the file
     /// The seed that has this digest. Absent: `seed`.
     std::optional<std::uint64_t> digest_seed = std::nullopt;
+    /// A run in which no client gets a lock does not count as held. Such a repair is none.
+    bool needs_grant = false;
 };
 
 /// Returns a hash of all values that influence a run. Name, story and [repro] do not.
@@ -41,6 +44,12 @@ std::string to_toml(const Repro& repro);
 /// Reads a repro file. Returns an error if the file is not valid, has no [repro], or was written by
 /// a newer version.
 Result<Repro> load_repro(const std::string& path);
+/// Reads a repro file and applies `sets` (KEY=VALUE), to try a repair. The result counts as edited.
+/// If the repro has no quiet period, its run is made longer, so that a delayed failure shows.
+Result<Repro> load_repro(const std::string& path, const std::vector<std::string>& sets);
+/// Reads the text of a new repro back, and replays it in a child process. Returns why it does not
+/// give the same run and the same failure, or an empty string if it does or if `stop` came first.
+std::string replay_doubt(const Repro& repro, const std::function<bool()>& stop = nullptr);
 
 /// True if another release wrote the repro. Its seed may then give another run than it did.
 bool of_another_release(const Repro& repro);
@@ -55,10 +64,11 @@ bool is_intended(const Repro& repro);
 /// What happened when a repro was run again.
 struct Replay {
     enum class Result : std::uint8_t {
-        FailsAgain,         ///< with the same fingerprint
-        FailsOtherwise,     ///< with other violations, which are in `found`
-        Held,               ///< no violation, and every fault found its target
-        NoLongerExercises,  ///< no violation, but a fault missed its target or its trigger
+        FailsAgain,      ///< with the same fingerprint
+        FailsOtherwise,  ///< with other violations, which are in `found`
+        Held,            ///< no violation, and every fault found its target
+        /// No violation, but a fault missed its target or its trigger. Or see Repro::needs_grant.
+        NoLongerExercises,
     };
     Result result = Result::Held;
     Outcome outcome;

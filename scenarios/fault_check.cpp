@@ -87,7 +87,7 @@ void Checker::trigger(const sim::Trigger& trigger, const std::string& key) {
 
 void Checker::fault_times(const sim::Fault& fault, const std::string& key) {
     const Duration end = s_.run.faults_for;
-    if (fault.start < Duration{} || fault.start >= end)
+    if (fault.start < Duration{} || fault.start > end || (by_hand_ && fault.start == end))
         object(key + ".at", fmt::format("found {}; expected at least 0s and less than {}, when all "
                                         "faults end (run.faults_for)",
                                         to_string(fault.start), to_string(end)));
@@ -106,7 +106,7 @@ void Checker::strand(const sim::Fault& fault, const std::string& key) {
     const bool server = one_of(server_names(s_), name) || name == "any-server" ||
                         name == "leader" || name == "follower";
     const bool resource = one_of(resource_names(s_), name) || name == "any-resource";
-    if (fault.strand >= 1 && (resource || (server && s_.service == "raft")))
+    if (by_hand_ && fault.strand >= 1 && (resource || (server && s_.service == "raft")))
         object(key, fmt::format("found {}; expected 0 (the callbacks), because {} has no workers",
                                 fault.strand, name));
     if (fault.strand > s_.cluster.sessions)
@@ -129,7 +129,8 @@ void Checker::fault_amounts(const sim::Fault& fault, const std::string& key) {
                fmt::format("found {}; expected -90% to 100%, but not 0%", text_of(Ppm{fault.ppm})));
     if (fault.kind == FaultKind::StallFiber) strand(fault, key + ".strand");
     if (fault.kind == FaultKind::Delay || fault.kind == FaultKind::DiskSlow)
-        span(key + ".extra", fault.amount, nanoseconds(1), seconds(3'600));
+        span(key + ".extra", fault.amount, nanoseconds(1),
+             by_hand_ ? seconds(3'600) : limits::longest);
     // In each period of a crash-loop, the process must be down for at least 1 ms and up for at
     // least 1 ms.
     const Duration least = milliseconds(fault.kind == FaultKind::CrashLoop ? 2 : 1);
@@ -141,7 +142,7 @@ void Checker::fault_amounts(const sim::Fault& fault, const std::string& key) {
         object(key + ".count", fmt::format("found {}; expected 1 to 1000000", fault.count));
     if (fault.kind == FaultKind::ClockStep || fault.kind == FaultKind::ClockStrobe) {
         span(key + ".step", fault.amount, -limits::longest, limits::longest);
-        if (fault.amount == Duration{})
+        if (by_hand_ && fault.amount == Duration{})
             object(key + ".step",
                    "found 0s; expected another duration, such as \"10s\" or \"-10s\"");
     }
@@ -153,7 +154,7 @@ void Checker::fault_amounts(const sim::Fault& fault, const std::string& key) {
 
 void Checker::fault(const sim::Fault& fault, std::size_t index) {
     const std::string key = fmt::format("fault[{}]", index + 1);
-    if (index >= limits::faults)
+    if (by_hand_ && index >= limits::faults)
         object(key, fmt::format("found {} faults; expected at most {}", s_.faults.size(),
                                 limits::faults));
     if (first_) return;
@@ -169,7 +170,7 @@ void Checker::fault(const sim::Fault& fault, std::size_t index) {
     else
         aim(fault.aim, key + ".aim", also);
     for (const std::string& name : fault.peers) {
-        if (one_of(aimed, name))
+        if (by_hand_ && one_of(aimed, name))
             object(
                 key + ".peers",
                 fmt::format("found \"{}\", which is also the aim; a process has no link to itself",

@@ -4,6 +4,7 @@
 #include "scenarios/choices.hpp"
 #include "scenarios/drawer.hpp"
 #include "scenarios/operations.hpp"
+#include "scenarios/pinned_check.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "sim/swarm.hpp"
@@ -205,7 +206,7 @@ Resolved resolve(const Scenario& scenario, std::uint64_t seed, const Vocabulary&
         r.drawn.insert(r.drawn.begin(), notes.begin(), notes.end());
         return r;
     }
-    const auto objection = check(scenario);
+    const auto objection = check_pinned(scenario);
     LOCKSTEP_ASSERT(!objection, "{}: {}", objection->key, objection->message);
     if (scenario.swarm && scenario.swarm->operations > 0) {
         Scenario listed = scenario;
@@ -252,7 +253,8 @@ Scenario pinned(const Scenario& scenario, const Resolved& resolved) {
     std::vector<std::string> notes;
     Scenario s = scenario.draws.empty() ? scenario : choose(scenario, resolved.seed, notes);
     s.lease.ttl = {resolved.ttl, resolved.ttl};
-    s.lease.renew_every = resolved.renew_every;
+    // The library of a model may renew less often than a scenario can say. "auto" then stays.
+    if (resolved.renew_every <= resolved.ttl / 3) s.lease.renew_every = resolved.renew_every;
     s.raft.election_min = {resolved.election_min, resolved.election_min};
     s.raft.election_max = {resolved.election_max, resolved.election_max};
     s.raft.snapshot_every = {resolved.snapshot_every, resolved.snapshot_every};

@@ -2,6 +2,7 @@
 #include "core/events/event.hpp"
 #include "scenarios/choices.hpp"
 #include "scenarios/operations.hpp"
+#include "scenarios/pinned_check.hpp"
 #include "scenarios/scenario.hpp"
 #include "scenarios/scenario_checker.hpp"
 #include "scenarios/scenario_fields.hpp"
@@ -195,7 +196,7 @@ void Checker::workload() {
                fmt::format("found \"reuses-state\", but the workload {} reads no state; use "
                            "another workload.kind",
                            text_of(workload.kind)));
-    if (workload.mistake == Mistake::StopsWhenDisconnected &&
+    if (by_hand_ && workload.mistake == Mistake::StopsWhenDisconnected &&
         s_.network.client_links == LinkChoice::Datagram)
         object("workload.mistake",
                "found \"stops-when-disconnected\", but datagram links have no connections that "
@@ -272,6 +273,10 @@ std::optional<Objection> check(const Scenario& scenario) {
     // must be valid.
     const auto refused = refuse_choices(scenario);
     return refused && objection ? objection : refused;
+}
+
+std::optional<Objection> check_pinned(const Scenario& scenario) {
+    return scenario.draws.empty() ? Checker(scenario, true).run() : check(scenario);
 }
 
 }  // namespace lockstep::scenario

@@ -30,7 +30,9 @@ inline bool one_of(const std::vector<std::string>& names, std::string_view name)
 /// Checks the values of a scenario together. Keeps only the first error.
 class Checker {
 public:
-    explicit Checker(const Scenario& scenario) : s_(scenario) {}
+    /// `pinned`: a seed has drawn the values (see check_pinned).
+    explicit Checker(const Scenario& scenario, bool pinned = false)
+        : s_(scenario), by_hand_(!pinned && !scenario.repro) {}
 
     std::optional<Objection> run() {
         cluster();
@@ -121,6 +123,7 @@ private:
     }
 
     const Scenario& s_;
+    const bool by_hand_;  ///< also refuse values that can run, but have no effect
     std::optional<Objection> first_;
 };
 

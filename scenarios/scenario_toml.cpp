@@ -1,7 +1,7 @@
 #include "scenarios/scenario_toml.hpp"
 
 #include "core/base/joined.hpp"
-#include "scenarios/operations.hpp"
+#include "scenarios/repro_layout.hpp"
 #include "scenarios/scenario_text.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "scenarios/toml_hints.hpp"
@@ -290,13 +290,28 @@ bool is_kind(const Entry& entry) {
     return entry.field.key.starts_with("fault[") && entry.field.key.ends_with("].kind");
 }
 
+/// Gives the keys of [defaults] their usual names. Drops those that the file also sets elsewhere.
+void use_defaults(Flattener& file) {
+    const std::string prefix = std::string(defaults_table) + ".";
+    std::erase_if(file.entries, [&](const Entry& entry) {
+        return entry.field.key.starts_with(prefix) &&
+               file.lines.contains(entry.field.key.substr(prefix.size()));
+    });
+    for (Entry& entry : file.entries) {
+        if (!entry.field.key.starts_with(prefix)) continue;
+        entry.field.key.erase(0, prefix.size());
+        file.lines[entry.field.key] = entry.line;
+    }
+}
+
 std::optional<Error> fill(Scenario& scenario, Flattener& file) {
+    use_defaults(file);
     const auto in_order = [](const Entry& a, const Entry& b) {
         if (is_kind(a) != is_kind(b)) return is_kind(a);
         return a.line != b.line ? a.line < b.line : a.field.key < b.field.key;
     };
     std::sort(file.entries.begin(), file.entries.end(), in_order);
-    if (file.lists["fault"] > limits::faults)
+    if (file.lists["fault"] > limits::faults && !file.lines.contains("repro"))
         return Error{fmt::format("fault: found {}; expected at most {}", file.lists["fault"],
                                  limits::faults),
                      {},
@@ -321,27 +336,6 @@ std::optional<Error> fill(Scenario& scenario, Flattener& file) {
         }
     }
     return std::nullopt;
-}
-
-std::string in_quotes(std::string_view text) {
-    std::string out = "\"";
-    for (const char c : text) {
-        if (c == '"' || c == '\\') out += '\\';
-        if (c == '\n')
-            out += "\\n";
-        else
-            out += c;
-    }
-    return out + '"';
-}
-
-std::string written(const Field& field) {
-    if (field.shape == Shape::Text) return in_quotes(field.value);
-    if (field.shape != Shape::List) return field.value;
-    std::string list;
-    for (const std::string& word : split(field.value))
-        list += (list.empty() ? "" : ", ") + in_quotes(word);
-    return "[" + list + "]";
 }
 
 Result<std::string> read_text(const std::string& path, std::string_view what) {
@@ -428,48 +422,6 @@ std::string name_of_file(const std::string& file) {
     }
     while (name.ends_with('-')) name.pop_back();
     return name.empty() ? "scenario" : name;
-}
-
-std::string to_toml(const Scenario& scenario) {
-    std::string out;
-    std::istringstream story(scenario.story);
-    for (std::string line; std::getline(story, line);)
-        out += line.empty() ? "#\n" : "# " + line + "\n";
-    std::string section;
-    // [repro] comes last. So if a file was cut off, this table is missing or incomplete.
-    std::string repro = "\n[repro]\n";
-    constexpr std::string_view of_repro = "repro.";
-    for (const Field& field : fields(scenario)) {
-        if (field.key.starts_with(of_repro)) {
-            repro += fmt::format("{} = {}\n", field.key.substr(of_repro.size()), written(field));
-            continue;
-        }
-        const std::size_t dot = field.key.find('.');
-        const std::string in = dot == std::string::npos ? "" : field.key.substr(0, dot);
-        if (in != section) out += fmt::format("\n[{}]\n", section = in);
-        const std::string key = dot == std::string::npos ? field.key : field.key.substr(dot + 1);
-        // TOML requires quotes around a key such as `fault[1].at`.
-        out += fmt::format("{} = {}\n", key.find('[') == std::string::npos ? key : in_quotes(key),
-                           written(field));
-    }
-    for (const sim::Fault& fault : scenario.faults) {
-        out += fmt::format("\n# {}\n[[fault]]\n", fault.label());
-        for (const Field& field : fault_fields(fault))
-            out += fmt::format("{} = {}\n", field.key, written(field));
-    }
-    for (const Operation& operation : scenario.operations) {
-        out += fmt::format("\n# {}\n[[operation]]\n", label(operation));
-        for (const Field& field : operation_fields(operation))
-            out += fmt::format("{} = {}\n", field.key, written(field));
-    }
-    for (const Expectation& expected : scenario.expect) {
-        out += fmt::format("\n[[expect]]\nviolated = {}\n", in_quotes(expected.violated));
-        if (!expected.when_key.empty())
-            out += fmt::format("when = {}\n",
-                               in_quotes(expected.when_key + "=" + expected.when_value));
-    }
-    if (scenario.repro) out += repro;
-    return out;
 }
 
 std::string to_string(const Error& error) {

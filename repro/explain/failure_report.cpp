@@ -104,6 +104,11 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
     out += labelled("baseline", baseline_text(facts.baseline, facts.baseline_name), paint, width,
                     facts.baseline == Baseline::Held ? Tone::Bad : Tone::Plain);
     out += command("reproduce", facts.again, paint);
+    if (!facts.doubt.empty())
+        return out + labelled("warning",
+                              facts.doubt + ". Keep the seed instead, and check with `digest " +
+                                  "--twice` that the service is deterministic.",
+                              paint, width, Tone::Warn);
     out += command("timeline", facts.look, paint);
     out += command("keep", facts.keep, paint);
     return out;

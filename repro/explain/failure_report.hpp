@@ -38,6 +38,8 @@ struct FailureFacts {
     std::string until = {};
     /// What happened before a crash. The report shows it if it has a story.
     Explanation before_end = {};
+    /// Why the repro does not replay. The report then shows no commands that need the repro.
+    std::string doubt = {};
 };
 
 /// Returns the report for a terminal. Wraps lines at `width` columns; 0 means no wrapping. The text

@@ -49,14 +49,20 @@ bool blame_late_release(Telling& t, const HoldTale& hold, Place by) {
     return true;
 }
 
-bool blame_clock_jump(Telling& t, const HoldTale& hold, Place by) {
-    // A lease that had its full time was not ended by the jump.
-    const Place lost = std::min(hold.freed, by);
+/// Returns where the holder last learned, before `by`, that its lease was granted or renewed.
+Place last_renewed(const Telling& t, const HoldTale& hold, Place by) {
     Place renewed = hold.told;
-    for (Place place = hold.told; place < lost; ++place)
+    for (Place place = hold.told; place < by; ++place)
         if (const auto* moved = t.log.event<events::DeadlineMoved>(place);
             moved != nullptr && moved->session == hold.session)
             renewed = place;
+    return renewed;
+}
+
+bool blame_clock_jump(Telling& t, const HoldTale& hold, Place by) {
+    // A lease that had its full time was not ended by the jump.
+    const Place lost = std::min(hold.freed, by);
+    const Place renewed = last_renewed(t, hold, lost);
     const Place jump = server_clock_jump(t, renewed, lost);
     if (jump == nowhere || t.log.time(lost) - t.log.time(renewed) >= t.settings.usable_ttl())
         return false;
@@ -70,17 +76,94 @@ bool blame_clock_jump(Telling& t, const HoldTale& hold, Place by) {
     return true;
 }
 
+/// True if nothing had ended the hold at `by`, and its lease cannot have expired by then.
+bool should_still_last(const Telling& t, const HoldTale& hold, Place by) {
+    return hold.told < by && hold.freed >= by &&
+           t.log.time(by) - t.log.time(last_renewed(t, hold, by)) < t.settings.usable_ttl();
+}
+
+/// Returns the last leader that took over from another server between the places, or null.
+const LeaderTale* last_takeover(const Telling& t, Place from, Place to) {
+    const LeaderTale* takeover = nullptr;
+    const LeaderTale* newest = nullptr;
+    for (const LeaderTale& leader : t.log.leaders()) {
+        if (newest != nullptr && leader.term < newest->term) continue;  // it was deposed before
+        if (newest != nullptr && leader.server != newest->server && from < leader.from &&
+            leader.from < to)
+            takeover = &leader;
+        newest = &leader;
+    }
+    return takeover;
+}
+
+/// Returns the restart between the grant and `by` in which the grant may have been lost, or null.
+const SpanTale* forgetful_restart(const Telling& t, const HoldTale& hold, Place by) {
+    // With leaders, only the leader's memory counts, and only if no other server took over. Servers
+    // that report their sessions also report their logs, which explain more.
+    const bool led = !t.log.leaders().empty();
+    const SessionTale* session = t.log.session(hold.session);
+    if (led && (session == nullptr || session->opened != nowhere ||
+                !should_still_last(t, hold, by) || last_takeover(t, hold.told, by) != nullptr))
+        return nullptr;
+    for (const SpanTale& down : t.log.downs()) {
+        if (!is_lock_server(t, down.process) || down.to >= by) continue;
+        const LeaderTale* leader = t.log.leader_at(down.from - 1);
+        // The leader's answer may still be on its way when the leader stops.
+        if (led ? leader != nullptr && leader->server == down.process && hold.told < down.to
+                : hold.told < down.from)
+            return &down;
+    }
+    return nullptr;
+}
+
 bool blame_restart(Telling& t, const HoldTale& hold, Place by) {
-    if (hold.freed < by || !t.log.leaders().empty()) return false;
-    const auto down = std::ranges::find_if(t.log.downs(), [&](const SpanTale& span) {
-        return is_lock_server(t, span.process) && hold.told < span.from && span.to < by;
-    });
-    if (down == t.log.downs().end()) return false;
-    t.pivot = fmt::format("{} restarted at {}, while {} held {}. Then the lock was granted again.",
-                          t.name(down->process), t.words.when(down->to), t.name(hold.client),
-                          t.words.lock(hold.lock));
+    const SpanTale* down = hold.freed < by ? nullptr : forgetful_restart(t, hold, by);
+    if (down == nullptr) return false;
+    const bool power =
+        t.log.world_event<sim::ProcessStopped>(down->from)->how == sim::CrashKind::Power;
+    t.pivot = fmt::format(
+        "{} {} at {} and restarted at {}, while {} held {}. Then the lock was granted again.",
+        t.name(down->process), power ? "lost power" : "was killed", t.words.when(down->from),
+        t.words.when(down->to), t.name(hold.client), t.words.lock(hold.lock));
     t.looks_like = "a server that forgot a lock when it restarted";
+    t.about(down->process);
+    t.step(down->to, Rank::Needed, "restarts");
     t.decide(down->from);
+    return true;
+}
+
+/// Looks for a server that began to lead around the grant, although another had a newer term.
+bool blame_second_leader(Telling& t, const HoldTale& hold, Place by) {
+    const LeaderTale* first = t.log.leader_at(by);
+    for (const LeaderTale& second : t.log.leaders()) {
+        if (first == nullptr || second.server == first->server || second.from < first->from ||
+            second.from > by || second.to < by ||
+            t.log.time(second.from) + t.settings.ttl < t.log.time(hold.told))
+            continue;
+        t.pivot = fmt::format("{} began to lead term {} at {}, although {} led term {}.",
+                              t.name(second.server), second.term.value, t.words.when(second.from),
+                              t.name(first->server), first->term.value);
+        t.looks_like = "two leaders that each granted the lock";
+        t.step(first->from, Rank::Needed);
+        t.decide(second.from);
+        return true;
+    }
+    return false;
+}
+
+bool blame_failover(Telling& t, const HoldTale& hold, Place by) {
+    // Reported grants show more than this, and have their own explanation.
+    if (hold.granted != nowhere || !should_still_last(t, hold, by)) return false;
+    const LeaderTale* leader = last_takeover(t, hold.told, by);
+    if (leader == nullptr) return blame_second_leader(t, hold, by);
+    t.pivot = fmt::format(
+        "{} became the leader at {}, while {} held {}. Then the lock was granted again, before "
+        "that lease could have expired.",
+        t.name(leader->server), t.words.when(leader->from), t.name(hold.client),
+        t.words.lock(hold.lock));
+    t.looks_like = "a grant lost in failover";
+    t.about(leader->server);
+    t.decide(leader->from);
     return true;
 }
 
@@ -238,7 +321,7 @@ bool blame_unnoticed_loss(Telling& t, const HoldTale& hold, const HoldTale& next
     if (next.freed < by) return false;  // the next holder is the one who is wrong
     return blame_late_release(t, hold, by) || blame_clock_jump(t, hold, by) ||
            blame_restart(t, hold, by) || blame_early_expiry(t, hold, *session, by) ||
-           blame_missing_deadline(t, hold, by);
+           blame_missing_deadline(t, hold, by) || blame_failover(t, hold, by);
 }
 
 }  // namespace lockstep::harness

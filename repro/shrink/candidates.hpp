@@ -25,6 +25,10 @@ private:
     std::vector<Candidate> all_;
 };
 
+/// True if `changed` is valid. It may have what only a seed can draw (see scenario::check_pinned),
+/// but only if `origin` has such values, too.
+bool may_follow(const Scenario& origin, const Scenario& changed);
+
 /// The parts of a cluster that can be removed one by one. A lock is removed with its resource.
 enum class Member : std::uint8_t { Server, Client, Lock };
 /// Returns the scenario without the member at that position. The members after it move up and get

@@ -186,7 +186,7 @@ void Shrinker::tell() {
 void Shrinker::drop_all_faults() {
     Scenario calm = current_;
     calm.faults.clear();
-    if (calm != current_ && !scenario::check(calm)) take_first({{&calm, seed_}}, true);
+    if (calm != current_ && may_follow(current_, calm)) take_first({{&calm, seed_}}, true);
 }
 
 /// Removes what comes after the failure. Also removes the quiet period, if the property is judged
@@ -208,7 +208,7 @@ void Shrinker::cut_to_failure() {
     for (const Scenario& scenario : {unlimited, recoverable}) cuts.push_back(scenario);
     std::vector<Trial> trials;
     for (const Scenario& cut : cuts)
-        if (cut != current_ && !scenario::check(cut)) trials.push_back({&cut, seed_});
+        if (cut != current_ && may_follow(current_, cut)) trials.push_back({&cut, seed_});
     take_first(trials);
 }
 
@@ -296,6 +296,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     const auto failed = failed_at(outcome, why_, options_.with_excused);
     failed_ = failed.value_or(sim::SimTime{} + outcome.simulated);
     result.before = size_of(current_, current_.faults.size(), failed_);
+    result.failed_again = failed.has_value() || outcome.end == End::OutOfTime;
     if (failed) {
         if (why_.property) step_limit_ = outcome.steps * most_longer + free_steps;
         if (why_.cause == Cause()) drop_all_faults();
@@ -322,6 +323,25 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
 Shrunk shrink(const scenario::Scenario& scenario, std::uint64_t seed, const Fingerprint& why,
               const ShrinkOptions& options) {
     return Shrinker(why, options).shrink(scenario, seed);
+}
+
+std::string shrinking_remark(const Shrunk& shrunk) {
+    const ScenarioSize& before = shrunk.before;
+    const ScenarioSize& after = shrunk.after;
+    if (!shrunk.failed_again)
+        return "nothing was removed: the run did not fail again with its faults written out";
+    const bool same_faults = before.faults == after.faults;
+    const bool nothing = same_faults && before.servers == after.servers &&
+                         before.clients == after.clients && before.locks == after.locks;
+    if (shrunk.minimal) {
+        if (nothing) return "nothing was removed: the failure needs each of them";
+        return same_faults && after.faults > 1 ? "no fault was removed: the failure needs each one"
+                                               : "";
+    }
+    const char* removed = nothing                           ? " before anything was removed"
+                          : same_faults && after.faults > 0 ? " before any fault was removed"
+                                                            : "";
+    return std::string("not minimal: the time limit was reached") + removed;
 }
 
 }  // namespace lockstep::harness

@@ -51,6 +51,8 @@ struct Shrunk {
     /// Nothing more can be removed without losing the failure. False if time ran out before that
     /// was checked.
     bool minimal = false;
+    /// False if the run did not fail with its fault plan written out. Then nothing was tried.
+    bool failed_again = true;
 };
 
 /// Finds the smallest scenario that still fails for the same reason (the fingerprint). The failing
@@ -59,5 +61,8 @@ struct Shrunk {
 /// processes. One that crashes in another way, or hangs, is refused.
 Shrunk shrink(const scenario::Scenario& scenario, std::uint64_t seed, const Fingerprint& why,
               const ShrinkOptions& options = {});
+
+/// Says if nothing was removed or if more could be removed, and why. Otherwise returns "".
+std::string shrinking_remark(const Shrunk& shrunk);
 
 }  // namespace lockstep::harness

@@ -1,6 +1,7 @@
 #include "repro/shrink/simpler.hpp"
 
 #include "harness/services.hpp"
+#include "scenarios/pinned_check.hpp"
 
 #include "repro/shrink/candidates.hpp"
 
@@ -20,6 +21,10 @@ std::int64_t first_digit(std::int64_t n) {
 
 void add_once(std::vector<std::int64_t>& all, std::int64_t n) {
     if (std::find(all.begin(), all.end(), n) == all.end()) all.push_back(n);
+}
+
+bool could_be_written_by_hand(const Scenario& scenario) {
+    return !scenario::check(scenario) && !check_service(scenario);
 }
 
 }  // namespace
@@ -43,8 +48,16 @@ std::vector<Candidate> simpler(const Scenario& scenario) {
     return candidates.take();
 }
 
+bool may_follow(const Scenario& origin, const Scenario& changed) {
+    if (could_be_written_by_hand(changed)) return true;
+    if (scenario::check_pinned(changed) || could_be_written_by_hand(origin)) return false;
+    Scenario repro = changed;
+    repro.repro.emplace();
+    return !check_service(repro);
+}
+
 void Candidates::offer(Scenario changed, std::string what, bool removal) {
-    if (changed == origin_ || scenario::check(changed) || check_service(changed)) return;
+    if (changed == origin_ || !may_follow(origin_, changed)) return;
     all_.push_back({std::move(changed), std::move(what), removal});
 }
 

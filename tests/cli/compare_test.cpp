@@ -23,8 +23,9 @@ TEST_CASE("cli: compare writes a page with a story for each bad result") {
     CHECK(answer.code == 0);
     CHECK(folder.read("a.html").find("a-stories/redis-paused-holder.html") != std::string::npos);
     CHECK(folder.read("a-stories/redis-paused-holder.html").size() > 10'000);
-    const Answer again = folder.lockstep_says("run a-stories/redis-paused-holder.toml --seed 1");
+    const Answer again = folder.lockstep_says("run a-stories/redis-paused-holder.toml");
     CHECK(says(again, "FENCE-2"));
+    CHECK(folder.read("a.html").find("<td class=\"bad lost\">") != std::string::npos);
     CHECK(folder.read("a.md").starts_with("# "));
     CHECK(folder.read("a.json").starts_with("{"));
 }

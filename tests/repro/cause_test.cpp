@@ -138,15 +138,18 @@ TEST_CASE("cause: fingerprints have a cause, or stand for all") {
 
 TEST_CASE("cause: shrinking keeps the cause") {
     const auto scenario =
-        load_scenario("redis-failover-trouble", {"service_settings.appendfsync=everysec"}).value();
-    constexpr std::uint64_t seed = 182;
+        load_scenario("redis-failover-trouble",
+                      {"service_settings.appendfsync=everysec",
+                       "service_settings.wait_for_replicas=1", "swarm.kinds=crash-power,cut,pause"})
+            .value();
+    constexpr std::uint64_t seed = 954;
     Fingerprint why = fingerprints(run(scenario, seed)).front();
     const auto shrunk_to = [&] {
         const Shrunk shrunk = shrink(scenario, seed, why);
         return to_string(CauseFinder(shrunk.scenario, shrunk.seed).cause_of(why).value());
     };
     // If any cause will do, a simpler bug takes its place.
-    CHECK(shrunk_to() == "server-restart");
+    CHECK(shrunk_to() == "delay");
     why.cause = CauseFinder(scenario, seed).cause_of(why);
     CHECK(shrunk_to() == "failover");
 }
