@@ -326,6 +326,10 @@ struct LeaseArguments {
     std::string dates;
     bool every_renewal = false;    ///< see lease::SweepPlan
     bool skip_unreadable = false;  ///< recommend a lease although some lines cannot be read
+    bool verbose = false;          ///< print the details and the tables after the answer
+    /// The names of the options on the command line, to report those that have no effect.
+    std::vector<std::string> given;
+    std::vector<std::string> given_for_reading;  ///< those of `given` that say how to read files
 };
 ExitCode lease(const LeaseArguments& arguments);
 

@@ -2,6 +2,7 @@
 #include "cli/input.hpp"
 #include "cli/lease_emit.hpp"
 #include "cli/lease_input.hpp"
+#include "cli/lease_notes.hpp"
 #include "cli/lease_tables.hpp"
 #include "cli/output.hpp"
 #include "cli/status_line.hpp"
@@ -9,6 +10,8 @@
 #include "harness/stop_signals.hpp"
 
 #include "lease/account.hpp"
+#include "lease/answer_parts.hpp"
+#include "lease/costs.hpp"
 #include "lease/known/comparison.hpp"
 #include "lease/page.hpp"
 #include "lease/report.hpp"
@@ -69,7 +72,7 @@ ExitCode compare_with_known(const lease::SweepPlan& plan, const std::string& plo
 /// The questions that the user asks about a sweep. They are read before the simulation starts.
 struct Asked {
     lease::Conclusions conclusions;
-    double loss_cost_s = 0;
+    std::optional<double> loss_cost_s;
     lease::Input observed_log;  ///< what was read for --observed
 };
 
@@ -113,6 +116,9 @@ Result<lease::Sweep> swept(const LeaseArguments& arguments, const lease::SweepPl
     conclusions.command = lease_command(arguments);
     StatusLine line;
     lease::SweepPlan shown = plan;
+    // The first screen does not show the defaults of known systems.
+    const std::string outputs = arguments.csv + arguments.json + arguments.html + arguments.plots;
+    if (!arguments.verbose && outputs.empty() && plan.shards == 1) shown.marked.clear();
     shown.progress = [&line](double done) { show_share(line, done); };
     const harness::StopSignals signals;
     shown.stop = harness::StopSignals::caught;
@@ -124,6 +130,7 @@ Result<lease::Sweep> swept(const LeaseArguments& arguments, const lease::SweepPl
 
 ExitCode code_of(const lease::Conclusions& conclusions) {
     if (conclusions.checked && !conclusions.checked->consistent) return ExitCode::Undecided;
+    if (conclusions.answer.ended_too_early) return ExitCode::Undecided;
     return conclusions.wants.empty() || conclusions.answer.chosen || conclusions.answer.keep_now
                ? ExitCode::AsExpected
                : ExitCode::Undecided;
@@ -221,25 +228,67 @@ bool to_standard_output(const LeaseArguments& arguments) {
     return arguments.csv == "-" || arguments.json == "-" || arguments.html == "-";
 }
 
-void print_shard(const lease::Sweep& sweep) {
-    fmt::print(
-        "\nPart {}/{}: {} of {} settings. The recommendation needs all parts. Write each with "
-        "--json, then:\n  {} lease --from PART.json...\n",
-        sweep.shard + 1, sweep.shards,
-        sweep.results.size() + sweep.marked.size() + (sweep.now ? 1 : 0), sweep.total,
-        harness::program_name());
+std::vector<lease::AnswerLine> shard_lines(const lease::Sweep& sweep,
+                                           const lease::Conclusions& conclusions) {
+    using Kind = lease::AnswerLine::Kind;
+    std::vector<lease::AnswerLine> lines{
+        {Kind::Headline,
+         fmt::format(
+             "Part {}/{}: {} of {} settings. The recommendation needs all parts. Write each "
+             "with --json, then:",
+             sweep.shard + 1, sweep.shards,
+             sweep.results.size() + sweep.marked.size() + (sweep.now ? 1 : 0), sweep.total)},
+        {Kind::Verbatim, fmt::format("  {} lease --from PART.json...", harness::program_name())}};
+    for (const auto& more :
+         {lease::basis_lines(sweep, conclusions, false), lease::doubt_lines(sweep)})
+        lines.insert(lines.end(), more.begin(), more.end());
+    return lines;
 }
 
-void print(const lease::Sweep& sweep, const lease::Conclusions& conclusions) {
-    const auto paint = harness::paint_for(STDOUT_FILENO);
-    fmt::print("{}", lease_tables(sweep, conclusions, paint));
-    if (!sweep.whole)
-        fmt::print(
-            "--budget ended the simulation of some settings early. Their intervals are wider.\n");
-    if (sweep.shards > 1) return print_shard(sweep);
-    fmt::print("\n{}",
-               lease::answer_text(sweep, conclusions, paint, harness::width_for(STDOUT_FILENO)));
-    if (!conclusions.emitted.empty()) fmt::print("\n{}", conclusions.emitted);
+/// Returns the answer for a terminal. `rows_taken` is the room that other output needs.
+std::string report_text(const lease::Sweep& sweep, const lease::Conclusions& conclusions,
+                        const LeaseSettings& settings, const harness::Printing& how,
+                        std::size_t rows_taken) {
+    using lease::AnswerLine;
+    auto lines = sweep.shards > 1 ? shard_lines(sweep, conclusions)
+                                  : lease::answer_lines(sweep, conclusions);
+    const bool whole_text = how.verbose && !settings.text.empty();
+    if (!whole_text && !settings.brief.empty()) {
+        lines.push_back({AnswerLine::Kind::Verbatim, "", {}, false, AnswerLine::Rank::Spacing});
+        lines.insert(lines.end(), settings.brief.begin(), settings.brief.end());
+    }
+    if (!how.verbose)
+        return lease::screen_text(
+            lines, how, lease::screen_rows - std::min(rows_taken, lease::screen_rows / 2));
+    return lease::lines_text(lines, how.paint, how.width) + (whole_text ? "\n" : "") +
+           settings.text + "\n" + lease_tables(sweep, conclusions, how.paint);
+}
+
+std::string notes_text(const std::vector<std::string>& notes) {
+    std::string text;
+    for (const std::string& note : notes)
+        text += "lease: " + harness::wrapped(note, 7, lease::screen_columns) + "\n";
+    return text;
+}
+
+/// Prints the answer, and then the options that had no effect.
+void print(const LeaseArguments& arguments, const lease::SweepPlan& plan, const lease::Sweep& sweep,
+           const lease::Conclusions& conclusions, const LeaseSettings& settings) {
+    const std::string notes = notes_text(unused_options(arguments, plan, sweep, conclusions));
+    const auto rows = static_cast<std::size_t>(std::ranges::count(notes, '\n'));
+    // CSV has no place for the answer, so a question about it is answered on standard error.
+    const bool asked = !conclusions.asked.empty() || !arguments.emit.empty() || arguments.verbose;
+    const bool on_error = arguments.csv == "-" && asked;
+    if (!to_standard_output(arguments) || on_error) {
+        const auto how =
+            harness::printing_for(on_error ? STDERR_FILENO : STDOUT_FILENO, arguments.verbose);
+        fmt::print(on_error ? stderr : stdout, "{}",
+                   report_text(sweep, conclusions, settings, how, rows));
+    }
+    std::fflush(stdout);
+    fmt::print(stderr, "{}", notes);
+    if ((sweep.shards > 1 || (arguments.csv == "-" && !asked)) && lease::withholds_advice(sweep))
+        fmt::print(stderr, "lease: {}\n", lease::unreadable_text(sweep));
 }
 
 /// Adds the parts of the account that come from the questions, not from the simulation.
@@ -261,8 +310,8 @@ std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
                      "", 0, 0};
     if (conclusions.observed)
         conclusions.checked = lease::check_observed(*conclusions.observed, sweep.now->figures);
-    conclusions.answer =
-        lease::answer(sweep, conclusions.wants, {sweep.crashes_a_month, asked.loss_cost_s});
+    conclusions.answer = lease::answer(
+        sweep, conclusions.wants, lease::prices_for(sweep, conclusions.wants, asked.loss_cost_s));
     if (!lease::says_something(sweep) || lease::withholds_advice(sweep)) {
         conclusions.answer.chosen.reset();
         conclusions.answer.keep_now = false;
@@ -291,7 +340,10 @@ ExitCode lease(const LeaseArguments& arguments) {
     }
     if (const auto error = Files::check(arguments, files_read(arguments, plan)))
         return bad_input(*error);
-    if (arguments.compare) return compare_with_known(plan, arguments.plots);
+    if (arguments.compare) {
+        fmt::print(stderr, "{}", notes_text(unused_by_compare(arguments)));
+        return compare_with_known(plan, arguments.plots);
+    }
     bool interrupted = false;
     auto made = swept(arguments, plan, conclusions, interrupted);
     if (!made) return bad_input(made.error());
@@ -302,26 +354,25 @@ ExitCode lease(const LeaseArguments& arguments) {
     lease::Sweep& sweep = made.value();
     complete_account(sweep, arguments, asked);
     const bool part = sweep.shards > 1;
-    bool emitted = true;
+    LeaseSettings settings{"", true};
     if (!part) {
         if (const auto error = answer(sweep, asked)) return bad_input(*error);
-        if (!arguments.emit.empty()) {
-            auto settings = lease_emit(arguments.emit, sweep, conclusions);
-            if (!settings) return bad_input(settings.error());
-            conclusions.emitted = std::move(settings.value().text);
-            emitted = settings.value().found;
-        }
+        settings.brief = plain_settings(sweep, conclusions);
+    }
+    if (!part && !arguments.emit.empty()) {
+        auto emitted = lease_emit(arguments.emit, sweep, conclusions);
+        if (!emitted) return bad_input(emitted.error());
+        settings = std::move(emitted).value();
+        conclusions.emitted = settings.text;
     }
     auto files = Files::open(arguments);
     if (!files) return bad_input(files.error());
     if (const std::string why = files.value().write(sweep, conclusions); !why.empty())
         return bad_input({why, {}});
-    if (!to_standard_output(arguments)) print(sweep, conclusions);
-    if ((part || arguments.csv == "-") && lease::withholds_advice(sweep))
-        fmt::print(stderr, "lease: {}\n", lease::unreadable_text(sweep));
+    print(arguments, plan, sweep, conclusions, settings);
     if (part) return ExitCode::AsExpected;
     if (lease::withholds_advice(sweep)) return ExitCode::Undecided;
-    return emitted ? code_of(conclusions) : ExitCode::Undecided;
+    return settings.found ? code_of(conclusions) : ExitCode::Undecided;
 }
 
 }  // namespace lockstep::cli

@@ -1,27 +1,56 @@
 #include "cli/lease_emit.hpp"
 
-#include "lease/account.hpp"
+#include "lease/answer_parts.hpp"
+#include "lease/costs.hpp"
 #include "lease/emit.hpp"
-#include "lease/plot_spots.hpp"
 #include <fmt/core.h>
 
-#include <optional>
+#include <algorithm>
+#include <cstdint>
 
 namespace lockstep::cli {
 namespace {
 
-/// Returns the position of the recommended setting, or std::nullopt.
-std::optional<std::size_t> recommended(const lease::Sweep& sweep,
-                                       const lease::Conclusions& conclusions) {
-    if (const auto picked = lease::pick(sweep, conclusions))
-        return picked->role == lease::Role::Nearest ? std::nullopt
-                                                    : std::optional(picked->position);
-    // If one setting is better than all others in every respect, recommend it even without targets.
-    const auto best = lease::front(sweep);
-    const bool only = conclusions.wants.empty() && best.size() == 1;
-    return only && !(conclusions.checked && !conclusions.checked->consistent)
-               ? std::optional(best.front())
-               : std::nullopt;
+using lease::AnswerLine;
+
+LeaseSettings only_a_sentence(const std::string& sentence, bool found) {
+    return {sentence + "\n", found, {{AnswerLine::Kind::Plain, sentence}}};
+}
+
+/// Rounds down to milliseconds, which is the safe direction for deadlines and renewals.
+std::string pasted_time(Duration d) {
+    if (d < milliseconds(1)) return fmt::format("{}us", d.ns / 1'000);
+    // "lease/3" has six digits, so a third of 60 s is just below 20 s.
+    const std::int64_t ms = (d.ns + d.ns / 500'000) / 1'000'000;
+    return fmt::format("{:.10g}s", static_cast<double>(ms) / 1'000);
+}
+
+/// The first form of the settings is essential. Other forms and the notes follow if there is room.
+std::vector<AnswerLine> brief_settings(const std::string& system, const lease::Emitted& emitted) {
+    using Kind = AnswerLine::Kind;
+    using Rank = AnswerLine::Rank;
+    std::vector<AnswerLine> lines{{Kind::Plain, fmt::format("Settings for {}:", system)}};
+    const std::string& text = emitted.text;
+    const std::size_t first_end = std::min(text.find("\n\n"), text.size() - 1);
+    lines.push_back({Kind::Verbatim, text.substr(0, first_end)});
+    if (first_end + 2 < text.size()) {
+        const std::string flags = text.substr(first_end + 2, text.size() - first_end - 3);
+        const bool fits = flags.size() <= lease::screen_columns;
+        lines.push_back({Kind::Verbatim, flags, {}, false, fits ? Rank::Detail : Rank::Verbose});
+    }
+    for (const std::string& note : emitted.notes) {
+        // The settings are safe only with the first sentence of this note.
+        if (note.find("ReleaseOnCancel") != std::string::npos)
+            lines.front().text =
+                fmt::format("Settings for {}. {}", system, note.substr(0, note.find('.') + 1));
+        else
+            lines.push_back({Kind::Plain,
+                             note,
+                             {},
+                             false,
+                             note.starts_with("In Go") ? Rank::Detail : Rank::Warning});
+    }
+    return lines;
 }
 
 /// True if the sweep has simulated the emitted times. Reports of earlier versions name no system.
@@ -37,14 +66,15 @@ bool was_simulated(const lease::Setting& emitted, const lease::Setting& swept) {
 
 Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& sweep,
                                  const lease::Conclusions& conclusions) {
-    const auto chosen = recommended(sweep, conclusions);
-    if ((!chosen && !conclusions.answer.keep_now) || !lease::says_something(sweep) ||
-        lease::withholds_advice(sweep))
-        return LeaseSettings{
-            fmt::format("Nothing is recommended, so there are no settings for {}.\n", system)};
-    const lease::Setting& setting =
-        conclusions.answer.keep_now ? sweep.now->setting : sweep.results[*chosen].setting;
+    const lease::SettingResult* recommended = lease::recommended_setting(sweep, conclusions);
+    if (recommended == nullptr)
+        return only_a_sentence(
+            fmt::format("Nothing is recommended, so there are no settings for {}.", system), false);
+    const lease::Setting& setting = recommended->setting;
     const auto emitted = lease::emit(system, setting);
+    if (conclusions.answer.keep_now && setting.system == system &&
+        !(emitted && was_simulated(emitted.value().setting, setting)))
+        return only_a_sentence(fmt::format("Keep your current settings for {}.", system), true);
     if (!emitted) return emitted.error();
     if (!was_simulated(emitted.value().setting, setting))
         return Error{
@@ -56,12 +86,31 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
             "", 0, 0};
     LeaseSettings out{fmt::format("Settings for {}:\n\n{}", system, emitted.value().text)};
     for (const std::string& note : emitted.value().notes) out.text += "# " + note + "\n";
-    if (setting.system.empty())
-        out.text += fmt::format(
-            "# The figures are not those of this system's client. Simulate again with --emit {}.\n",
-            system);
     out.found = true;
+    out.brief = brief_settings(system, emitted.value());
+    if (!setting.system.empty()) return out;
+    const std::string warning = fmt::format(
+        "The figures are not those of this system's client. Simulate again with --emit {}.",
+        system);
+    out.text += "# " + warning + "\n";
+    out.brief.push_back({AnswerLine::Kind::Plain, warning, harness::Tone::Warn});
     return out;
+}
+
+std::vector<AnswerLine> plain_settings(const lease::Sweep& sweep,
+                                       const lease::Conclusions& conclusions) {
+    const lease::SettingResult* recommended = lease::recommended_setting(sweep, conclusions);
+    if (recommended == nullptr) return {};
+    const lease::Setting& s = recommended->setting;
+    std::string text =
+        fmt::format("lease {}, deadline {}, renewal {}", pasted_time(s.lease),
+                    pasted_time(s.stops_working_after()), pasted_time(s.renew_every));
+    if (s.lock_delay.ns > 0) text += ", lock delay " + pasted_time(s.lock_delay);
+    if (s.system.empty())
+        text += " (for Kubernetes or etcd, add --emit)";
+    else if (std::ranges::count(lease::emit_names(), s.system) > 0)
+        text += fmt::format(" (--emit {} formats them)", s.system);
+    return {{AnswerLine::Kind::Plain, text, {}, false, AnswerLine::Rank::Essential, "set"}};
 }
 
 }  // namespace lockstep::cli

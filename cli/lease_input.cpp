@@ -6,8 +6,10 @@
 
 #include "lease/failovers.hpp"
 #include "lease/logs/read.hpp"
+#include "lease/rate.hpp"
 #include "lease/report.hpp"
 #include "lease/system_rules.hpp"
+#include "lease/unlisted.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -40,6 +42,27 @@ Result<lease::Setting> parse_now(const std::string& text, const lease::Setting& 
     return setting;
 }
 
+/// Refuses an assumption of which the simulation would use only one half, or nothing.
+std::optional<Error> refuse_half_used(const std::string& option, const lease::Source& source) {
+    if (source.said.empty() || !lease::looks_like_rate(source.said)) return std::nullopt;
+    const auto refused = [&](const char* why, const char* example) {
+        return Error{fmt::format("{}: '{}' {}; write it like '{}'", option,
+                                 harness::printable(source.said), why, example),
+                     "", 0, 0};
+    };
+    const bool has_rate = source.said.find('/') != std::string::npos;
+    if (option == "--rtt" || option == "--disk")
+        return has_rate ? std::optional(refused(
+                              "has a rate, but the lengths apply to every request", "1ms..5ms"))
+                        : std::nullopt;
+    // The length of a failover alone gives the figure "failover adds".
+    if (!has_rate && option != "--failovers")
+        return refused("does not say how often this happens", "2/month x 5s..90s");
+    if (option == "--pauses" && source.per_day > 0 && source.said.find('x') == std::string::npos)
+        return refused("does not say how long a pause takes", "1/day x 2s..20s");
+    return std::nullopt;
+}
+
 std::optional<Error> read_sources(const LeaseArguments& arguments, lease::Conditions& world) {
     using data::Measure;
     struct Wanted {
@@ -55,11 +78,13 @@ std::optional<Error> read_sources(const LeaseArguments& arguments, lease::Condit
         {"--pauses", arguments.pauses, Measure::Pause, {}, world.pauses},
         {"--rtt", arguments.rtt, Measure::RoundTrip, {}, world.round_trip},
         {"--disk", arguments.disk, Measure::DiskSync, {}, world.disk},
-        {"--outages", arguments.outages, Measure::Outage, seconds(10), world.outages},
-        {"--partitions", arguments.partitions, Measure::Outage, seconds(10), world.partitions},
-        {"--failovers", arguments.failovers, Measure::Outage, seconds(3), world.failovers},
-        {"--crashes", arguments.crashes, Measure::Outage, seconds(10), world.crashes},
-        {"--deploys", deploys, Measure::Outage, seconds(10), world.deploys},
+        {"--outages", arguments.outages, Measure::Outage, lease::usual_outage, world.outages},
+        {"--partitions", arguments.partitions, Measure::Outage, lease::usual_outage,
+         world.partitions},
+        {"--failovers", arguments.failovers, Measure::Outage, lease::usual_failover,
+         world.failovers},
+        {"--crashes", arguments.crashes, Measure::Outage, lease::usual_outage, world.crashes},
+        {"--deploys", deploys, Measure::Outage, lease::usual_outage, world.deploys},
     };
     lease::Source unanswered;
     for (const Wanted& wanted : all) {
@@ -67,6 +92,7 @@ std::optional<Error> read_sources(const LeaseArguments& arguments, lease::Condit
             lease_source(wanted.option, wanted.text, wanted.measure, wanted.otherwise, arguments);
         if (!source) return source.error();
         wanted.source = std::move(source.value().source);
+        if (auto error = refuse_half_used(wanted.option, wanted.source)) return error;
         if (wanted.measure == Measure::RoundTrip) unanswered = std::move(source.value().unanswered);
     }
     if (auto error = add_unanswered(world, std::move(unanswered))) return error;
@@ -81,8 +107,8 @@ std::optional<Error> read_sources(const LeaseArguments& arguments, lease::Condit
     return std::nullopt;
 }
 
-std::optional<Error> read_settings(const LeaseArguments& arguments, lease::SweepPlan& plan) {
-    lease::Choices choices;
+std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choices& choices,
+                                   lease::SweepPlan& plan) {
     // Without --preset, start from the settings of the system that --emit names.
     const std::string& name = arguments.preset.empty() ? arguments.emit : arguments.preset;
     const bool preset = !name.empty();
@@ -125,12 +151,12 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Sweep
     const lease::Setting base = choices.base;
     if (!preset && choices.renew.kind == Kind::Unset)
         choices.renew = lease::parse_choice("--renew", "lease/3").value();
-    if (preset && !lease.empty()) {
-        // The lease differs from that of the preset. Scale the other values in proportion.
+    if (preset) {
+        // For a lease that differs from that of the preset, scale the other values in proportion.
         if (choices.renew.kind == Kind::Unset) choices.renew = scaled(base.renew_every, base);
         if (choices.deadline.kind == Kind::Unset && base.deadline.ns > 0)
             choices.deadline = scaled(base.deadline, base);
-        choices.base.name.clear();
+        if (!lease.empty()) choices.base.name.clear();
     }
     choices.points = arguments.points;
     choices.emit = arguments.emit;
@@ -145,26 +171,15 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Sweep
 
 /// Removes the settings in which only the slow clock makes a cut-off leader work beside the next.
 std::optional<Error> remove_unsafe_with_drift(lease::SweepPlan& plan) {
-    const double rate = 1 - static_cast<double>(plan.world.drift.value) / 1e6;
-    std::erase_if(plan.settings, [rate](const lease::Setting& setting) {
-        const systems::System* system = systems::find(setting.system);
-        return system != nullptr && system->deadline == systems::Deadline::FromNextRenewal &&
-               lease::skew_survived(setting).ratio * rate < 1;
-    });
+    for (auto* settings : {&plan.settings, &plan.unlisted})
+        std::erase_if(*settings, [&plan](const lease::Setting& setting) {
+            return lease::unsafe_with_drift(setting, plan.world.drift);
+        });
     if (!plan.settings.empty()) return std::nullopt;
     return Error{
         "no setting is possible: with this --drift, a cut-off leader works beside the next one; "
         "expected a longer lease or a shorter deadline",
         "", 0, 0};
-}
-
-void warn_of_replaced_preset(const LeaseArguments& arguments) {
-    const lease::Preset* preset = lease::preset(arguments.preset);
-    const lease::Preset* emitted = lease::preset(arguments.emit);
-    if (preset != nullptr && emitted != nullptr &&
-        preset->setting.system != emitted->setting.system)
-        fmt::print(stderr, "lease: the figures are those of --emit {}, not those of --preset {}\n",
-                   arguments.emit, arguments.preset);
 }
 
 /// Finds out which part of the sweep to simulate. Works like --shard of `explore`.
@@ -192,8 +207,8 @@ std::optional<Error> read_shard(const LeaseArguments& arguments, lease::SweepPla
 Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments) {
     lease::SweepPlan plan;
     if (const auto error = read_sources(arguments, plan.world)) return *error;
-    if (const auto error = read_settings(arguments, plan)) return *error;
-    warn_of_replaced_preset(arguments);
+    lease::Choices choices;
+    if (const auto error = read_settings(arguments, choices, plan)) return *error;
     plan.span = lease::default_span(plan.world);
     if (!arguments.span.empty()) {
         const auto span = lease::parse_length("--span", arguments.span);
@@ -208,11 +223,13 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments) {
     const auto drift = parse_drift("--drift", arguments.drift);
     if (!drift) return drift.error();
     plan.world.drift = drift.value();
-    if (const auto error = remove_unsafe_with_drift(plan)) return *error;
-    if (const auto error = read_shard(arguments, plan)) return *error;
     plan.seed = arguments.seed;
     plan.every_renewal = arguments.every_renewal;
     if (arguments.fidelity == "full") plan.fidelity = lease::Fidelity::Full;
+    if (plan.fidelity == lease::Fidelity::Lease)
+        plan.unlisted = lease::unlisted_settings(choices, plan);
+    if (const auto error = remove_unsafe_with_drift(plan)) return *error;
+    if (const auto error = read_shard(arguments, plan)) return *error;
     plan.jobs = jobs_of(arguments.jobs);
     return plan;
 }

@@ -1,12 +1,10 @@
 #include "cli/lease_tables.hpp"
 
-#include "lease/account.hpp"
 #include "lease/plot_spots.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>
-#include <unistd.h>
 #include <vector>
 
 namespace lockstep::cli {
@@ -52,6 +50,8 @@ Table::Cell mark_of(const Row& row) {
     const std::string& name = row.result->setting.name;
     if (!row.role) return {name};
     switch (*row.role) {
+        case lease::Role::Unlisted:
+            return {"<- better, not listed", Tone::Warn};
         case lease::Role::Known:
             return {name, Tone::Faint};
         case lease::Role::Now:
@@ -166,17 +166,6 @@ std::string inputs_table(const lease::Sweep& sweep, const harness::Paint& paint)
     return table.text(paint);
 }
 
-std::string account_text(const lease::Sweep& sweep, const harness::Paint& paint) {
-    const auto lines = lease::account_lines(sweep);
-    if (lines.empty()) return "";
-    Table table(std::vector(3, Table::Align::Left));
-    for (const lease::AccountLine& line : lines)
-        table.row({{line.source, Tone::Faint},
-                   {line.kind, line.kind == "unreadable" ? Tone::Bad : Tone::Faint},
-                   {line.text}});
-    return table.text(paint, "  ", harness::width_for(STDOUT_FILENO)) + "\n";
-}
-
 }  // namespace
 
 Table::Cell column_head(const char* text) {
@@ -195,8 +184,8 @@ std::string lease_tables(const lease::Sweep& sweep, const lease::Conclusions& co
                         "A name means that this system has these default settings. The system "
                         "itself was not simulated, and these rows are never recommended.") +
                   "\n";
-    return inputs_table(sweep, paint) + "\n" + account_text(sweep, paint) +
-           deciding_table(sweep, rows, paint) + "\n" + other_table(rows, paint) + known;
+    return inputs_table(sweep, paint) + "\n" + deciding_table(sweep, rows, paint) + "\n" +
+           other_table(rows, paint) + known;
 }
 
 }  // namespace lockstep::cli

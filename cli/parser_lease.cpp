@@ -97,11 +97,13 @@ public:
     void add() {
         add_world();
         add_reading();
+        reading_group_ = group_;
         add_former_options();
         add_settings();
         add_simulation();
         add_questions();
         add_results();
+        remember_given();
     }
 
 private:
@@ -210,13 +212,14 @@ private:
     }
 
     void add_questions() {
-        group_ = "Targets";
+        group_ = "Costs and targets";
         grouped(command_
                     .add_option("--want", arguments_.wants,
                                 "Target: 'losses < 1/month'; may be repeated")
                     ->type_name("WANT")
                     ->allow_extra_args(false));
-        text("--loss-cost", arguments_.loss_cost, "Cost of one lost lease, in time: 2h", "SPAN");
+        text("--loss-cost", arguments_.loss_cost,
+             "Time that a lost lease costs (default 10m; with --want 0s)", "SPAN");
         of_the_sweep_ = true;
         text("--now", arguments_.now, "Your current lease/deadline/renewal: 15s/10s/2s", "SETTING");
         of_the_sweep_ = false;
@@ -232,25 +235,37 @@ private:
         const auto file = [this](const char* name, std::string& to, const char* help) {
             text(name, to, help, "FILE");
         };
+        grouped(command_.add_flag("-v,--verbose", arguments_.verbose,
+                                  "Adds details, tables and the defaults of known systems"));
         file("--html", arguments_.html, "Writes a page with plots; - for stdout");
         text("--plots", arguments_.plots, "Writes the plots as SVG files into this folder", "DIR");
         file("--csv", arguments_.csv, "Writes all figures as CSV; - for stdout");
         file("--json", arguments_.json, "Writes all figures as JSON; - for stdout");
-        CLI::Option* from =
-            grouped(command_
-                        .add_option("--from", arguments_.from,
-                                    "Reads files that --json wrote instead of simulating")
-                        ->type_name("FILE"));
-        command_.parse_complete_callback([from, sweep = sweep_] {
+        grouped(command_
+                    .add_option("--from", arguments_.from,
+                                "Reads files that --json wrote instead of simulating")
+                    ->type_name("FILE"));
+    }
+
+    void remember_given() {
+        command_.parse_complete_callback([&command = command_, &arguments = arguments_,
+                                          sweep = sweep_, reading = reading_group_] {
+            for (const CLI::Option* option : command.get_options()) {
+                if (option->count() == 0) continue;
+                arguments.given.push_back(option->get_name());
+                if (option->get_group() == reading)
+                    arguments.given_for_reading.push_back(option->get_name());
+            }
             for (CLI::Option* other : sweep)
-                if (from->count() > 0 && other->count() > 0)
-                    throw CLI::ExcludesError(from->get_name(), other->get_name());
+                if (command.count("--from") > 0 && other->count() > 0)
+                    throw CLI::ExcludesError("--from", other->get_name());
         });
     }
 
     CLI::App& command_;
     LeaseArguments& arguments_;
     std::string group_;
+    std::string reading_group_;
     std::vector<CLI::Option*> sweep_;  ///< the options that determine the results of a sweep
     bool of_the_sweep_ = true;
 };
@@ -262,13 +277,14 @@ void add_lease(CLI::App& app, LeaseArguments& arguments) {
     LeaseOptions(*command, arguments).add();
     command->footer(
         "Simulates months of one lock for each setting, with the same pauses and outages.\n"
-        "With --want, recommends the cheapest setting that meets all targets. If a log\n"
-        "does not say its column, unit or length: 'stops.csv column pause unit ms in 7d'.\n"
+        "Recommends the setting that loses the least time: lost leases, and waits after\n"
+        "crashes and deploys. With --want, it must meet all targets. If a log does not\n"
+        "say its column, unit or length: 'stops.csv column pause unit ms in 7d'.\n"
         "Exit codes: 0 done, 2 bad input, 3 no setting meets the targets, a value cannot\n"
         "be read, or --observed contradicts the model.\n"
         "\n"
         "Examples:\n"
-        "  lockstep lease --pauses gc.log --html lease.html\n"
+        "  lockstep lease --pauses gc.log --loss-cost 30m --html lease.html\n"
         "  lockstep lease --pauses gc.log --outages '2/month x 5s..90s' --preset kubernetes\n"
         "  lockstep lease --pauses gc.log --want 'losses < 1/month' --want \\\n"
         "    'crash takeover p99 < 20s' --emit kubernetes\n"

@@ -1,10 +1,13 @@
 #include "lease/account.hpp"
+#include "lease/answer_parts.hpp"
+#include "lease/costs.hpp"
 #include "lease/report.hpp"
 #include "lease/system_notes.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 
 namespace lockstep::lease {
 namespace {
@@ -35,46 +38,83 @@ public:
     std::vector<AnswerLine> take() { return std::move(out_); }
 
     std::vector<AnswerLine> tell() {
-        if (withholds_advice(sweep_)) {
-            line(unreadable_text(sweep_), Kind::Headline, Tone::Bad);
-            return std::move(out_);
-        }
-        if (conclusions_.checked && !tell_observed()) return std::move(out_);
-        if (std::ranges::none_of(sweep_.results,
-                                 [](const SettingResult& one) { return works(one.figures); })) {
-            line(
-                "With these settings, the holder could never renew its lease, because answers take "
-                "longer than the lease lasts.",
-                Kind::Headline, Tone::Bad);
-            return std::move(out_);
-        }
-        if (!says_something(sweep_)) {
-            line(
-                "No pauses or outages are known, so there is nothing to compare. Add --pauses, "
-                "--outages, --partitions or --failovers.",
-                Kind::Headline, Tone::Bad);
-            return std::move(out_);
-        }
-        if (conclusions_.wants.empty())
-            tell_front();
-        else if (conclusions_.answer.chosen || conclusions_.answer.keep_now)
-            tell_chosen();
-        else
-            tell_none();
-        if (unreadable_lines(sweep_) > 0) line(unreadable_text(sweep_), Kind::Plain, Tone::Warn);
-        for (std::string& note : system_notes(sweep_, conclusions_.command))
-            line(std::move(note), Kind::Plain, Tone::Warn);
+        const SettingResult* recommended = recommended_setting(sweep_, conclusions_);
+        const bool advises = tell_verdict(recommended);
+        if (conclusions_.checked && conclusions_.checked->consistent)
+            line(observed_text() + ": consistent.", Kind::Checked, Tone::Good);
+        space();
+        if (advises) tell_warnings(recommended);
+        add(basis_lines(sweep_, conclusions_, recommended != nullptr));
+        if (advises) add(doubt_lines(sweep_));
         return std::move(out_);
     }
 
 private:
     using Kind = AnswerLine::Kind;
+    using Rank = AnswerLine::Rank;
     void line(std::string text, Kind kind = Kind::Plain, Tone tone = Tone::Plain) {
-        out_.push_back({kind, std::move(text), tone, kind == Kind::Want || kind == Kind::Item});
+        // Targets and items come in any number, so they cannot all be essential.
+        const bool listed = kind == Kind::Want || kind == Kind::Item;
+        out_.push_back(
+            {kind, std::move(text), tone, listed, listed ? Rank::Warning : Rank::Essential});
     }
+    void ranked(Rank rank, std::string text, Kind kind = Kind::Plain) {
+        line(std::move(text), kind);
+        out_.back().rank = rank;
+    }
+    void space() { ranked(Rank::Spacing, "", Kind::Verbatim); }
     void harm_line(std::string text, bool indented) {
-        out_.push_back({Kind::Harm, std::move(text), Tone::Plain, indented});
+        out_.push_back({Kind::Harm, std::move(text), Tone::Plain, indented, Rank::Verbose});
     }
+    void add(std::vector<AnswerLine> lines) { std::ranges::move(lines, std::back_inserter(out_)); }
+    std::string label(const SettingResult& of) const { return setting_label(of.setting, sweep_); }
+
+    /// Returns false if the figures allow no advice at all.
+    bool tell_verdict(const SettingResult* recommended) {
+        const auto refuse = [this](std::string why) {
+            line(std::move(why), Kind::Headline, Tone::Bad);
+            return false;
+        };
+        if (sweep_.shards > 1)
+            return refuse(fmt::format("Part {}/{}: the recommendation needs all parts.",
+                                      sweep_.shard + 1, sweep_.shards));
+        if (withholds_advice(sweep_)) return refuse(unreadable_text(sweep_));
+        if (conclusions_.checked && !conclusions_.checked->consistent) {
+            tell_disagreement();
+            return false;
+        }
+        if (recommended == nullptr &&
+            std::ranges::none_of(sweep_.results, works, &SettingResult::figures)) {
+            refuse(
+                "With these settings, the holder could never renew its lease, because answers take "
+                "longer than the lease lasts.");
+            add(unlisted_lines(sweep_, conclusions_));
+            return false;
+        }
+        if (!says_something(sweep_))
+            return refuse(
+                "No pauses or outages are known, so there is nothing to compare. Add --pauses, "
+                "--outages, --partitions or --failovers.");
+        if (conclusions_.answer.ended_too_early)
+            return refuse(
+                "No recommendation: --budget ended the simulation before it could show how often "
+                "the cheapest setting loses its lease. Raise --budget, or try fewer settings.");
+        if (recommended != nullptr)
+            tell_recommended(*recommended);
+        else
+            tell_none();
+        return true;
+    }
+
+    void tell_warnings(const SettingResult* recommended) {
+        if (unreadable_lines(sweep_) > 0)
+            out_.push_back(warning_line(unreadable_text(sweep_), Rank::Essential));
+        add(system_notes(sweep_, conclusions_.command));
+        if (recommended != nullptr && !happened(recommended->figures.crash_mean))
+            out_.push_back(warning_line(
+                "No takeover after a crash was simulated, so its wait is missing. Raise --span."));
+    }
+
     const SettingResult& result(std::size_t i) const { return sweep_.results[i]; }
     double observed_days() const { return static_cast<double>(sweep_.observed.ns) / 86'400e9; }
     /// Returns ", from 25.8 h of data", or an empty text if everything is assumed.
@@ -82,15 +122,11 @@ private:
         return sweep_.observed.ns > 0 ? fmt::format(", from {} of data", days_text(observed_days()))
                                       : "";
     }
-    static std::string a_month(const Figures& f) {
-        const std::string count = number_text(f.losses.value);
-        return count + (count == "1" ? " loss a month" : " losses a month");
-    }
     /// "0 losses a month (at most 0.75, from 120 days of data)"
     std::string losses_text(const Figures& f) const {
         const double most = std::max(f.losses.data.high, f.losses.simulation.high);
         return fmt::format(
-            "{} ({}{})", a_month(f),
+            "{} ({}{})", monthly_losses_text(f),
             std::isinf(most) ? "no upper limit is known" : "at most " + number_text(most),
             from_data());
     }
@@ -106,19 +142,20 @@ private:
         return "";
     }
 
-    /// Says whether the model agrees with the observed losses. Returns false if it does not.
-    bool tell_observed() {
+    std::string observed_text() const {
         const Checked& checked = *conclusions_.checked;
         const double days = static_cast<double>(conclusions_.observed->in.ns) / 86'400e9;
-        const std::string model = fmt::format(
+        return fmt::format(
             "Now {}: the model says {} losses in {:.3g} d ({:.0f} to {:.0f}), you saw {}",
             setting_text(sweep_.now->setting), number_text(checked.expected), days, checked.least,
             checked.most, conclusions_.observed->losses);
-        if (checked.consistent) {
-            line(model + ": consistent.", Kind::Checked, Tone::Good);
-            return true;
-        }
-        line(model + ": they disagree, so there is no recommendation.", Kind::Headline, Tone::Bad);
+    }
+
+    void tell_disagreement() {
+        const Checked& checked = *conclusions_.checked;
+        line("The model disagrees with the losses that you saw, so there is no recommendation.",
+             Kind::Headline, Tone::Bad);
+        line(observed_text() + ".");
         if (static_cast<double>(conclusions_.observed->losses) > checked.most)
             tell_missing();
         else
@@ -126,7 +163,6 @@ private:
                 "The logs contain more pauses or outages than the holder had. They may come from "
                 "another machine, from a worse time, or from another process.");
         tell_harms(*sweep_.now, "cost the lease, according to your logs");
-        return false;
     }
 
     /// Lists what is probably missing from the data, if more losses were observed than the data
@@ -155,74 +191,49 @@ private:
                  Kind::Item);
     }
 
-    /// Warns if the data contain only pauses, because outages cost leases, too.
-    void tell_one_sided() {
-        const bool only_pauses = std::ranges::none_of(sweep_.inputs, [](const Input& input) {
-            return input.name == "outages" || input.name == "partitions" ||
-                   input.name == "failovers";
-        });
-        if (only_pauses)
-            line(
-                "This counts only pauses, because no outages are given. Outages of the lock "
-                "service or the network cost leases, too: add --outages, --partitions or "
-                "--failovers.");
+    std::string headline(const SettingResult& of) const {
+        const char* verb = conclusions_.answer.keep_now ? "Keep "
+                           : sweep_.now                 ? "Change to "
+                                                        : "Use ";
+        // One setting without targets is described, not chosen.
+        if (sweep_.results.size() == 1 && !sweep_.now && conclusions_.wants.empty()) verb = "";
+        return fmt::format("{}{}: {}.", verb, label(of), losses_text(of.figures));
     }
 
-    void tell_chosen() {
-        if (conclusions_.answer.keep_now) return tell_keep();
-        const SettingResult& to = result(*conclusions_.answer.chosen);
-        const Figures& f = to.figures;
-        line(fmt::format("{} {}: {}.", sweep_.now ? "Change to" : "Use", setting_text(to.setting),
-                         losses_text(f)),
-             Kind::Headline, Tone::Good);
-        if (sweep_.now) {
-            const Figures& now = sweep_.now->figures;
-            line(fmt::format(
-                "Crash takeover p99 {} -> {}; graceful {} -> {}. Survives outages of {}{}.",
-                seconds_text(now.crash_p99), seconds_text(f.crash_p99),
-                seconds_text(now.release_p99), seconds_text(f.release_p99), borne_text(f),
-                longest_outage()));
-        } else {
-            line(fmt::format("Crash takeover p99 {}; graceful {}. Survives outages of {}{}.",
-                             seconds_text(f.crash_p99), seconds_text(f.release_p99), borne_text(f),
-                             longest_outage()));
-        }
-        for (std::size_t w = 0; w < conclusions_.wants.size(); ++w)
-            line(verdict(conclusions_.wants[w],
-                         conclusions_.answer.judged[*conclusions_.answer.chosen][w]),
-                 Kind::Want);
-        tell_what_binds();
-        tell_one_sided();
-    }
-
-    void tell_keep() {
-        const Figures& f = sweep_.now->figures;
-        line(fmt::format("Keep {}: {}. No cheaper setting meets all targets.",
-                         setting_text(sweep_.now->setting), losses_text(f)),
-             Kind::Headline, Tone::Good);
-        line(fmt::format("Crash takeover p99 {}; graceful {}. Survives outages of {}{}.",
-                         seconds_text(f.crash_p99), seconds_text(f.release_p99), borne_text(f),
-                         longest_outage()));
+    void tell_recommended(const SettingResult& of) {
+        const Figures& f = of.figures;
+        line(headline(of), Kind::Headline, Tone::Good);
+        if (conclusions_.wants.empty()) line(lost_time_text(of, conclusions_.answer.prices));
+        add(unlisted_lines(sweep_, conclusions_));
         for (const Want& want : conclusions_.wants)
-            line(verdict(want, judge(want, f, sweep_.observed)), Kind::Item);
-        tell_one_sided();
+            line(verdict(want, judge(want, f, sweep_.observed)), Kind::Want);
+        ranked(Rank::Detail,
+               fmt::format("Crash takeover p99 {}; graceful {}. Survives outages of {}{}.",
+                           seconds_text(f.crash_p99), seconds_text(f.release_p99), borne_text(f),
+                           longest_outage()));
+        if (auto comparison = comparison_lines(of, sweep_, conclusions_); !comparison.empty()) {
+            space();
+            add(std::move(comparison));
+        }
+        if (conclusions_.answer.binds && !conclusions_.answer.keep_now)
+            tell_what_binds();
+        else
+            tell_harms(of, "would cost the lease");
     }
 
     void tell_what_binds() {
-        if (!conclusions_.answer.binds) {
-            line("None of the other settings is cheaper.");
-            return;
-        }
         const std::size_t w = *conclusions_.answer.binds;
         const std::size_t i = *conclusions_.answer.cheaper;
-        const SettingResult& cheaper = result(i);
-        const std::string why = causes_text(cheaper);
-        line(fmt::format(
-            "The deciding target is {}: the next cheaper setting, {}, misses it{}.",
-            conclusions_.wants[w].text, setting_text(cheaper.setting),
-            why.empty() || !conclusions_.wants[w].metric->rare ? "" : " because of " + why));
-        line(verdict(conclusions_.wants[w], conclusions_.answer.judged[i][w]), Kind::Item);
-        if (conclusions_.wants[w].metric->rare) tell_harms(cheaper, "would cost the lease");
+        const Want& want = conclusions_.wants[w];
+        const Judged& judged = conclusions_.answer.judged[i][w];
+        const std::string why = want.metric->rare ? causes_text(result(i)) : "";
+        ranked(
+            Rank::Basis,
+            fmt::format("The deciding target is {}: the next cheaper setting, {}, {} it{}.",
+                        want.text, label(result(i)), judged.met == Met::No ? "misses" : "may miss",
+                        why.empty() ? "" : " because of " + why));
+        ranked(Rank::Detail, verdict(want, judged), Kind::Item);
+        if (want.metric->rare) tell_harms(result(i), "would cost the lease");
     }
 
     /// Names the causes of losses: "outages over 8 s, not stops".
@@ -253,11 +264,24 @@ private:
     void tell_none() {
         const std::size_t i = conclusions_.answer.nearest;
         line("No setting meets all targets.", Kind::Headline, Tone::Bad);
-        line(fmt::format("The closest is {}:", setting_text(result(i).setting)));
+        add(unlisted_lines(sweep_, conclusions_));
+        line(fmt::format("The closest is {}:", label(result(i))));
         for (std::size_t w = 0; w < conclusions_.wants.size(); ++w)
             line(verdict(conclusions_.wants[w], conclusions_.answer.judged[i][w]), Kind::Want);
         tell_apart();
+        tell_now_misses();
         tell_harms(result(i), "would cost the lease");
+    }
+
+    void tell_now_misses() {
+        if (!sweep_.now) return;
+        for (const Want& want : conclusions_.wants) {
+            const Judged judged = judge(want, sweep_.now->figures, sweep_.observed);
+            if (judged.met == Met::Yes) continue;
+            ranked(Rank::Basis, fmt::format("Your current setting, {}: {}", label(*sweep_.now),
+                                            verdict(want, judged)));
+            return;
+        }
     }
 
     /// Judges each target alone, to show which targets exclude each other.
@@ -266,6 +290,7 @@ private:
         for (std::size_t w = 0; w < conclusions_.wants.size(); ++w) {
             const auto rank = [&](std::size_t i) {
                 const Judged& judged = conclusions_.answer.judged[i][w];
+                if (!works(result(i).figures)) return std::pair{2, 0.0};
                 // The cheapest setting that meets the target. If none does, the one that comes
                 // closest.
                 return judged.met == Met::Yes ? std::pair{0, conclusions_.answer.costs[i]}
@@ -275,7 +300,7 @@ private:
             for (std::size_t i = 1; i < sweep_.results.size(); ++i)
                 if (rank(i) < rank(best)) best = i;
             const Judged& judged = conclusions_.answer.judged[best][w];
-            const std::string setting = setting_text(result(best).setting);
+            const std::string setting = label(result(best));
             line(judged.met == Met::Yes
                      ? fmt::format("{} alone: {} meets it", conclusions_.wants[w].text, setting)
                      : fmt::format("{} alone: no setting meets it; the closest is {}: {}",
@@ -313,56 +338,6 @@ private:
         return text;
     }
 
-    void tell_front() {
-        const auto best = front(sweep_);
-        if (best.empty()) return;
-        const SettingResult& few = result(best.front());
-        const SettingResult& quick = result(best.back());
-        const auto figures = [](const SettingResult& of) {
-            return fmt::format("{}, crash takeover p99 {}", a_month(of.figures),
-                               seconds_text(of.figures.crash_p99));
-        };
-        if (best.size() == 1 && sweep_.results.size() == 1) {
-            tell_one(0);
-        } else if (best.size() == 1) {
-            line(fmt::format("{} has the fewest losses and the shortest takeover: {}, crash "
-                             "takeover p99 {}.",
-                             setting_text(few.setting), losses_text(few.figures),
-                             seconds_text(few.figures.crash_p99)),
-                 Kind::Headline, Tone::Good);
-        } else if (const auto bend = knee(sweep_, best)) {
-            const SettingResult& at = result(*bend);
-            line(fmt::format("Start from {}: {}, crash takeover p99 {}.", setting_text(at.setting),
-                             losses_text(at.figures), seconds_text(at.figures.crash_p99)),
-                 Kind::Headline, Tone::Good);
-            if (*bend == best.front())
-                line(
-                    fmt::format("Shorter leases lose the lock more often, up to {} ({}). Longer "
-                                "leases only make others wait longer after a crash.",
-                                setting_text(quick.setting), figures(quick)));
-            else if (*bend == best.back())
-                line(
-                    fmt::format("Longer leases prevent few losses, but make others wait longer "
-                                "after a crash, up to {} ({}).",
-                                setting_text(few.setting), figures(few)));
-            else
-                line(
-                    fmt::format("This is the best trade-off between {} ({}) and {} ({}). From "
-                                "here, slightly fewer losses cost a much longer takeover, and a "
-                                "slightly shorter takeover costs many more losses.",
-                                setting_text(quick.setting), figures(quick),
-                                setting_text(few.setting), figures(few)));
-        } else {
-            line(fmt::format(
-                     "Fewer losses cost a longer takeover: choose between {} ({}) and {} ({}).",
-                     setting_text(quick.setting), figures(quick), setting_text(few.setting),
-                     figures(few)),
-                 Kind::Headline);
-        }
-        tell_one_sided();
-        tell_harms(result(knee(sweep_, best).value_or(best.back())), "would cost the lease");
-    }
-
     void tell_harms(const SettingResult& of, std::string_view what) {
         if (of.harms.empty()) return;
         harm_line(
@@ -387,16 +362,6 @@ private:
     std::vector<AnswerLine> out_;
 };
 
-std::string text_of(const std::vector<AnswerLine>& lines, const Paint& paint, std::size_t width) {
-    std::string text;
-    for (const AnswerLine& line : lines) {
-        const std::size_t indent = line.indented ? 2 : 0;
-        text += std::string(indent, ' ') +
-                harness::wrapped(line.text, indent, width, paint, line.tone) + "\n";
-    }
-    return text;
-}
-
 }  // namespace
 
 std::vector<AnswerLine> answer_lines(const Sweep& sweep, const Conclusions& conclusions) {
@@ -405,14 +370,14 @@ std::vector<AnswerLine> answer_lines(const Sweep& sweep, const Conclusions& conc
 
 std::string answer_text(const Sweep& sweep, const Conclusions& conclusions, const Paint& paint,
                         std::size_t width) {
-    return text_of(answer_lines(sweep, conclusions), paint, width);
+    return lines_text(answer_lines(sweep, conclusions), paint, width);
 }
 
 std::string setting_answer_text(const Sweep& sweep, const Conclusions& conclusions,
                                 std::size_t setting, const Paint& paint, std::size_t width) {
     Teller teller(sweep, conclusions);
     teller.tell_one(setting);
-    return text_of(teller.take(), paint, width);
+    return lines_text(teller.take(), paint, width);
 }
 
 }  // namespace lockstep::lease

@@ -82,6 +82,11 @@ std::string place_of(const data::Series& series, const data::Point& point) {
     return text + fmt::format(", {} after the first line", harness::long_span_text(point.at));
 }
 
+bool costs_leases(const Input& input) {
+    return input.name == "pauses" || input.name == "outages" || input.name == "partitions" ||
+           input.name == "failovers" || input.name == "round trips";
+}
+
 std::vector<Input> inputs_of(const Conditions& world) {
     std::vector<Input> inputs;
     for (const auto& [source, name] : {std::pair{&world.pauses, "pauses"},

@@ -38,6 +38,9 @@ struct Input {
     std::vector<std::string> notes = {};  ///< of the reader
 };
 
+/// True for the inputs whose events can cost a lease.
+bool costs_leases(const Input& input);
+
 /// Returns one Input for each source that is present.
 std::vector<Input> inputs_of(const Conditions& world);
 

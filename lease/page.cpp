@@ -1,6 +1,8 @@
 #include "lease/page.hpp"
 
 #include "lease/account.hpp"
+#include "lease/costs.hpp"
+#include "lease/page_choice.hpp"
 #include "lease/page_style.hpp"
 #include "lease/page_tables.hpp"
 #include "lease/plot.hpp"
@@ -63,19 +65,28 @@ std::string words_of(const Want& want, const Judged& judged, Duration observed) 
 class Page {
 public:
     Page(const Sweep& sweep, const Conclusions& conclusions)
-        : sweep_(sweep), conclusions_(conclusions) {}
+        : sweep_(sweep),
+          conclusions_(conclusions),
+          recommended_(recommended_setting(sweep, conclusions)),
+          lines_(answer_lines(sweep, conclusions)),
+          drawings_(drawings(sweep, conclusions)) {}
 
     std::string make() {
         put_head();
         put_answer();
+        put_reasons();
         if (unreadable_lines(sweep_) > 0) put_account();
         put_plots();
         put_harms();
         put_tables();
+        put_defaults();
         put_inputs();
         if (unreadable_lines(sweep_) == 0) put_account();
         put_again();
-        out_ += "</main>\n</body>\n</html>\n";
+        out_ += "</main>\n";
+        if (recommended_ != nullptr)
+            out_ += fmt::format("<script>\n{}</script>\n", choice_script());
+        out_ += "</body>\n</html>\n";
         return std::move(out_);
     }
 
@@ -109,40 +120,76 @@ private:
     }
 
     std::string_view answer_style() const {
-        if (withholds_advice(sweep_)) return "answer bad";
-        if (conclusions_.checked && !conclusions_.checked->consistent) return "answer bad";
-        if (conclusions_.wants.empty()) return "answer";
-        return conclusions_.answer.chosen ? "answer" : "answer open";
+        if (advice_is_barred(sweep_, conclusions_)) return "answer bad";
+        return recommended_ != nullptr ? "answer" : "answer open";
     }
 
+    /// The first box has the answer and its warnings. put_reasons() has the other lines.
     void put_answer() {
-        const auto lines = answer_lines(sweep_, conclusions_);
-        if (lines.empty()) return;
+        using Kind = AnswerLine::Kind;
+        if (lines_.empty()) return;
         out_ += fmt::format("<section class=\"{}\" aria-label=\"Answer\">\n", answer_style());
-        bool listing = false;
-        for (const AnswerLine& line : lines) {
-            // What cost leases has a section of its own. The verdicts on the targets are shown
-            // together, with signs.
-            if (line.kind == AnswerLine::Kind::Harm) continue;
-            if (line.kind == AnswerLine::Kind::Want && wants_are_judged()) {
-                if (listing) out_ += "</ul>\n";
-                listing = false;
-                put_wants();
-                continue;
-            }
-            const bool item = line.indented;
-            if (item != listing) out_ += item ? "<ul>\n" : "</ul>\n";
-            listing = item;
-            if (item)
-                out_ += fmt::format("<li>{}</li>\n", escaped(line.text));
-            else if (line.kind == AnswerLine::Kind::Headline)
+        out_ += "<div class=\"as-simulated\">\n";
+        for (const AnswerLine& line : lines_) {
+            if (line.kind == Kind::Headline)
                 put_headline(line.text);
-            else
+            else if (line.kind == Kind::Want)
+                put_wants();
+            else if (line.kind == Kind::Unlisted || line.kind == Kind::BreakEven ||
+                     (line.kind == Kind::Plain && line.rank == AnswerLine::Rank::Essential))
                 paragraph(line.text);
         }
-        if (listing) out_ += "</ul>\n";
-        put_emitted();
+        out_ += "</div>\n";
+        if (recommended_ != nullptr)
+            out_ +=
+                R"(<div class="as-repriced" aria-live="polite">
+<p id="new-headline" class="big"></p><p id="new-unlisted"></p><p id="new-break-even"></p>
+</div>
+)" + price_form(sweep_, conclusions_) +
+                R"(<p id="bad-price" class="no" role="alert" hidden="">Enter numbers of 0 or more. The answer is for the last valid ones.</p>
+)";
+        put_warnings();
         out_ += "</section>\n";
+    }
+
+    void put_warnings() {
+        constexpr std::size_t most_shown = 4;
+        std::string first;
+        std::string rest;
+        std::size_t shown = 0;
+        std::size_t hidden = 0;
+        for (const AnswerLine& line : lines_) {
+            // Without advice, the lines of the readers have a table right below.
+            if (line.kind != AnswerLine::Kind::Warning || withholds_advice(sweep_)) continue;
+            const bool at_once = line.rank <= AnswerLine::Rank::Warning && shown < most_shown;
+            ++(at_once ? shown : hidden);
+            (at_once ? first : rest) +=
+                fmt::format("<li>{}{}</li>\n", line.label == "warning" ? "" : line.label + " in ",
+                            escaped(line.text));
+        }
+        if (!first.empty()) out_ += "<ul class=\"warnings\">\n" + first + "</ul>\n";
+        if (!rest.empty())
+            out_ += fmt::format(
+                "<details><summary>More notes: {}</summary><ul "
+                "class=\"warnings\">\n{}</ul></details>\n",
+                hidden, rest);
+    }
+
+    void put_reasons() {
+        using Kind = AnswerLine::Kind;
+        out_ += "<div class=\"reasons\">\n<div class=\"as-simulated\">\n";
+        for (const AnswerLine& line : lines_) {
+            const bool detail =
+                line.kind == Kind::Plain && line.rank != AnswerLine::Rank::Essential;
+            if (line.kind == Kind::Prices)
+                paragraph("Assumed: " + line.text + ".");
+            else if (detail || line.kind == Kind::Item || line.kind == Kind::Checked)
+                paragraph(line.text, line.indented ? "item" : "");
+        }
+        put_emitted();
+        out_ += "</div>\n";
+        if (recommended_ != nullptr) out_ += "<p id=\"new-options\" class=\"as-repriced\"></p>\n";
+        out_ += "</div>\n";
     }
     void put_emitted() {
         if (conclusions_.emitted.empty()) return;
@@ -161,41 +208,46 @@ private:
         if (end < text.size()) paragraph(text.substr(end + 1));
     }
 
-    bool wants_are_judged() const {
-        const auto picked = pick(sweep_, conclusions_);
-        return picked && !conclusions_.wants.empty() &&
-               picked->position < conclusions_.answer.judged.size();
-    }
     void put_wants() {
         if (wants_put_) return;
         wants_put_ = true;
-        const auto& judged = conclusions_.answer.judged[pick(sweep_, conclusions_)->position];
+        const SettingResult& judged_one =
+            recommended_ != nullptr ? *recommended_ : sweep_.results[conclusions_.answer.nearest];
         out_ += "<ul class=\"wants\">\n";
-        for (std::size_t w = 0; w < conclusions_.wants.size() && w < judged.size(); ++w)
-            out_ +=
-                fmt::format("<li>{}<span><strong>{}</strong>: {}</span></li>\n",
-                            sign_of(judged[w].met), escaped(conclusions_.wants[w].text),
-                            escaped(words_of(conclusions_.wants[w], judged[w], sweep_.observed)));
+        for (const Want& want : conclusions_.wants) {
+            const Judged judged = judge(want, judged_one.figures, sweep_.observed);
+            out_ += fmt::format("<li>{}<span><strong>{}</strong>: {}</span></li>\n",
+                                sign_of(judged.met), escaped(want.text),
+                                escaped(words_of(want, judged, sweep_.observed)));
+        }
         out_ += "</ul>\n";
     }
 
+    void put_drawing(const Drawing& drawing, std::string_view heading) {
+        const bool broad = drawing.width > 640;
+        out_ += fmt::format("<figure id=\"{}\"{}>\n{}", drawing.name,
+                            broad ? " class=\"broad\"" : "", heading);
+        if (broad)
+            out_ += fmt::format("<div class=\"scroll\"><div style=\"min-width:{:.0f}px\">\n",
+                                drawing.width * 0.8);
+        out_ += svg_of(drawing.canvas, drawing.width, drawing.height, drawing.title, false);
+        if (broad) out_ += "</div></div>\n";
+        out_ += fmt::format("<figcaption>{}</figcaption>\n</figure>\n", escaped(drawing.caption));
+    }
+
     void put_plots() {
-        const auto all = drawings(sweep_, conclusions_);
-        if (all.empty()) return;
-        out_ += "<div class=\"plots\">\n";
-        for (const Drawing& drawing : all) {
-            const bool broad = drawing.width > 640;
-            out_ += fmt::format("<figure id=\"{}\"{}>\n<h2>{}</h2>\n", drawing.name,
-                                broad ? " class=\"broad\"" : "", escaped(drawing.title));
-            if (broad)
-                out_ += fmt::format("<div class=\"scroll\"><div style=\"min-width:{:.0f}px\">\n",
-                                    drawing.width * 0.8);
-            out_ += svg_of(drawing.canvas, drawing.width, drawing.height, drawing.title, false);
-            if (broad) out_ += "</div></div>\n";
-            out_ +=
-                fmt::format("<figcaption>{}</figcaption>\n</figure>\n", escaped(drawing.caption));
-        }
+        out_ += "<div class=\"plots\">\n" + lost_time_figure(sweep_, conclusions_);
+        for (const Drawing& drawing : drawings_)
+            if (drawing.name != "defaults")
+                put_drawing(drawing, fmt::format("<h2>{}</h2>\n", escaped(drawing.title)));
         out_ += "</div>\n";
+    }
+
+    void put_defaults() {
+        const auto defaults = std::ranges::find(drawings_, "defaults", &Drawing::name);
+        if (defaults == drawings_.end()) return;
+        section(defaults->title);
+        put_drawing(*defaults, "");
     }
 
     void put_harm(const SettingResult& result, std::string_view name) {
@@ -212,7 +264,9 @@ private:
                               long_span(sweep_.span)),
                   "hint");
         const auto picked = pick(sweep_, conclusions_);
-        if (picked) put_harm(sweep_.results[picked->position], role_name(picked->role));
+        if (picked)
+            put_harm(sweep_.results[picked->position],
+                     picked->role == Role::Nearest ? "nearest" : "");
         if (picked && conclusions_.answer.binds)
             put_harm(sweep_.results[*conclusions_.answer.cheaper],
                      "the next cheaper setting: without these events, it would meet the targets");
@@ -278,6 +332,9 @@ private:
 
     const Sweep& sweep_;
     const Conclusions& conclusions_;
+    const SettingResult* recommended_;
+    const std::vector<AnswerLine> lines_;
+    const std::vector<Drawing> drawings_;
     bool wants_put_ = false;
     std::string out_;
 };

@@ -20,7 +20,6 @@ std::string_view plot_style() {
 .plot .line-text { fill: var(--main); }
 .plot .want-text { fill: var(--want); }
 .plot .leader { stroke: var(--soft); stroke-width: .8; }
-.plot .range { stroke: var(--soft); stroke-dasharray: 1 4; stroke-linecap: round; stroke-width: 1.6; }
 .plot .series { stroke: var(--main); stroke-width: 1.4; fill: none; stroke-linejoin: round; }
 .plot .second { stroke: var(--main-soft); stroke-width: 1.4; fill: none; stroke-linejoin: round; }
 .plot .graceful { stroke: var(--soft); stroke-width: 1.6; stroke-dasharray: 6 4; fill: none; }
@@ -53,7 +52,33 @@ std::string_view page_style() {
 .answer.open { border-color: var(--excused); background: var(--excused-ground); }
 .answer p { max-width: 90ch; }
 .answer .big { font-size: 20px; line-height: 1.35; font-weight: 600; margin-bottom: 4px; }
-.answer ul, .wants { padding-left: 1.2em; }
+[hidden], .as-repriced, .repriced .as-simulated { display: none !important; }
+.repriced .as-repriced { display: block !important; }
+#prices { display: flex; flex-wrap: wrap; align-items: center; gap: 8px 24px; margin-top: 12px; }
+#prices input, #prices select, #prices button { font: inherit; padding: 3px 6px; color: var(--ink); background: var(--ground); border: 1px solid var(--soft); border-radius: 4px; }
+#prices input { width: 5em; }
+#prices input:invalid { outline: 2px solid var(--bad); }
+.warnings { margin-top: 10px; padding-left: 1.2em; font-size: 13.5px; color: var(--excused); }
+.answer summary { font-size: 13.5px; color: var(--excused); cursor: pointer; }
+details .warnings { margin-top: 0; }
+.reasons { margin-top: 12px; font-size: 13.5px; }
+.reasons p { max-width: none; }
+.reasons .item { margin: 2px 0 0 1.2em; }
+.reasons pre { margin-top: 10px; }
+#lost-time .scroll { max-height: 560px; overflow-y: auto; }
+#lost-time table { width: 100%; max-width: 560px; }
+#lost-time th, #lost-time td { padding-top: 2px; padding-bottom: 2px; }
+#lost-time tr[data-allowed="false"] { color: var(--soft); }
+#lost-time tr.winner, #lost-time tr.winner th { background: var(--raised); font-weight: 700; }
+#lost-time tr.winner th { box-shadow: inset 4px 0 0 var(--pick); }
+#lost-time tr.winner .remark::before { content: "chosen "; }
+.bars { width: 100%; min-width: 50px; text-align: left; }
+.bars span { display: inline-block; height: 10px; }
+.waits { background: var(--main); } .lost { background: var(--main-soft); }
+.moved .pick, .moved .pick-halo, .moved .pick-text, .moved .leader, .moved tr.chosen .role, .repriced tr.unlisted { display: none; }
+.moved tr.chosen, .moved tr.chosen th { background: var(--ground); box-shadow: none; font-weight: 400; }
+.moved .setting.winner .dot { stroke: var(--pick); stroke-width: 10px; paint-order: stroke; }
+.moved .setting.winner rect[class^="heat"] { stroke: var(--pick); stroke-width: 4px; }
 .wants { list-style: none; padding: 0; margin-top: 10px; display: grid; gap: 3px; }
 .wants li { display: grid; grid-template-columns: 1.4em minmax(0, 1fr); }
 .sign { font-weight: 700; }
@@ -76,9 +101,9 @@ tbody th { font-weight: 400; text-align: left; }
 th:first-child { position: sticky; left: 0; background: var(--ground); padding-left: 10px; }
 .key { display: inline-block; min-width: 3.2em; text-align: right; font-weight: 650; }
 .role { padding-left: 8px; }
-tr.chosen th, tr.nearest th, tr.best th, tr.now th { font-weight: 700; }
-tr.chosen, tr.nearest, tr.best, tr.chosen th, tr.nearest th, tr.best th { background: var(--raised); }
-tr.chosen th, tr.nearest th, tr.best th { box-shadow: inset 4px 0 0 var(--pick); }
+tr.chosen th, tr.nearest th, tr.now th { font-weight: 700; }
+tr.chosen, tr.nearest, tr.chosen th, tr.nearest th { background: var(--raised); }
+tr.chosen th, tr.nearest th { box-shadow: inset 4px 0 0 var(--pick); }
 tr.now th { box-shadow: inset 4px 0 0 var(--now); }
 td strong { font-weight: 650; }
 .soft { color: var(--soft); }

@@ -25,6 +25,7 @@ std::string name_of(const Row& row) {
 /// Returns the CSS class of the row.
 std::string style_of(const Row& row) {
     if (!row.role) return "";
+    if (row.role == Role::Unlisted) return "unlisted";
     return row.role == Role::Known ? "known" : std::string(role_name(*row.role));
 }
 

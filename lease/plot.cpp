@@ -1,6 +1,7 @@
 #include "lease/plot.hpp"
 
 #include "lease/page.hpp"
+#include "lease/plot_spots.hpp"
 
 #include <algorithm>
 
@@ -28,10 +29,14 @@ std::vector<Drawing> drawings(const Sweep& sweep, const Conclusions& conclusions
         all.push_back(losses_drawing(sweep, conclusions));
         all.push_back(takeover_drawing(sweep, conclusions));
     }
-    if (worth_comparing(sweep)) all.push_back(front_drawing(sweep, conclusions));
+    const bool compares = worth_comparing(sweep);
+    if (compares && (!sweep.axes.empty() || sweep.now))
+        all.push_back(front_drawing(sweep, conclusions));
     for (const char* input : {"pauses", "outages"})
         if (auto drawing = lengths_drawing(sweep, conclusions, input))
             all.push_back(std::move(*drawing));
+    if (compares && !known_defaults(sweep).empty())
+        all.push_back(defaults_drawing(sweep, conclusions));
     return all;
 }
 

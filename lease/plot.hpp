@@ -28,6 +28,8 @@ Drawing losses_drawing(const Sweep& sweep, const Conclusions& conclusions);
 Drawing takeover_drawing(const Sweep& sweep, const Conclusions& conclusions);
 /// Plots losses against takeover times.
 Drawing front_drawing(const Sweep& sweep, const Conclusions& conclusions);
+/// The same with the defaults of known systems. No other plot shows them.
+Drawing defaults_drawing(const Sweep& sweep, const Conclusions& conclusions);
 /// Plots how long the stops or outages of a log were. Returns std::nullopt if they were not
 /// measured.
 std::optional<Drawing> lengths_drawing(const Sweep& sweep, const Conclusions& conclusions,

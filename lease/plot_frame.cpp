@@ -158,7 +158,7 @@ void draw_spots(Canvas& canvas, Labels& labels, const std::vector<Placed>& place
         // The mark of today's setting stands above its point.
         const Place at{placed[i].at.x, placed[i].at.y - (role == Role::Now ? 9 : 0)};
         labels.beside(at, ring ? 12 : 10, text,
-                      ring                ? "strong"
+                      ring                ? "strong pick-text"
                       : role == Role::Now ? "strong now-text"
                                           : "known-text");
     }

@@ -27,11 +27,7 @@ Frame frame_of(const Sweep& sweep, const std::vector<Spot>& marked) {
     return frame;
 }
 
-}  // namespace
-
-Drawing front_drawing(const Sweep& sweep, const Conclusions& conclusions) {
-    Drawing out{"front", "Losses against takeover time", "", plot_width, plot_height, {}};
-    std::vector<Spot> marked = spots(sweep, conclusions);
+void draw_front(Drawing& out, const Sweep& sweep, std::vector<Spot> marked) {
     const Frame frame = frame_of(sweep, marked);
     const auto place = [&frame](const SettingResult& result) {
         return frame.at(result.figures.losses.value, result.figures.crash_p99.value);
@@ -41,7 +37,8 @@ Drawing front_drawing(const Sweep& sweep, const Conclusions& conclusions) {
     Legend legend(canvas);
     legend.add(Legend::Sign::Dot, "a setting");
     legend.add(Legend::Sign::Line, "no setting is better in both");
-    if (!known_defaults(sweep).empty()) legend.add(Legend::Sign::Diamond, "default");
+    if (std::ranges::count(marked, Role::Known, &Spot::role) > 0)
+        legend.add(Legend::Sign::Diamond, "default");
     Labels labels(plot_area);
     std::vector<Place> line;
     for (const std::size_t i : front(sweep)) line.push_back(place(sweep.results[i]));
@@ -61,10 +58,27 @@ Drawing front_drawing(const Sweep& sweep, const Conclusions& conclusions) {
     }
     draw_spots(canvas, labels, placed);
     labels.draw(canvas);
+}
+
+}  // namespace
+
+Drawing front_drawing(const Sweep& sweep, const Conclusions& conclusions) {
+    Drawing out{"front", "Losses against takeover time", "", plot_width, plot_height, {}};
+    draw_front(out, sweep, own_spots(sweep, conclusions));
     out.caption =
         "Lower and further left is better. Along the line, fewer losses cost a longer takeover. "
-        "For each dot off the line, a dot on the line is at least as good in both. Defaults of "
-        "known systems are not joined to the line, because those systems behave differently.";
+        "For each dot off the line, a dot on the line is at least as good in both.";
+    return out;
+}
+
+Drawing defaults_drawing(const Sweep& sweep, const Conclusions& conclusions) {
+    Drawing out{"defaults", "The defaults of other systems", "", plot_width, plot_height, {}};
+    std::vector<Spot> known = spots(sweep, conclusions);
+    std::erase_if(known, [](const Spot& spot) { return spot.role != Role::Known; });
+    draw_front(out, sweep, std::move(known));
+    out.caption =
+        "Each diamond has the default times of a known system, and meets your pauses and outages. "
+        "It is never recommended, because that system behaves differently.";
     return out;
 }
 

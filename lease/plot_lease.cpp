@@ -24,7 +24,7 @@ class AgainstParameter {
 public:
     AgainstParameter(const Sweep& sweep, const Conclusions& conclusions, Figure Figures::* figure)
         : sweep_(sweep),
-          spots_(spots(sweep, conclusions)),
+          spots_(own_spots(sweep, conclusions)),
           axis_(main_axis(sweep)),
           figure_(figure) {}
 
@@ -130,7 +130,6 @@ public:
         for (const Spot& spot : spots_)
             placed.push_back(
                 {spot, frame_.at(x_of(*spot.result), (spot.result->figures.*figure_).value)});
-        draw_range(canvas, placed);
         draw_spots(canvas, labels, placed);
     }
 
@@ -139,18 +138,6 @@ public:
     const std::string axis_;
     Figure Figures::* figure_;
     Frame frame_;
-
-private:
-    /// Joins the marks of the shortest and the longest lease, for systems whose server allows a
-    /// range.
-    void draw_range(Canvas& canvas, const std::vector<Placed>& placed) const {
-        if (axis_ != "lease") return;
-        for (const Placed& least : placed)
-            for (const Placed& most : placed)
-                if (least.spot.role == Role::Known && most.spot.role == Role::Known &&
-                    least.spot.label == most.spot.label + "-least")
-                    canvas.line(least.at, most.at, "range");
-    }
 };
 
 std::string lines_caption(const std::string& other) {
@@ -185,7 +172,6 @@ Drawing losses_drawing(const Sweep& sweep, const Conclusions& conclusions) {
     Legend legend(canvas);
     legend.add(Legend::Sign::Bar, "simulation 95%");
     legend.add(Legend::Sign::Whisker, "data 95%");
-    if (!known_defaults(sweep).empty()) legend.add(Legend::Sign::Diamond, "default");
     Labels labels(plot_area);
     for (const auto& row : plot.rows())
         plot.draw_line(canvas, labels, plot.line_of(row, &Figures::losses), "series");
@@ -225,7 +211,6 @@ Drawing takeover_drawing(const Sweep& sweep, const Conclusions& conclusions) {
     legend.add(Legend::Sign::SmallDot, "p50");
     legend.add(Legend::Sign::Tick, "worst");
     legend.add(Legend::Sign::Dashes, "graceful p99");
-    if (!known_defaults(sweep).empty()) legend.add(Legend::Sign::Diamond, "default");
     Labels labels(plot_area);
     plot.draw_dashes(canvas, labels, &Figures::release_p99);
     for (const auto& row : plot.rows()) {
@@ -254,8 +239,7 @@ Drawing takeover_drawing(const Sweep& sweep, const Conclusions& conclusions) {
     labels.draw(canvas);
     out.caption =
         "Lower is better. The lines show how long nobody holds the lock after its holder crashed. "
-        "The dashed line is for a holder that released the lock. Defaults of known systems are "
-        "drawn at their p99.";
+        "The dashed line is for a holder that released the lock.";
     return out;
 }
 

@@ -118,7 +118,7 @@ private:
         canvas_.rect({at.x + 1, at.y + 1}, column_ - 2, row_ - 2, "pick");
         if (named(sweep_.results[picked->position]))
             canvas_.text({at.x + column_ / 2, at.y + row_ / 2 + 16}, role_name(picked->role),
-                         fmt::format("cell mid strong on{}",
+                         fmt::format("cell mid strong pick-text on{}",
                                      shade(value(sweep_.results[picked->position]))));
     }
 
@@ -149,10 +149,8 @@ Drawing map_drawing(const Sweep& sweep, const Conclusions& conclusions, const st
         "Each cell is a setting. A stronger colour means a higher value. Empty cells are "
         "impossible settings.";
     if (const auto picked = pick(sweep, conclusions))
-        out.caption += fmt::format(" The outlined cell is the {}.",
-                                   picked->role == Role::Knee
-                                       ? std::string("best trade-off")
-                                       : fmt::format("{} setting", role_name(picked->role)));
+        out.caption +=
+            fmt::format(" The outlined cell is the {} setting.", role_name(picked->role));
     return out;
 }
 

@@ -1,6 +1,6 @@
 #include "lease/plot_spots.hpp"
 
-#include "lease/account.hpp"
+#include "lease/costs.hpp"
 #include "lease/plot_text.hpp"
 #include <fmt/core.h>
 
@@ -20,17 +20,15 @@ std::string_view role_name(Role role) {
             return "now";
         case Role::Known:
             return "default";
+        case Role::Unlisted:
+            return "better, not listed";
     }
     return "";
 }
 
 std::optional<Pick> pick(const Sweep& sweep, const Conclusions& conclusions) {
-    if (withholds_advice(sweep)) return std::nullopt;
-    if (conclusions.checked && !conclusions.checked->consistent) return std::nullopt;
-    if (conclusions.wants.empty()) {
-        const auto bend = knee(sweep, front(sweep));
-        return bend ? std::optional(Pick{*bend, Role::Knee}) : std::nullopt;
-    }
+    if (advice_is_barred(sweep, conclusions) || conclusions.answer.keep_now) return std::nullopt;
+    if (conclusions.wants.empty() && !conclusions.answer.chosen) return std::nullopt;
     const std::size_t position = conclusions.answer.chosen.value_or(conclusions.answer.nearest);
     if (position >= sweep.results.size()) return std::nullopt;
     return Pick{position, conclusions.answer.chosen ? Role::Chosen : Role::Nearest};
@@ -56,6 +54,12 @@ std::vector<Spot> spots(const Sweep& sweep, const Conclusions& conclusions) {
     return all;
 }
 
+std::vector<Spot> own_spots(const Sweep& sweep, const Conclusions& conclusions) {
+    std::vector<Spot> all = spots(sweep, conclusions);
+    std::erase_if(all, [](const Spot& spot) { return spot.role == Role::Known; });
+    return all;
+}
+
 std::vector<TableRow> table_rows(const Sweep& sweep, const Conclusions& conclusions) {
     std::vector<TableRow> rows;
     const auto picked = pick(sweep, conclusions);
@@ -64,6 +68,8 @@ std::vector<TableRow> table_rows(const Sweep& sweep, const Conclusions& conclusi
                                                ? std::optional(picked->role)
                                                : std::nullopt});
     for (const SettingResult* known : known_defaults(sweep)) rows.push_back({known, Role::Known});
+    if (const SettingResult* better = better_unlisted(sweep, conclusions))
+        rows.push_back({better, Role::Unlisted});
     if (sweep.now) rows.push_back({&*sweep.now, Role::Now});
     std::ranges::stable_sort(rows, {},
                              [](const TableRow& row) { return row.result->setting.lease; });

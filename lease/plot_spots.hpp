@@ -14,9 +14,10 @@ namespace lockstep::lease {
 enum class Role {
     Chosen,   ///< meets all targets at the lowest cost
     Nearest,  ///< no setting meets all targets, and this one comes closest
-    Knee,     ///< best trade-off on the front, if there are no targets
+    Knee,     ///< not used; for programs of releases up to 0.2.0
     Now,      ///< the setting in use today
-    Known     ///< the default of a known system
+    Known,    ///< the default of a known system
+    Unlisted  ///< outside the user's list, and clearly better
 };
 std::string_view role_name(Role role);
 
@@ -30,9 +31,11 @@ std::vector<const SettingResult*> known_defaults(const Sweep& sweep);
 /// Returns the marked settings, the most important first.
 std::vector<Spot> spots(const Sweep& sweep, const Conclusions& conclusions);
 
+/// The same without the defaults of known systems, whose names would crowd a plot.
+std::vector<Spot> own_spots(const Sweep& sweep, const Conclusions& conclusions);
+
 /// The recommended or nearest setting: its position in Sweep::results and its role. pick() returns
-/// std::nullopt if the model contradicts the observed losses, or if there are neither targets nor a
-/// knee.
+/// std::nullopt if there is no advice, or if the advice is to keep today's setting.
 struct Pick {
     std::size_t position;
     Role role;

@@ -66,6 +66,13 @@ Result<Source> parse_rate(std::string_view option, std::string_view text, Durati
                : no;
 }
 
+std::optional<Source> assumed_source(const Input& input) {
+    if (input.measured) return std::nullopt;
+    auto source =
+        parse_rate("", input.said, input.name == "failovers" ? usual_failover : usual_outage);
+    return source ? std::optional(std::move(source).value()) : std::nullopt;
+}
+
 bool looks_like_rate(std::string_view text) {
     const std::string_view number = data::trimmed(text);
     std::size_t digits = 0;

@@ -4,6 +4,7 @@
 
 #include "lease/sweep.hpp"
 
+#include <optional>
 #include <string_view>
 
 namespace lockstep::lease {
@@ -13,6 +14,14 @@ namespace lockstep::lease {
 /// length, each event takes `otherwise`. A length without a rate ("5ms..20ms") is for sources that
 /// need only lengths.
 Result<Source> parse_rate(std::string_view option, std::string_view text, Duration otherwise);
+
+/// Returns the rate and the lengths that the user assumed for an input of a report, or std::nullopt
+/// if the input comes from files.
+std::optional<Source> assumed_source(const Input& input);
+
+/// The lengths of events whose rate the user gives without a length.
+inline constexpr Duration usual_outage = seconds(10);
+inline constexpr Duration usual_failover = seconds(3);
 
 /// True if the text is meant for parse_rate and is not a file name. Such a text begins with a
 /// number, and then has "/" and a period ("2/month") or a unit of time ("5ms").

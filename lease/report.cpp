@@ -53,10 +53,7 @@ std::string_view to_string(Harm::Kind kind) {
 }
 
 bool says_something(const Sweep& sweep) {
-    return std::ranges::any_of(sweep.inputs, [](const Input& input) {
-        return input.name == "pauses" || input.name == "outages" || input.name == "partitions" ||
-               input.name == "failovers" || input.name == "round trips";
-    });
+    return std::ranges::any_of(sweep.inputs, costs_leases);
 }
 
 std::string data_text(const Sweep& sweep, const Figure& figure) {

@@ -51,18 +51,33 @@ struct AnswerLine {
         Checked,   ///< whether the model agrees with the observed losses
         Headline,  ///< the recommendation, or why there is none
         Plain,
-        Want,  ///< whether the setting in the headline meets a target
-        Item,  ///< an item of a list
-        Harm   ///< the title or an item of the list of what cost leases
+        Want,       ///< whether the setting in the headline meets a target
+        Item,       ///< an item of a list
+        Harm,       ///< the title or an item of the list of what cost leases
+        Unlisted,   ///< a better lease outside the user's list
+        BreakEven,  ///< the costs of a lost lease at which the recommendation changes
+        Prices,     ///< the assumed cost of a loss, and the rates of crashes and deploys
+        Basis,      ///< an input that was read or assumed
+        Warning,
+        Verbatim  ///< a table, or text to paste; never wrapped, and may have several rows
     } kind = Kind::Plain;
     std::string text;
     harness::Tone tone = harness::Tone::Plain;
     bool indented = false;
+    /// If the answer does not fit on one screen, lines of the later ranks are left out first.
+    enum class Rank {
+        Essential,
+        Comparison,
+        Warning,
+        Basis,
+        Detail,
+        Spacing,
+        Verbose
+    } rank = Rank::Essential;
+    std::string label = {};  ///< a word in the margin: "assumed", "read", "note"
 };
-/// Returns the answer in a few lines. It says whether the model agrees with the observed losses,
-/// which setting to use, what this setting costs, which target rules out a cheaper setting, and
-/// what cost leases. If no setting meets all targets, it says how close the nearest one comes.
-/// Without targets, it describes the front and its knee.
+/// Returns the answer: which setting to use, what it costs, how its alternatives compare, and what
+/// all this rests on. If no setting meets all targets, it says how close the nearest one comes.
 std::vector<AnswerLine> answer_lines(const Sweep& sweep, const Conclusions& conclusions);
 std::string answer_text(const Sweep& sweep, const Conclusions& conclusions,
                         const harness::Paint& paint = {}, std::size_t width = 0);

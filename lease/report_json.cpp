@@ -1,4 +1,5 @@
 #include "lease/account.hpp"
+#include "lease/costs.hpp"
 #include "lease/report.hpp"
 #include "lease/statistics.hpp"
 #include <fmt/core.h>
@@ -129,6 +130,26 @@ Json results_json(const std::vector<SettingResult>& results) {
     return json;
 }
 
+/// Settings are named by their "position", because a rival may also be today's setting.
+void put_costs(Json& json, const Sweep& sweep, const Conclusions& conclusions) {
+    const Prices& prices = conclusions.answer.prices;
+    json["prices"] = {{"loss_cost_s", prices.loss_cost_s},
+                      {"crashes_a_month", prices.crashes_a_month},
+                      {"deploys_a_month", prices.deploys_a_month}};
+    json["lost_s_a_month"] = conclusions.answer.costs;
+    if (const SettingResult* better = better_unlisted(sweep, conclusions))
+        json["better_unlisted"] = better - sweep.unlisted.data();
+    const SettingResult* winner = recommended_setting(sweep, conclusions);
+    if (winner == nullptr) return;
+    json["keep_now"] = conclusions.answer.keep_now;
+    const auto even_json = [](const std::optional<BreakEven>& even) {
+        return even ? Json{{"loss_cost_s", even->loss_cost_s}, {"position", even->rival->position}}
+                    : Json();
+    };
+    const WinningRange range = winning_range(*winner, sweep, conclusions);
+    json["break_even"] = {{"from", even_json(range.from)}, {"to", even_json(range.to)}};
+}
+
 void put_answer(Json& json, const Sweep& sweep, const Conclusions& conclusions) {
     for (std::size_t w = 0; w < conclusions.wants.size(); ++w) {
         Json want{{"want", conclusions.wants[w].text}, {"met", Json::array()}};
@@ -140,6 +161,7 @@ void put_answer(Json& json, const Sweep& sweep, const Conclusions& conclusions) 
     if (const auto bend = knee(sweep, front(sweep)); bend && !withholds_advice(sweep))
         json["knee"] = *bend;
     if (conclusions.answer.chosen) json["chosen"] = *conclusions.answer.chosen;
+    put_costs(json, sweep, conclusions);
     if (conclusions.checked)
         json["observed"] = {{"losses", conclusions.observed->losses},
                             {"in_s", in_seconds(conclusions.observed->in)},
@@ -168,6 +190,8 @@ std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions) {
               {"axes", sweep.axes},
               {"observed_s", in_seconds(sweep.observed)},
               {"crashes_a_month", sweep.crashes_a_month},
+              {"deploys_a_month", sweep.deploys_a_month},
+              {"drift_ppm", sweep.drift.value},
               {"unreadable", unreadable_lines(sweep)},
               {"skip_unreadable", sweep.skip_unreadable},
               {"inputs", Json::array()}};
@@ -175,6 +199,8 @@ std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions) {
     json["settings"] = results_json(sweep.results);
     json["marked"] = results_json(sweep.marked);
     if (sweep.now) json["now"] = result_json(*sweep.now);
+    json["unlisted_total"] = sweep.unlisted_total;
+    json["unlisted"] = results_json(sweep.unlisted);
     if (sweep.shards == 1) put_answer(json, sweep, conclusions);
     return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }

@@ -3,7 +3,9 @@
 #include "input/document.hpp"
 #include "lease/account.hpp"
 #include "lease/identity.hpp"
+#include "lease/rate.hpp"
 #include "lease/report.hpp"
+#include "lease/statistics.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -164,6 +166,15 @@ Input input(const Json& json) {
     return made;
 }
 
+/// Reports up to release 0.2.0 have this rate only in the description of their inputs.
+double deploys_in(const std::vector<Input>& inputs) {
+    const auto deploys = std::ranges::find(inputs, "deploys", &Input::name);
+    if (deploys == inputs.end()) return 0;
+    if (const auto assumed = assumed_source(*deploys)) return assumed->per_day * 30;
+    const double days = in_seconds(deploys->observed) / 86'400;
+    return days > 0 ? static_cast<double>(deploys->count) / days * 30 : 0;
+}
+
 Sweep parsed(const Json& json, std::string& command) {
     if (json.at("lockstep_lease").get<int>() != 1)
         throw Nonsense{"the file has another version of the format"};
@@ -187,6 +198,12 @@ Sweep parsed(const Json& json, std::string& command) {
     for (const Json& one : json.at("settings")) sweep.results.push_back(result(one));
     for (const Json& one : json.at("marked")) sweep.marked.push_back(result(one));
     if (json.contains("now")) sweep.now = result(json.at("now"));
+    sweep.deploys_a_month = json.contains("deploys_a_month") ? amount(json.at("deploys_a_month"))
+                                                             : deploys_in(sweep.inputs);
+    sweep.drift = {json.value("drift_ppm", std::int64_t{0})};
+    sweep.unlisted_total = json.value("unlisted_total", std::uint64_t{0});
+    if (json.contains("unlisted"))
+        for (const Json& one : json.at("unlisted")) sweep.unlisted.push_back(result(one));
     if (sweep.shards == 1 && sweep.results.empty()) throw Nonsense{"the file has no settings"};
     if (sweep.shards == 0 || sweep.shard >= sweep.shards || sweep.shards > 100'000)
         throw Nonsense{"the number of the shard is impossible"};
@@ -239,6 +256,9 @@ Result<Sweep> merge(std::vector<Sweep> shards) {
         there[part.shard] = true;
         std::ranges::move(part.results, std::back_inserter(whole.results));
         std::ranges::move(part.marked, std::back_inserter(whole.marked));
+        std::ranges::move(part.unlisted, std::back_inserter(whole.unlisted));
+        if (part.unlisted_total != whole.unlisted_total) whole.unlisted_total = 0;
+        whole.drift = {std::max(whole.drift.value, part.drift.value)};
         if (part.now) whole.now = std::move(part.now);
         whole.whole = whole.whole && part.whole;
         // Parts of earlier releases do not say what was skipped. Keep the fullest account.
@@ -257,6 +277,10 @@ Result<Sweep> merge(std::vector<Sweep> shards) {
             "expected {} settings in all parts together, but found another number", whole.total));
     std::ranges::sort(whole.results, {}, &SettingResult::position);
     std::ranges::sort(whole.marked, {}, &SettingResult::position);
+    // Parts of earlier releases have no unlisted settings, and a sample of them would mislead.
+    if (whole.unlisted.size() != whole.unlisted_total) whole.unlisted.clear();
+    whole.unlisted_total = whole.unlisted.size();
+    std::ranges::sort(whole.unlisted, {}, &SettingResult::position);
     whole.shard = 0;
     whole.shards = 1;
     return whole;

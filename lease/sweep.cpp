@@ -83,6 +83,7 @@ std::vector<Setting> all_settings(const SweepPlan& plan) {
     std::vector<Setting> all = plan.settings;
     all.insert(all.end(), plan.marked.begin(), plan.marked.end());
     if (plan.now) all.push_back(*plan.now);
+    all.insert(all.end(), plan.unlisted.begin(), plan.unlisted.end());
     return all;
 }
 
@@ -168,9 +169,10 @@ public:
             if (same_as_[i] == i) order_.push_back(i);
         }
         // Settings that renew most often take longest. They start first, so that all threads end at
-        // about the same time.
-        std::ranges::stable_sort(order_, {},
-                                 [&](std::size_t i) { return results_[i].setting.renew_every; });
+        // about the same time. Unlisted settings get what is left of the budget.
+        std::ranges::stable_sort(order_, {}, [&](std::size_t i) {
+            return std::pair{is_unlisted(results_[i]), results_[i].setting.renew_every};
+        });
     }
 
     void run() {
@@ -201,12 +203,16 @@ public:
                 sweep_.results.push_back(std::move(result));
             else if (result.position < plan_.settings.size() + plan_.marked.size())
                 sweep_.marked.push_back(std::move(result));
+            else if (is_unlisted(result))
+                sweep_.unlisted.push_back(std::move(result));
             else
                 sweep_.now = std::move(result);
         }
     }
 
 private:
+    bool is_unlisted(const SettingResult& result) const { return result.position >= sweep_.total; }
+
     /// Returns the first setting that is equal except for its name. Only that one is simulated.
     /// Today's setting is often the default of a known system.
     std::size_t first_like(std::size_t i) const {
@@ -242,7 +248,7 @@ private:
             return simulate_full(setting, plan_.world, plan_.seed, plan_.span,
                                  [this] { return go_on(); });
         Model model(setting, plan_.world, plan_.seed, bin_);
-        if (!plan_.every_renewal && plan_.span > seconds(7 * 86'400)) model.use_fast_forward();
+        if (computes_renewals(plan_)) model.use_fast_forward();
         for (std::uint64_t bin = 0; bin < bins_; ++bin) {
             model.run_bin();
             if (!go_on()) break;
@@ -285,6 +291,15 @@ private:
 
 }  // namespace
 
+bool computes_renewals(const SweepPlan& plan) {
+    return !plan.every_renewal && plan.span > seconds(7 * 86'400);
+}
+
+bool was_cut_short(const SettingResult& result, const Sweep& sweep) {
+    // A span is simulated in whole bins of at most an hour.
+    return !sweep.whole && result.simulated + seconds(3'600) <= sweep.span;
+}
+
 Duration default_span(const Conditions& world) {
     Duration span = seconds(90 * 86'400);
     for (const Source* source :
@@ -304,11 +319,14 @@ Result<Sweep> sweep(const SweepPlan& plan) {
     result.inputs = inputs_of(plan.world);
     result.observed = shortest_observed(plan.world);
     result.crashes_a_month = a_month(plan.world.crashes);
+    result.deploys_a_month = a_month(plan.world.deploys);
+    result.drift = plan.world.drift;
     result.span = plan.span;
     result.seed = plan.seed;
     result.shard = plan.shard;
     result.shards = plan.shards;
-    result.total = all_settings(plan).size();
+    result.total = all_settings(plan).size() - plan.unlisted.size();
+    result.unlisted_total = plan.unlisted.size();
     result.identity = identity_of(plan);
     result.fidelity = plan.fidelity;
     result.release = LOCKSTEP_VERSION;

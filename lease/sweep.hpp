@@ -84,7 +84,13 @@ struct SweepPlan {
     /// Simulates even the renewals that cannot fail (fast_forward.hpp). Spans of up to a week
     /// always do.
     bool every_renewal = false;
+    /// Settings that the user did not ask for. Reports name one if it is clearly better, but never
+    /// recommend it. They come after all others, and do not change Sweep::total or the identity.
+    std::vector<Setting> unlisted = {};
 };
+
+/// True if the plan allows computing the renewals that cannot fail.
+bool computes_renewals(const SweepPlan& plan);
 
 struct Interval {
     double low = 0;
@@ -177,7 +183,7 @@ struct Counts {
 
 struct SettingResult {
     Setting setting;
-    std::uint64_t position = 0;  ///< in the plan: first its settings, then marked, then now
+    std::uint64_t position = 0;  ///< in the plan: first its settings, marked, now, unlisted
     Duration simulated;          ///< less than the span if the budget ended the simulation
     Counts counts;               ///< in the simulated time
     Figures figures;
@@ -210,7 +216,14 @@ struct Sweep {
     Fidelity fidelity = Fidelity::Lease;
     std::string release = {};      ///< of the program that simulated it: "0.2.0"
     bool skip_unreadable = false;  ///< the user wants an answer in spite of unreadable lines
+    double deploys_a_month = 0;
+    Ppm drift{0};
+    std::vector<SettingResult> unlisted = {};  ///< see SweepPlan::unlisted
+    std::uint64_t unlisted_total = 0;          ///< in all shards
 };
+
+/// True if the budget ended the simulation of this setting early.
+bool was_cut_short(const SettingResult& result, const Sweep& sweep);
 
 /// Returns 90 days, or more for long logs, up to 1,000 days. Each stop of a log should happen three
 /// times. A stop would have no weight if it never happened, or if it cost no lease by luck.

@@ -1,5 +1,7 @@
 #include "lease/system_notes.hpp"
 
+#include "lease/answer_parts.hpp"
+#include "lease/costs.hpp"
 #include "lease/report.hpp"
 #include "lease/system_rules.hpp"
 #include "text/text.hpp"
@@ -28,44 +30,50 @@ bool has_own_renewal(const Setting& setting) {
 
 }  // namespace
 
-std::vector<std::string> system_notes(const Sweep& sweep, std::string_view command) {
+std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command) {
+    using Rank = AnswerLine::Rank;
     if (sweep.results.empty()) return {};
     const systems::System* system = systems::find(sweep.results.front().setting.system);
     if (system == nullptr) {
         if (command.find(" --preset ") == command.npos && command.find(" --emit ") == command.npos)
             return {};
-        return {
+        return {warning_line(
             "An earlier version made this report, without the limits and deadlines of the real "
-            "system. Simulate again before you rely on its figures."};
+            "system. Simulate again before you rely on its figures.",
+            Rank::Essential)};
     }
     const auto any = [&sweep](bool (*has)(const Setting&)) {
         return std::ranges::any_of(sweep.results, has, &SettingResult::setting) ||
                (sweep.now && has(sweep.now->setting));
     };
-    std::vector<std::string> notes;
-    if (sweep.now)
-        if (const std::string why = why_unsafe(sweep.now->setting); !why.empty())
-            notes.push_back(fmt::format("Your current setting, {}, is not safe: {}.",
-                                        setting_text(sweep.now->setting), why));
-    notes.push_back(fmt::format("{} ({} {}): {} {}", system->title, system->client, system->version,
-                                system->warning, fencing_advice(*system)));
+    std::vector<AnswerLine> notes;
+    if (const std::string why = why_now_is_unsafe(sweep); sweep.now && !why.empty())
+        notes.push_back(warning_line(fmt::format("Your current setting, {}, is not safe: {}.",
+                                                 setting_text(sweep.now->setting), why)));
+    notes.push_back(
+        warning_line(fmt::format("{} ({} {}): {} {}", system->title, system->client,
+                                 system->version, system->warning, fencing_advice(*system)),
+                     Rank::Essential));
     if (system->deadline == systems::Deadline::FromNextRenewal)
-        notes.emplace_back(
-            "The figures assume that requests fail quickly in an outage. If they hang, a shorter "
-            "outage can cost the lease.");
+        notes.push_back(
+            warning_line("If requests hang in an outage instead of failing, a shorter outage can "
+                         "cost the lease.",
+                         Rank::Basis));
     if (system->longest_lease != Duration::max())
-        notes.push_back(fmt::format("By default, {} grants only leases from {} to {}.",
-                                    system->title, harness::span_text(system->shortest_lease),
-                                    harness::span_text(system->longest_lease)));
+        notes.push_back(
+            warning_line(fmt::format("By default, {} grants only leases from {} to {}.",
+                                     system->title, harness::span_text(system->shortest_lease),
+                                     harness::span_text(system->longest_lease)),
+                         Rank::Basis));
     if (any(has_own_deadline))
-        notes.emplace_back(
+        notes.push_back(warning_line(
             "The library does not stop the holder at the deadline that you gave. The figures for "
-            "this deadline hold only if your program stops by its own timer.");
+            "this deadline hold only if your program stops by its own timer."));
     if (any(has_own_renewal))
-        notes.push_back(fmt::format(
+        notes.push_back(warning_line(fmt::format(
             "The library always renews after {}/{} of the lease. The figures for other intervals "
             "hold only if your program renews by itself.",
-            system->renew_every.times, system->renew_every.over));
+            system->renew_every.times, system->renew_every.over)));
     return notes;
 }
 

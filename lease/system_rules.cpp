@@ -125,6 +125,13 @@ std::string why_unsafe(const Setting& setting) {
             : "a longer lease");
 }
 
+bool unsafe_with_drift(const Setting& setting, Ppm drift) {
+    const System* system = systems::find(setting.system);
+    const double rate = 1 - static_cast<double>(drift.value) / 1e6;
+    return system != nullptr && system->deadline == Deadline::FromNextRenewal &&
+           skew_survived(setting).ratio * rate < 1;
+}
+
 bool has_own_deadline(const Setting& setting) {
     const System* system = systems::find(setting.system);
     return system != nullptr && system->renew_deadline.times == 0 && setting.deadline.ns > 0;

@@ -20,6 +20,8 @@ std::string why_refused(const systems::System& system, const Setting& setting);
 /// Returns a reason if the chosen deadline lets a cut-off holder work beyond its lease, or else an
 /// empty text. Such a setting can be simulated, but is never recommended.
 std::string why_unsafe(const Setting& setting);
+/// True if only the slow clock makes a cut-off leader work beside the next one.
+bool unsafe_with_drift(const Setting& setting, Ppm drift);
 /// Returns the longest deadline to which why_unsafe() does not object. May be negative.
 Duration longest_safe_deadline(const Setting& setting);
 

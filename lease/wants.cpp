@@ -1,10 +1,10 @@
 #include "lease/wants.hpp"
 
 #include "input/words.hpp"
+#include "lease/costs.hpp"
 #include "lease/decimal.hpp"
 #include "lease/report.hpp"
 #include "lease/statistics.hpp"
-#include "lease/system_rules.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -100,6 +100,12 @@ double missed_by(const std::vector<Judged>& judged, const std::vector<Want>& wan
                                                          : judged[i].most / bound);
     }
     return worst;
+}
+
+/// True if the budget ended the simulation so early that the cost may be more than twice as high.
+bool only_seems_cheap(const SettingResult& result, const Sweep& sweep, const Prices& prices) {
+    const double hidden = cautious_losses(result, sweep) - result.figures.losses.value;
+    return was_cut_short(result, sweep) && hidden * prices.loss_cost_s > lost_time(result, prices);
 }
 
 }  // namespace
@@ -221,31 +227,39 @@ double cost_of(const Figures& figures, const Prices& prices) {
 
 Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices) {
     Answer out;
+    out.prices = prices;
+    if (wants.empty() && prices.loss_cost_s == 0 && !prices.loss_cost_stated)
+        out.prices.loss_cost_s = default_loss_cost_s;
+    const double tie = wants.empty() ? equal_within_s : 0;
     double nearest = std::numeric_limits<double>::infinity();
     for (std::size_t i = 0; i < sweep.results.size(); ++i) {
         const Figures& figures = sweep.results[i].figures;
-        out.costs.push_back(cost_of(figures, prices));
+        out.costs.push_back(lost_time(sweep.results[i], out.prices));
         auto& judged = out.judged.emplace_back();
         for (const Want& want : wants) judged.push_back(judge(want, figures, sweep.observed));
         const double missed = missed_by(judged, wants);
         if (!works(figures)) continue;
-        if (missed == 0 && (!out.chosen || out.costs[i] < out.costs[*out.chosen])) out.chosen = i;
+        if (missed == 0 && (!out.chosen || out.costs[i] < out.costs[*out.chosen] - tie))
+            out.chosen = i;
         if (missed < nearest) {
             nearest = missed;
             out.nearest = i;
         }
     }
-    if (sweep.now && !wants.empty() && why_unsafe(sweep.now->setting).empty()) {
-        const Figures& now = sweep.now->figures;
-        out.keep_now =
-            std::ranges::all_of(wants,
-                                [&](const Want& want) {
-                                    return judge(want, now, sweep.observed).met == Met::Yes;
-                                }) &&
-            (!out.chosen || cost_of(now, prices) <= out.costs[*out.chosen]);
+    out.keep_now =
+        sweep.now && why_now_is_unsafe(sweep).empty() && qualifies(*sweep.now, sweep, wants) &&
+        (!out.chosen || lost_time(*sweep.now, out.prices) <= out.costs[*out.chosen] + tie);
+    // Targets are judged by their intervals, so only a choice by cost needs this check.
+    if (wants.empty() && (out.keep_now || out.chosen) &&
+        only_seems_cheap(out.keep_now ? *sweep.now : sweep.results[*out.chosen], sweep,
+                         out.prices)) {
+        out.chosen.reset();
+        out.keep_now = false;
+        out.ended_too_early = true;
     }
     if (!out.chosen) return out;
     out.nearest = *out.chosen;
+    if (wants.empty()) return out;
     // Take the most expensive of the cheaper settings. The target that it misses is the reason why
     // the chosen setting costs more.
     std::optional<std::size_t>& cheaper = out.cheaper;

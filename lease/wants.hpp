@@ -64,7 +64,11 @@ std::string amount_text(const Want& want, double value);
 struct Prices {
     double crashes_a_month = 0;
     double loss_cost_s = 0;
+    double deploys_a_month = 0;
+    /// If false, answer() replaces a cost of zero by its default, unless there are targets.
+    bool loss_cost_stated = false;
 };
+/// Leaves out the waits after deploys, which depend on the system. Answer::costs has them.
 double cost_of(const Figures& figures, const Prices& prices);
 
 /// The recommendation.
@@ -85,6 +89,9 @@ struct Answer {
     /// does.
     bool keep_now = false;
     std::optional<std::size_t> binds;
+    Prices prices = {};  ///< those that the choice rests on
+    /// Nothing is chosen, because the cheapest setting ran so briefly that it may only seem cheap.
+    bool ended_too_early = false;
 };
 Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices);
 

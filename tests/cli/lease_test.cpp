@@ -21,7 +21,7 @@ TEST_CASE("lease command: a page, tables and an answer, and the same again") {
     folder.write("stops.csv", weeks_of_stops());
     const std::string command = std::string(
         "lease --pauses stops.csv --span 20d --lease 5s..60s --points 4 "
-        "--now 15s/10s/2s --want 'losses < 10/month' ");
+        "--now 15s/10s/2s --want 'losses < 10/month' --verbose ");
     const Answer first = folder.lockstep_says(command + "--html a.html --json a.json --csv a.csv");
     INFO(first.out);
     CHECK(first.code == 0);

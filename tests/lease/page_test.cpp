@@ -103,6 +103,7 @@ std::string malformed(const std::string& text) {
         std::string tag = text.substr(at + 1, end - at - 1);
         at = end;
         if (tag.starts_with("!DOCTYPE")) continue;
+        if (tag == "script") at = text.find("</script>", at);
         if (tag.find('<') != std::string::npos) return "a tag in a tag: " + tag;
         if (std::ranges::count(tag, '"') % 2 != 0) return "an open quote: " + tag;
         if (tag.ends_with('/')) continue;
@@ -133,7 +134,8 @@ bool shows(const std::string& text, const std::string& part) {
 std::string words(const std::string& page) {
     std::string out;
     bool markup = false;
-    for (std::size_t i = page.find("</style>"); i < page.size(); ++i) {
+    const std::size_t end = page.find("</main>");
+    for (std::size_t i = page.find("</style>"); i < end; ++i) {
         if (page[i] == '<') markup = true;
         if (!markup) out += page[i];
         if (page[i] == '>') {
@@ -202,7 +204,6 @@ TEST_CASE("lease-page: a row for each setting, default and today's, in both tabl
     CHECK(times(page, "<span class=\"role\">etcd</span>") == 2);
     CHECK(times(page, "<tr class=\"now\">") == 2);
     CHECK(times(page, "<tr class=\"chosen\">") == 2);
-    CHECK(times(page, "<tr class=\"best trade-off\">") == 0);
     CHECK(shows(page, "31 of 40"));
 }
 
@@ -223,12 +224,14 @@ TEST_CASE("lease-page: what has no end is an arrow, and no number is infinite or
 TEST_CASE("lease-page: a default that is swept itself is there once") {
     Sweep sweep = swept_leases();
     sweep.results[4].setting = sweep.marked[0].setting;
-    const Conclusions conclusions = told_about(sweep, {});
+    const Conclusions conclusions = told_about(sweep, {"losses < 10/month"});
     CHECK(times(lease::sweep_page(sweep, conclusions), "<span class=\"role\">etcd</span>") == 2);
-    CHECK(times(plot_of(sweep, conclusions, "front"), ">etcd<") == 0);
+    CHECK(times(plot_of(sweep, conclusions, "defaults"), ">etcd<") == 0);
     sweep.results[4].setting.lease = seconds(61);
     sweep.results[4].setting.name = "";
-    CHECK(times(plot_of(sweep, conclusions, "front"), ">etcd<") == 1);
+    CHECK(times(plot_of(sweep, conclusions, "defaults"), ">etcd<") == 1);
+    for (const char* plot : {"losses", "takeover", "front"})
+        CHECK_FALSE(shows(plot_of(sweep, conclusions, plot), "etcd"));
 }
 
 TEST_CASE("lease-page: maps are for two parameters, and nothing is drawn against none") {
@@ -258,7 +261,7 @@ TEST_CASE("lease-page: marks, bounds and the choice are named in the plots") {
     const Conclusions conclusions =
         told_about(sweep, {"losses < 10/month", "crash takeover p99 < 40s"});
     const std::string losses = plot_of(sweep, conclusions, "losses");
-    for (const char* label : {">etcd<", ">now<", ">chosen<", ">losses &lt; 10/month<"})
+    for (const char* label : {">now<", ">chosen<", ">losses &lt; 10/month<"})
         CHECK(times(losses, label) == 1);
     CHECK(shows(plot_of(sweep, conclusions, "takeover"), ">crash takeover p99 &lt; 40s<"));
     CHECK(shows(plot_of(sweep, conclusions, "front"), ">chosen 17/16.95/5.667 s<"));

@@ -209,7 +209,23 @@ TEST_CASE("wants: the front bends where both get dear") {
     CHECK(best == std::vector<std::size_t>{2, 1, 0});
     REQUIRE(knee(sweep, best));
     CHECK(*knee(sweep, best) == 1);
-    CHECK(has(answer_text(sweep, told_of(sweep, {})), "Start from 15/"));
+}
+
+TEST_CASE("wants: without any, the least lost time wins, between two break-evens") {
+    const Sweep sweep = sweep_of_a_day();
+    const auto said = [&](double loss_cost_s) {
+        Conclusions conclusions;
+        conclusions.answer = answer(sweep, {}, {4, loss_cost_s});
+        return answer_text(sweep, conclusions);
+    };
+    // Four crashes a month cost 16 s, 48 s, 96 s and 192 s; the losses are 30, 2, 0 and 0.
+    CHECK(has(said(1), "5 s wins if a lost lease costs less than 1.14 s. Just above that, 15 s"));
+    CHECK(said(10).starts_with("Use 15/"));
+    CHECK(has(said(10), "68 s a month, 20 s by lost leases and 48 s after crashes"));
+    CHECK(has(said(10), "costs 1.14 s to 24 s. Just below, 5 s wins; just above, 30 s."));
+    CHECK(has(said(25), "30 s wins if a lost lease costs more than 24 s"));
+    // A program that names no cost does not get the advice for losses that are free.
+    CHECK(said(0).starts_with("Use 30/"));
 }
 
 TEST_CASE("wants: what was counted is held against the model") {
@@ -234,7 +250,7 @@ TEST_CASE("wants: what was counted is held against the model") {
     CHECK(has(answer_text(sweep, conclusions), "there is no recommendation"));
     CHECK(has(answer_text(sweep, conclusions), "missing from your logs"));
     CHECK(has(answer_text(sweep, conclusions), "--outages"));
-    CHECK(!has(answer_text(sweep, conclusions), "Start from"));
+    CHECK(!has(answer_text(sweep, conclusions), "Use "));
     // What was given is not missing.
     sweep.inputs.emplace_back().name = "outages";
     CHECK(!has(answer_text(sweep, conclusions), "--outages"));

@@ -1,0 +1,44 @@
+#pragma once
+
+#include "lease/report.hpp"
+
+#include <string>
+#include <vector>
+
+/// The parts that answer_lines() puts together, and the layout of the first screen.
+namespace lockstep::lease {
+
+/// Formats lost time, or the cost of a loss: "7.5 s", "3.6 min", "4.5 h".
+std::string cost_text(double seconds);
+/// "21.7 losses a month"
+std::string monthly_losses_text(const Figures& figures);
+/// Like setting_text(), with the lock delay if the settings of the sweep differ in it.
+std::string setting_label(const Setting& setting, const Sweep& sweep);
+
+AnswerLine warning_line(std::string text, AnswerLine::Rank rank = AnswerLine::Rank::Warning);
+
+/// Names a lease outside the user's list, if one is clearly better.
+std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& conclusions);
+/// Returns a table of the recommended setting, its two nearest alternatives and today's setting,
+/// and then the break-even.
+std::vector<AnswerLine> comparison_lines(const SettingResult& recommended, const Sweep& sweep,
+                                         const Conclusions& conclusions);
+/// Says how much time the setting loses in a month, and by what.
+std::string lost_time_text(const SettingResult& result, const Prices& prices);
+/// Says what was assumed, what was read, and what was not read. `priced`: costs chose a setting.
+std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& conclusions,
+                                    bool priced);
+/// Warns of events that the inputs or the simulated time may lack.
+std::vector<AnswerLine> doubt_lines(const Sweep& sweep);
+
+/// Prints all lines. A `width` of 0 does not wrap them.
+std::string lines_text(const std::vector<AnswerLine>& lines, const harness::Paint& paint,
+                       std::size_t width);
+
+inline constexpr std::size_t screen_columns = 100;
+inline constexpr std::size_t screen_rows = 24;
+/// Prints the most important lines that fit into `rows`, and says what --verbose adds.
+std::string screen_text(std::vector<AnswerLine> lines, const harness::Printing& how,
+                        std::size_t rows = screen_rows);
+
+}  // namespace lockstep::lease
