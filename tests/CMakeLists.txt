@@ -87,6 +87,11 @@ if(TARGET tests_runs)
   add_dependencies(tests_runs lockstep)
 endif()
 
+add_test(NAME tests_runs.lease-browser
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lease/page_browser_test.py)
+set_tests_properties(tests_runs.lease-browser PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
+  ENVIRONMENT "LOCKSTEP_BUILD=${PROJECT_BINARY_DIR}")
+
 file(GLOB node_sources CONFIGURE_DEPENDS core/node/*.cpp)
 lockstep_tests(tests_node "${node_sources}" lockstep::node nlohmann_json::nlohmann_json)
 

@@ -1,0 +1,150 @@
+"""The page of `lockstep lease` in a real browser. Exits with 77 (skipped) if there is none."""
+
+import importlib
+import importlib.util
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from typing import Any, ClassVar
+
+SKIPPED = 77
+LOCKSTEP = pathlib.Path(os.environ.get("LOCKSTEP_BUILD", "build/dev")).resolve() / "lockstep"
+DAILY_PAUSE = ("--pauses", "1/day x 14s", "--lease", "5s,15s,60s", "--jobs", "1")
+
+
+def missing_tool() -> str:
+    """Returns the name of something that the test needs and cannot find, or an empty text."""
+    if importlib.util.find_spec("selenium") is None:
+        return "python3-selenium"
+    return next((name for name in ("chromium", "chromedriver") if not shutil.which(name)), "")
+
+
+def start_browser(profile: pathlib.Path) -> Any:
+    webdriver = importlib.import_module("selenium.webdriver")
+    service = importlib.import_module("selenium.webdriver.chrome.service")
+    options = webdriver.ChromeOptions()
+    options.binary_location = shutil.which("chromium")
+    for flag in ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
+                 "--disable-background-networking", "--disable-component-update",
+                 f"--user-data-dir={profile}"):
+        options.add_argument(flag)
+    if os.geteuid() == 0:  # Chromium does not start as root with its sandbox.
+        options.add_argument("--no-sandbox")
+    options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
+    return webdriver.Chrome(service=service.Service(shutil.which("chromedriver")), options=options)
+
+
+class PageTest(unittest.TestCase):
+    folder: ClassVar[pathlib.Path]
+    browser: ClassVar[Any]
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.folder = pathlib.Path(tempfile.mkdtemp(prefix="lockstep-page-"))
+        cls.addClassCleanup(shutil.rmtree, cls.folder, ignore_errors=True)
+        cls.browser = start_browser(cls.folder / "profile")
+        cls.addClassCleanup(cls.browser.quit)
+
+    def tearDown(self) -> None:
+        self.assertEqual([entry for entry in self.browser.get_log("browser") if entry["level"] == "SEVERE"], [])
+
+    def lease(self, *options: str) -> str:
+        done = subprocess.run([str(LOCKSTEP), "lease", *options], cwd=self.folder, text=True,
+                              capture_output=True, check=False)
+        self.assertIn(done.returncode, (0, 3), done.stderr)
+        return done.stdout
+
+    def open_page(self, *options: str, width: int = 1280) -> None:
+        self.lease(*options, "--html", "page.html", "--json", "page.json")
+        self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
+                                     {"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": False})
+        self.browser.get((self.folder / "page.html").as_uri())
+
+    def shown(self, selector: str) -> list[Any]:
+        return [one for one in self.browser.find_elements("css selector", selector) if one.is_displayed()]
+
+    def text(self, selector: str) -> str:
+        return "\n".join(one.text for one in self.shown(selector))
+
+    def enter(self, field: str, value: str) -> None:
+        [element] = self.shown(field)
+        element.clear()
+        element.send_keys(value)
+
+    def enter_loss_cost(self, value: str, unit: str) -> None:
+        next(one for one in self.shown("#loss-unit option") if one.text == unit).click()
+        self.enter("#loss-cost", value)
+
+    def assert_chosen(self, beginning: str) -> None:
+        self.assertRegex(self.text(".answer .big"), rf"^(Use|Keep|Change to) {beginning}")
+        self.assertRegex(self.text("#lost-time .winner th"), f"^{beginning}[^\n]*$")
+
+    def test_the_cost_of_a_loss_moves_the_choice_as_it_does_in_the_program(self) -> None:
+        self.open_page(*DAILY_PAUSE)
+        self.assert_chosen("60/")
+        self.assertIn("outside your list: 22/", self.text(".answer"))
+        chosen = []
+        for seconds in ("2", "7", "8", "7200"):
+            self.enter_loss_cost(seconds, "seconds")
+            said = self.lease("--from", "page.json", "--loss-cost", f"{seconds}s")
+            chosen.append(said.split()[1].split("/")[0])
+            self.assert_chosen(chosen[-1] + "/")
+            lost = said.split("Lost time: ")[1].split(" a month")[0]
+            self.assertIn(f"{lost} of lost time", self.text(".answer .big"))
+            self.assertEqual("outside your list" in said, "outside your list" in self.text(".answer"))
+        self.assertEqual(chosen, ["5", "15", "60", "60"])
+        self.assertIn("costs more than 7.49 s", self.text(".answer"))
+
+    def test_crashes_move_the_choice_and_nothing_of_the_old_choice_stays(self) -> None:
+        self.open_page(*DAILY_PAUSE, "--loss-cost", "1m", "--emit", "etcd")
+        self.assertIn("WithTTL(60)", self.text("main"))
+        self.enter("#crashes", "300")
+        self.assert_chosen("5/")
+        self.assertNotIn("WithTTL", self.text("main"))
+        self.assertIn("--loss-cost 60s --crashes 300/month", self.text("main"))
+        self.assertEqual(self.shown(".pick, .pick-text, tr.chosen .role"), [])
+        self.assertEqual(len(self.shown("#losses .setting.winner")), 1)
+        self.shown("#prices button")[0].click()
+        deadline = time.monotonic() + 10
+        while "WithTTL(60)" not in self.text("main") and time.monotonic() < deadline:
+            time.sleep(0.05)
+        self.assert_chosen("60/")
+
+    def test_targets_still_hold_at_any_price(self) -> None:
+        self.open_page(*DAILY_PAUSE, "--want", "crash p99 < 20s")
+        self.assert_chosen("5/")
+        self.enter_loss_cost("5", "hours")
+        self.assert_chosen("15/")
+
+    def test_an_impossible_price_is_refused(self) -> None:
+        self.open_page(*DAILY_PAUSE)
+        self.enter("#crashes", "-3")
+        self.assertIn("0 or more", self.text(".answer"))
+        self.assert_chosen("60/")
+
+    def test_without_advice_there_is_nothing_to_change(self) -> None:
+        self.open_page(*DAILY_PAUSE, "--want", "crash p99 < 1s")
+        self.assertIn("No setting meets", self.text(".answer .big"))
+        self.assertEqual(self.shown("input"), [])
+
+    def test_the_first_box_is_short_and_plots_name_no_other_system(self) -> None:
+        for width in (1280, 390):
+            self.open_page(*DAILY_PAUSE, width=width)
+            box = self.shown(".answer")[0].rect
+            self.assertLess(box["y"] + box["height"], 800)
+            self.assertLess(len(self.text(".answer").split()), 100)
+            self.assertLessEqual(self.browser.execute_script("return document.documentElement.scrollWidth"), width)
+        self.assertNotIn("consul", self.text(".plots"))
+        self.assertIn("consul", self.text("#defaults"))
+
+
+if __name__ == "__main__":
+    if missing := missing_tool():
+        print(f"skipped: {missing} is not installed; script/bootstrap --ci installs it")
+        sys.exit(SKIPPED)
+    unittest.main()
