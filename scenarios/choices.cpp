@@ -121,18 +121,18 @@ Scenario choose(const Scenario& scenario, std::uint64_t seed, std::vector<std::s
 std::optional<Objection> refuse_choices(const Scenario& scenario) {
     std::vector<std::string> notes;
     Drawer draw(0, notes);
+    Scenario first = scenario;
+    first.draws.clear();
     for (const Choice& choice : scenario.draws) {
         const std::string key = "draw." + choice.key;
         if (choice.values.empty()) return Objection{key, "found no values; expected at least one"};
         for (const std::string& value : choice.values) {
-            Scenario changed = scenario;
+            Scenario changed = first;
             if (const auto error = set_choice(changed, choice.key, value, draw))
                 return Objection{key, *error};
         }
     }
     if (scenario.draws.empty() || any_combination(scenario, 1, notes)) return std::nullopt;
-    Scenario first = scenario;
-    first.draws.clear();
     for (const Choice& choice : scenario.draws)
         (void)set_choice(first, choice.key, choice.values.front(), draw);
     auto objection = check(first);

@@ -5,7 +5,6 @@
 
 #include <xxhash.h>
 
-#include <algorithm>
 #include <cstring>
 #include <new>
 
@@ -24,9 +23,13 @@ Blob Blob::copy_of(std::span<const std::byte> bytes) {
     if (bytes.empty()) return blob;
     LOCKSTEP_ASSERT(bytes.size() <= UINT32_MAX, "blob of {} bytes", bytes.size());
     void* memory = ::operator new(sizeof(Rep) + bytes.size());
-    blob.rep_ = new (memory) Rep{1, static_cast<std::uint32_t>(bytes.size()), hash_bytes(bytes)};
+    blob.rep_ = new (memory) Rep{1, static_cast<std::uint32_t>(bytes.size()), 0};
     std::memcpy(blob.rep_ + 1, bytes.data(), bytes.size());
     return blob;
+}
+
+std::uint64_t Blob::first_hash() const {
+    return rep_->hash = hash_bytes(bytes());
 }
 
 void Blob::destroy(Rep* rep) {
@@ -35,7 +38,7 @@ void Blob::destroy(Rep* rep) {
 
 bool Blob::operator==(const Blob& o) const {
     if (rep_ == o.rep_) return true;
-    return size() == o.size() && hash() == o.hash() && std::ranges::equal(bytes(), o.bytes());
+    return text() == o.text();
 }
 
 }  // namespace lockstep

@@ -16,7 +16,7 @@ namespace lockstep {
 
 /// Immutable bytes with a reference count. The log, the messages and the disk share one encoded
 /// copy. The count is not atomic, because a run has one thread. The hash of the bytes is computed
-/// once, when the blob is created.
+/// once, when it is first needed.
 class Blob {
 public:
     Blob() = default;
@@ -35,7 +35,10 @@ public:
 
     std::size_t size() const { return rep_ == nullptr ? 0 : rep_->size; }
     bool empty() const { return size() == 0; }
-    std::uint64_t hash() const { return rep_ == nullptr ? 0 : rep_->hash; }
+    std::uint64_t hash() const {
+        if (rep_ == nullptr) return 0;
+        return rep_->hash != 0 ? rep_->hash : first_hash();
+    }
     std::span<const std::byte> bytes() const {
         return rep_ == nullptr
                    ? std::span<const std::byte>()
@@ -50,8 +53,9 @@ private:
     struct Rep {
         std::uint32_t owners;
         std::uint32_t size;
-        std::uint64_t hash;
+        std::uint64_t hash;  ///< zero: not computed yet
     };
+    std::uint64_t first_hash() const;
     static void destroy(Rep* rep);
     Rep* rep_ = nullptr;
 };

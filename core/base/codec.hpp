@@ -157,7 +157,7 @@ public:
     }
     Duration duration() { return {i64()}; }
     template <class Id>
-    Id id() {
+    [[gnu::always_inline]] Id id() {
         const std::uint64_t v = varint();
         if (v > static_cast<typename Id::rep>(-1)) {
             fail();
@@ -220,13 +220,13 @@ private:
         return {};
     }
     template <class Word>
-    Word word() {
+    [[gnu::always_inline]] Word word() {
         if (rest_.size() < sizeof(Word)) {
             fail();
             return 0;
         }
         std::array<std::byte, sizeof(Word)> bytes;
-        std::ranges::copy(rest_.first(sizeof(Word)), bytes.begin());
+        std::memcpy(bytes.data(), rest_.data(), sizeof(Word));
         if constexpr (std::endian::native == std::endian::big) std::ranges::reverse(bytes);
         rest_ = rest_.subspan(sizeof(Word));
         return std::bit_cast<Word>(bytes);

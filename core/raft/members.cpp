@@ -74,7 +74,7 @@ std::optional<Membership> decode_members(const Blob& bytes) {
         read.retired.push_back(id);
         last = id;
     }
-    if (!in.done() || read.voters().empty()) return std::nullopt;
+    if (!in.done() || std::ranges::none_of(read.members, &Member::votes)) return std::nullopt;
     return read;
 }
 
