@@ -28,6 +28,13 @@ std::string enumerator_of(std::string_view code) {
     return out;
 }
 
+std::string negative_test_of(const properties::Description& property) {
+    if (property.id == PropertyId::Audit1) return "../runs/audit_test.cpp";
+    if (property.id == PropertyId::Http1) return "../scenarios/services/lockstepd_test.cpp";
+    if (property.id == PropertyId::Own1) return "../guest/own_promises_test.cpp";
+    return enumerator_of(property.code);
+}
+
 std::string needs_text(const properties::Description& property) {
     std::string out;
     for (std::size_t i = 0; i < property.need_count; ++i)
@@ -83,7 +90,7 @@ Result<std::string> properties_markdown() {
         const auto& property = properties::describe(id);
         out += fmt::format("| {} {} | {} | {} | `{}` | {} |\n", property.code, property.name,
                            cell(std::string(property.promise)), needs_text(property),
-                           enumerator_of(property.code), cell(scenarios_about(id, catalogue)));
+                           negative_test_of(property), cell(scenarios_about(id, catalogue)));
     }
     return out;
 }

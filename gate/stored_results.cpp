@@ -74,6 +74,7 @@ Result<StoredResults> StoredResults::open(const std::string& directory) {
     if (version == 2)
         results.layout_ =
             results.identity_.plan_epoch <= 2 ? ResultsLayout::First : ResultsLayout::Second;
+    if (version == 3) results.layout_ = ResultsLayout::Third;
     results.salt_ = hash_bytes(body);
     results.begin_ = at;
     results.subjects_.resize(results.identity_.scenarios.size());

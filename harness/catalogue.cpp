@@ -106,13 +106,32 @@ std::optional<Error> refuse_fencing(const scenario::Scenario& scenario,
     return std::nullopt;
 }
 
+/// Returns the setting that the scenario lacks for a mark or property, whatever a seed draws.
+template <class Wanted>
+std::string_view always_missing(Wanted what, scenario::Scenario scenario) {
+    const std::vector<scenario::Choice> draws = std::exchange(scenario.draws, {});
+    const auto fits = [&](const scenario::Choice& choice, const std::string& value) {
+        scenario::Scenario drawn = scenario;
+        return !scenario::set_value(drawn, choice.key, value) &&
+               missing_setting(what, drawn).empty();
+    };
+    const std::string_view missing = missing_setting(what, scenario);
+    if (missing.empty()) return {};
+    for (const scenario::Choice& choice : draws)
+        for (const std::string& value : choice.values)
+            if (fits(choice, value)) return {};
+    return missing;
+}
+
 /// Removes required marks and shares that `--set` has made impossible, and notes the reason for the
-/// output. Marks and shares that are impossible in the file itself stay, so that the file's author
-/// sees the error.
+/// output. Those for which the file itself lacks a setting stay, so that the file's author sees the
+/// error. A property that does not apply to the service or to shards is never required.
 void drop_impossible(scenario::Scenario& scenario, const scenario::Scenario& as_written) {
+    const bool changed = scenario != as_written;
     const auto impossible = [&](auto what, const std::string& name) {
-        const std::string_view missing = missing_setting(what, scenario);
-        if (missing.empty() || !missing_setting(what, as_written).empty()) return false;
+        if (!changed || missing_setting(what, scenario).empty()) return false;
+        const std::string_view missing = always_missing(what, scenario);
+        if (missing.empty() || !always_missing(what, as_written).empty()) return false;
         scenario.not_required.push_back(fmt::format(
             "{} is not required, because --set removed what it needs: {}", name, missing));
         return true;
@@ -121,9 +140,29 @@ void drop_impossible(scenario::Scenario& scenario, const scenario::Scenario& as_
         return impossible(*mark_of(mark), fmt::format("mark '{}'", mark));
     });
     std::erase_if(scenario.minimum_share, [&](const auto& share) {
-        return impossible(*properties::property_of(share.first),
-                          fmt::format("a share of runs that judge {}", share.first));
+        const properties::PropertyId id = *properties::property_of(share.first);
+        const std::string name = fmt::format("a share of runs that judge {}", share.first);
+        const std::string why = why_inapplicable(id, scenario);
+        if (!why.empty())
+            scenario.not_required.push_back(name + " is not required, because " + why);
+        return !why.empty() || impossible(id, name);
     });
+}
+
+/// Only its audit judges the answers of `lockstepd`, so a scenario must say so to go without.
+/// Repros of 0.2.0 say `false`, which that release ignored.
+void audit_lockstepd(scenario::Scenario& scenario, const std::string& name_or_path,
+                     const std::vector<std::string>& sets) {
+    constexpr std::string_view key = "run.audits";
+    const ServiceEntry* service = find_service(scenario.service);
+    if (service == nullptr || service->built_in_as != "lockstepd") return;
+    if (std::ranges::any_of(sets, [&](const std::string& set) { return set.starts_with(key); }))
+        return;
+    if (is_path(name_or_path) && !(scenario.repro && scenario.repro->version == "0.2.0"))
+        if (const auto keys = scenario::load_settings(name_or_path))
+            for (const scenario::Setting& given : keys.value())
+                if (given.field.key == key) return;
+    scenario.run.audits = true;
 }
 
 /// The defaults that the models had in version 0.1.0. Each applies to all models with this setting.
@@ -193,6 +232,7 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
     const scenario::Scenario as_written = scenario;
     if (auto error = scenario::apply_sets(scenario, sets)) return *std::move(error);
     keep_former_defaults(scenario);
+    audit_lockstepd(scenario, name_or_path, sets);
     if (auto error = objection_to(scenario, name_or_path, sets)) return *std::move(error);
     if (auto error = refuse_fencing(scenario, name_or_path, sets)) return *std::move(error);
     // The catalogue demands marks and shares only of the service for which a scenario was written.

@@ -1,5 +1,9 @@
 #include "harness/missing_setting.hpp"
 
+#include "harness/services.hpp"
+
+#include <algorithm>
+
 namespace lockstep::harness {
 namespace {
 
@@ -110,10 +114,30 @@ std::string_view missing_setting(properties::PropertyId id, const Scenario& s) {
         case PropertyId::Fence1:
             return missing_setting(Mark::StaleWriteRefused, s);
         case PropertyId::Raft3:
-        case PropertyId::Raft5:
-            return alone(s);  // a single server can only be compared with itself, after a restart
+        case PropertyId::Raft5:  // a single server can only be compared with itself, after a
+                                 // restart
+        case PropertyId::Avail4:
+        case PropertyId::Time8:
+        case PropertyId::Cost1:
+            return alone(s);
+        case PropertyId::Raft9:
+            return without_operations(s);
+        case PropertyId::Time4:
+            return unless(s.workload.wait_max != Duration::max(), "a limit in workload.wait_max");
+        case PropertyId::Time2:
+            return missing_setting(Mark::LockDelayed, s);
+        case PropertyId::Time3:
+            return missing_setting(Mark::HoldEnded, s);
+        case PropertyId::Time7:
+            return missing_setting(Mark::LeaseInherited, s);
+        case PropertyId::Cost4:
+            return never_heals(s);
+        case PropertyId::Audit1:
+        case PropertyId::Http1:
+            return unless(s.run.audits, "run.audits");
         case PropertyId::Lock4:
         case PropertyId::Wake1:
+        case PropertyId::Wake2:
             return without_waiters(s);
         case PropertyId::Live1:
         case PropertyId::Live2:
@@ -125,6 +149,19 @@ std::string_view missing_setting(properties::PropertyId id, const Scenario& s) {
         default:
             return {};
     }
+}
+
+std::string why_inapplicable(properties::PropertyId id, const Scenario& s) {
+    const ServiceEntry* service = find_service(s.service);
+    if (service != nullptr && !has_evidence(*service, id))
+        return "service " + s.service + " gives no evidence for it";
+    if (id != properties::PropertyId::Cost4) return {};
+    const auto drawn = std::ranges::find(s.draws, "cluster.shards", &scenario::Choice::key);
+    const bool shards =
+        drawn == s.draws.end()
+            ? s.cluster.shards > 1
+            : std::ranges::any_of(drawn->values, [](const auto& n) { return n != "1"; });
+    return shards ? "it is not judged with shards" : "";
 }
 
 }  // namespace lockstep::harness

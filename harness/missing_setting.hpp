@@ -4,6 +4,7 @@
 #include "properties/property.hpp"
 #include "scenarios/scenario.hpp"
 
+#include <string>
 #include <string_view>
 
 namespace lockstep::harness {
@@ -14,5 +15,7 @@ namespace lockstep::harness {
 std::string_view missing_setting(Mark mark, const scenario::Scenario& scenario);
 /// Returns the setting without which most runs do not exercise the property, or "".
 std::string_view missing_setting(properties::PropertyId id, const scenario::Scenario& scenario);
+/// Returns why the property does not apply to the scenario's service or shards, or "".
+std::string why_inapplicable(properties::PropertyId id, const scenario::Scenario& scenario);
 
 }  // namespace lockstep::harness

@@ -15,11 +15,11 @@ std::span<const properties::PropertyId> stored_order(ResultsLayout layout) {
                                       Keep1, Fence1, Fence2, Belief1, Wake1, Quorum1, Avail1,
                                       Live1, Live2,  Live3,  Live4,   Lin1};
     static constexpr std::array later{
-        Raft1,   Raft2, Raft3, Raft4,   Raft5,  Raft6,  Raft7,  Raft8,  Lock1,  Lock2,
-        Lock3,   Lock4, Lock5, Lock6,   Grant1, Grant2, Act1,   Keep1,  Fence1, Fence2,
-        Belief1, Wake1, Wake2, Quorum1, Avail1, Avail2, Avail3, Avail4, Live1,  Live2,
-        Live3,   Live4, Live5, Time1,   Time2,  Time3,  Time4,  Time5,  Time6,  Time7,
-        Time8,   Cost1, Cost2, Cost3,   Cost4,  Cost5,  Lin1,   Raft9};
+        Raft1, Raft2,   Raft3,  Raft4,  Raft5,  Raft6,  Raft7, Raft8,  Lock1,  Lock2,   Lock3,
+        Lock4, Lock5,   Lock6,  Grant1, Grant2, Act1,   Keep1, Fence1, Fence2, Belief1, Wake1,
+        Wake2, Quorum1, Avail1, Avail2, Avail3, Avail4, Live1, Live2,  Live3,  Live4,   Live5,
+        Time1, Time2,   Time3,  Time4,  Time5,  Time6,  Time7, Time8,  Cost1,  Cost2,   Cost3,
+        Cost4, Cost5,   Lin1,   Raft9,  Audit1, Http1,  Own1};
     static_assert(later.size() == properties::property_count, "add the new property at the end");
     if (layout == ResultsLayout::First) return first;
     return later;

@@ -495,7 +495,8 @@ scenario::Vocabulary message_names(const ServiceEntry& service) {
 
 bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
     using properties::PropertyId;
-    if (service.name == "raft") return true;
+    if (id == PropertyId::Own1) return service.built_in_as.empty() && service.name != "raft";
+    if (service.name == "raft") return id != PropertyId::Http1;
     if (is_lockstepd(service)) return has_evidence_of_node(id);
     switch (id) {
         case PropertyId::Fence1:
@@ -508,6 +509,8 @@ bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
         case PropertyId::Live2:
         case PropertyId::Live4:
         case PropertyId::Live5:
+        case PropertyId::Audit1:
+        case PropertyId::Own1:
             return true;  // the reports of clients and resources are sufficient
         case PropertyId::Raft1:
         case PropertyId::Avail1:
@@ -552,6 +555,7 @@ bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
         case PropertyId::Cost3:
         case PropertyId::Cost4:
         case PropertyId::Cost5:
+        case PropertyId::Http1:
             return false;  // a Reporter cannot report logs and answers
     }
     LOCKSTEP_ASSERT(false, "property {}", static_cast<int>(id));

@@ -1,6 +1,7 @@
 #include "harness/simulation.hpp"
 
 #include "core/base/assert.hpp"
+#include "harness/findings.hpp"
 #include "harness/group_properties.hpp"
 #include "harness/observers.hpp"
 #include "harness/services.hpp"
@@ -451,6 +452,7 @@ void Simulation::report(Outcome& outcome) const {
             longest_settling().ns / 1'000'000'000);
     }
     outcome.reports = properties_->reports();
+    add_findings(recorder_, outcome.reports);
     for (properties::Report& report : outcome.reports)
         if (!can_be_judged(settings_, report.id))
             report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};

@@ -166,7 +166,7 @@ bool decode_summary(std::span<const std::byte> bytes, Outcome& outcome, ResultsL
     outcome.simulated = in.duration();
     for (auto n = in.count(); n > 0 && !in.failed(); --n)
         outcome.reports.push_back(get_report(in, layout));
-    if (layout == ResultsLayout::First) add_missing_reports(outcome.reports);
+    if (layout < current_layout) add_missing_reports(outcome.reports);
     for (auto n = in.count(); n > 0 && !in.failed(); --n) {
         MarkCount mark;
         mark.mark = in.text();

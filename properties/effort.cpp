@@ -25,11 +25,14 @@ std::uint64_t rounds_for_sessions(const Context& context, std::uint64_t clients)
            in_a_second(context.setup.checkpoint_every);
 }
 
-/// Very short leases and holds need several renewals in the time in which COST-5 counts attempts.
-std::size_t renewals_due(const Setup& setup) {
+/// How often a client may try to open or renew one session within a retry interval. This is far
+/// more than any pause allows, and far less than a loop without one makes on a fast network.
+std::size_t most_attempts(const Setup& setup, std::size_t servers) {
+    constexpr std::size_t rounds = 20;
     const Duration lasts = setup.hold_max.ns > 0 ? std::min(setup.ttl, setup.hold_max) : setup.ttl;
-    return static_cast<std::size_t>((setup.retry_every / 5).ns * 3 /
-                                    std::max<std::int64_t>(lasts.ns, 1));
+    const auto leases =
+        static_cast<std::size_t>(setup.retry_every.ns / std::max<std::int64_t>(lasts.ns, 1));
+    return rounds * (servers + 2 + leases);
 }
 
 }  // namespace
@@ -51,12 +54,12 @@ void Effort::on(const Stamp& stamp, const events::SnapshotSent& e) {
     // was reset. This repetition is allowed.
     const bool again = last.index == e.index && last.term == e.term &&
                        last.sent != context_.stalls.resumed(stamp.process);
-    const Duration patience = shrink(setup.election_timeout_min, setup.drift_bound);
+    const Duration patience = shrink(setup.election_timeout_min, setup.drift_bound) / 3;
     if (again && stamp.at - last.sent < patience) {
         context_.ledger.object(PropertyId::Cost1, "snapshot-resent", stamp, [&] {
             return fmt::format(
                 "server {} sent server {} the snapshot of index {} again after {}; it should first "
-                "wait for an answer for the shortest election timeout, {}",
+                "wait for an answer, for at least a third of the shortest election timeout, {}",
                 context_.name(stamp.process), context_.name(e.peer), e.index.value,
                 say(stamp.at - last.sent), say(setup.election_timeout_min));
         });
@@ -73,7 +76,7 @@ void Effort::on(const Stamp& stamp, const sim::ProcessStarted&) {
     known_[stamp.process] = {};
 }
 
-// COST-2
+// COST-2. A server may spread its snapshots, so it has a factor of two in both directions.
 
 void Effort::log_was_short(const Stamp& stamp, const Server& server) {
     const sim::SimTime due = later(server.long_since, prompt);
@@ -84,7 +87,7 @@ void Effort::log_was_short(const Stamp& stamp, const Server& server) {
             return fmt::format(
                 "the log of server {} has had more than {} entries since {}, and no snapshot has "
                 "replaced them by {}",
-                context_.name(stamp.process), longest_log_, say(server.long_since), say(due));
+                context_.name(stamp.process), 2 * longest_log_, say(server.long_since), say(due));
         });
 }
 
@@ -93,7 +96,7 @@ void Effort::on(const Stamp& stamp, const events::Compacted& e) {
     const std::uint64_t replaced = e.index.value - server.base.value;
     log_was_short(stamp, server);
     if (context_.setup.snapshot_every > 0) context_.ledger.checked(PropertyId::Cost2);
-    if (replaced < context_.setup.snapshot_every) {
+    if (2 * replaced < context_.setup.snapshot_every) {
         context_.ledger.object(PropertyId::Cost2, "snapshot-early", stamp, [&] {
             return fmt::format(
                 "server {} replaced its log by a snapshot after {} entries; it should do so every "
@@ -130,7 +133,7 @@ void Effort::on(const Stamp& stamp, const events::SessionOpened&) {
 
 void Effort::on(const Stamp& stamp, const events::Applied& e) {
     Server& server = known_[stamp.process];
-    if (longest_log_ > 0 && e.index.value > server.base.value + longest_log_ + 1)
+    if (longest_log_ > 0 && e.index.value > server.base.value + 2 * longest_log_)
         server.long_since = std::min(server.long_since, stamp.at);
 
     if (stamp.process != context_.leadership.leader() || e.term != context_.leadership.term())
@@ -183,20 +186,14 @@ void Effort::on(const Stamp& stamp, const sim::MessagesCounted& e) {
 void Effort::attempt(const Stamp& stamp, std::uint64_t session) {
     Attempts& attempts = attempts_[{stamp.process, session}];
     context_.ledger.checked(PropertyId::Cost5);
-    // A client may try again at once when a server names another server as the leader, and when a
-    // connection was reset.
-    const std::size_t allowed =
-        std::min(servers_ + 4 + renewals_due(context_.setup), attempts.at.size());
-    const sim::SimTime oldest = attempts.at[(attempts.next - allowed) % attempts.at.size()];
-    if (attempts.next >= allowed && stamp.at - oldest < context_.setup.retry_every / 5) {
-        context_.ledger.object(PropertyId::Cost5, "retries-without-pause", stamp, [&] {
-            return fmt::format(
-                "client {} tried {} times within {} to open or renew the same session; it should "
-                "pause between attempts",
-                context_.name(stamp.process), allowed + 1, say(stamp.at - oldest));
-        });
-    }
-    attempts.at[attempts.next++ % attempts.at.size()] = stamp.at;
+    if (stamp.at - attempts.since >= context_.setup.retry_every) attempts = {stamp.at, 0};
+    if (++attempts.count <= most_attempts(context_.setup, servers_)) return;
+    context_.ledger.object(PropertyId::Cost5, "retries-without-pause", stamp, [&] {
+        return fmt::format(
+            "client {} tried {} times within {} to open or renew the same session; it should "
+            "pause between attempts",
+            context_.name(stamp.process), attempts.count, say(stamp.at - attempts.since));
+    });
 }
 
 void Effort::finish(const Stamp& stamp) {

@@ -82,10 +82,10 @@ private:
         LogIndex base;  ///< its snapshot covers the log up to this index
         sim::SimTime long_since = sim::SimTime::never();  ///< since when its log has been too long
     };
-    /// When a client last tried to open or renew one session.
+    /// How often a client has tried to open or renew one session, within one retry interval.
     struct Attempts {
-        std::array<sim::SimTime, 16> at{};
-        std::size_t next = 0;
+        sim::SimTime since;
+        std::size_t count = 0;
     };
 
     /// `session` is the session's number, or the nonce of the opening. Nonces are always higher

@@ -159,7 +159,7 @@ constexpr std::array<Description, property_count> descriptions{
          "three election timeouts",
          server_rates),
     make(PropertyId::Cost1, "COST-1", "SnapshotsSentOnce",
-         "a leader sends a server the same snapshot again only after an election timeout",
+         "a leader waits for an answer before it sends a server the same snapshot again",
          server_rates),
     make(PropertyId::Cost2, "COST-2", "SnapshotsInTime",
          "a server replaces its log by a snapshot as often as configured"),
@@ -171,6 +171,12 @@ constexpr std::array<Description, property_count> descriptions{
          "clients pause between attempts to reach the service", client_rates, client_clocks_run),
     make(PropertyId::Lin1, "LIN-1", "Linearizable",
          "for each lock, some sequential order explains all calls and answers", server_disks),
+    make(PropertyId::Audit1, "AUDIT-1", "CoreIsSound",
+         "each step of Lockstep's own core keeps its invariants, and agrees with a simple model"),
+    make(PropertyId::Http1, "HTTP-1", "TruthfulAnswers",
+         "lockstepd gives each call one answer in time, and the answer is true"),
+    make(PropertyId::Own1, "OWN-1", "OwnPromises",
+         "your service keeps each promise that it checks by itself"),
 };
 
 constexpr bool in_order() {

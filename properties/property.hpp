@@ -66,8 +66,16 @@ enum class PropertyId : std::uint8_t {
     Cost4,
     Cost5,
     Lin1,
+    Audit1,
+    Http1,
+    Own1,
 };
-inline constexpr std::size_t property_count = static_cast<std::size_t>(PropertyId::Lin1) + 1;
+inline constexpr std::size_t property_count = static_cast<std::size_t>(PropertyId::Own1) + 1;
+
+/// False if an audit or the tested service checks the property, and reports its violations itself.
+constexpr bool judged_by_events(PropertyId id) {
+    return id != PropertyId::Audit1 && id != PropertyId::Http1 && id != PropertyId::Own1;
+}
 
 /// An assumption about one kind of process. After it is broken, a property that needs it promises
 /// nothing.

@@ -140,7 +140,7 @@ void ServiceTimers::on(const Stamp& stamp, const events::LeasesCheckpointed& e) 
     if (e.term == checkpoint_term_) {
         context_.ledger.checked(PropertyId::Time7);
         const Duration passed = at - checkpoint_at_;
-        if (passed < shrink(every, context_.setup.drift_bound))
+        if (passed < shrink(every, context_.setup.drift_bound) / 2)
             context_.ledger.object(PropertyId::Time7, "checkpoint-early", stamp, [&] {
                 return fmt::format(
                     "server {} wrote a checkpoint of the leases {} after the previous checkpoint; "

@@ -27,6 +27,12 @@ void Storage::on(const Stamp& stamp, const events::SnapshotInstalled& e) {
 }
 
 void Storage::on(const Stamp& stamp, const events::Recovered& e) {
+    if (refused_[stamp.process].made)
+        context_.ledger.object_despite_disks(
+            PropertyId::Raft7, "refused-log-used", stamp,
+            fmt::format("server {} found its log file damaged, and starts all the same; it may "
+                        "have forgotten votes and entries",
+                        context_.name(stamp.process)));
     Promised& p = promised_[stamp.process];
     compare(stamp, p, {e.term, e.vote, e.last_index, e.last_term, false}, true);
     // Later starts are compared with what was found now, so that a loss is reported only once.
@@ -87,6 +93,7 @@ void Storage::compare(const Stamp& stamp, const Promised& p, const events::Would
 }
 
 void Storage::on(const Stamp& stamp, const events::StorageRefused& e) {
+    refused_[stamp.process].made = true;
     context_.ledger.checked(PropertyId::Raft7);
     context_.ledger.object(PropertyId::Raft7, "log-damaged", stamp, [&] {
         return fmt::format("server {} refuses to start: it finds its log file damaged at byte {}",

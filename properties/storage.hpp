@@ -23,6 +23,7 @@ public:
     void on(const Stamp&, const events::WouldRecover&);
     void on(const Stamp&, const events::StorageRefused&);
     void on(const Stamp&, const events::TornTailCut&);
+    void on(const Stamp& stamp, const sim::ProcessStarted&) { refused_[stamp.process] = {}; }
 
 private:
     /// The minimum that the disk of one server must hold.
@@ -40,6 +41,10 @@ private:
 
     Context& context_;
     NodeMap<sim::ProcessId, Promised> promised_;
+    struct Refusal {
+        bool made = false;  ///< in this life of the server
+    };
+    NodeMap<sim::ProcessId, Refusal> refused_;
 };
 
 }  // namespace lockstep::properties

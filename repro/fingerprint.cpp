@@ -39,7 +39,7 @@ std::string kind_today(const Fingerprint& why) {
 bool is_kind(std::string_view text) {
     return !text.empty() && !text.starts_with('-') && !text.ends_with('-') &&
            text.find("--") == text.npos &&
-           text.find_first_not_of("abcdefghijklmnopqrstuvwxyz-") == text.npos;
+           text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == text.npos;
 }
 
 }  // namespace

@@ -80,7 +80,7 @@ endforeach()
 lockstep_tests(tests_core "${core_sources}" lockstep::harness)
 # What the generators drive and the hand-written schedules drive, too.
 list(APPEND rapid_sources ${PROJECT_SOURCE_DIR}/tests/core/raft/random_cluster.cpp)
-lockstep_tests(tests_rapid "${rapid_sources}" lockstep::shrink rapidcheck)
+lockstep_tests(tests_rapid "${rapid_sources}" lockstep::shrink lockstep::node rapidcheck)
 lockstep_tests(tests_runs "${runs_sources}" lockstep::live lockstep::history lockstep::timeline lockstep::gate
   lockstep::compare lockstep_lease_known lockstep::services_lockstepd)
 if(TARGET tests_runs)

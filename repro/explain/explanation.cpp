@@ -82,6 +82,10 @@ void tell_family(Telling& t) {
         case PropertyId::Wake2:
         case PropertyId::Lin1:
             return tell_evidence(t);
+        case PropertyId::Audit1:
+        case PropertyId::Http1:
+        case PropertyId::Own1:
+            return tell_objection(t);
     }
 }
 
@@ -357,7 +361,8 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     out.cause = violation.evidence;
     if (log.size() == 0) return out;
     // All kinds of LIN-1 get the same explanation.
-    if (has_known_kind(violation) || violation.id == PropertyId::Lin1) {
+    if (has_known_kind(violation) || violation.id == PropertyId::Lin1 ||
+        !judged_by_events(violation.id)) {
         tell_family(t);
         if (t.by_event) blame_false_grant(t);
     } else if (!tell_own_kind(t)) {

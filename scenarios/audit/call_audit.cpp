@@ -1,7 +1,7 @@
 #include "scenarios/audit/call_audit.hpp"
 
-#include "core/base/assert.hpp"
 #include "core/wire/codec.hpp"
+#include "scenarios/audit/objection.hpp"
 
 namespace lockstep::audit {
 
@@ -15,40 +15,37 @@ void CallAudit::after(const client::Effects& effects, const wire::Reply* reply) 
     for (const events::Event& event : effects.events) take(event);
     for (const client::Notice& notice : effects.notices) take(notice, answer);
     if (answer != nullptr) check_heeded(*answer);
-    if (answer != nullptr && answer->status == AnswerStatus::Queued && calls_.contains(answer->seq))
+    if (answer != nullptr && answer->status == AnswerStatus::Queued &&
+        acquires_.contains(answer->seq))
         queued_.insert(answer->seq);
-    LOCKSTEP_ASSERT(session_ == client_.session(),
+    LOCKSTEP_DEMAND("application-knows-its-locks", session_ == client_.session(),
                     "the client has session {}, but its application knows of {}",
                     client_.session().value, session_.value);
-    LOCKSTEP_ASSERT(session_ || calls_.empty(), "{} calls never get a result", calls_.size());
+    LOCKSTEP_DEMAND("one-result-for-each-call",
+                    session_ || (acquires_.empty() && releases_.empty()),
+                    "{} calls never get a result", acquires_.size() + releases_.size());
     LocalTime due = client_.deadline();
     for (const auto& [lock, token] : held_) {
-        LOCKSTEP_ASSERT(client_.holds(lock, token),
+        LOCKSTEP_DEMAND("application-knows-its-locks", client_.holds(lock, token),
                         "the application does not learn that it lost token {}", token.value);
-        LOCKSTEP_ASSERT(!client_.holds(lock, token.prev()), "the client confirms a token before {}",
-                        token.value);
+        LOCKSTEP_DEMAND("application-knows-its-locks", !client_.holds(lock, token.prev()),
+                        "the client confirms a token before {}", token.value);
         due = std::min(due, client_.hold_deadline(lock, token));
     }
-    LOCKSTEP_ASSERT(client_.wake_at() <= due, "the client sleeps past a deadline of session {}",
-                    session_.value);
-    for (const client::SendRequest& send : effects.send) {
-        const RequestKey key = key_of(send.request);
-        if (key.operation == Operation::Acquire || key.operation == Operation::Release)
-            LOCKSTEP_ASSERT(calls_.contains(key.seq), "the client sends a finished call: {}",
-                            to_string(key));
-    }
+    LOCKSTEP_DEMAND("client-wakes-by-deadline", client_.wake_at() <= due,
+                    "the client sleeps past a deadline of session {}", session_.value);
 }
 
 void CallAudit::take(const events::Event& event) {
     if (const auto* acquire = std::get_if<events::AcquireCalled>(&event)) {
-        LOCKSTEP_ASSERT(acquire->seq > last_seq_, "two calls have number {}", acquire->seq.value);
-        last_seq_ = acquire->seq;
-        calls_[last_seq_] = {Operation::Acquire, acquire->lock};
+        const bool is_new = acquires_.emplace(acquire->seq, acquire->lock).second;
+        LOCKSTEP_DEMAND("one-result-for-each-call", is_new, "two acquires have number {}",
+                        acquire->seq.value);
     } else if (const auto* release = std::get_if<events::ReleaseCalled>(&event)) {
-        last_seq_ = last_seq_.next();
-        calls_[last_seq_] = {Operation::Release, release->lock};
+        releases_.emplace(release->lock, release->token);
         held_.erase(release->lock);
-        LOCKSTEP_ASSERT(!client_.holds(release->lock, release->token),
+        LOCKSTEP_DEMAND("application-knows-its-locks",
+                        !client_.holds(release->lock, release->token),
                         "the client keeps the released token {}", release->token.value);
     } else if (std::holds_alternative<events::CloseCalled>(event)) {
         session_ = SessionId();
@@ -58,33 +55,37 @@ void CallAudit::take(const events::Event& event) {
 
 void CallAudit::take(const client::Notice& notice, const wire::RequestReply* answer) {
     if (const auto* acquired = std::get_if<client::AcquireDone>(&notice)) {
-        LOCKSTEP_ASSERT(calls_.erase(acquired->seq) == 1, "acquire {} gets a second result",
-                        acquired->seq.value);
+        LOCKSTEP_DEMAND("one-result-for-each-call", acquires_.erase(acquired->seq) == 1,
+                        "acquire {} gets a second result", acquired->seq.value);
         queued_.erase(acquired->seq);
         if (acquired->outcome == AcquireOutcome::Granted)
-            LOCKSTEP_ASSERT(
+            LOCKSTEP_DEMAND(
+                "application-knows-its-locks",
                 held_.emplace(acquired->lock, acquired->token).first->second == acquired->token,
                 "the application gets lock {}, which it still holds", acquired->lock.value);
         const bool by_time = acquired->outcome == AcquireOutcome::TimedOut ||
                              acquired->outcome == AcquireOutcome::SessionOver;
         if (answer != nullptr && !by_time)
-            LOCKSTEP_ASSERT(
+            LOCKSTEP_DEMAND(
+                "result-is-the-answer",
                 events::to_string(acquired->outcome) == events::to_string(answer->status),
                 "the service says {}, and the application learns {}",
                 events::to_string(answer->status), events::to_string(acquired->outcome));
     } else if (const auto* released = std::get_if<client::ReleaseDone>(&notice)) {
-        LOCKSTEP_ASSERT(calls_.erase(released->seq) == 1, "release {} gets a second result",
-                        released->seq.value);
+        const auto call = releases_.find({released->lock, released->token});
+        LOCKSTEP_DEMAND("one-result-for-each-call", call != releases_.end(),
+                        "release {} gets a second result", released->seq.value);
+        releases_.erase(call);
     } else if (const auto* lost = std::get_if<client::Lost>(&notice)) {
         const bool ends = held_.erase(lost->lock) == 1 &&
                           client_.hold_deadline(lost->lock, lost->token) == LocalTime::never();
-        LOCKSTEP_ASSERT(ends, "the application loses token {} twice, or the client keeps it",
+        LOCKSTEP_DEMAND("application-knows-its-locks", ends,
+                        "the application loses token {} twice, or the client keeps it",
                         lost->token.value);
     } else if (const auto* ready = std::get_if<client::SessionReady>(&notice)) {
-        LOCKSTEP_ASSERT(!session_ && !client_.opening(), "session {} is not the only one",
-                        ready->session.value);
+        LOCKSTEP_DEMAND("application-knows-its-locks", !session_ && !client_.opening(),
+                        "session {} is not the only one", ready->session.value);
         session_ = ready->session;
-        last_seq_ = RequestSeq();
     } else {
         session_ = SessionId();
     }
@@ -98,12 +99,12 @@ void CallAudit::check_heeded(const wire::RequestReply& answer) const {
          answer.status == AnswerStatus::Cancelled))
         return;
     if (answer.status == AnswerStatus::Stale && !queued_.contains(answer.seq)) return;
-    const auto call = calls_.find(answer.seq);
-    const bool heeded =
-        answer.status == AnswerStatus::SessionOver
-            ? !session_
-            : call == calls_.end() || call->second != std::pair(answer.operation, answer.lock);
-    LOCKSTEP_ASSERT(heeded, "the application does not learn of: {}",
+    const auto call = acquires_.find(answer.seq);
+    const bool heeded = answer.status == AnswerStatus::SessionOver
+                            ? !session_
+                            : answer.operation != Operation::Acquire || call == acquires_.end() ||
+                                  call->second != answer.lock;
+    LOCKSTEP_DEMAND("result-is-the-answer", heeded, "the application does not learn of: {}",
                     wire::to_string(wire::Reply(answer)));
 }
 

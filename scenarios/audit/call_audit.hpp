@@ -1,14 +1,14 @@
 #pragma once
 
 #include "core/client/client.hpp"
-#include "scenarios/audit/request_key.hpp"
 
 #include <map>
 #include <set>
+#include <utility>
 
 namespace lockstep::audit {
 
-/// Asserts what a client promises to its application: each call gets one result, as soon as the
+/// Checks what a client promises to its application: each call gets one result, as soon as the
 /// service has answered, and the notices tell exactly which session and locks it has.
 class CallAudit {
 public:
@@ -24,8 +24,8 @@ private:
 
     const client::Client& client_;
     SessionId session_;
-    RequestSeq last_seq_;
-    std::map<RequestSeq, std::pair<events::Operation, LockId>> calls_;  ///< without a result
+    std::map<RequestSeq, LockId> acquires_;  ///< without a result, like the next
+    std::multiset<std::pair<LockId, FencingToken>> releases_;
     std::set<RequestSeq> queued_;
     std::map<LockId, FencingToken> held_;
 };

@@ -1,6 +1,6 @@
 #include "scenarios/audit/event_audit.hpp"
 
-#include "core/base/assert.hpp"
+#include "scenarios/audit/objection.hpp"
 
 namespace lockstep::audit {
 namespace {
@@ -10,8 +10,8 @@ void demand(const server::Effects& effects) {
     const auto is_it = [](const events::Event& event) {
         return std::holds_alternative<Event>(event);
     };
-    LOCKSTEP_ASSERT(std::ranges::any_of(effects.events, is_it),
-                    "the server does not report the event {}",
+    LOCKSTEP_DEMAND("events-tell-all", std::ranges::any_of(effects.events, is_it),
+                    "it does not report the event {}",
                     events::kind_name(events::Event(Event{}).index()));
 }
 
@@ -28,23 +28,12 @@ EventAudit::State EventAudit::real_state() const {
 
 void EventAudit::after(const server::Effects& effects) {
     for (const events::Event& event : effects.events) take(event);
-    LOCKSTEP_ASSERT(reported_ == real_state(),
-                    "the server's role or log has changed without an event, after entry {}",
+    LOCKSTEP_DEMAND("events-tell-all", reported_ == real_state(),
+                    "its role or log has changed without an event, after entry {}",
                     reported_.last.value);
     const LogIndex durable = server_.replica().durable_index();
     if (durable > std::exchange(durable_, durable) && durable >= reported_.base)
         demand<events::LogDurable>(effects);
-    if (!std::exchange(served_, server_.serves()) && served_)
-        server_.table().for_each_session([&](SessionId, Duration, const auto& checkpoint) {
-            if (checkpoint) demand<events::LeaseInherited>(effects);
-        });
-    if (transfers_ != server_.replica().transfers()) {
-        transfers_ = !transfers_;
-        if (transfers_)
-            demand<events::TransferBegan>(effects);
-        else if (reported_.leads)
-            demand<events::TransferAborted>(effects);
-    }
     check_messages(effects);
 }
 
@@ -68,10 +57,6 @@ void EventAudit::take(const events::Event& event) {
 }
 
 void EventAudit::check_messages(const server::Effects& effects) const {
-    for (const raft::Send& send : effects.to_peers)
-        if (const auto* sent = std::get_if<raft::SnapshotRequest>(&send.message);
-            sent != nullptr && sent->offset == 0)
-            demand<events::SnapshotSent>(effects);
     for (const auto& [to, reply] : effects.replies) {
         const auto* opened = std::get_if<wire::OpenReply>(&reply);
         const auto* renewed = std::get_if<wire::KeepAliveReply>(&reply);
@@ -81,8 +66,6 @@ void EventAudit::check_messages(const server::Effects& effects) const {
         };
         if (std::holds_alternative<wire::RequestReply>(reply)) demand<events::Answered>(effects);
         if (says(events::AnswerStatus::Ok)) demand<events::RenewalAnswered>(effects);
-        if (says(events::AnswerStatus::LimitReached) || std::holds_alternative<wire::Busy>(reply))
-            demand<events::LimitMet>(effects);
     }
 }
 

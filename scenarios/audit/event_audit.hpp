@@ -4,7 +4,7 @@
 
 namespace lockstep::audit {
 
-/// Asserts that the events of a server tell what it did. Properties see only events, so a missing
+/// Checks that the events of a server tell what it did. Properties see only events, so a missing
 /// event would leave them with nothing to object to.
 class EventAudit {
 public:
@@ -24,9 +24,7 @@ private:
 
     const server::Server& server_;
     State reported_;
-    LogIndex durable_;     ///< before this step
-    bool served_ = false;  ///< before this step
-    bool transfers_ = false;
+    LogIndex durable_;  ///< before this step
 };
 
 }  // namespace lockstep::audit

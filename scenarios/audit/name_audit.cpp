@@ -1,6 +1,6 @@
 #include "scenarios/audit/name_audit.hpp"
 
-#include "core/base/assert.hpp"
+#include "scenarios/audit/objection.hpp"
 
 #include <cstdint>
 #include <span>
@@ -49,7 +49,8 @@ void NameAudit::applied(lock::Command command, Term term, const lock::Table& pla
                       named_.holder(number) == plain.holder(meant) &&
                       named_.delayed(number) == plain.delayed(meant) &&
                       named_.waiters(number) == plain.waiters(meant);
-    LOCKSTEP_ASSERT(same, "entry {} would have another effect with colliding lock numbers: {}",
+    LOCKSTEP_DEMAND("names-never-share-a-lock", same,
+                    "entry {} would have another effect with colliding lock numbers: {}",
                     index.value, lock::to_string(command));
 }
 
@@ -57,9 +58,9 @@ void NameAudit::restore() {
     Writer out;
     named_.encode(out);
     auto restored = lock::Table::decode(out.bytes());
-    LOCKSTEP_ASSERT(restored && restored->state_hash() == named_.state_hash(),
-                    "a snapshot after entry {} would not restore locks with names",
-                    named_.applied().value);
+    LOCKSTEP_DEMAND(
+        "snapshot-restores-table", restored && restored->state_hash() == named_.state_hash(),
+        "a snapshot after entry {} would not restore locks with names", named_.applied().value);
     named_ = *std::move(restored);
 }
 

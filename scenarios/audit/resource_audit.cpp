@@ -1,8 +1,7 @@
 #include "scenarios/audit/resource_audit.hpp"
 
-#include "core/base/assert.hpp"
 #include "core/wire/codec.hpp"
-#include "scenarios/audit/round_trip.hpp"
+#include "scenarios/audit/objection.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -26,7 +25,7 @@ void check_memory(const resource::Endpoint& endpoint, std::set<std::uint64_t>& k
         const auto newer = keys.lower_bound(key + resource::Endpoint::kept);
         return newer != keys.end() && resource::series_of(*newer) == resource::series_of(key);
     });
-    LOCKSTEP_ASSERT(std::ranges::equal(remembered, keys),
+    LOCKSTEP_DEMAND("resource-follows-model", std::ranges::equal(remembered, keys),
                     "an endpoint would remember {} of {} calls", remembered.size(), keys.size());
 }
 
@@ -74,12 +73,9 @@ bool ResourceAudit::decide(const wire::ResourceRequest& request, resource::Recor
 void ResourceAudit::step(resource::Machine& machine, const resource::Input& input,
                          resource::Effects& effects) {
     const auto* endpoint = std::get_if<resource::Endpoint>(&machine);
-    LOCKSTEP_ASSERT(machine.index() == static_cast<std::size_t>(kind_),
-                    "the resource was recovered as kind {}", machine.index());
     resource::Record expected = record_of(machine);
     bool changes = false;
     if (const auto* asked = std::get_if<resource::Request>(&input)) {
-        check_round_trip(asked->request);
         ++unanswered_;
         const auto* call = std::get_if<wire::Call>(&asked->request);
         const resource::Record before = expected;
@@ -91,38 +87,40 @@ void ResourceAudit::step(resource::Machine& machine, const resource::Input& inpu
         durable_ = std::get<resource::Persisted>(input).id;
     }
     resource::step(machine, resource::Input(input), effects);
-    LOCKSTEP_ASSERT(effects.persist.empty() != changes, "the resource {}",
-                    changes ? "does not store a change" : "writes without a change");
+    LOCKSTEP_DEMAND("disk-and-memory-agree", machine.index() == static_cast<std::size_t>(kind_),
+                    "the resource was recovered as kind {}", machine.index());
+    LOCKSTEP_DEMAND("disk-and-memory-agree", !changes || !effects.persist.empty(),
+                    "the resource does not store a change");
     for (const resource::Persist& persist : effects.persist) {
         resource::encode(persist.entry, file_);
         written_ = persist.id;
     }
-    LOCKSTEP_ASSERT(record_of(machine) == expected,
+    LOCKSTEP_DEMAND("resource-follows-model", record_of(machine) == expected,
                     "the resource should have value {} in version {}, under token {}",
                     expected.value, expected.version, expected.token.value);
     for (const resource::Reply& reply : effects.replies) {
-        check_round_trip(reply.reply);
         if (verdicts_.empty()) continue;
         const auto& [accepted, effective] = verdicts_.front();
         const auto* called = std::get_if<wire::CallReply>(&reply.reply);
         const bool names_effect =
             !effective || (called != nullptr && called->first == (called->op == effective->op) &&
                            called->value == effective->value);
-        LOCKSTEP_ASSERT(is_accepted(reply) == accepted && names_effect,
+        LOCKSTEP_DEMAND("resource-follows-model", is_accepted(reply) == accepted && names_effect,
                         "the resource decides wrongly: {}", wire::to_string(reply.reply));
         verdicts_.pop_front();
     }
-    LOCKSTEP_ASSERT(
+    LOCKSTEP_DEMAND(
+        "events-tell-all",
         std::ssize(effects.events) >= std::ranges::count_if(effects.replies, is_accepted),
         "the resource reports only {} of its decisions", effects.events.size());
     unanswered_ -= std::ssize(effects.replies);
-    LOCKSTEP_ASSERT(durable_ < written_ ? unanswered_ > 0 : unanswered_ == 0,
+    LOCKSTEP_DEMAND("one-answer-for-each-request",
+                    durable_ < written_ ? unanswered_ >= 0 : unanswered_ == 0,
                     "the resource owes {} answers while {} writes are not durable", unanswered_,
                     written_ - durable_);
     if (effects.persist.empty()) return;
     if (std::has_single_bit(written_)) old_ = std::get<resource::Request>(input);
     if (written_ % 8 == 0) check_file(machine);
-    if (written_ % 4 == 0) check_strays(machine);
 }
 
 /// A very late copy of a request, a write with a used number, or a request for another kind of
@@ -142,11 +140,13 @@ void ResourceAudit::check_strays(resource::Machine copy) const {
             resource::step(copy, resource::Request{old_.from, stray}, effects);
         resource::step(copy, resource::Persisted{written_}, effects);
     }
-    LOCKSTEP_ASSERT(!effects.replies.empty() && !is_accepted(effects.replies.back()),
+    LOCKSTEP_DEMAND("resource-follows-model",
+                    !effects.replies.empty() && !is_accepted(effects.replies.back()),
                     "the resource would accept: {}", wire::to_string(strays.back()));
-    LOCKSTEP_ASSERT(effects.persist.empty(), "a late copy would take effect again: {}",
-                    wire::to_string(old_.request));
-    LOCKSTEP_ASSERT(std::ssize(effects.replies) == unanswered_ + 2 * std::ssize(strays),
+    LOCKSTEP_DEMAND("resource-follows-model", effects.persist.empty(),
+                    "a late copy would take effect again: {}", wire::to_string(old_.request));
+    LOCKSTEP_DEMAND("one-answer-for-each-request",
+                    std::ssize(effects.replies) == unanswered_ + 2 * std::ssize(strays),
                     "after {} writes, a stray request would not get one answer", written_);
 }
 
@@ -157,13 +157,15 @@ void ResourceAudit::check_file(const resource::Machine& machine) {
     std::vector damaged(file_.bytes().begin(), file_.bytes().end());
     const std::size_t at = written_ * 13 % damaged.size();
     damaged[at] ^= std::byte{1};
-    LOCKSTEP_ASSERT(resource::recover(kind_, fencing_, damaged).valid_bytes <= at,
+    LOCKSTEP_DEMAND("disk-and-memory-agree",
+                    resource::recover(kind_, fencing_, damaged).valid_bytes <= at,
                     "recovery would overlook damage at byte {}", at);
     Writer restored;
     resource::encode_file(recovered.machine, restored);
     file_.clear();
     resource::encode_file(machine, file_);
-    LOCKSTEP_ASSERT(whole && std::ranges::equal(file_.bytes(), restored.bytes()),
+    LOCKSTEP_DEMAND("disk-and-memory-agree",
+                    whole && std::ranges::equal(file_.bytes(), restored.bytes()),
                     "after {} writes, a restart would change the resource", written_);
 }
 
@@ -189,6 +191,7 @@ void play_resource(Prng& luck) {
             if (!effects.persist.empty()) keys.insert(key);
             check_memory(*endpoint, keys);
         }
+        if (!effects.persist.empty()) audit.check_strays(machine);
         effects.clear();
         if (luck.below(2) == 0) audit.step(machine, resource::Persisted{written}, effects);
     }

@@ -8,7 +8,7 @@
 
 namespace lockstep::audit {
 
-/// Asserts that a resource answers each request once and rightly, and that its file restores its
+/// Checks that a resource answers each request once and rightly, and that its file restores its
 /// state.
 class ResourceAudit {
 public:
@@ -20,6 +20,8 @@ public:
 
     /// Makes the step, and checks it. `effects` must be empty.
     void step(resource::Machine& machine, const resource::Input& input, resource::Effects& effects);
+    /// Gives requests that must change nothing to a copy. Call this after a step that wrote.
+    void check_strays(resource::Machine copy) const;
 
 private:
     struct Verdict {
@@ -30,7 +32,6 @@ private:
     static Verdict decide(const wire::ResourceRequest& request, const resource::Endpoint& endpoint);
     bool decide(const wire::ResourceRequest& request, resource::Record& record) const;
     void check_file(const resource::Machine& machine);
-    void check_strays(resource::Machine copy) const;
 
     resource::Kind kind_;
     resource::Fencing fencing_;
@@ -43,6 +44,7 @@ private:
 };
 
 /// Audits a resource of its own with random requests, whose tokens and keys come in any order.
+/// Only tests call this; no run does.
 void play_resource(Prng& luck);
 
 }  // namespace lockstep::audit

@@ -4,9 +4,13 @@
 #include "scenarios/audit/lock_model.hpp"
 #include "scenarios/audit/name_audit.hpp"
 
+#include <cstdint>
+#include <optional>
+#include <utility>
+
 namespace lockstep::audit {
 
-/// Each asserts that the table agrees with the model, after both have applied the same commands.
+/// Each checks that the table agrees with the model, after both have applied the same commands.
 void compare_states(const lock::Table& table, const LockModel& model);
 void compare_answers(const lock::Command& command, const lock::Outcome& out,
                      const LockModel::Told& told, const LockModel& model);
@@ -18,7 +22,8 @@ Writer restore_table(lock::Table& table, const lock::Limits& limits);
 class TableAudit {
 public:
     /// `first` is the index after which the log begins.
-    explicit TableAudit(LogIndex first = {}) : table_(lock::Table::after(first)), names_(first) {}
+    explicit TableAudit(LogIndex first = {})
+        : table_(lock::Table::after(first)), names_(std::in_place, first) {}
 
     /// A server has applied the entry. `before` and `after` are the hashes of its table. Ignores
     /// entries that were audited already, and those of another history, as after a loss of data.
@@ -31,7 +36,8 @@ private:
     lock::Table table_;
     lock::Outcome outcome_;
     LockModel model_;
-    NameAudit names_;
+    std::optional<NameAudit> names_;
+    std::uint64_t entries_ = 0;
 };
 
 }  // namespace lockstep::audit

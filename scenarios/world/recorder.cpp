@@ -22,6 +22,20 @@ template <class Variant>
         event);
 }
 
+std::string as_fingerprint_word(std::string_view name) {
+    std::string word;
+    for (const char c : name) {
+        if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'))
+            word += c;
+        else if (c >= 'A' && c <= 'Z')
+            word += static_cast<char>(c - 'A' + 'a');
+        else if (!word.empty() && word.back() != '-')
+            word += '-';
+    }
+    if (word.ends_with('-')) word.pop_back();
+    return word.empty() ? "unnamed" : word;
+}
+
 }  // namespace
 
 bool is_replication(std::size_t kind) {
@@ -84,6 +98,21 @@ void Recorder::on_message_taken(sim::SimTime at, const sim::Envelope& message) {
 
 void Recorder::on_disk(sim::SimTime, sim::ProcessId process, std::uint32_t operation) {
     for (Observer* observer : observers_) observer->on_disk(process, operation);
+}
+
+void Recorder::object(Judge judge, sim::ProcessId process, std::string_view promise,
+                      std::string_view evidence) {
+    LOCKSTEP_ASSERT(world_ != nullptr, "process {} objected before Recorder::attach was called",
+                    process.value);
+    Findings& found = findings_[static_cast<std::size_t>(judge)];
+    if (found.violations++ > 0) return;
+    if (process.value > world_->processes()) process = {};
+    found.stamp = {world_->now(), process, ordinal_};
+    found.promise = as_fingerprint_word(promise);
+    const std::string text = fmt::format("breaks the promise {}: {}", found.promise, evidence);
+    found.evidence =
+        fmt::format("{} {}", process ? world_->process(process).name() : "the service", text);
+    note(process, text);
 }
 
 void Recorder::keep_note(sim::ProcessId process, const std::string& text) {

@@ -9,6 +9,7 @@
 #include <concepts>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -50,6 +51,23 @@ public:
 /// True for the kinds that every replica reports for every log entry. Most events are of these.
 bool is_replication(std::size_t kind);
 
+/// Who checks a promise that events cannot show. Each judge is one property.
+enum class Judge : std::uint8_t {
+    Audits,  ///< of Lockstep's own core
+    Http,    ///< the audit of the answers of `lockstepd`
+    Own,     ///< the tested service itself (Reporter::check)
+};
+
+/// What one judge has found in a run.
+struct Findings {
+    std::uint64_t checks = 0;
+    std::uint64_t violations = 0;
+    // The first violation.
+    Stamp stamp;  ///< has the ordinal of the last event before it
+    std::string promise;
+    std::string evidence;  ///< begins with the name of the process, and ends with its note
+};
+
 /// The single stream of events of a run. Stamps each event with simulated time and process, adds
 /// the event to the digest as 64-bit words, and passes it to the observers. Stores no events.
 class Recorder final : public sim::Listener {
@@ -83,6 +101,16 @@ public:
         note(process, "{}", text);
     }
 
+    /// Counts one check. Like notes, checks and objections do not change the run.
+    void checked(Judge judge) { ++findings_[static_cast<std::size_t>(judge)].checks; }
+    /// Reports that the process breaks a promise. Its name becomes a part of the fingerprint, in
+    /// lower case and with dashes for all other signs than letters and digits.
+    void object(Judge judge, sim::ProcessId process, std::string_view promise,
+                std::string_view evidence);
+    const Findings& findings(Judge judge) const {
+        return findings_[static_cast<std::size_t>(judge)];
+    }
+
     void on_world_event(sim::SimTime at, sim::ProcessId process,
                         const sim::WorldEvent& event) override;
     void on_point(sim::SimTime at, sim::ProcessId process, std::uint32_t point) override;
@@ -107,6 +135,7 @@ private:
     std::uint64_t before_ = 0;  ///< events before the current instant
     bool keeps_notes_ = false;
     std::array<std::vector<Observer*>, events::event_kinds> by_kind_;
+    std::array<Findings, 3> findings_;  ///< by Judge
 };
 
 }  // namespace lockstep::world

@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include <string_view>
 #include <utility>
 
 namespace lockstep::world {
@@ -35,6 +36,19 @@ public:
     template <class... Args>
     void note(sim::ProcessId process, fmt::format_string<Args...> format, Args&&... args) {
         recorder_.note(process, format, std::forward<Args>(args)...);
+    }
+
+    /// Checks a promise of your own, such as "applied-is-committed". If it does not hold, the run
+    /// violates OWN-1 and goes on. The name is a part of the failure's fingerprint, so keep it
+    /// stable. The evidence is formatted only for a violation. Returns `holds`.
+    template <class... Args>
+    bool check(sim::ProcessId process, std::string_view promise, bool holds,
+               fmt::format_string<Args...> evidence, Args&&... args) {
+        recorder_.checked(Judge::Own);
+        if (!holds)
+            recorder_.object(Judge::Own, process, promise,
+                             fmt::format(evidence, std::forward<Args>(args)...));
+        return holds;
     }
 
     /// Returns the token that stands for a grant in events. For a lock without tokens, this is the

@@ -1,5 +1,6 @@
 #include "scenarios/world/resource_program.hpp"
 
+#include "scenarios/world/audited.hpp"
 #include "scenarios/world/payloads.hpp"
 #include "sim/disk.hpp"
 
@@ -48,8 +49,9 @@ void ResourceProgram::on_message(sim::Process&, sim::Envelope& message) {
 }
 
 void ResourceProgram::step(resource::Input&& input) {
-    if (audit_)
-        audit_->step(*machine_, input, effects_);
+    if (audit_ && recorder_.findings(Judge::Audits).violations == 0)
+        audited(recorder_, Judge::Audits, process_.id(),
+                [&] { audit_->step(*machine_, input, effects_); });
     else
         resource::step(*machine_, std::move(input), effects_);
     pump();

@@ -98,8 +98,12 @@ private:
         if (unfair.in(settings_)) std::rotate(queue.begin(), queue.end() - 1, queue.end());
         for (Place& place : queue) {
             if (place.token) continue;
+            reporter_.check(process.id(), "One Holder (v2)", !held, "lock {} has a holder",
+                            lock.value);
             last_ += 1;
             place.token = FencingToken(backwards.in(settings_) ? 1'000'000 - last_ : last_);
+            reporter_.check(process.id(), "tokens-count-up", place.token.value == last_,
+                            "grant {} has token {}", last_, place.token.value);
             reporter_.granted(process.id(), lock, place.session, place.token);
             tell(process, lock, place);
             break;

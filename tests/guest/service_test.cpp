@@ -202,7 +202,8 @@ TEST_CASE("guest: no leader after healing is nothing to hold against a service w
     REQUIRE(raft != nullptr);
     harness::ServiceEntry guest{"g", post::make, {}};
     for (const PropertyId id : properties::all_properties())
-        CHECK(harness::has_evidence(*raft, id));
+        CHECK(harness::has_evidence(*raft, id) ==
+              (id != PropertyId::Http1 && id != PropertyId::Own1));
     CHECK_FALSE(harness::has_evidence(guest, PropertyId::Live1));
     CHECK_FALSE(harness::has_evidence(guest, PropertyId::Lock1));
     CHECK(harness::has_evidence(guest, PropertyId::Belief1));

@@ -100,6 +100,28 @@ TEST_CASE("judge: what --set makes impossible is not required, and the demands s
     CHECK(unhealed.minimum_share.size() == 1);
 }
 
+TEST_CASE("judge: a property that cannot apply is never required") {
+    const auto requires_share = [](const std::string& name, const std::vector<std::string>& sets,
+                                   const std::string& code) {
+        const auto shares = harness::load_scenario(name, sets).value().minimum_share;
+        return std::ranges::any_of(shares, [&](const auto& share) { return share.first == code; });
+    };
+    CHECK(requires_share("chaos", {}, "COST-4"));
+    CHECK_FALSE(requires_share("chaos", {"cluster.shards=4"}, "COST-4"));
+    CHECK(requires_share("chaos", {"cluster.shards=4"}, "TIME-2"));  // its setting is drawn
+    CHECK_FALSE(requires_share("chaos", {"lease.lock_delay=off"}, "TIME-2"));
+    CHECK_FALSE(requires_share("chaos", {"cluster.servers=1"}, "AVAIL-4"));
+    CHECK_FALSE(requires_share("wide-chaos", {"run.audits=false"}, "AUDIT-1"));
+
+    const program::Folder folder;
+    const std::string shares = "[properties]\nCOST-4 = '9%'\nRAFT-2 = '9%'\nLIVE-5 = '9%'\n";
+    const auto shards = folder.write("shards.toml", "[cluster]\nshards = 4\n" + shares);
+    CHECK_FALSE(requires_share(shards, {}, "COST-4"));
+    CHECK(requires_share(shards, {}, "LIVE-5"));  // its author forgot workload.served_within
+    CHECK_FALSE(
+        requires_share(folder.write("etcd.toml", "service = 'etcd'\n" + shares), {}, "RAFT-2"));
+}
+
 TEST_CASE("judge: what a scenario's own file makes impossible stays required") {
     const program::Folder folder;
     const auto path = folder.write("own.toml", "[marks]\nrequired = [\"hold-ended\"]\n");

@@ -69,10 +69,11 @@ void idle_messages(Story& story, std::uint64_t count) {
     story.at(seconds(11)).by(sim::ProcessId(), sim::MessagesCounted{1'000 + count, 0});
 }
 
-/// A client of three servers tries to open a session 8 times within the span.
+/// A client of three servers tries to open a session 101 times within the span.
 void opens_within(Story& story, Duration span) {
-    for (std::uint64_t i = 0; i <= 7; ++i)
-        story.at(seconds(1) + span * static_cast<std::int64_t>(i) / 7).by(alice, opens(5, i == 0));
+    for (std::uint64_t i = 0; i <= 100; ++i)
+        story.at(seconds(1) + span * static_cast<std::int64_t>(i) / 100)
+            .by(alice, opens(5, i == 0));
 }
 
 Setup with_snapshots() {
@@ -87,7 +88,7 @@ Pairs effort_pairs() {
     const Duration tick{1};
     // The first election took a second of what the two of them have.
     const Duration election_at_most = timeout * 6 - seconds(1);
-    const Duration patience = shrink(cast().election_timeout_min, cast().drift_bound);
+    const Duration patience = shrink(cast().election_timeout_min, cast().drift_bound) / 3;
     return {
         {Raft8,
          {[](Story& story) { story.by(n1, VoteCast{Term(3), n1}).by(n1, leads(3)); },
@@ -114,11 +115,11 @@ Pairs effort_pairs() {
         {Cost1,
          {[=](Story& story) { snapshot_again_after(story, patience - tick); },
           [=](Story& story) { snapshot_again_after(story, patience); },
-          "server n1 sent server n2 the snapshot of index 5 again after 0.98"}},
+          "server n1 sent server n2 the snapshot of index 5 again after 0.32"}},
         {Cost2,
-         {[](Story& story) { story.by(n1, Compacted{LogIndex(9)}); },
-          [](Story& story) { story.by(n1, Compacted{LogIndex(10)}); },
-          "server n1 replaced its log by a snapshot after 9 entries; it should do so every 10",
+         {[](Story& story) { story.by(n1, Compacted{LogIndex(4)}); },
+          [](Story& story) { story.by(n1, Compacted{LogIndex(5)}); },
+          "server n1 replaced its log by a snapshot after 4 entries; it should do so every 10",
           with_snapshots()}},
         {Cost3,
          {[](Story& story) { idle_entries(story, 23); },
@@ -129,9 +130,9 @@ Pairs effort_pairs() {
           [](Story& story) { idle_messages(story, 148); },
           "149 messages were sent within 1.000000 s while no client requested a lock"}},
         {Cost5,
-         {[](Story& story) { opens_within(story, milliseconds(100) - Duration{7}); },
-          [](Story& story) { opens_within(story, milliseconds(100)); },
-          "client alice tried 8 times within 0.09"}},
+         {[=](Story& story) { opens_within(story, milliseconds(500) - tick); },
+          [](Story& story) { opens_within(story, milliseconds(500)); },
+          "client alice tried 101 times within 0.49"}},
     };
 }
 

@@ -115,15 +115,15 @@ TEST_CASE("properties: COST-2 objects to a log that grows on") {
     Setup setup = cast();
     setup.snapshot_every = 10;
     Story story(setup);
-    for (std::uint64_t i = 1; i <= 12; ++i) story.by(n1, applies(i, i));
+    for (std::uint64_t i = 1; i <= 21; ++i) story.by(n1, applies(i, i));
     SECTION("for too long") {
-        story.at(prompt + Duration{1}).by(n1, Compacted{LogIndex(12)});
+        story.at(prompt + Duration{1}).by(n1, Compacted{LogIndex(21)});
         CHECK(story.end(Cost2).first->evidence ==
-              "the log of server n1 has had more than 10 entries since 0.000000 s, and no snapshot "
+              "the log of server n1 has had more than 20 entries since 0.000000 s, and no snapshot "
               "has replaced them by 0.010000 s");
     }
     SECTION("until it is replaced") {
-        story.at(prompt).by(n1, Compacted{LogIndex(12)}).at(seconds(60));
+        story.at(prompt).by(n1, Compacted{LogIndex(21)}).at(seconds(60));
         CHECK(story.end(Cost2).verdict == Verdict::Held);
     }
 }
@@ -139,9 +139,9 @@ TEST_CASE("properties: COST-2 allows a large table one entry for each session an
         story.by(n1, applies(entries, entries)).at(seconds(1));
         return story.by(n1, Compacted{LogIndex(entries)}).end(Cost2).verdict;
     };
-    CHECK(verdict(4'095, 13) == Verdict::Violated);
-    CHECK(verdict(4'096, 4'098) == Verdict::Held);
-    CHECK(verdict(4'096, 4'099) == Verdict::Violated);
+    CHECK(verdict(4'095, 21) == Verdict::Violated);
+    CHECK(verdict(4'096, 8'194) == Verdict::Held);
+    CHECK(verdict(4'096, 8'195) == Verdict::Violated);
 }
 
 TEST_CASE("properties: COST-1 lets a leader send a snapshot again when the connection was reset") {

@@ -210,8 +210,16 @@ const Pairs& pairs() {
     return all;
 }
 
+/// tests/runs/audit_test.cpp and tests/guest/own_promises_test.cpp test the others.
+std::vector<PropertyId> judged_here() {
+    std::vector<PropertyId> ids;
+    for (const PropertyId id : all_properties())
+        if (judged_by_events(id)) ids.push_back(id);
+    return ids;
+}
+
 TEST_CASE("properties: each objects to the run that breaks its promise") {
-    for (const PropertyId id : all_properties()) {
+    for (const PropertyId id : judged_here()) {
         INFO(code_of(id));
         REQUIRE(pairs().count(id) == 1);
         Story story(pairs().at(id).setup);
@@ -230,7 +238,7 @@ TEST_CASE("properties: each objects to the run that breaks its promise") {
 }
 
 TEST_CASE("properties: each accepts the nearest run that keeps its promise") {
-    for (const PropertyId id : all_properties()) {
+    for (const PropertyId id : judged_here()) {
         Story story(pairs().at(id).setup);
         pairs().at(id).keeps(story);
         const Report report = story.end(id);
@@ -243,7 +251,7 @@ TEST_CASE("properties: each accepts the nearest run that keeps its promise") {
 
 TEST_CASE("properties: an assumption excuses those that need it, once it was broken") {
     using enum sim::ProcessKind;
-    for (const PropertyId id : all_properties())
+    for (const PropertyId id : judged_here())
         for (const Assumption assumption :
              {Assumption::DiskHonest, Assumption::ClockRate, Assumption::ClockRuns,
               Assumption::MajorityLives, Assumption::WritesArriveInLease})

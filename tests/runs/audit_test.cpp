@@ -1,62 +1,101 @@
 #include "scenarios/audit/call_audit.hpp"
-#include "scenarios/audit/change_audit.hpp"
-#include "scenarios/audit/command_audit.hpp"
-#include "scenarios/audit/log_file_audit.hpp"
-#include "scenarios/audit/order_audit.hpp"
-#include "scenarios/audit/outbox_audit.hpp"
+#include "scenarios/audit/objection.hpp"
 #include "scenarios/audit/resource_audit.hpp"
-#include "scenarios/audit/retry_audit.hpp"
 #include "scenarios/audit/server_audit.hpp"
 #include "scenarios/audit/table_audit.hpp"
 #include "tests/support/catch.hpp"
 
+#include <string>
+
 /// Each case shows an audit a correct step, and the same step with an effect added or left out.
 namespace lockstep::audit::tests {
 
-bool objects(auto&& check) {
+/// Returns the broken promise, or "".
+std::string objection_to(auto&& check) {
     try {
         check();
-        return false;
-    } catch (const AssertionFailed&) {
-        return true;
+        return "";
+    } catch (const Objection& objection) {
+        return objection.promise();
     }
 }
 
-TEST_CASE("audit: a server must answer clients and peers, and store its vote") {
-    const server::Input open = server::ClientRequest{NodeId(9), wire::Open{}};
-    const server::Input pre_vote =
-        server::PeerMessage{NodeId(2), raft::VoteRequest{Term(1), {}, {}, true}};
+/// A follower of a group of two, with its audit.
+struct Audited {
+    static server::Config settings() {
+        server::Config made;
+        made.raft.self = NodeId(1);
+        made.raft.members = {NodeId(1), NodeId(2)};
+        return made;
+    }
+    /// Makes a step, lets `tamper` change its effects, and returns the audit's objection.
+    std::string step(const server::Input& input, LocalTime now, auto&& tamper) {
+        effects.clear();
+        audit.before(input, now);
+        server.step(server::Input(input), now, effects);
+        tamper(effects);
+        return objection_to([&] { audit.after(effects, now); });
+    }
+
+    const server::Config config = settings();
+    server::Effects effects;
+    server::Server server{config, {}, Prng(1), {}, effects};
+    TableAudit table;
+    ServerAudit audit{server, config, table};
+};
+
+constexpr auto untouched = [](server::Effects&) {};
+
+TEST_CASE("audit: a server must store its vote") {
     const server::Input vote =
         server::PeerMessage{NodeId(2), raft::VoteRequest{Term(1), {}, {}, false}};
-    const bool forgets = GENERATE(false, true);
-    for (const server::Input& input : {open, pre_vote, vote}) {
-        server::Config config;
-        config.raft.self = NodeId(1);
-        config.raft.members = {NodeId(1), NodeId(2)};
-        server::Effects effects;
-        server::Server server(config, {}, Prng(1), {}, effects);
-        TableAudit table;
-        ServerAudit audit(server, config, table, {});
-        audit.before(input, {});
-        server.step(server::Input(input), {}, effects);
-        if (forgets) effects.clear();
-        CHECK(objects([&] { audit.after(effects, {}); }) == forgets);
-    }
+    CHECK(Audited().step(vote, {}, untouched).empty());
+    CHECK(Audited().step(vote, {}, [](server::Effects& effects) { effects.persist.clear(); }) ==
+          "disk-and-memory-agree");
 }
 
-TEST_CASE("audit: a client must neither repeat at once nor invent a result") {
-    const bool wrong = GENERATE(false, true);
+TEST_CASE("audit: a request gets one answer, which need not come in the same step") {
+    const server::Input open = server::ClientRequest{NodeId(9), wire::Open{}};
+    const LocalTime later = LocalTime() + seconds(3);
+    Audited answers;
+    CHECK(answers.step(open, {}, untouched).empty());
+    CHECK(answers.step(server::Tick{}, later, untouched).empty());
+
+    Audited silent;
+    CHECK(silent.step(open, {}, [](server::Effects& effects) { effects.replies.clear(); }).empty());
+    CHECK(silent.step(server::Tick{}, later, untouched) == "one-answer-for-each-request");
+
+    const auto twice = [](server::Effects& effects) {
+        effects.replies.push_back(effects.replies.at(0));
+    };
+    CHECK(Audited().step(open, {}, twice) == "one-answer-for-each-request");
+}
+
+TEST_CASE("audit: a final answer to an operator must be true") {
+    using events::ChangeKind;
+    using events::ChangeStatus;
+    const Audited follower;
+    const auto objection = [&](ChangeKind kind, ChangeStatus status) {
+        return objection_to(
+            [&] { check_answer(follower.server.replica(), NodeId(1), {kind, NodeId(2)}, status); });
+    };
+    CHECK(objection(ChangeKind::Promote, ChangeStatus::Done).empty());
+    CHECK(objection(ChangeKind::Remove, ChangeStatus::Busy).empty());
+    CHECK(objection(ChangeKind::Remove, ChangeStatus::Done) == "operator-hears-truth");
+    CHECK(objection(ChangeKind::Remove, ChangeStatus::NotAMember) == "operator-hears-truth");
+}
+
+TEST_CASE("audit: a client may repeat a request, but must not invent a result") {
     client::Config config;
     config.servers = {NodeId(1), NodeId(2)};
     client::Client client(config, Prng(1));
     client::Effects effects;
     client.open({}, effects);
-    if (wrong) {
-        effects.send.push_back(effects.send.at(0));
-        effects.notices.emplace_back(client::ReleaseDone{});
-    }
-    CHECK(objects([&] { RetryAudit(client, config).after(effects, {}); }) == wrong);
-    CHECK(objects([&] { CallAudit(client).after(effects, nullptr); }) == wrong);
+    const auto audit = [&] { CallAudit(client).after(effects, nullptr); };
+    effects.send.push_back(effects.send.at(0));
+    CHECK(objection_to(audit).empty());
+    effects.notices.emplace_back(client::ReleaseDone{});
+    CHECK(objection_to(audit) == "one-result-for-each-call");
 }
 
 TEST_CASE("audit: a table must keep the limits of the model") {
@@ -67,8 +106,9 @@ TEST_CASE("audit: a table must keep the limits of the model") {
     const lock::Command open = lock::Open{Nonce(1), seconds(1), NodeId(9)};
     table.apply(open, LogIndex(1), Term(1), out);
     const LockModel::Told told = model.apply(open, LogIndex(1), Term(1));
-    CHECK(objects([&] { compare_answers(open, out, told, model); }) == other_limit);
-    CHECK(objects([&] { compare_states(table, model); }) == other_limit);
+    const std::string expected = other_limit ? "table-follows-model" : "";
+    CHECK(objection_to([&] { compare_answers(open, out, told, model); }) == expected);
+    CHECK(objection_to([&] { compare_states(table, model); }) == expected);
 }
 
 TEST_CASE("audit: a store must not take an old write again") {
@@ -76,21 +116,15 @@ TEST_CASE("audit: a store must not take an old write again") {
     const Fencing fencing = GENERATE(Fencing::Fenced, Fencing::None);
     resource::Machine store = resource::recover(resource::Kind::Store, fencing, {}).machine;
     ResourceAudit audit(resource::Kind::Store, Fencing::Fenced, store);
-    const auto write_often = [&] {
-        for (std::uint64_t n = 1; n <= 12; ++n) {
+    const auto write_backwards = [&] {
+        for (std::uint64_t n = 2; n > 0; --n) {
             resource::Effects effects;
-            const wire::Write write{LockId(1), FencingToken(1), n, n, n - 1, n};
+            const wire::Write write{LockId(1), FencingToken(1), n, n, 0, n};
             audit.step(store, resource::Request{NodeId(9), write}, effects);
         }
     };
-    CHECK(objects(write_often) == (fencing == Fencing::None));
-}
-
-TEST_CASE("audit: the core's parts pass their random inputs") {
-    Prng luck(1);
-    for (const auto play :
-         {play_commands, play_orders, play_log_file, play_outbox, play_resource, check_placement})
-        for (int turn = 0; turn < 200; ++turn) REQUIRE_FALSE(objects([&] { play(luck); }));
+    CHECK(objection_to(write_backwards) ==
+          (fencing == Fencing::None ? "resource-follows-model" : ""));
 }
 
 }  // namespace lockstep::audit::tests

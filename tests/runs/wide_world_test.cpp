@@ -30,7 +30,7 @@ TEST_CASE("runs: bytes cost time on links and on disks") {
         CHECK(steps_with({cost, "workload.hold=1ms", "workload.think=50ms"}) < free / 2);
 }
 
-TEST_CASE("runs: audits and their stray inputs do not change a run") {
+TEST_CASE("runs: audits do not change a run") {
     const scenario::Scenario audited = load_scenario("wide-storm", {}).value();
     scenario::Scenario plain = audited;
     plain.run.audits = false;

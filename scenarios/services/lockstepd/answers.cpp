@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <string>
@@ -143,11 +144,15 @@ bool describes(std::string_view body, const node::Node& node) {
                           {"quiet", table.delayed(table.number_of(node::quiet_lock))},
                           {"members", members}});
     }
-    return Json::parse(body, nullptr, false) ==
-           Json{{"cluster", fmt::format("{:016x}", config.cluster)},
-                {"member", config.self.value},
-                {"shards", config.groups},
-                {"groups", groups}};
+    const Json known{{"cluster", fmt::format("{:016x}", config.cluster)},
+                     {"member", config.self.value},
+                     {"shards", config.groups},
+                     {"groups", groups}};
+    // The body may have more members than these.
+    const Json changes = Json::diff(known, Json::parse(body, nullptr, false));
+    return std::ranges::all_of(changes, [](const Json& change) {
+        return change.at("op") == "add" && !change.at("path").get<std::string>().ends_with("/-");
+    });
 }
 
 }  // namespace lockstep::services::lockstepd

@@ -92,7 +92,6 @@ struct Answer {
     LocalTime deadline(const scenario::Resolved& settings) const {
         return sent + shrink(valid_for, settings.drift_bound) - settings.margin;
     }
-    bool says(std::string_view words) const { return error.find(words) != std::string::npos; }
     bool ok() const { return status == 200; }
     /// The call may have taken effect, now or later.
     bool unknown() const { return status == 0 || status == 504; }

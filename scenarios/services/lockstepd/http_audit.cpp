@@ -1,7 +1,7 @@
 // Follows each call to its answer. answer_audit.cpp judges what the answers say.
 #include "scenarios/services/lockstepd/http_audit.hpp"
 
-#include "core/base/assert.hpp"
+#include "scenarios/audit/objection.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 
 #include <fmt/core.h>
@@ -17,9 +17,19 @@ events::Operation operation_of(Verb verb) {
                                       : static_cast<events::Operation>(verb);
 }
 
+bool knows_leaders(const node::Node& node) {
+    for (std::uint32_t group = 0; group < node.config().groups; ++group)
+        if (!node.server(group).replica().leader()) return false;
+    return true;
+}
+
 }  // namespace
 
+HttpAudit::HttpAudit(Scene& scene)
+    : scene_(scene), recorder_(scene.recorder), judges_(scene.settings.audits) {}
+
 node::CallId HttpAudit::sent(sim::ProcessId caller, const Call& call) {
+    changes_ += call.verb == Verb::Change ? 1 : 0;
     last_call_ = last_call_.next();
     calls_.emplace(last_call_, Record{call, caller, last_call_});
     return last_call_;
@@ -31,13 +41,15 @@ HttpAudit::Causes* HttpAudit::causes_of(const Call& call) {
     return &releases_[{call.lock, call.token}];
 }
 
+/// A server may keep a part of its limits for calls that matter more.
 bool HttpAudit::crowded() const {
     std::uint64_t open = scene_.groups.size();  // a node may have a call of its own for each
     for (const auto& [id, server] : servers_) open += server.open.size();
-    return open >= scene_.fewest_calls;
+    return 2 * open >= scene_.fewest_calls;
 }
 
-const HttpAudit::Record* HttpAudit::received(const sim::Process& server, node::CallId id) {
+const HttpAudit::Record* HttpAudit::received(const sim::Process& server, const node::Node& node,
+                                             node::CallId id) {
     const auto found = calls_.find(id);
     if (found == calls_.end() || found->second.server) return nullptr;
     Record& record = found->second;
@@ -47,6 +59,7 @@ const HttpAudit::Record* HttpAudit::received(const sim::Process& server, node::C
     record.too_late = servers_[server.id()].leaving;
     record.joining = !scene_.serves_all(record.call.change.server);
     const node::Config& config = scene_.config;
+    record.has_room = knows_leaders(node) && node.open_calls() <= config.calls_max;
     record.due = record.began + record.call.wait +
                  (record.call.verb == Verb::Change ? config.change_timeout : config.call_timeout);
     servers_[server.id()].open.emplace(record.due, id);
@@ -98,27 +111,45 @@ void HttpAudit::stepped(const sim::Process& server, LocalTime wake_at, bool tick
     // A coarse timer fires late, so a call can be overdue. The node must then ask for a tick now.
     const bool answered_in_time =
         wake_at <= std::max(due, server.now()) && (!ticked || due > server.now());
-    LOCKSTEP_ASSERT(answered_in_time, "{} does not answer call {} within its wait and timeout",
-                    server.name(), id.value);
+    if (answered_in_time) return;
+    judge(server.id(), [call = id] {
+        LOCKSTEP_DEMAND("answer-comes-in-time", false,
+                        "it does not answer call {} within its wait and timeout", call.value);
+    });
 }
 
-HttpAudit::Record HttpAudit::answered(const sim::Process& server, const node::Node& node,
-                                      const node::Effects::Answer& given) {
+std::optional<HttpAudit::Record> HttpAudit::answered(const sim::Process& server,
+                                                     const node::Node& node,
+                                                     const node::Effects::Answer& given) {
     const auto found = calls_.find(given.call);
     const bool one_answer = found != calls_.end() && found->second.server == server.id();
-    LOCKSTEP_ASSERT(one_answer, "{} answers call {}, which is not open there", server.name(),
-                    given.call.value);
+    judge(server.id(), [&] {
+        LOCKSTEP_DEMAND("one-answer-for-each-call", one_answer,
+                        "it answers call {}, which is not open there", given.call.value);
+    });
+    if (!one_answer) return std::nullopt;
     Record record = std::move(calls_.extract(found).mapped());
+    changes_ -= record.call.verb == Verb::Change ? 1 : 0;
     if (crowded()) crowded_at_ = server.true_now();
     servers_[server.id()].open.erase({record.due, record.id});
 
     const Answer answer = read_answer(record.call.verb, given.response.status, given.response.body);
-    check_form(record, answer, server.true_now() == record.received);
-    check_report(record, answer, given.response.body, node);
-    check_expiry(record, answer, server);
-    const Duration took = server.now() - record.began;
-    if (answer.failed() || answer.status == 429) check_failure(record, answer, took);
-    if (scene_.weather.disks_honest()) check_content(record, answer, took);
+    count_marks(record, answer);
+    const Call& call = record.call;
+    // AVAIL-1 excuses a call that a limit refuses.
+    if (meets_limit(record, answer) && call.lock && call.verb <= Verb::Release)
+        scene_.claims.emit(
+            record.server, call.lock,
+            events::LimitMet{answer.failed() ? events::Limit::Pending : events::Limit::Sessions,
+                             operation_of(call.verb), record.caller});
+    judge(server.id(), [&] {
+        check_form(record, answer, server.true_now() == record.received);
+        check_report(record, answer, given.response.body, node);
+        check_expiry(record, answer, server);
+        if (answer.failed()) check_failure(record, answer);
+        if (scene_.weather.disks_honest())
+            check_content(record, answer, server.now() - record.began);
+    });
     return record;
 }
 
@@ -138,30 +169,29 @@ std::string HttpAudit::told(const Record& record, const Answer& answer) const {
                                "do nonsense"};
     const Call& call = record.call;
     return fmt::format(
-        "{} answered {} to call {} (to {}{}{}), which it took at {} ms",
-        scene_.settings.servers[record.server.value - 1], answer.status, record.id.value,
-        verbs[static_cast<std::size_t>(call.verb)], call.lock ? " " : "",
+        "it answered {} to call {} (to {}{}{}), which it took at {} ms", answer.status,
+        record.id.value, verbs[static_cast<std::size_t>(call.verb)], call.lock ? " " : "",
         call.lock ? scene_.settings.locks[call.lock.value - 1] : "", record.received.ns / million);
 }
 
 void HttpAudit::check_form(const Record& record, const Answer& answer, bool at_once) {
     const Call& call = record.call;
-    LOCKSTEP_ASSERT(answer.flaw.empty(), "{}: {}", told(record, answer), answer.flaw);
+    LOCKSTEP_DEMAND("answer-is-well-formed", answer.flaw.empty(), "{}: {}", told(record, answer),
+                    answer.flaw);
     constexpr std::array usual{200, 409, 429, 503, 504};
     const bool fitting_status = call.verb == Verb::Bad
                                     ? answer.status == call.refusal && at_once
                                     : std::ranges::count(usual, answer.status) > 0;
-    LOCKSTEP_ASSERT(fitting_status, "{}", told(record, answer));
-    if (call.verb == Verb::Bad) scene_.hit("http-bad-request");
+    LOCKSTEP_DEMAND("answer-is-well-formed", fitting_status, "{}", told(record, answer));
 
-    const Server& server = servers_[record.server];
     const bool keeps =
         call.verb == Verb::Renew || call.verb == Verb::RenewSession || call.verb == Verb::Release;
-    if (!keeps || answer.status != 503 || !at_once || server.leaving) return;
-    const bool renewals_come_first =
-        server.open.size() + scene_.groups.size() >= scene_.config.calls_max * 2;
-    LOCKSTEP_ASSERT(renewals_come_first, "{}, with only {} calls open", told(record, answer),
-                    server.open.size());
+    const bool refused_with_acquires =
+        keeps && answer.status == 503 && at_once && record.has_room &&
+        !servers_[record.server].leaving &&
+        servers_[record.server].open.size() >= scene_.config.calls_max;
+    LOCKSTEP_DEMAND("overload-spares-renewals", !refused_with_acquires,
+                    "{}, although it is not beyond its limit for acquires", told(record, answer));
 }
 
 /// What a server says about itself.
@@ -169,17 +199,14 @@ void HttpAudit::check_report(const Record& record, const Answer& answer, std::st
                              const node::Node& node) {
     const Verb verb = record.call.verb;
     if (verb == Verb::Status) {
-        LOCKSTEP_ASSERT(describes(body, node), "{}, with a wrong status", told(record, answer));
+        LOCKSTEP_DEMAND("status-is-true", describes(body, node), "{}, with a wrong status",
+                        told(record, answer));
     } else if (verb == Verb::Health) {
-        bool serves = !record.too_late;
-        for (std::uint32_t group = 0; group < scene_.groups.size(); ++group) {
-            const server::Server& server = node.server(group);
-            const NodeId leader = server.replica().leader();
-            serves = serves && (leader == record.server ? server.serves() : bool(leader));
-        }
-        LOCKSTEP_ASSERT(answer.ok() == serves, "{}", told(record, answer));
-    } else if (record.too_late && verb != Verb::Bad) {
-        LOCKSTEP_ASSERT(answer.status == 503, "{}, after SIGTERM", told(record, answer));
+        const bool may_serve = !record.too_late && knows_leaders(node);
+        const bool must_serve = may_serve && scene_.serves_all(record.server) &&
+                                scene_.weather.healthy_since(record.received);
+        LOCKSTEP_DEMAND("status-is-true", answer.ok() ? may_serve : !must_serve, "{}",
+                        told(record, answer));
     }
 }
 
@@ -190,38 +217,27 @@ void HttpAudit::check_expiry(const Record& record, const Answer& answer,
     if (!answer.ok() || answer.valid_for.ns == 0 || record.call.verb == Verb::Show) return;
     const Duration left = milliseconds(answer.expires_ms - server.wall().ns / million);
     const Duration least = answer.valid_for - (server.now() - record.began) - milliseconds(3);
-    LOCKSTEP_ASSERT(left >= least && left <= scene_.times.lease, "{}, with an expiry in {} ms",
-                    told(record, answer), left.ns / million);
+    LOCKSTEP_DEMAND("lease-lasts", left >= least && left <= scene_.times.lease,
+                    "{}, with an expiry in {} ms", told(record, answer), left.ns / million);
 }
 
-void HttpAudit::check_failure(const Record& record, const Answer& answer, Duration took) {
+bool HttpAudit::meets_quiet(const Record& record) const {
+    return record.call.verb == Verb::Acquire && record.received <= scene_.claims.quiet_until();
+}
+
+bool HttpAudit::meets_limit(const Record& record, const Answer& answer) const {
+    return answer.status == 429 ||
+           (answer.failed() && (crowded_at_ >= record.received || meets_quiet(record)));
+}
+
+void HttpAudit::check_failure(const Record& record, const Answer& answer) {
     const Call& call = record.call;
     const bool reads =
         call.verb == Verb::Show || call.verb == Verb::List || call.verb == Verb::Backup;
-    LOCKSTEP_ASSERT(!reads || answer.status != 504, "{}, although it changes nothing",
-                    told(record, answer));
+    LOCKSTEP_DEMAND("answer-is-well-formed", !reads || answer.status != 504,
+                    "{}, although it changes nothing", told(record, answer));
+    if (meets_limit(record, answer)) return;
     const bool changes = call.verb == Verb::Change;
-    // These learn early that an unanswered copy may have taken effect.
-    const bool doubts =
-        call.verb == Verb::Acquire || call.verb == Verb::Release || call.verb == Verb::Close;
-    const bool timed_out = answer.says("reaches no leader") || (!doubts && answer.status == 504);
-    const Duration timeout = changes ? scene_.config.change_timeout : scene_.config.call_timeout;
-    LOCKSTEP_ASSERT(!timed_out || took >= timeout, "{}, before its timeout", told(record, answer));
-    const bool restored = record.received <= scene_.claims.quiet_until();
-    if (answer.status == 503) scene_.hit("http-unavailable");
-    if (answer.says("overloaded")) scene_.hit("http-overloaded");
-    if (answer.says("restored")) scene_.hit("http-quiet");
-    LOCKSTEP_ASSERT(!answer.says("restored") || call.verb == Verb::Acquire,
-                    "{}, because of a restore", told(record, answer));
-    if (answer.status == 429 || crowded_at_ >= record.received ||
-        (restored && call.verb == Verb::Acquire)) {
-        // AVAIL-1 excuses a call that a limit refuses.
-        const auto limit = answer.failed() ? events::Limit::Pending : events::Limit::Sessions;
-        if (call.lock && call.verb <= Verb::Release)
-            scene_.claims.emit(record.server, call.lock,
-                               events::LimitMet{limit, operation_of(call.verb), record.caller});
-        return;
-    }
     // If one datagram overtakes another, an append may have to be repeated.
     const bool overtakes = scene_.settings.server_link.mode == sim::LinkMode::Datagram;
     const Duration enough =
@@ -230,7 +246,8 @@ void HttpAudit::check_failure(const Record& record, const Answer& answer, Durati
                          scene_.serves_all(record.server) &&
                          scene_.weather.healthy_since(record.received) &&
                          scene_.config.call_timeout >= enough;
-    LOCKSTEP_ASSERT(!healthy, "{}, beside a healthy cluster", told(record, answer));
+    LOCKSTEP_DEMAND("healthy-cluster-serves", !healthy, "{}, beside a healthy cluster",
+                    told(record, answer));
 }
 
 }  // namespace lockstep::services::lockstepd

@@ -3,6 +3,7 @@
 #include "core/node/effects.hpp"
 #include "scenarios/services/lockstepd/calls.hpp"
 #include "scenarios/services/lockstepd/claims.hpp"
+#include "scenarios/world/audited.hpp"
 #include "sim/process.hpp"
 
 #include <cstdint>
@@ -19,8 +20,9 @@ namespace lockstep::services::lockstepd {
 struct Scene;
 
 /// Checks the promises of the HTTP interface. It sees each call when a server takes it and when
-/// that server answers, and compares the answer with what the servers have applied. A finding is a
-/// failed assertion. After a disk has lost data, it checks only the form and the time of answers.
+/// that server answers, and compares the answer with what the servers have applied. It reads
+/// statuses and documented members, never the words of an error. After a disk has lost data, it
+/// checks only the form and the time of answers. Without run.audits, it only follows the calls.
 class HttpAudit final : public Claims::Listener {
 public:
     struct Record {
@@ -33,23 +35,29 @@ public:
         LocalTime due{};
         bool hung_up = false;
         bool too_late = false;  ///< it came when the server was already leaving
+        bool has_room = false;  ///< its server knew its leaders, and was not beyond `calls_max`
         bool joining = false;   ///< some group had not added the server that it should change
     };
 
-    explicit HttpAudit(Scene& scene) : scene_(scene) {}
+    explicit HttpAudit(Scene& scene);
 
     node::CallId sent(sim::ProcessId caller, const Call& call);
     /// Returns nullptr for a copy that the network has made, which TCP would drop.
-    const Record* received(const sim::Process& server, node::CallId id);
+    const Record* received(const sim::Process& server, const node::Node& node, node::CallId id);
     /// Returns false unless this server has still to answer the call, and knew of no hang-up.
     bool hung_up(const sim::Process& server, node::CallId id);
-    /// Returns the call.
-    Record answered(const sim::Process& server, const node::Node& node,
-                    const node::Effects::Answer& answer);
+    /// Returns the call, unless it was not open.
+    std::optional<Record> answered(const sim::Process& server, const node::Node& node,
+                                   const node::Effects::Answer& answer);
+    /// Call this before the claims get the reports of a step.
+    void reports(sim::ProcessId server) { reporter_ = server; }
     /// Call this after each step of a node. After a tick, nothing may be overdue.
     void stepped(const sim::Process& server, LocalTime wake_at, bool ticked);
     void started(sim::ProcessId server);
     void leaves(const sim::Process& server);
+    bool is_leaving(sim::ProcessId server) { return servers_[server].leaving; }
+    /// True if an administrator's call has no answer yet.
+    bool awaits_change() const { return changes_ > 0; }
     std::vector<node::CallId> open_calls(sim::ProcessId server, sim::ProcessId caller);
 
     void on_change(const Claim& claim) override;
@@ -71,22 +79,36 @@ private:
     };
     using Grant = std::pair<LockId, FencingToken>;
 
+    /// Runs the checks if the scenario has audits, and reports an objection as one of `server`.
+    template <class Checks>
+    void judge(sim::ProcessId server, const Checks& checks) {
+        if (judges_) world::audited(recorder_, world::Judge::Http, server, checks);
+    }
+
     // http_audit.cpp: calls and their times
     Causes* causes_of(const Call& call);
     void end_wait(Record& record, LocalTime now);
     void check_form(const Record& record, const Answer& answer, bool at_once);
-    void check_failure(const Record& record, const Answer& answer, Duration took);
+    void check_failure(const Record& record, const Answer& answer);
+    bool meets_quiet(const Record& record) const;
+    bool meets_limit(const Record& record, const Answer& answer) const;
     void check_report(const Record& record, const Answer& answer, std::string_view body,
                       const node::Node& node);
     void check_expiry(const Record& record, const Answer& answer, const sim::Process& server) const;
     bool crowded() const;
     std::string told(const Record& record, const Answer& answer) const;
 
+    // http_marks.cpp
+    void count_marks(const Record& record, const Answer& answer);
+    void count_grant(const Record& record, const Answer& answer);
+    void count_refusal(const Record& record, const Answer& answer);
+
     // answer_audit.cpp: what answers say
+    void check_claim(const Claim& claim);
+    void check_lease(SessionId id, const Claims::Session& session);
     void check_content(const Record& record, const Answer& answer, Duration took);
     void check_lost_place(const Claim& claim);
     void check_grant(const Record& record, const Answer& answer);
-    void count_grant(const Record& record, const Claim& claim);
     void check_refusal(const Record& record, const Answer& answer, Duration took);
     void check_renewal(const Record& record, const Answer& answer);
     void check_release(const Record& record, const Answer& answer);
@@ -96,17 +118,18 @@ private:
     void check_shown(const Record& record, const Answer& answer);
     void check_list(const Record& record, const Answer& answer);
     void check_backup(const Record& record, const Answer& answer) const;
+    void check_change(const Record& record, const Answer& answer);
     void promise(const Record& record, const Answer& answer, SessionId id);
     const Claim* own_grant(const Call& call) const;
     bool session_over(const Call& call) const;
 
-    // admin_audit.cpp: checks the answers to changes of members and leaders
-    void check_change(const Record& record, const Answer& answer);
-    void check_unchanged(const Record& record, const Answer& answer, Duration took);
-
     Scene& scene_;
+    world::Recorder& recorder_;
+    const bool judges_;
     std::map<node::CallId, Record> calls_;  ///< that are not answered yet
     node::CallId last_call_;
+    std::uint64_t changes_ = 0;  ///< calls of administrators in `calls_`
+    sim::ProcessId reporter_;
     std::map<sim::ProcessId, Server> servers_;
     sim::SimTime crowded_at_{-1};  ///< when a limit of open calls could last have been reached
     std::map<AskId, Causes> acquires_;

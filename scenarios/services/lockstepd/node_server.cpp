@@ -1,8 +1,8 @@
 #include "scenarios/services/lockstepd/node_server.hpp"
 
 #include "core/base/assert.hpp"
-#include "scenarios/services/lockstepd/reader_audit.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
+#include "scenarios/world/audited.hpp"
 #include "sim/disk.hpp"
 
 #include <algorithm>
@@ -38,9 +38,8 @@ NodeServer::NodeServer(sim::Process& process, Scene& scene)
             report_of_log(group, event);
         };
         const auto on_durable = [this, group](PersistId id) {
-            step([&](node::Node& node, NodeAudit&) {
-                node.on_persisted(group, id, now(), effects_);
-            });
+            if (audit_) audit_->synced(group, id);
+            step([&](node::Node& node) { node.on_persisted(group, id, now(), effects_); });
         };
         logs_.emplace_back(process, report, on_durable, config_.identity(group));
     }
@@ -90,15 +89,17 @@ bool NodeServer::failed() const {
 
 template <class Step>
 void NodeServer::step(const Step& step, bool ticks) {
-    if (!node_ || !audit_ || failed()) return;
-    step(*node_, *audit_);
-    report(*node_, *audit_, ticks);
+    if (!node_ || failed()) return;
+    step(*node_);
+    report(*node_, ticks);
 }
 
 void NodeServer::begin() {
     node::Node& node =
         node_.emplace(config_, std::move(stored_), Prng(process_.prng().next()), now(), effects_);
-    report(node, audit_.emplace(node, process_, scene_), false);
+    if (scene_.settings.audits) audit_.emplace(node, process_, scene_);
+    for (std::uint32_t group = 0; group < config_.groups; ++group) learn_addresses(node, group);
+    report(node, false);
     if (const Duration every = leave_every.in(scene_.settings); every.ns > 0)
         process_.set_timer(Signal, process_.now() + process_.prng().between(Duration(), every * 2));
 }
@@ -111,7 +112,7 @@ void NodeServer::on_message(sim::Process& process, sim::Envelope& message) {
     if (payload.holds<HangUp>()) {
         const node::CallId id = payload.get<HangUp>().id;
         if (scene_.audit.hung_up(process, id))
-            step([&](node::Node& node, NodeAudit&) { node.on_hangup(id, now(), effects_); });
+            step([&](node::Node& node) { node.on_hangup(id, now(), effects_); });
         return;
     }
     for (std::uint32_t group = 0; group < config_.groups; ++group)
@@ -120,11 +121,11 @@ void NodeServer::on_message(sim::Process& process, sim::Envelope& message) {
 }
 
 void NodeServer::on_request(const HttpRequest& message) {
-    const HttpAudit::Record* record = scene_.audit.received(process_, message.id);
+    if (!node_) return;
+    const HttpAudit::Record* record = scene_.audit.received(process_, *node_, message.id);
     if (record == nullptr) return;
     const Text& text = message.request;
-    step([&](node::Node& node, NodeAudit& audit) {
-        audit.before_call(message.id, record->call);
+    step([&](node::Node& node) {
         node.on_request(message.id, {text.method, text.target, text.body, text.key, text.role},
                         now(), effects_);
         if (const std::uint64_t key = node.key_of(message.id); key != 0 && record->call.ask)
@@ -136,37 +137,30 @@ void NodeServer::on_request(const HttpRequest& message) {
 void NodeServer::on_frame(const PeerFrame& frame) {
     if (scene_.arrived[frame.number]) return;
     scene_.arrived[frame.number] = true;
-    step([&](node::Node& node, NodeAudit& audit) {
-        audit.before_frame(frame.bytes);
+    step([&](node::Node& node) {
+        if (audit_) audit_->before_frame(frame.bytes);
         const std::string refusal = node.on_frame(frame.bytes.bytes(), now(), effects_);
         LOCKSTEP_ASSERT(refusal.empty(), "the server refuses a peer's frame: {}", refusal);
     });
-    if (Prng luck(frame.bytes.hash()); luck.below(64) == 0)
-        audit_frame(frame.bytes.bytes(), config_, luck);
 }
 
 void NodeServer::on_reset(sim::Process& process, sim::ProcessId peer) {
     if (peer.value <= scene_.settings.servers.size())
-        return step([&](node::Node& node, NodeAudit& audit) {
-            node.on_link_reset(peer, now(), effects_);
-            audit.after_reset(peer);
-        });
+        return step([&](node::Node& node) { node.on_link_reset(peer, now(), effects_); });
     for (const node::CallId id : scene_.audit.open_calls(process.id(), peer))
         if (scene_.audit.hung_up(process, id))
-            step([&](node::Node& node, NodeAudit&) { node.on_hangup(id, now(), effects_); });
+            step([&](node::Node& node) { node.on_hangup(id, now(), effects_); });
 }
 
 void NodeServer::on_timer(sim::Process& process, sim::TimerId timer) {
     if (failed()) return;
-    if (timer == Tick)
-        step([&](node::Node& node, NodeAudit&) { node.tick(now(), effects_); }, true);
+    if (timer == Tick) step([&](node::Node& node) { node.tick(now(), effects_); }, true);
     if (timer == Flush) flush();
     if (timer == Signal) on_signal();
     if (timer != Exit) return;
-    const bool leaves_in_time =
-        left_ || !scene_.serves_all(process.id()) ||
-        !scene_.weather.healthy_since(leaving_since_.value_or(sim::SimTime()));
-    LOCKSTEP_ASSERT(leaves_in_time, "{} does not stop, beside a healthy cluster", process.name());
+    if (audit_ && leaving_since_)
+        world::audited(scene_.recorder, world::Judge::Audits, process.id(),
+                       [this] { audit_->check_exit(*leaving_since_); });
     process.fail();
 }
 
@@ -177,32 +171,23 @@ void NodeServer::on_signal() {
     scene_.audit.leaves(process_);
     leaving_since_ = process_.true_now();
     process_.set_timer(Exit, process_.now() + longest_leave(scene_));
-    step([&](node::Node& node, NodeAudit& audit) {
-        audit.before_leave();
-        node.leave(now(), effects_);
-    });
+    step([&](node::Node& node) { node.leave(now(), effects_); });
 }
 
-void NodeServer::report(node::Node& node, NodeAudit& audit, bool ticked) {
-    audit.after(std::span(effects_.frames).subspan(seen_.frames),
-                std::span(effects_.answers).subspan(seen_.answers),
-                std::span(effects_.reports).subspan(seen_.reports));
+void NodeServer::report(node::Node& node, bool ticked) {
+    const Seen before = seen_;
+    scene_.audit.reports(process_.id());
     seen_.frames = effects_.frames.size();
     while (seen_.writes < effects_.writes.size())
         scene_.claims.take(effects_.writes[seen_.writes++]);
-    while (seen_.reports < effects_.reports.size())
-        scene_.claims.take(process_, effects_.reports[seen_.reports++]);
+    while (seen_.reports < effects_.reports.size()) take(node, effects_.reports[seen_.reports++]);
+    if (audit_)
+        world::audited(scene_.recorder, world::Judge::Audits, process_.id(), [&] {
+            audit_->after(std::span(effects_.frames).subspan(before.frames),
+                          std::span(effects_.writes).subspan(before.writes));
+        });
     follow_members(node);
-    while (seen_.answers < effects_.answers.size()) {
-        node::Effects::Answer& answer = effects_.answers[seen_.answers++];
-        const HttpAudit::Record record = scene_.audit.answered(process_, node, answer);
-        if (record.caller == process_.id())
-            desk_.on_answer(record.id, answer.response.status);
-        else if (!record.hung_up)
-            responses_.push_back({record.caller,
-                                  {record.id, record.call.verb, answer.response.status,
-                                   std::move(answer.response.body)}});
-    }
+    while (seen_.answers < effects_.answers.size()) take(node, effects_.answers[seen_.answers++]);
     const LocalTime wake_at = node.wake_at();
     scene_.audit.stepped(process_, wake_at, ticked);
     process_.set_timer(Tick, wake_at);
@@ -215,6 +200,28 @@ void NodeServer::report(node::Node& node, NodeAudit& audit, bool ticked) {
         process_.set_timer(Flush, process_.now());
     else
         flush();
+}
+
+void NodeServer::take(const node::Node& node, const node::Effects::Report& report) {
+    if (std::holds_alternative<events::MembersChanged>(report.event))
+        learn_addresses(node, report.group);
+    scene_.claims.take(process_, report);
+}
+
+void NodeServer::take(const node::Node& node, node::Effects::Answer& answer) {
+    const auto record = scene_.audit.answered(process_, node, answer);
+    if (!record) return;
+    if (record->caller == process_.id())
+        desk_.on_answer(record->id, answer.response.status);
+    else if (!record->hung_up)
+        responses_.push_back({record->caller,
+                              {record->id, record->call.verb, answer.response.status,
+                               std::move(answer.response.body)}});
+}
+
+void NodeServer::learn_addresses(const node::Node& node, std::uint32_t group) {
+    for (const raft::Member& member : node.server(group).replica().members().members)
+        scene_.addresses.emplace(member.id, member.address);
 }
 
 /// Tells the operator and the clients of committed members. A late call may have added a learner

@@ -47,7 +47,10 @@ private:
     void on_request(const HttpRequest& request);
     void on_frame(const PeerFrame& frame);
     void on_signal();
-    void report(node::Node& node, NodeAudit& audit, bool ticked);
+    void report(node::Node& node, bool ticked);
+    void take(const node::Node& node, const node::Effects::Report& report);
+    void take(const node::Node& node, node::Effects::Answer& answer);
+    void learn_addresses(const node::Node& node, std::uint32_t group);
     void follow_members(const node::Node& node);
     void flush();
     bool failed() const;
@@ -61,7 +64,7 @@ private:
     std::deque<world::RaftLog> logs_;
     std::vector<raft::Stored> stored_;  ///< of the logs that are open, until the node begins
     std::optional<node::Node> node_;
-    std::optional<NodeAudit> audit_;  ///< of `node_`
+    std::optional<NodeAudit> audit_;  ///< of `node_`; absent without run.audits
     node::Effects effects_;
     Seen seen_;
     std::vector<std::pair<sim::ProcessId, HttpResponse>> responses_;

@@ -1,8 +1,6 @@
 #include "scenarios/services/lockstepd/rude_caller.hpp"
 
-#include "scenarios/audit/order_audit.hpp"
 #include "scenarios/services/lockstepd/admin_desk.hpp"
-#include "scenarios/services/lockstepd/reader_audit.hpp"
 
 #include <fmt/core.h>
 
@@ -34,9 +32,6 @@ Duration RudeCaller::patience() const {
 void RudeCaller::act(LockId lock) {
     switch (process_.prng().below(9)) {
         case 0: {
-            Prng luck(process_.prng().next());
-            audit::play_orders(luck);
-            for (int i = 0; i < 8; ++i) audit_parser(scene_.config, luck);
             auto [text, status] =
                 draw_bad_text(scene_.settings.locks[lock.value - 1], process_.prng());
             caller_.call({.verb = Verb::Bad, .refusal = status}, std::move(text), patience());
@@ -105,7 +100,9 @@ void RudeCaller::use_wrong_grant(LockId lock) {
     const Claim* claim = scene_.claims.latest_grant(lock, process_.prng().below(2));
     if (claim == nullptr) return;
     const Verb verb = process_.prng().below(2) == 0 ? Verb::Renew : Verb::Release;
-    call({verb, lock, claim->over() ? scene_.claims[claim->ask].client : "stranger", claim->token});
+    constexpr std::size_t longest_client_id = 256;  // docs/openapi.yaml
+    const std::string stranger(process_.prng().below(4) == 0 ? longest_client_id : 1, 's');
+    call({verb, lock, claim->over() ? scene_.claims[claim->ask].client : stranger, claim->token});
 }
 
 /// Sends one key again and again: at once, after hanging up, and when the lease is nearly over.

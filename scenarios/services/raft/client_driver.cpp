@@ -1,8 +1,7 @@
 #include "scenarios/services/raft/client_driver.hpp"
 
 #include "scenarios/audit/call_audit.hpp"
-#include "scenarios/audit/retry_audit.hpp"
-#include "scenarios/audit/strays.hpp"
+#include "scenarios/world/audited.hpp"
 #include "scenarios/world/payloads.hpp"
 
 #include <algorithm>
@@ -12,19 +11,16 @@ namespace lockstep::services {
 
 struct ClientDriver::Audits {
     audit::CallAudit calls;
-    audit::RetryAudit retries;
     std::optional<wire::Reply> reply{};  ///< of this step
 };
 
 ClientDriver::ClientDriver(sim::Process& process, world::Recorder& recorder, sim::TimerId timer,
                            client::Config config, bool audited)
-    : client(config, Prng(process.prng().next())),
+    : client(std::move(config), Prng(process.prng().next())),
       process_(process),
       recorder_(recorder),
       timer_(timer) {
-    if (audited)
-        audits_ =
-            std::make_unique<Audits>(Audits{audit::CallAudit(client), {client, std::move(config)}});
+    if (audited) audits_ = std::make_unique<Audits>(Audits{audit::CallAudit(client)});
 }
 
 /// The audits refer to the old client, so an audited driver must stay where it is.
@@ -52,16 +48,11 @@ void ClientDriver::look_up_servers() {
 }
 
 void ClientDriver::step(client::Input&& input) {
-    if (const auto* received = std::get_if<client::Receive>(&input))
+    if (const auto* received = std::get_if<client::Receive>(&input)) {
         if (!std::holds_alternative<wire::NotLeader>(received->reply))
             unanswered_since_ = LocalTime::never();
-    if (audits_) {
-        if (const auto* received = std::get_if<client::Receive>(&input)) {
+        if (audits_ && std::holds_alternative<wire::RequestReply>(received->reply))
             audits_->reply = received->reply;
-            if (const auto* answer = std::get_if<wire::RequestReply>(&received->reply))
-                audit::deliver_stray(client, received->from, *answer, now(), directory_ != nullptr);
-        }
-        audits_->retries.before(input, now());
     }
     client.step(std::move(input), now(), effects);
 }
@@ -73,8 +64,9 @@ void ClientDriver::carry_out() {
         watch(event);
     }
     if (audits_) {
-        audits_->calls.after(effects, audits_->reply ? &*audits_->reply : nullptr);
-        audits_->retries.after(effects, now());
+        world::audited(recorder_, world::Judge::Audits, process_.id(), [this] {
+            audits_->calls.after(effects, audits_->reply ? &*audits_->reply : nullptr);
+        });
         audits_->reply.reset();
     }
     for (auto& send : effects.send) route_.send(process_, send.to, std::move(send.request));

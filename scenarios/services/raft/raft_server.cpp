@@ -2,8 +2,8 @@
 
 #include "core/server/frame.hpp"
 #include "scenarios/audit/server_audit.hpp"
-#include "scenarios/audit/strays.hpp"
 #include "scenarios/services/raft/groups.hpp"
+#include "scenarios/world/audited.hpp"
 #include "scenarios/world/raft_payload.hpp"
 
 #include <functional>
@@ -79,19 +79,12 @@ void RaftServer::begin(raft::Stored stored) {
                     effects_);
     pump();
     if (table_audit_ != nullptr)
-        audit_ =
-            std::make_unique<audit::ServerAudit>(*server_, config_, *table_audit_, process_.now());
+        audit_ = std::make_unique<audit::ServerAudit>(*server_, config_, *table_audit_);
 }
 
 void RaftServer::on_message(sim::Process&, sim::Envelope& message) {
     if (message.payload.holds<raft::Message>()) {
-        if (!server_ || log_.failed()) return;
-        if (audit_)
-            return step(
-                server::PeerMessage{message.from, std::move(message.payload.get<raft::Message>())});
-        server_->step(message.from, std::move(message.payload.get<raft::Message>()), process_.now(),
-                      effects_);
-        pump();
+        step(message.from, std::move(message.payload.get<raft::Message>()));
     } else if (auto* request = route_.take<wire::Request>(message.payload)) {
         step(server::Input(std::in_place_type<server::ClientRequest>, message.from,
                            std::move(*request)));
@@ -106,28 +99,30 @@ void RaftServer::on_frame(const Framed& framed) {
     auto frame = server::open_frame(framed.bytes.bytes(), identity_);
     LOCKSTEP_ASSERT(frame.ok(), "the server refuses a member of its own group: {}",
                     frame.error().message);
-    if (audit_) audit::forge_frame(frame.value(), identity_, process_.now());
-    step(server::PeerMessage{frame.value().from.member, std::move(frame.value().message)});
+    step(frame.value().from.member, std::move(frame.value().message));
 }
 
 void RaftServer::on_change(NodeId from, const ChangeRequest& request) {
     if (!server_ || log_.failed()) return;
-    if (audit_) audit_->before(request.change, process_.now());
     const events::ChangeStatus status = server_->change(request.change, process_.now(), effects_);
-    if (audit_) audit_->answered(status);
     const raft::Replica& replica = server_->replica();
+    if (audit_)
+        world::audited(recorder_, world::Judge::Audits, process_.id(), [&] {
+            audit::check_answer(replica, process_.id(), request.change, status);
+        });
     process_.send_value(from, ChangeReply{request.number, status, replica.leader(),
                                           encode(replica.members_at(replica.commit_index()))});
     pump();
 }
 
 void RaftServer::send_frames() {
-    for (raft::Send& send : std::exchange(effects_.to_peers, {})) {
+    for (raft::Send& send : effects_.to_peers) {
         const std::uint16_t kind = sim::PayloadTraits<raft::Message>::kind_of(send.message);
         frame_.clear();
         encode(server::Frame{identity_, std::move(send.message)}, frame_);
         process_.send_value(send.to, Framed{identity_.group, kind, Blob::copy_of(frame_.bytes())});
     }
+    effects_.to_peers.clear();
 }
 
 void RaftServer::on_timer(sim::Process&, sim::TimerId) {
@@ -145,9 +140,18 @@ void RaftServer::step(server::Input&& input) {
     pump();
 }
 
+[[gnu::always_inline]] inline void RaftServer::step(NodeId from, raft::Message&& message) {
+    if (!server_ || log_.failed()) return;
+    if (audit_) audit_->before(from, message);
+    server_->step(from, std::move(message), process_.now(), effects_);
+    pump();
+}
+
 void RaftServer::pump() {
     report();
-    if (audit_) audit_->after(effects_, process_.now());
+    if (audit_)
+        world::audited(recorder_, world::Judge::Audits, process_.id(),
+                       [this] { audit_->after(effects_, process_.now()); });
     if (groups_ != nullptr) send_frames();
     for (auto& send : effects_.to_peers) process_.send_value(send.to, std::move(send.message));
     for (auto& reply : effects_.replies) route_.send(process_, reply.to, std::move(reply.reply));

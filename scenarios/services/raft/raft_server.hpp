@@ -29,6 +29,7 @@ public:
 private:
     void begin(raft::Stored stored);
     void step(server::Input&& input);
+    void step(NodeId from, raft::Message&& message);
     void on_frame(const Framed& framed);
     void on_change(NodeId from, const ChangeRequest& request);
     void send_frames();

@@ -1,13 +1,16 @@
 // The service lockstepd. The planted bugs in tests/mutants show that its audit can fail.
+#include "core/node/node.hpp"
 #include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/isolated.hpp"
 #include "harness/judge.hpp"
 #include "harness/marks.hpp"
 #include "harness/run.hpp"
+#include "harness/services.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "scenarios/services/lockstepd/calls.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
+#include "scenarios/services/lockstepd/scene.hpp"
 #include "scenarios/services/none/no_lock.hpp"
 #include "tests/support/catch.hpp"
 
@@ -78,6 +81,46 @@ TEST_CASE("lockstepd: without faults, each kind of client is served and loses no
         CHECK(outcome.reports.at(static_cast<std::size_t>(id)).verdict ==
               properties::Verdict::Held);
     }
+}
+
+TEST_CASE("lockstepd: it has its audits unless run.audits says otherwise") {
+    using properties::Verdict;
+    const harness::Outcome audited = run_well("calm", {"service=lockstepd"});
+    const harness::Outcome plain = run_well("calm", {"service=lockstepd", "run.audits=false"});
+    CHECK(audited.digest == plain.digest);
+    for (const PropertyId id : {PropertyId::Audit1, PropertyId::Http1}) {
+        CHECK(audited.reports.at(static_cast<std::size_t>(id)).verdict == Verdict::Held);
+        CHECK(plain.reports.at(static_cast<std::size_t>(id)).verdict == Verdict::NotExercised);
+    }
+}
+
+TEST_CASE("lockstepd: an untrue answer violates HTTP-1, whatever its words") {
+    namespace simulated = services::lockstepd;
+    const auto objection = [](int status, const std::string& body) {
+        const auto settings =
+            harness::resolve(harness::load_scenario("calm", {"service=lockstepd"}).value(), 1);
+        sim::StackPool stacks;
+        world::Recorder recorder;
+        sim::World world(1, stacks, recorder, {});
+        recorder.attach(world);
+        const sim::Process& server = world.process(world.add_process(
+            "n1", sim::ProcessKind::Server, [](sim::Process&) { return nullptr; }));
+        simulated::Scene scene(settings, recorder);
+        node::Config config = scene.config;
+        config.self = server.id();
+        node::Effects effects;
+        const node::Node node(config, std::vector<raft::Stored>(1), Prng(1), {}, effects);
+        const node::CallId call = scene.audit.sent(
+            server.id(), {simulated::Verb::Renew, LockId(1), "a", FencingToken(7)});
+        scene.audit.received(server, node, call);
+        scene.audit.answered(server, node, {call, {status, body}});
+        return recorder.findings(world::Judge::Http).promise;
+    };
+    CHECK(objection(409, R"({"renewed":false,"error":"any words"})").empty());
+    CHECK(objection(409, R"({"renewed":true,"error":"any words"})") == "answer-is-well-formed");
+    CHECK_FALSE(objection(200, R"({"renewed":true,"validForMs":99000,)"
+                               R"("newExpiresAt":"2024-03-01T00:00:01.250Z"})")
+                    .empty());
 }
 
 TEST_CASE("lockstepd: a restored cluster grants its first lock after the quiet time") {

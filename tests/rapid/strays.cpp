@@ -1,4 +1,4 @@
-#include "scenarios/audit/strays.hpp"
+#include "tests/rapid/strays.hpp"
 
 #include "core/base/assert.hpp"
 #include "core/raft/codec.hpp"
@@ -7,7 +7,7 @@
 
 #include <array>
 
-namespace lockstep::audit {
+namespace lockstep::test {
 namespace {
 
 using events::AnswerStatus;
@@ -16,7 +16,6 @@ using server::PeerMessage;
 
 constexpr Term last_term(UINT64_MAX);
 
-/// Uses no stream of the run, which is therefore the same with and without strays.
 Prng luck_at(LocalTime now) {
     return Prng(static_cast<std::uint64_t>(now.ns));
 }
@@ -235,8 +234,7 @@ void deliver_stray(server::Server& server, const raft::Config& config, LocalTime
         sent != nullptr ? raft::to_string(sent->message) : "an early tick, an old sync or a reset");
 }
 
-void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply, LocalTime now,
-                   bool named_locks) {
+void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply, LocalTime now) {
     if (client.wake_at() <= now || reply.status == AnswerStatus::SessionOver) return;
     constexpr std::array not_for_acquires{AnswerStatus::Ok, AnswerStatus::Cancelled,
                                           AnswerStatus::NotHeld};
@@ -247,7 +245,7 @@ void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply
     wire::Busy busy{other, reply.session, reply.seq, Nonce(), Duration()};
     if (luck.below(2) == 0) busy = {reply.operation, SessionId(), reply.seq, Nonce(), Duration()};
     const std::uint64_t flaw = luck.below(7);
-    if (flaw == 0 && granted && !named_locks)
+    if (flaw == 0 && granted)
         reply.lock = reply.lock.next();
     else if (flaw == 1 && granted)
         reply.token = FencingToken();
@@ -270,10 +268,25 @@ void deliver_stray(client::Client& client, NodeId from, wire::RequestReply reply
     LOCKSTEP_ASSERT(ignored, "the client acts on a stray reply: {}", wire::to_string(stray));
 }
 
+void deliver_stray(client::Client& client, NodeId from, wire::KeepAliveReply reply, LocalTime now) {
+    if (client.wake_at() <= now) return;
+    Prng luck = luck_at(now);
+    if (luck.below(2) == 0)
+        reply.session = reply.session.next();
+    else
+        reply.sending = SendingNo(reply.sending.value + 1'000'000);
+    if (reply.session != client.session().next() && reply.session != client.session()) return;
+    const LocalTime deadline = client.deadline();
+    client::Effects effects;
+    client.step(client::Receive{from, reply}, now, effects);
+    LOCKSTEP_ASSERT(effects.notices.empty() && client.deadline() == deadline,
+                    "the client takes the answer to another renewal: {}",
+                    wire::to_string(wire::Reply(reply)));
+}
+
 void forge_frame(const server::Frame& frame, const raft::Identity& own, LocalTime now) {
     Prng luck = luck_at(now);
-    const std::uint64_t flaw = luck.below(256);
-    if (flaw > 6) return;
+    const std::uint64_t flaw = luck.below(7);
     server::Frame forged = frame;
     if (flaw == 0) ++forged.from.cluster;
     if (flaw == 1) ++forged.from.group;
@@ -320,4 +333,4 @@ void damage_file(const raft::Stored& stored, LocalTime now) {
                     cut ? "cut" : "damaged", at, out.size());
 }
 
-}  // namespace lockstep::audit
+}  // namespace lockstep::test

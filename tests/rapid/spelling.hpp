@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/base/prng.hpp"
+#include "tests/rapid/luck.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -9,13 +9,13 @@
 #include <string_view>
 #include <utility>
 
-namespace lockstep::services::lockstepd {
+namespace lockstep::test::node_readers {
 
 /// Writes the fields of one HTTP call into its body, its query or both. It draws values at their
 /// limits, and gives the call at most one flaw.
 class Spelling {
 public:
-    explicit Spelling(Prng& prng) : luck(prng) {}
+    explicit Spelling(Luck& draws) : luck(draws) {}
 
     /// True if the caller must now add a flaw, whose refusal has these words and this status.
     bool spoils(std::string words, int status = 400);
@@ -41,7 +41,7 @@ public:
     const std::string& flaw() const { return flaw_; }
     int status() const { return status_; }
 
-    Prng& luck;
+    Luck& luck;
 
 private:
     bool leaves_out(std::string_view name);
@@ -55,4 +55,4 @@ private:
     bool optional_ = false;
 };
 
-}  // namespace lockstep::services::lockstepd
+}  // namespace lockstep::test::node_readers

@@ -1,11 +1,10 @@
-#include "scenarios/audit/round_trip.hpp"
-
 #include "core/base/assert.hpp"
 #include "core/wire/codec.hpp"
+#include "tests/rapid/strays.hpp"
 
 #include <tuple>
 
-namespace lockstep::audit {
+namespace lockstep::test {
 namespace {
 
 struct AnyField {
@@ -66,4 +65,4 @@ void check_round_trip(const wire::ResourceReply& message) {
     round_trip(message);
 }
 
-}  // namespace lockstep::audit
+}  // namespace lockstep::test

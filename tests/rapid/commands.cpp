@@ -1,22 +1,10 @@
-#include "scenarios/audit/command_audit.hpp"
-
-#include "scenarios/audit/table_audit.hpp"
+#include "tests/rapid/commands.hpp"
 
 #include <algorithm>
 #include <cstdint>
 
 namespace lockstep::audit {
 namespace {
-
-CommandSketch draw_sketch(const LockModel& model, Prng& luck) {
-    const auto below = [&](int end) { return static_cast<int>(luck.below(end)); };
-    const bool nobody = std::ranges::none_of(model.sessions, &LockModel::Session::live);
-    // Favour acquires, cancels and releases, so that sessions reach their limits.
-    const int kind = below(2) == 0 ? 2 + below(7) : below(16);
-    return {nobody ? 0 : kind, below(below(4) == 0 ? 8 : 2),
-            1 + below(6),      below(6) == 0 ? 1 + below(5) : 1,
-            1 + below(3),      below(4)};
-}
 
 lock::Command timer_of(const CommandSketch& s, const LockModel& model, Term term) {
     const LockId lock(s.lock);
@@ -80,26 +68,6 @@ std::optional<lock::Command> command_of(const CommandSketch& s, const LockModel&
         default:
             return std::nullopt;
     }
-}
-
-void play_commands(Prng& luck) {
-    const auto up_to = [&](std::uint64_t most) { return 1 + luck.below(most); };
-    const lock::Limits limits{up_to(5), up_to(3), up_to(4), up_to(2), up_to(2), up_to(2)};
-    lock::Table table(limits);
-    LockModel model(limits);
-    lock::Outcome out;
-    constexpr Term term(4);
-    for (LogIndex index(1); index.value <= 64; index = index.next()) {
-        if (const auto command = command_of(draw_sketch(model, luck), model, term)) {
-            table.apply(*command, index, term, out);
-            compare_answers(*command, out, model.apply(*command, index, term), model);
-            continue;
-        }
-        table.skip(index);
-        restore_table(table, limits);
-        compare_states(table, model);
-    }
-    compare_states(table, model);
 }
 
 }  // namespace lockstep::audit

@@ -1,4 +1,4 @@
-#include "scenarios/audit/damaged_snapshot.hpp"
+#include "tests/rapid/damaged_snapshot.hpp"
 
 #include "core/base/assert.hpp"
 #include "core/lock/table.hpp"
@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-namespace lockstep::audit {
+namespace lockstep::test {
 namespace {
 
 void apply_next(lock::Table& table, const lock::Command& command) {
@@ -67,7 +67,7 @@ void wind_up(lock::Table& table) {
 
 }  // namespace
 
-void damage_snapshot(std::span<const std::byte> snapshot, Prng& luck) {
+void damage_snapshot(std::span<const std::byte> snapshot, Luck& luck) {
     std::vector bytes(snapshot.begin(), snapshot.end());
     std::byte& hit = bytes[luck.below(bytes.size())];
     const int was = std::to_integer<int>(hit);
@@ -84,4 +84,4 @@ void damage_snapshot(std::span<const std::byte> snapshot, Prng& luck) {
     wind_up(*table);
 }
 
-}  // namespace lockstep::audit
+}  // namespace lockstep::test

@@ -1,9 +1,8 @@
-#include "scenarios/audit/order_audit.hpp"
-
 #include "core/base/assert.hpp"
 #include "core/lock/table.hpp"
-#include "scenarios/audit/damaged_snapshot.hpp"
 #include "scenarios/audit/table_audit.hpp"
+#include "tests/rapid/damaged_snapshot.hpp"
+#include "tests/rapid/luck.hpp"
 
 #include <algorithm>
 #include <array>
@@ -14,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::audit {
+namespace lockstep::test::orders {
 namespace {
 
 using events::AnswerStatus;
@@ -157,14 +156,14 @@ private:
     LogIndex index_;
 };
 
-SessionId any_session(const OrderModel& model, Prng& luck) {
+SessionId any_session(const OrderModel& model, Luck& luck) {
     std::uint64_t skipped = luck.below(model.sessions.size() + 1);
     for (const auto& [id, session] : model.sessions)
         if (skipped-- == 0) return id;
     return SessionId(1);
 }
 
-Order draw_order(const OrderModel& model, Prng& luck) {
+Order draw_order(const OrderModel& model, Luck& luck) {
     constexpr std::array kinds{Kind::Open,    Kind::Open,     Kind::Close,   Kind::Acquire,
                                Kind::Acquire, Kind::Acquire,  Kind::Acquire, Kind::Acquire,
                                Kind::Abandon, Kind::Withdraw, Kind::Release};
@@ -199,7 +198,8 @@ bool agree(const lock::Table& table, const OrderModel& model) {
 
 }  // namespace
 
-void play_orders(Prng& luck) {
+/// Keys, callers and sessions often collide, which they almost never do in a run.
+void play_orders(Luck& luck) {
     lock::Limits limits;
     limits.sessions = 2 + luck.below(6);
     limits.locks_per_session = 1 + luck.below(4);
@@ -225,8 +225,13 @@ void play_orders(Prng& luck) {
         }
         LOCKSTEP_ASSERT(agree(table, model),
                         "after {} orders, the table would differ from its model", index.value);
-        if (index.value % 16 == 0) damage_snapshot(restore_table(table, limits).bytes(), luck);
+        if (index.value % 16 == 0)
+            damage_snapshot(audit::restore_table(table, limits).bytes(), luck);
     }
 }
 
-}  // namespace lockstep::audit
+TEST_CASE("lock: orders have the effects that their model has") {
+    check_with_luck(1500, play_orders);
+}
+
+}  // namespace lockstep::test::orders

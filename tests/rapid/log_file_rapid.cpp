@@ -1,7 +1,6 @@
-#include "scenarios/audit/log_file_audit.hpp"
-
 #include "core/base/assert.hpp"
 #include "core/raft/log_file.hpp"
+#include "tests/rapid/luck.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-namespace lockstep::audit {
+namespace lockstep::test::log_file {
 namespace {
 
 using raft::LogFile;
@@ -26,14 +25,14 @@ public:
     Life(Files kept, const raft::Identity& identity)
         : files(std::move(kept)), log(*this, *this, identity) {}
 
-    void end_sync(Prng& luck, bool ok = true) {
+    void end_sync(Luck& luck, bool ok = true) {
         LOCKSTEP_ASSERT(++ended_ < 100, "a log would never stop syncing");
         std::swap(syncs[luck.below(syncs.size())], syncs.back());
         const LogFile::Sync purpose = syncs.back();
         syncs.pop_back();
         log.on_synced(purpose, ok);
     }
-    void settle(Prng& luck) {
+    void settle(Luck& luck) {
         while (!syncs.empty()) end_sync(luck);
     }
 
@@ -92,7 +91,7 @@ void write_term(Life& life, std::uint64_t number, bool rewrite) {
 }
 
 /// Returns the number of the last write.
-std::uint64_t write_some(Life& life, Prng& luck) {
+std::uint64_t write_some(Life& life, Luck& luck) {
     std::uint64_t last = life.opened.value_or(Term()).value;
     for (std::uint64_t left = luck.below(8); left > 0; --left) {
         write_term(life, ++last, luck.below(3) == 0);
@@ -102,7 +101,7 @@ std::uint64_t write_some(Life& life, Prng& luck) {
 }
 
 /// Each record says how much of the file was durable before it. So damage there is no torn write.
-void check_damage(Life& life, std::uint64_t last, const raft::Identity& identity, Prng& luck) {
+void check_damage(Life& life, std::uint64_t last, const raft::Identity& identity, Luck& luck) {
     const std::size_t durable = life.files.at(life.log.name()).size();
     write_term(life, last + 1, false);
     Life next(life.files, identity);
@@ -114,7 +113,7 @@ void check_damage(Life& life, std::uint64_t last, const raft::Identity& identity
                     "a server would use or change a log that is damaged before byte {}", durable);
 }
 
-void check_failure(Life& life, std::uint64_t last, Prng& luck) {
+void check_failure(Life& life, std::uint64_t last, Luck& luck) {
     life.full = luck.below(2) == 0;
     if (life.full) life.settle(luck);
     if (!life.log.failed()) write_term(life, last + 1, luck.below(2) == 0);
@@ -126,7 +125,8 @@ void check_failure(Life& life, std::uint64_t last, Prng& luck) {
 
 }  // namespace
 
-void play_log_file(Prng& luck) {
+/// Syncs end in any order or fail. Then the file is damaged, and opened again.
+void play_log_file(Luck& luck) {
     const auto group = static_cast<std::uint32_t>(luck.below(2));
     const raft::Identity identity{7, NodeId(1), group, group + 1};
     Life first({}, identity);
@@ -151,4 +151,8 @@ void play_log_file(Prng& luck) {
     check_damage(second, last, identity, luck);
 }
 
-}  // namespace lockstep::audit
+TEST_CASE("log-file: it keeps what it calls durable, and refuses damage") {
+    check_with_luck(1000, play_log_file);
+}
+
+}  // namespace lockstep::test::log_file

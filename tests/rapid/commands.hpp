@@ -1,6 +1,5 @@
 #pragma once
 
-#include "core/base/prng.hpp"
 #include "scenarios/audit/lock_model.hpp"
 
 #include <optional>
@@ -20,9 +19,5 @@ struct CommandSketch {
 /// Returns nothing for a snapshot and for an empty entry.
 std::optional<lock::Command> command_of(const CommandSketch& sketch, const LockModel& model,
                                         Term term);
-
-/// Gives random commands to a table with tiny limits, and compares each effect with the model.
-/// Correct clients seldom reuse a request number or reach these limits.
-void play_commands(Prng& luck);
 
 }  // namespace lockstep::audit

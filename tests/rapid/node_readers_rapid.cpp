@@ -1,8 +1,6 @@
-#include "scenarios/services/lockstepd/reader_audit.hpp"
-
 #include "core/base/assert.hpp"
 #include "core/node/call.hpp"
-#include "scenarios/services/lockstepd/spelling.hpp"
+#include "tests/rapid/spelling.hpp"
 
 #include <fmt/core.h>
 
@@ -15,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-namespace lockstep::services::lockstepd {
+namespace lockstep::test::node_readers {
 namespace {
 
 using node::Intent;
@@ -138,7 +136,11 @@ std::string_view methods_of(const Route& route) {
 
 }  // namespace
 
-void audit_parser(const node::Config& config, Prng& luck) {
+/// Spells a call with values at their limits, and with at most one flaw. The node must read exactly
+/// what was meant, or refuse the call and name the flaw.
+void spell_and_parse(Luck& luck) {
+    node::Config config;
+    config.groups = 1 + static_cast<std::uint32_t>(luck.below(3));
     const std::size_t place = luck.below(routes.size());
     const Route& route = routes.at(place);
     Intent meant{static_cast<Meant>(place)};
@@ -173,9 +175,19 @@ void audit_parser(const node::Config& config, Prng& luck) {
                     method, target, body, call.flaw(), refusal != nullptr ? refusal->body : "none");
 }
 
-void audit_frame(std::span<const std::byte> frame, const node::Config& own, Prng& luck) {
+void damage_frame(Luck& luck) {
+    const node::Config own{7, NodeId(1), 2};
+    node::Config sender{own.cluster, NodeId(2), own.groups};
+    const std::array<node::Content, 4> contents{
+        raft::Message(raft::VoteRequest{Term(3), LogIndex(5), Term(2), true}),
+        node::Ask{.id = luck.next(), .term = Term(3), .after = "a", .limit = 9},
+        node::Reply{.ttl = seconds(1)}, node::Wake{}};
+    Writer written;
+    node::encode({own.self, static_cast<std::uint32_t>(luck.below(own.groups)),
+                  contents.at(luck.below(contents.size()))},
+                 sender, written);
+    const std::span<const std::byte> frame = written.bytes();
     node::Letter letter = node::open_letter(frame, own).value();
-    node::Config sender{own.cluster, letter.peer, own.groups};
     letter.peer = own.self;
     Writer copy;
     node::encode(letter, sender, copy);
@@ -213,4 +225,12 @@ void audit_frame(std::span<const std::byte> frame, const node::Config& own, Prng
                     "a server would misjudge a frame with flaw {}", static_cast<int>(flaw));
 }
 
-}  // namespace lockstep::services::lockstepd
+TEST_CASE("node: it reads each call as meant, or names its flaw") {
+    check_with_luck(4000, spell_and_parse);
+}
+
+TEST_CASE("node: it refuses a foreign or damaged frame") {
+    check_with_luck(500, damage_frame);
+}
+
+}  // namespace lockstep::test::node_readers

@@ -1,7 +1,6 @@
-#include "scenarios/audit/outbox_audit.hpp"
-
 #include "core/base/assert.hpp"
 #include "core/raft/outbox.hpp"
+#include "tests/rapid/luck.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -11,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-namespace lockstep::audit {
+namespace lockstep::test::outbox {
 namespace {
 
 /// Receiver, kind, term, success and pre-vote. Replies that agree in all five may be merged into
@@ -32,7 +31,7 @@ void add(const raft::Send& send, Said& said) {
         raise(snapshot->term, !snapshot->incomplete, false, snapshot->index, snapshot->round);
 }
 
-raft::Message draw_reply(std::uint64_t kind, std::uint64_t number, Prng& luck) {
+raft::Message draw_reply(std::uint64_t kind, std::uint64_t number, Luck& luck) {
     const Term term(1 + luck.below(2));
     const bool yes = luck.below(3) != 0;
     // Of two refusals, the later one counts.
@@ -45,7 +44,7 @@ raft::Message draw_reply(std::uint64_t kind, std::uint64_t number, Prng& luck) {
 
 }  // namespace
 
-void play_outbox(Prng& luck) {
+void play_outbox(Luck& luck) {
     raft::Outbox outbox;
     std::map<PersistId, Said> held;
     const std::uint64_t usual = luck.below(3);
@@ -68,4 +67,8 @@ void play_outbox(Prng& luck) {
     }
 }
 
-}  // namespace lockstep::audit
+TEST_CASE("outbox: no held reply is lost, leaves early or says more than was held") {
+    check_with_luck(500, play_outbox);
+}
+
+}  // namespace lockstep::test::outbox

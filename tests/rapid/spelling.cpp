@@ -1,4 +1,4 @@
-#include "scenarios/services/lockstepd/spelling.hpp"
+#include "tests/rapid/spelling.hpp"
 
 #include "core/node/config.hpp"
 #include "core/node/http.hpp"
@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-namespace lockstep::services::lockstepd {
+namespace lockstep::test::node_readers {
 
 bool Spelling::spoils(std::string words, int status) {
     if (!flaw_.empty() || luck.below(16) != 0) return false;
@@ -128,4 +128,4 @@ std::string Spelling::body() {
     return text == "{}" && luck.below(2) == 0 ? "" : text;
 }
 
-}  // namespace lockstep::services::lockstepd
+}  // namespace lockstep::test::node_readers

@@ -1,0 +1,29 @@
+#include "harness/findings.hpp"
+
+#include <array>
+#include <cstddef>
+#include <optional>
+#include <utility>
+
+namespace lockstep::harness {
+
+void add_findings(const world::Recorder& recorder, std::vector<properties::Report>& reports) {
+    using properties::PropertyId;
+    using properties::Verdict;
+    constexpr std::array judged{std::pair(world::Judge::Audits, PropertyId::Audit1),
+                                std::pair(world::Judge::Http, PropertyId::Http1),
+                                std::pair(world::Judge::Own, PropertyId::Own1)};
+    for (const auto& [judge, id] : judged) {
+        const world::Findings& found = recorder.findings(judge);
+        properties::Report& report = reports.at(static_cast<std::size_t>(id));
+        report.checks = found.checks;
+        report.violations = found.violations;
+        if (found.checks > 0) report.verdict = Verdict::Held;
+        if (found.violations == 0) continue;
+        report.verdict = Verdict::Violated;
+        report.first = properties::Violation{
+            id, found.stamp.at, found.stamp.ordinal, found.evidence, std::nullopt, found.promise};
+    }
+}
+
+}  // namespace lockstep::harness
