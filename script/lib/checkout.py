@@ -3,6 +3,7 @@
 import argparse
 import fcntl
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -12,6 +13,8 @@ from pathlib import Path
 from typing import NoReturn
 
 ROOT = Path(__file__).resolve().parents[2]
+# The objects of core/, compiled file by file or in batches.
+CORE = re.compile(r"/core/|lockstep_(base|events|wire|raft|lock|client|resource|server|node)\.dir/")
 
 
 def refuse(message: str) -> NoReturn:
@@ -66,7 +69,8 @@ class Checkout:
         self.work.mkdir(parents=True, exist_ok=True)
         self._lock = open(self.work / "lock", "w")
         fcntl.flock(self._lock, fcntl.LOCK_EX)
-        *steps, self._link = map(shlex.split, self._ninja("commands", target))
+        self.target = target
+        steps = map(shlex.split, self._ninja("commands", target))
         # For each object: the compiler with its options, and the source.
         self.units = {words[-3]: (words[:words.index("-MD")], Path(words[-1]))
                       for words in steps if "-MD" in words}
@@ -82,12 +86,15 @@ class Checkout:
     def object_for(self, unit: str) -> Path:
         return self.work / unit.replace("/", "-")
 
-    def link(self, objects: list[Path], linker: list[str] | None = None) -> Path:
+    def link(self, objects: list[Path], linker: list[str] | None = None,
+             target: str | None = None) -> Path:
         """Returns the new program. The objects come first, so they replace those of libraries."""
-        program = self.work / self.program.name
-        words = [word for word in self._link
+        target = target or self.target
+        program = self.work / Path(target).name
+        words = [word for word in shlex.split(self._ninja("commands", target)[-1])
                  if word not in (":", "&&") and "--dependency-file" not in word]
         words[words.index("-o") + 1] = str(program)
         fast = ["-fuse-ld=lld"] if shutil.which("ld.lld") else []
-        output_of([*(linker or words[:1]), *fast, "-Wl,-S", *objects, *words[1:]], cwd=self.build)
+        output_of([*(linker or words[:1]), *fast, "-Wl,-S", "-Wl,--allow-multiple-definition",
+                   *objects, *words[1:]], cwd=self.build)
         return program

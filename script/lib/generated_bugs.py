@@ -1,8 +1,9 @@
-"""Draws small changes of core/ at random, and measures how many the default exploration finds.
+"""Draws small changes of core/ at random, and counts how many the exploration and the tests find.
 
 All bugs are compiled into one program, each behind a switch. The same command continues after an
-interruption. A bug that is not found is one of:
+interruption. A bug that the default exploration does not find is one of:
 
+  tested       a unit or property test of the core fails
   harmless     tests/mutants/harmless.md argues that no run could break a promise
   not reached  the change never altered a value or skipped a statement: widen the scenarios
   not judged   it did, and no property objected
@@ -26,10 +27,11 @@ from pathlib import Path
 from typing import TypedDict
 
 import changes
-from checkout import ROOT, Checkout, add_options, output_of, positive, refuse, tree_of
+from checkout import CORE, ROOT, Checkout, add_options, output_of, positive, refuse, tree_of
+from core_tests import CoreTests
 
 # The core, and the code that drives it and so has copies of its inline functions.
-REBUILT = re.compile(r"/core/|lockstep_(services_raft|services_lockstepd|world|audit)\.dir/")
+REBUILT = re.compile(CORE.pattern + r"|lockstep_(services_raft|services_lockstepd|world|audit)\.dir/")
 FAILURE = re.compile(r"^(?:FAIL|GAVE UP)  (\S+) seed (\d+):? +(.*)", re.MULTILINE)
 BAD_ENDS = {"no result": "hang", "stuck": "stuck", "assertion failed": "assertion",
             "crashed": "crash"}
@@ -109,8 +111,8 @@ def compile_bugs(checkout: Checkout, bugs: Bugs,
 
 
 def build_program(checkout: Checkout, all_changes: list[changes.Change], count: int,
-                  pool: ThreadPoolExecutor) -> tuple[Path, Bugs]:
-    """Returns the program, and the first `count` changes that compile, by their numbers."""
+                  pool: ThreadPoolExecutor) -> tuple[Path, list[Path], Bugs]:
+    """Returns the program, its new objects, and the first `count` changes that compile, by their numbers."""
     left = dict(enumerate(all_changes, 1))
     while True:
         bugs = dict(list(left.items())[:count])
@@ -129,7 +131,7 @@ def build_program(checkout: Checkout, all_changes: list[changes.Change], count: 
     if output_of([program, *digests]) != output_of([checkout.program, *digests]):
         refuse(f"with all bugs off, {program} runs differently than {checkout.program}; "
                "type: script/build dev lockstep")
-    return program, bugs
+    return program, objects, bugs
 
 
 class Search:
@@ -185,19 +187,26 @@ def described(change: changes.Change) -> str:
     return f"{change.source.path}:{change.lines()[0]} {change.summary()}"
 
 
-def measure(search: Search, bugs: Bugs, harmless: set[str],
+def measure(search: Search, tests: CoreTests, bugs: Bugs, harmless: set[str],
             pool: ThreadPoolExecutor) -> collections.defaultdict[str, list[str]]:
     """Prints a row for each bug. Returns the names by their state."""
     # Until a bug is reached, its runs are those without a bug. So one exploration stands for all
     # bugs that it does not reach.
     reached = search.result(0)["reached"]
-    results = pool.map(lambda number: search.result(number if number in reached else 0), bugs)
+
+    def judge(number: int) -> tuple[Result, str | None]:
+        result = search.result(number if number in reached else 0)
+        return result, None if result["by"] else tests.failing_group(number)
+
+    results = pool.map(judge, bugs)
     states = collections.defaultdict(list)
-    for (number, change), result in zip(bugs.items(), results):
+    for (number, change), (result, test) in zip(bugs.items(), results):
         if result["by"]:
             assert result["run"] is not None
             state = "NOT HARMLESS" if change.name in harmless else "found"
             how = "{:.2f} s, {} in {} seed {}".format(result["seconds"], result["by"], *result["run"])
+        elif test and change.name not in harmless:
+            state, how = "tested", f"fails {test}"
         else:
             missed = "not judged" if number in reached else "not reached"
             state, how = "harmless" if change.name in harmless else missed, ""
@@ -219,18 +228,19 @@ def main() -> int:
     print(f"drawing from {len(all_changes)} changes; exploring {', '.join(checkout.scenarios)}",
           flush=True)
     with ThreadPoolExecutor(options.jobs) as pool:
-        program, bugs = build_program(checkout, all_changes, options.generate, pool)
+        program, objects, bugs = build_program(checkout, all_changes, options.generate, pool)
         if unknown := set(options.names) - {change.name for change in bugs.values()}:
             refuse(f"this sample has no bug {min(unknown)}; --list prints the names")
         bugs = {number: change for number, change in bugs.items()
                 if not options.names or change.name in options.names}
-        states = measure(Search(checkout, program, options.at_most), bugs, harmless, pool)
+        tests = CoreTests(checkout, objects, build=not options.build)
+        states = measure(Search(checkout, program, options.at_most), tests, bugs, harmless, pool)
     found = len(states["found"]) + len(states["NOT HARMLESS"])
     harmful = len(bugs) - len(states["harmless"])
     share = 100 * found / harmful if harmful else 100
-    print(f"\n{found} of {harmful} bugs found within {options.at_most} processor seconds "
-          f"({share:.1f}%), harmless ones aside")
-    for state in ("harmless", "not reached", "not judged"):
+    print(f"\n{found} of {harmful} bugs found by exploring for {options.at_most} processor seconds "
+          f"({share:.1f}%), harmless ones aside; the tests find {len(states['tested'])} more")
+    for state in ("tested", "harmless", "not reached", "not judged"):
         print(f"{len(states[state]):4} {state:12}", *states[state])
     print(f"reproduce  LOCKSTEP_BUG=NUMBER {program} run SCENARIO --seed N")
     return 1 if states["NOT HARMLESS"] or share < options.at_least else 0
