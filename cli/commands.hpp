@@ -267,6 +267,9 @@ struct DataArguments {
     bool json = false;
     std::string decimal;  ///< see data::ReadOptions
     std::string dates;
+    std::string pattern = {};
+    std::vector<std::string> where = {};
+    std::string cumulative = {};
 };
 ExitCode data(const DataArguments& arguments);
 
@@ -330,6 +333,9 @@ struct LeaseArguments {
     /// The names of the options on the command line, to report those that have no effect.
     std::vector<std::string> given;
     std::vector<std::string> given_for_reading;  ///< those of `given` that say how to read files
+    std::string pattern = {};                    ///< this and the next two: see data::ReadOptions
+    std::vector<std::string> where = {};
+    std::string cumulative = {};
 };
 ExitCode lease(const LeaseArguments& arguments);
 

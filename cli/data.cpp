@@ -4,6 +4,7 @@
 
 #include "history/json_writer.hpp"
 #include "input/words.hpp"
+#include "lease/logs/format.hpp"
 #include "lease/logs/read.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
@@ -67,8 +68,13 @@ std::uint64_t count_of(const Summary& summary) {
 std::string observed_text(const Summary& summary) {
     const Duration observed = summary.series.observed;
     if (observed.ns <= 0) return "over an unknown time";
-    const std::uint64_t whole_seconds =
-        std::max<std::uint64_t>(static_cast<std::uint64_t>(observed.ns) / 1'000'000'000, 1);
+    const auto hundredths_in = [&](std::uint64_t period_seconds) {
+        const auto events =
+            static_cast<unsigned __int128>(count_of(summary)) * period_seconds * 100;
+        const auto ns = static_cast<std::uint64_t>(observed.ns);
+        return static_cast<std::uint64_t>(
+            std::min<unsigned __int128>((events * 1'000'000'000 + ns / 2) / ns, UINT64_MAX));
+    };
     // Use the shortest period with at least one event. Otherwise the rate of rare events would be
     // rounded to zero.
     struct Period {
@@ -78,9 +84,8 @@ std::string observed_text(const Summary& summary) {
     static constexpr std::array<Period, 3> periods{
         {{3'600, "an hour"}, {86'400, "a day"}, {30 * 86'400, "a month"}}};
     const Period* period = periods.data();
-    while (period != &periods.back() && count_of(summary) * period->seconds < whole_seconds)
-        ++period;
-    const std::uint64_t hundredths = count_of(summary) * period->seconds * 100 / whole_seconds;
+    while (period != &periods.back() && hundredths_in(period->seconds) < 100) ++period;
+    const std::uint64_t hundredths = hundredths_in(period->seconds);
     return fmt::format("in {}: {}.{:02} {}",
                        observed < lockstep::seconds(60) ? harness::span_text(observed)
                                                         : harness::long_span_text(observed),
@@ -276,6 +281,14 @@ std::string json_of(const Summary& summary) {
     return object.raw("notes", list_of(notes)).str();
 }
 
+/// An export that lacks messages must be made again: no edit of the file brings them back.
+ExitCode exit_code_of(const std::vector<Summary>& summaries) {
+    for (const Summary& summary : summaries)
+        for (const data::Skipped& skipped : summary.series.skipped)
+            if (skipped.why == data::journal_left_out) return ExitCode::Undecided;
+    return ExitCode::AsExpected;
+}
+
 void show_bytes(StatusLine& line, std::uint64_t read, std::uint64_t size) {
     if (!line.due()) return;
     line.show(
@@ -292,6 +305,9 @@ ExitCode data(const DataArguments& arguments) {
     options.unit = arguments.unit;
     options.decimal = arguments.decimal;
     options.dates = arguments.dates;
+    options.pattern = arguments.pattern;
+    options.where = arguments.where;
+    options.cumulative = arguments.cumulative;
     if (!arguments.as.empty()) options.as = data::measure_named(arguments.as);
     StatusLine line;
     options.progress = [&line](std::uint64_t read, std::uint64_t size) {
@@ -304,7 +320,7 @@ ExitCode data(const DataArguments& arguments) {
         std::vector<std::string> all;
         for (const Summary& summary : summaries.value()) all.push_back(json_of(summary));
         fmt::print("{}\n", history::JsonObject().raw("series", list_of(all)).str());
-        return ExitCode::AsExpected;
+        return exit_code_of(summaries.value());
     }
     const auto paint = harness::paint_for(STDOUT_FILENO);
     const std::size_t width = harness::width_for(STDOUT_FILENO);
@@ -313,7 +329,7 @@ ExitCode data(const DataArguments& arguments) {
         fmt::print("{}{}", first ? "" : "\n", text_of(summary, paint, width));
         first = false;
     }
-    return ExitCode::AsExpected;
+    return exit_code_of(summaries.value());
 }
 
 }  // namespace lockstep::cli

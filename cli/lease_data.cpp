@@ -43,13 +43,19 @@ struct Said {
 
 /// Adds one word of the command line to `said`.
 std::optional<Error> parse_said(const std::string& option, std::string text, Said& said) {
+    // A pattern may contain any word, so it comes last.
+    constexpr std::string_view pattern = " pattern ";
+    if (const auto at = text.find(pattern); at < text.size() && ::access(text.c_str(), F_OK) != 0) {
+        said.options.pattern = text.substr(at + pattern.size());
+        text.resize(at);
+    }
     // The name of a file may contain these words, too. So stop when the text is the name of an
     // existing file.
     while (::access(text.c_str(), F_OK) != 0) {
         std::size_t at = std::string::npos;
         std::string_view word;
-        for (const std::string_view known :
-             {" in ", " unit ", " column ", " format ", " decimal ", " dates "}) {
+        for (const std::string_view known : {" in ", " unit ", " column ", " format ", " decimal ",
+                                             " dates ", " where ", " cumulative "}) {
             const std::size_t last = text.rfind(known);
             if (last != std::string::npos && (at == std::string::npos || last > at)) {
                 at = last;
@@ -63,6 +69,12 @@ std::optional<Error> parse_said(const std::string& option, std::string text, Sai
         if (word == " format ") said.options.format = value;
         if (word == " decimal ") said.options.decimal = value;
         if (word == " dates ") said.options.dates = value;
+        if (word == " where ") said.options.where.push_back(value);
+        if (word == " cumulative ") said.options.cumulative = value;
+        if (word == " cumulative " && value != "yes" && value != "no")
+            return Error{fmt::format("{}: found '{}'; write cumulative yes or cumulative no",
+                                     option, harness::printable(value)),
+                         "", 0, 0};
         if ((word == " decimal " && value != "point" && value != "comma") ||
             (word == " dates " && value != "dmy" && value != "mdy"))
             return Error{
@@ -134,6 +146,12 @@ LeaseSource sources_in(std::vector<data::Series> all, data::Measure measure) {
                 series.notes.push_back(fmt::format("{} is not used: it contains '{}', not '{}'",
                                                    file, data::to_string(other.measure),
                                                    data::to_string(measure)));
+        if (other.measure != data::Measure::LeadershipLost && other.format != "ping" &&
+            other.format != "prometheus" && other.format != "lockstep-probe" &&
+            std::ranges::count(series.files, other.files.front()) > 0)
+            series.notes.push_back(
+                fmt::format("the log also has values of '{}', which are not used here",
+                            data::to_string(other.measure)));
         if (other.format != "ping" || other.measure != data::Measure::Outage) continue;
         other.observed = std::max(other.observed, series.observed);
         other.skipped.clear();  // the round trips have the same account
@@ -212,6 +230,10 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
     said.options = {arguments.format,  arguments.column, arguments.unit, {}, {},
                     arguments.decimal, arguments.dates};
     said.options.unit_is_shared = has_several_file_inputs(arguments);
+    said.options.pattern = arguments.pattern;
+    said.options.where = arguments.where;
+    said.options.cumulative = arguments.cumulative;
+    said.options.may_not_apply = said.options.unit_is_shared;
     for (const std::string& word : words)
         if (const auto error = parse_said(option, word, said)) return *error;
     const Duration observed = said.observed;

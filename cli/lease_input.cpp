@@ -250,6 +250,8 @@ std::string lease_command(const LeaseArguments& arguments) {
         {"--unit", &LeaseArguments::unit},
         {"--decimal", &LeaseArguments::decimal},
         {"--dates", &LeaseArguments::dates},
+        {"--cumulative", &LeaseArguments::cumulative},
+        {"--pattern", &LeaseArguments::pattern},
         {"--preset", &LeaseArguments::preset},
         {"--emit", &LeaseArguments::emit},
         {"--lease", &LeaseArguments::lease},
@@ -266,6 +268,8 @@ std::string lease_command(const LeaseArguments& arguments) {
     for (const auto& [option, member] : texts)
         if (arguments.*member != otherwise.*member)
             text += fmt::format(" {}{}", option, shell_words(arguments.*member));
+    for (const std::string& condition : arguments.where)
+        text += " --where" + shell_words(condition);
     if (arguments.points != otherwise.points) text += fmt::format(" --points {}", arguments.points);
     if (arguments.without_defaults) text += " --without-defaults";
     if (arguments.every_renewal) text += " --every-renewal";

@@ -31,7 +31,17 @@ std::vector<CLI::Option*> add_reading_options(CLI::App& command, Arguments& argu
         command
             .add_option("--dates", arguments.dates, "Order in dates such as 01/02/2026: dmy mdy")
             ->type_name("ORDER")
-            ->check(CLI::IsMember({"dmy", "mdy"}).description(""))};
+            ->check(CLI::IsMember({"dmy", "mdy"}).description("")),
+        command.add_option("--where", arguments.where, "Rows of a table: Event=Down, or all")
+            ->type_name("COLUMN=VALUE")
+            ->allow_extra_args(false),
+        command
+            .add_option("--cumulative", arguments.cumulative, "Values are running totals: yes no")
+            ->type_name("ANSWER")
+            ->check(CLI::IsMember({"yes", "no"}).description("")),
+        command
+            .add_option("--pattern", arguments.pattern, "Finds the length in the lines of any log")
+            ->type_name("REGEX")};
 }
 
 }  // namespace
@@ -52,7 +62,7 @@ void add_data(CLI::App& app, DataArguments& arguments) {
         names += fmt::format("  {:<18} {}\n", format.name, format.about);
     command->footer("Formats, recognised by the first lines:\n" + names +
                     "\n"
-                    "Exit codes: 0 done, 2 a file cannot be read.\n"
+                    "Exit codes: 0 done, 2 a file cannot be read, 3 journalctl left out messages.\n"
                     "\n"
                     "Examples:\n"
                     "  lockstep data gc.log\n"

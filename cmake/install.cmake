@@ -25,7 +25,7 @@ install(FILES script/completion/_lockstep
   DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
 install(FILES README.md CHANGELOG.md TYPE DOC)
 # These libraries are compiled into the program, and their licences ask for a notice.
-foreach(library libfccp libsimdjson)
+foreach(library libfccp libpcre2 libsimdjson)
   install(FILES /usr/share/doc/${library}-dev/copyright RENAME ${library}.copyright TYPE DOC OPTIONAL)
 endforeach()
 install(DIRECTORY docs TYPE DOC)
@@ -73,5 +73,6 @@ write_basic_package_version_file(lockstepConfigVersion.cmake COMPATIBILITY AnyNe
 install(FILES
   ${PROJECT_BINARY_DIR}/lockstepConfig.cmake
   ${PROJECT_BINARY_DIR}/lockstepConfigVersion.cmake
+  cmake/Findpcre2.cmake
   cmake/Findxxhash.cmake
   DESTINATION ${LOCKSTEP_PACKAGE})

@@ -34,7 +34,7 @@ set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS "g++, cmake, lockstep")
 math(EXPR next_fmt "${fmt_VERSION_MAJOR} + 1")
 set(dev_depends "libfmt-dev (>= ${fmt_VERSION_MAJOR})" "libfmt-dev (<< ${next_fmt})"
   "libboost-context-dev | libboost-context${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev"
-  libxxhash-dev zlib1g-dev)
+  libpcre2-dev libxxhash-dev zlib1g-dev)
 if(NOT LOCKSTEP_STATIC)
   list(APPEND dev_depends libcurl4-openssl-dev libhiredis-dev libzookeeper-mt-dev)
 endif()

@@ -74,4 +74,10 @@ std::optional<Wrapper> json_wrapper(std::string_view line) {
     return std::nullopt;
 }
 
+bool lacks_journal_message(std::string_view line) {
+    if (!line.starts_with('{')) return false;
+    std::string_view value = trimmed(after(line, "\"MESSAGE\"").value_or(""));
+    return take(value, ":") && trimmed(value).starts_with("null");
+}
+
 }  // namespace lockstep::data

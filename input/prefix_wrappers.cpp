@@ -1,5 +1,6 @@
 #include "input/words.hpp"
 #include "input/wrapper.hpp"
+#include "input/zones.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -96,13 +97,27 @@ std::optional<Wrapper> structured_syslog(std::string_view text) {
                       time);
 }
 
+/// Reads the zone of journalctl's short-full: "CEST", or "+03" for a zone without a name.
+Duration journal_zone(std::string_view zone) {
+    if (const auto known = zone_named(zone)) return *known;
+    const std::string midnight = "2000-01-01T00:00";
+    const std::string zoned = midnight + std::string(zone);
+    std::string_view utc = midnight;
+    std::string_view local = zoned;
+    const Duration ahead =
+        take_wall_time(utc).value_or(WallTime{}) - take_wall_time(local).value_or(WallTime{});
+    // An unknown zone counts as UTC, but its daylight time is still an hour ahead.
+    return zone.ends_with("DT") ? seconds(3'600) : ahead;
+}
+
 /// The formats short-full, short-unix and short-monotonic of journalctl.
 std::optional<Wrapper> other_journal_format(std::string_view text) {
     if (text.size() > 4 && is_any_letter(text[0]) && text[3] == ' ') {
         text.remove_prefix(4);  // the day of the week
         const auto time = take_wall_time(text);
-        if (!time || take_word(text).empty() || !take(text, " ")) return std::nullopt;
-        return syslog_after_time(text, time);
+        const std::string_view zone = take_word(text);
+        if (!time || zone.empty() || !take(text, " ")) return std::nullopt;
+        return syslog_after_time(text, *time - journal_zone(zone));
     }
     const bool since_boot = take(text, "[");
     while (since_boot && take(text, " ")) {

@@ -39,4 +39,8 @@ std::optional<Wrapper> prefix_wrapper(std::string_view line, bool expect_timesta
 /// Reads a JSON object of Docker or journald.
 std::optional<Wrapper> json_wrapper(std::string_view line);
 
+/// True for an entry of the journal whose message is null. Without --all, journalctl writes null
+/// for a message of more than 4,096 bytes.
+bool lacks_journal_message(std::string_view line);
+
 }  // namespace lockstep::data

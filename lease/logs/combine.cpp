@@ -1,11 +1,14 @@
 #include "lease/logs/combine.hpp"
 
+#include "core/base/joined.hpp"
+
 #include "lease/logs/format.hpp"
+#include "lease/logs/named_stops.hpp"
+#include "lease/logs/same_process.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <numeric>
 #include <utility>
 
 namespace lockstep::data {
@@ -14,16 +17,13 @@ namespace {
 /// The longest series that is possible, unless several files are damaged.
 constexpr Duration longest_series = TimeAxis::longest * 4;
 
-/// The part of a series that comes from one file.
-struct Part {
-    FileFound* file;
-    Found* found;
-};
-
 struct Group {
     Measure measure;
-    std::string_view format;
+    std::vector<std::string_view> formats;  ///< several if warnings add to another log's pauses
     std::vector<Part> parts;
+    std::vector<Track> tracks = {};
+
+    bool has(std::string_view format) const { return std::ranges::count(formats, format) > 0; }
 };
 
 /// A file without a measurement shows that none occurred in its time.
@@ -41,18 +41,35 @@ void count_quiet_files(std::vector<FileFound>& files) {
 }
 
 std::vector<Group> groups_of(std::vector<FileFound>& files) {
+    const auto repeats = [](const FileFound& file, const Found& found) {
+        return found.measure == Measure::Pause && may_repeat_pauses(file.format);
+    };
+    const bool has_warnings = std::ranges::any_of(files, [&](FileFound& file) {
+        return !file.sink.empty() && repeats(file, file.sink.all().front());
+    });
+    const auto is_merged = [has_warnings](Measure measure, std::string_view format) {
+        return has_warnings && measure == Measure::Pause &&
+               (may_repeat_pauses(format) || is_collector_log(format));
+    };
     std::vector<Group> groups;
     for (FileFound& file : files) {
         for (Found& found : file.sink.all()) {
             auto it = std::ranges::find_if(groups, [&](const Group& g) {
-                return g.measure == found.measure && g.format == file.format;
+                return g.measure == found.measure &&
+                       (g.has(file.format) ||
+                        (is_merged(g.measure, g.formats[0]) && is_merged(g.measure, file.format)));
             });
-            if (it == groups.end()) {
-                groups.push_back({found.measure, file.format, {}});
-                it = groups.end() - 1;
-            }
+            if (it == groups.end()) it = groups.insert(it, {found.measure, {}, {}});
+            if (!it->has(file.format)) it->formats.push_back(file.format);
             it->parts.push_back({&file, &found});
         }
+    }
+    for (Group& group : groups) {
+        std::ranges::stable_partition(group.formats, is_collector_log);
+        if (is_merged(group.measure, group.formats[0]))
+            group.tracks = merge_reports(group.parts);
+        else
+            for (const Part& part : group.parts) group.tracks.push_back({part});
     }
     return groups;
 }
@@ -64,36 +81,67 @@ Duration looked(const FileFound& file) {
     return axis.empty() ? Duration{} : axis.last() - axis.first();
 }
 
-void note_seam(const Part& before, const Part& after, Series& series) {
-    const TimeAxis& earlier = before.file->sink.time_axis();
-    const TimeAxis& later = after.file->sink.time_axis();
-    if (!earlier.is_wall() || !later.is_wall() || before.file->name == after.file->name) return;
-    const Duration gap = later.first() - earlier.last();
+/// The time in which the process of a track was observed.
+struct Extent {
+    const Track* track;
+    Duration first = {};  ///< on the axis of the track
+    Duration length = {};
+    bool known = false;
+    bool timed = false;
+    bool is_wall = true;
+
+    const std::string& name() const { return track->front().file->name; }
+};
+
+Extent extent_of(const Track& track) {
+    Extent extent{&track};
+    for (const Part& part : track) {
+        const TimeAxis& axis = part.file->sink.time_axis();
+        extent.is_wall = extent.is_wall && axis.is_wall();
+        if (axis.empty() && looked(*part.file).ns == 0) continue;
+        const Duration first = axis.first() + part.offset;
+        Duration last = first + looked(*part.file);
+        if (extent.known) last = std::max(last, extent.first + extent.length);
+        extent.first = extent.known ? std::min(extent.first, first) : first;
+        extent.length = last - extent.first;
+        extent.known = true;
+        extent.timed = extent.timed || !axis.empty();
+    }
+    return extent;
+}
+
+void note_seam(const Extent& earlier, const Extent& later, Series& series) {
+    if (!earlier.is_wall || !later.is_wall || earlier.name() == later.name()) return;
+    const Duration gap = later.first - (earlier.first + earlier.length);
     if (gap < seconds(-1))
         series.notes.push_back(fmt::format(
             "{} and {} overlap in time, so they count as two processes, one after the other",
-            before.file->name, after.file->name));
+            earlier.name(), later.name()));
     if (gap > seconds(60))
         series.notes.push_back(
             fmt::format("there is no data for {} between {} and {}; this time does not count",
-                        harness::long_span_text(gap), before.file->name, after.file->name));
+                        harness::long_span_text(gap), earlier.name(), later.name()));
 }
 
-/// Orders the parts by their start times, if all have the same kind of time. Otherwise keeps the
+/// Orders the tracks by their start times, if all have the same kind of time. Otherwise keeps the
 /// order of the files.
-std::vector<std::size_t> order_of(const Group& group) {
-    std::vector<std::size_t> order(group.parts.size());
-    std::iota(order.begin(), order.end(), std::size_t{0});
-    const auto axis = [&](std::size_t i) -> const TimeAxis& {
-        return group.parts[i].file->sink.time_axis();
-    };
-    const bool comparable = std::ranges::all_of(order, [&](std::size_t i) {
-        return !axis(i).empty() && axis(i).is_wall() == axis(0).is_wall();
-    });
-    if (comparable)
-        std::ranges::stable_sort(
-            order, [&](std::size_t a, std::size_t b) { return axis(a).first() < axis(b).first(); });
-    return order;
+std::vector<Extent> ordered_extents(const Group& group) {
+    std::vector<Extent> all;
+    for (const Track& track : group.tracks) all.push_back(extent_of(track));
+    if (std::ranges::all_of(
+            all, [&](const Extent& one) { return one.timed && one.is_wall == all[0].is_wall; }))
+        std::ranges::stable_sort(all, {}, &Extent::first);
+    return all;
+}
+
+/// A collector's log has the short pauses that the warnings of the same process leave out.
+Duration threshold_of(const Track& track) {
+    Duration threshold;
+    for (const Part& part : track) {
+        if (is_collector_log(part.file->format)) return {};
+        threshold = std::max(threshold, part.found->none_below);
+    }
+    return threshold;
 }
 
 /// Joins the buckets of several histograms. If their bounds differ, each count keeps its upper
@@ -117,19 +165,17 @@ std::vector<Bucket> merged(std::vector<Bucket> buckets) {
 void place(Part part, std::uint32_t index, Duration by, bool keep_points, Summary& summary) {
     Found& found = *part.found;
     const Duration shift = found.timed ? by : Duration{};
-    if (keep_points) {
-        auto& points = summary.series.points;
-        points.reserve(points.size() + found.points.size());
-        for (Point point : found.points) {
-            point.at += shift;
-            point.file = index;
+    auto& points = summary.series.points;
+    for (Point point : std::exchange(found.points, {})) {
+        point.at += shift;
+        point.file = index;
+        if (keep_points)
             points.push_back(point);
-        }
-        found.points = {};
-    } else {
-        found.histogram.move_longest(shift, index);
-        summary.histogram.add(found.histogram);
+        else
+            summary.histogram.add(point);
     }
+    found.histogram.move_longest(shift, index);
+    summary.histogram.add(found.histogram);
     auto& buckets = summary.series.buckets;
     buckets.insert(buckets.end(), found.buckets.begin(), found.buckets.end());
 }
@@ -146,25 +192,29 @@ bool is_continued(const FileFound& file, const Group& group) {
     return std::ranges::any_of(group.parts, [&](const Part& part) {
         const Duration gap = part.file->sink.time_axis().first() - file.sink.time_axis().last();
         const Duration beyond = part.file->sink.time_axis().last() - file.sink.time_axis().last();
-        return part.file->process == file.process && gap < seconds(1) && beyond.ns > 0;
+        return part.file->process == file.process && part.file->format == file.format &&
+               gap < seconds(1) && beyond.ns > 0;
     });
 }
 
-/// Adds the files of the series, with their skipped lines and notes. Parts without a measurement
-/// belong to each series of their format or their file.
-void add_account(const Group& group, const std::vector<FileFound>& files, Series& series) {
+/// Parts without a measurement belong to each series of their format or their file.
+std::vector<const FileFound*> files_of(const Group& group, const std::vector<FileFound>& files) {
     std::vector<const FileFound*> own;
     for (const FileFound& file : files) {
         const bool belongs =
             std::ranges::any_of(group.parts,
                                 [&](const Part& part) { return part.file == &file; }) ||
             (file.sink.empty() && std::ranges::any_of(files, [&](const FileFound& other) {
-                 return other.format == group.format && other.name == file.name;
+                 return group.has(other.format) && other.name == file.name;
              }));
-        if (!belongs) continue;
-        own.push_back(&file);
-        file_index(file.name, series);
+        if (belongs) own.push_back(&file);
     }
+    return own;
+}
+
+/// Adds the files of the series, with their skipped lines and notes.
+void add_account(const Group& group, const std::vector<const FileFound*>& own, Series& series) {
+    for (const FileFound* file : own) file_index(file->name, series);
     for (const FileFound* file : own) {
         for (Skipped skipped : file->sink.skipped()) {
             if (skipped.why == pause_at_end_of_file && is_continued(*file, group)) continue;
@@ -173,8 +223,10 @@ void add_account(const Group& group, const std::vector<FileFound>& files, Series
         }
         std::vector<std::string> notes = file->sink.notes();
         if (const auto& error = file->sink.refused()) notes.push_back(error->message);
-        const auto processes = std::ranges::count_if(
-            group.parts, [&](const Part& part) { return part.file->name == file->name; });
+        const auto processes = std::ranges::count_if(group.tracks, [&](const Track& track) {
+            return std::ranges::any_of(
+                track, [&](const Part& part) { return part.file->name == file->name; });
+        });
         if (processes > 1)
             notes.push_back(fmt::format(
                 "the lines are from {} processes, which count one after the other", processes));
@@ -185,32 +237,62 @@ void add_account(const Group& group, const std::vector<FileFound>& files, Series
     }
 }
 
+Duration longest_in(const Summary& summary) {
+    Duration longest = summary.histogram.longest().length;
+    for (const Point& point : summary.series.points) longest = std::max(longest, point.length);
+    for (const Bucket& bucket : summary.series.buckets)
+        if (bucket.count > 0) longest = std::max(longest, bucket.up_to);
+    return longest;
+}
+
+/// Counts a skipped line as unreadable if it names a longer stop than any that was read.
+void add_longer_stops(const std::vector<const FileFound*>& files, Summary& summary) {
+    const Duration longest = longest_in(summary);
+    for (const FileFound* file : files) {
+        const NamedStop* worst = nullptr;
+        std::uint64_t lines = 0;
+        for (const NamedStop& stop : file->sink.named_stops()) {
+            // The line may name the longest pause itself, rounded up.
+            if (!belongs_to(stop, summary.series.measure) || stop.length - longest <= longest / 100)
+                continue;
+            ++lines;
+            if (worst == nullptr || stop.length > worst->length) worst = &stop;
+        }
+        if (worst == nullptr) continue;
+        summary.series.skipped.push_back(
+            {fmt::format("lines that name a longer pause or timeout ({}; see --pattern)",
+                         harness::span_text(worst->length)),
+             lines, file_index(file->name, summary.series),
+             static_cast<std::uint32_t>(std::min<std::uint64_t>(worst->line, UINT32_MAX)), true});
+    }
+}
+
 Summary combined(const Group& group, const std::vector<FileFound>& files, bool keep_points) {
     Summary summary;
     Series& series = summary.series;
     series.measure = group.measure;
-    series.format = std::string(group.format);
-    series.timed = true;
-    add_account(group, files, series);
-    bool known = true;
-    for (const Part& part : group.parts) {
-        series.timed = series.timed && part.found->timed;
-        series.none_below = std::max(series.none_below, part.found->none_below);
-        known = known && (looked(*part.file).ns > 0 || !part.file->sink.time_axis().empty());
-    }
-    const auto order = order_of(group);
+    series.format = joined(group.formats, "+");
+    series.timed =
+        std::ranges::all_of(group.parts, [](const Part& part) { return part.found->timed; });
+    const auto own = files_of(group, files);
+    add_account(group, own, series);
+    const auto extents = ordered_extents(group);
+    const bool known = std::ranges::all_of(extents, &Extent::known);
     Duration cursor;
-    for (std::size_t i = 0; i < order.size(); ++i) {
-        const Part& part = group.parts[order[i]];
-        const TimeAxis& axis = part.file->sink.time_axis();
-        const Duration by = cursor - axis.first();
-        place(part, file_index(part.file->name, series), by, keep_points, summary);
-        if (series.timed)
-            for (const Piece& piece : axis.pieces())
-                series.pieces.push_back({piece.at + by, piece.wall});
-        if (i > 0 && series.timed) note_seam(group.parts[order[i - 1]], part, series);
-        cursor = std::min(cursor + looked(*part.file), longest_series);
+    for (std::size_t i = 0; i < extents.size(); ++i) {
+        for (const Part& part : *extents[i].track) {
+            const Duration by = cursor - extents[i].first + part.offset;
+            place(part, file_index(part.file->name, series), by, keep_points, summary);
+            if (series.timed)
+                for (const Piece& piece : part.file->sink.time_axis().pieces())
+                    series.pieces.push_back({piece.at + by, piece.wall + part.offset});
+        }
+        series.none_below = std::max(series.none_below, threshold_of(*extents[i].track));
+        if (i > 0 && series.timed) note_seam(extents[i - 1], extents[i], series);
+        cursor = std::min(cursor + extents[i].length, longest_series);
     }
+    std::ranges::stable_sort(series.pieces, {}, &Piece::at);
+    add_longer_stops(own, summary);
     series.observed = known ? cursor : Duration{};
     series.buckets = merged(std::move(series.buckets));
     if (series.timed) std::ranges::stable_sort(series.points, {}, &Point::at);

@@ -10,6 +10,8 @@
 
 namespace lockstep::data {
 
+struct LogTimes;
+
 /// Reads the lines of one file format.
 class Format {
 public:
@@ -18,6 +20,7 @@ public:
     enum class Line : std::uint8_t {
         Ours,     ///< of this format, even if the line has no data
         Foreign,  ///< not of this format
+        Unknown,  ///< has the shape of this format, but may be a message of the program
     };
     /// `text` is valid only during the call.
     virtual Line line(std::string_view text, Sink& sink) = 0;
@@ -27,8 +30,16 @@ public:
     /// Sets the time that a container runtime or a system log wrote before the next line. A time
     /// without a year is given as an uptime.
     void set_received(const Stamp& time) { received_ = time; }
+    /// Sets the pod, container or process that wrote the next line.
+    void set_source(std::string_view source) { source_ = source; }
+    /// `times` must outlive this object.
+    void set_log_times(const LogTimes* times) { log_times_ = times; }
 
 protected:
+    /// Valid only during a call of `line`.
+    std::string_view source() const { return source_; }
+    /// The times of all lines of the process so far, whatever their format.
+    const LogTimes& log_times() const;
     const Stamp& received() const { return received_; }
     /// Stamps the line with its own times. The received time stands in for those that it lacks.
     void stamp_line(Stamp own, Sink& sink) const {
@@ -39,6 +50,8 @@ protected:
 
 private:
     Stamp received_;
+    std::string_view source_;
+    const LogTimes* log_times_ = nullptr;
 };
 
 struct FormatEntry {
@@ -65,11 +78,19 @@ inline constexpr std::string_view jdk_lacks_pauses =
 inline constexpr std::string_view pause_at_end_of_file =
     "full collections that have no end in their file";
 
+inline constexpr std::string_view repeated_pauses = "further reports of a pause that is counted";
+
+inline constexpr std::string_view journal_left_out =
+    "long messages that journalctl left out (add --all to journalctl)";
+
 inline constexpr const char* answer_too_large =
     "the answer is larger than 64 MiB; query a shorter range for each file";
 
 /// Returns the process and worker that wrote a line of Node's --trace-gc, or an empty text.
 std::string_view node_isolate(std::string_view line);
+
+/// If a file that begins like this is a table beyond one of the limits, returns the error.
+std::optional<Error> table_beyond_limits(std::string_view beginning);
 
 /// All formats, in the order in which they are tried.
 std::span<const FormatEntry* const> all_formats();
@@ -86,6 +107,11 @@ extern const FormatEntry prometheus_format;
 extern const FormatEntry prometheus_range_format;
 extern const FormatEntry fio_format;
 extern const FormatEntry etcd_format;
+extern const FormatEntry zookeeper_format;
+extern const FormatEntry pause_monitor_format;
+extern const FormatEntry cassandra_format;
+extern const FormatEntry elasticsearch_format;
+extern const FormatEntry pattern_format;
 extern const FormatEntry throttle_format;
 extern const FormatEntry election_format;
 extern const FormatEntry probe_format;

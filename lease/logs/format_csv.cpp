@@ -1,6 +1,7 @@
 // Tables with lengths, or with starts and ends. A list of numbers is a table with one column.
 #include "lease/logs/format.hpp"
 #include "lease/logs/table_body.hpp"
+#include "lease/logs/table_names.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -14,6 +15,21 @@ namespace {
 /// If a row has more lines, a closing quote is missing.
 constexpr std::uint64_t most_lines_in_row = 200;
 constexpr std::size_t longest_table_line = 1 << 20;
+
+constexpr const char* row_too_long =
+    "a quote in this row is not closed within 200 lines, the limit for one row; add the closing "
+    "quote, or shorten the field";
+
+/// Returns where a row begins whose quote is still open at the end of a full sample.
+std::optional<std::uint64_t> overlong_row(const std::vector<table::NumberedLine>& lines) {
+    for (const char separator : {',', ';', '\t', '|'}) {
+        table::RowSplitter splitter(separator);
+        for (const table::NumberedLine& line : lines) splitter.take(line.text, line.number);
+        if (splitter.open_since() != 0 && lines.size() >= table::sample_lines)
+            return splitter.open_since();
+    }
+    return std::nullopt;
+}
 
 class Csv final : public Format {
 public:
@@ -30,7 +46,9 @@ public:
 
     void finish(Sink& sink) override {
         while (!sink.refused() && !unread_.empty()) step(sink);
-        if (splitter_.open_since() != 0) refuse_open_quote(sink);
+        if (splitter_.open_since() != 0)
+            sink.refuse_at("a quote in this row is never closed; add the closing quote",
+                           splitter_.open_since());
         if (body_) body_->finish(sink);
     }
 
@@ -40,15 +58,19 @@ private:
         const table::NumberedLine next = std::move(unread_.front());
         unread_.pop_front();
         sink.begin_line(next.number);
-        if (splitter_.open_since() == 0 && table::is_comment(next.text))
+        if (splitter_.open_since() == 0 && table::is_comment(next.text)) {
+            sink.pass_over(next.text);
             return sink.skip("comments");
+        }
         const auto row = splitter_.take(next.text, next.number);
         if (!row) {
-            if (next.number - splitter_.open_since() > most_lines_in_row) refuse_open_quote(sink);
+            if (next.number - splitter_.open_since() > most_lines_in_row)
+                sink.refuse_at(row_too_long, splitter_.open_since());
         } else if (row->line < first_row_) {
             // In a single column, a name cannot be told from a value that is a word.
             if ((row->line != header_ || row->fields.size() == 1) && !trimmed(next.text).empty())
                 sink.skip("lines above the first row");
+            if (row->line != header_) sink.pass_over(next.text);
         } else if (body_->ends_at(*row)) {
             body_->finish(sink);
             body_.reset();
@@ -86,8 +108,19 @@ private:
             return sink.refuse_at(columns.error().message, header_ != 0 ? header_ : first_row_);
         separator_ = layout.separator;
         splitter_ = table::RowSplitter(layout.separator);
-        body_ =
-            std::make_unique<table::Body>(layout, std::move(columns).value(), options_, measure_);
+        auto selection = table::selection_of(layout, options_);
+        if (!selection)
+            return sink.refuse_at(selection.error().message, header_ != 0 ? header_ : first_row_);
+        body_ = std::make_unique<table::Body>(layout, std::move(columns).value(),
+                                              std::move(selection).value(), options_, measure_);
+        body_->check_sample(layout, sink);
+        if (!topics_.empty() && !body_->topics().empty() && topics_ != body_->topics() &&
+            std::ranges::count(options_.where, "all") == 0)
+            sink.refuse_at(
+                "this header begins another metric; give each metric its own file, or count all "
+                "with --where all",
+                header_);
+        topics_ = body_->topics();
     }
 
     std::vector<table::NumberedLine> sample() const { return {unread_.begin(), unread_.end()}; }
@@ -97,16 +130,12 @@ private:
         const std::size_t comments = std::erase_if(
             unread_, [](const table::NumberedLine& one) { return table::is_comment(one.text); });
         if (comments > 0) return sink.skip("comments", comments);
+        if (const auto line = overlong_row(sample())) return sink.refuse_at(row_too_long, *line);
         if (unread_.size() > 1)
             sink.refuse_at(
                 "found no time and no length; expected rows such as 2026-03-01 12:00,90s",
                 unread_[1].number);
         unread_.clear();
-    }
-
-    void refuse_open_quote(Sink& sink) const {
-        sink.refuse_at("a quote in this row is never closed; add the closing quote",
-                       splitter_.open_since());
     }
 
     const ReadOptions& options_;
@@ -117,30 +146,57 @@ private:
     std::unique_ptr<table::Body> body_;  ///< null while the sample of a table is collected
     std::uint64_t header_ = 0;           ///< line numbers
     std::uint64_t first_row_ = 0;
+    std::string topics_;  ///< of the table before, if the file has several
 };
 
-table::Layout layout_of_beginning(std::string_view text) {
+std::vector<table::NumberedLine> first_lines(std::string_view text, std::size_t most) {
     std::vector<table::NumberedLine> lines;
     text = text.substr(0, longest_table_line);
-    while (!text.empty() && lines.size() < table::sample_lines) {
+    for (std::uint64_t number = 1; !text.empty() && lines.size() < most; ++number) {
         std::string_view line = text.substr(0, text.find('\n'));
         text.remove_prefix(std::min(line.size() + 1, text.size()));
         if (line.ends_with('\r')) line.remove_suffix(1);
-        if (!line.empty() && !table::is_comment(line))
-            lines.push_back({lines.size() + 1, std::string(line)});
+        if (!line.empty() && !table::is_comment(line)) lines.push_back({number, std::string(line)});
     }
-    return table::find_layout(lines, std::nullopt);
+    return lines;
+}
+
+/// Returns the number of columns, or zero if the text does not begin like a table.
+std::size_t width_of_table(std::string_view beginning) {
+    const auto layout =
+        table::find_layout(first_lines(beginning, table::sample_lines), std::nullopt);
+    return layout.convincing && layout.titles <= table::most_titles ? layout.width : 0;
 }
 
 }  // namespace
 
+std::optional<Error> table_beyond_limits(std::string_view beginning) {
+    const auto lines = first_lines(beginning, 10 * table::sample_lines);
+    const auto is_known = [](const std::string& name) {
+        return table::understand_name(name).known();
+    };
+    constexpr std::size_t step = table::sample_lines / 2;
+    for (std::size_t from = 0; from < lines.size(); from += step) {
+        const std::size_t to = std::min(from + table::sample_lines, lines.size());
+        const std::vector sample(lines.begin() + static_cast<std::ptrdiff_t>(from),
+                                 lines.begin() + static_cast<std::ptrdiff_t>(to));
+        const auto layout = table::find_layout(sample, std::nullopt);
+        if (const auto line = overlong_row(sample); line && from == 0)
+            return Error{row_too_long, "", static_cast<int>(*line), 0};
+        if (layout.convincing && from + layout.titles > table::most_titles &&
+            std::ranges::any_of(layout.header.fields, is_known))
+            return Error{fmt::format("{} rows stand above this header, but the limit is {} title "
+                                     "rows; remove them: tail -n +{}",
+                                     from + layout.titles, table::most_titles, layout.header.line),
+                         "", static_cast<int>(layout.header.line), 0};
+    }
+    return std::nullopt;
+}
+
 const FormatEntry csv_format{
     {"csv", "a table with lengths, or starts and ends: --column, --unit", Measure::Pause},
     nullptr,
-    [](std::string_view beginning) {
-        const table::Layout layout = layout_of_beginning(beginning);
-        return layout.convincing && layout.width > 1;
-    },
+    [](std::string_view beginning) { return width_of_table(beginning) > 1; },
     [](const ReadOptions& options, Measure measure) -> std::unique_ptr<Format> {
         return std::make_unique<Csv>(options, measure, std::nullopt);
     },
@@ -149,10 +205,7 @@ const FormatEntry csv_format{
 const FormatEntry numbers_format{
     {"numbers", "one number on each line: 12.5ms, or with --unit", Measure::Pause},
     nullptr,
-    [](std::string_view beginning) {
-        const table::Layout layout = layout_of_beginning(beginning);
-        return layout.convincing && layout.width == 1;
-    },
+    [](std::string_view beginning) { return width_of_table(beginning) == 1; },
     [](const ReadOptions& options, Measure measure) -> std::unique_ptr<Format> {
         return std::make_unique<Csv>(options, measure, table::no_separator);
     },

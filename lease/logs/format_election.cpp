@@ -1,53 +1,37 @@
 // Logs of Kubernetes controllers that lost their lease.
 #include "lease/logs/controller_time.hpp"
+#include "lease/logs/election_lines.hpp"
 #include "lease/logs/format.hpp"
+#include "lease/logs/line_search.hpp"
 
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <string>
 #include <vector>
 
 namespace lockstep::data {
 namespace {
 
-/// Returns true if the text contains the words, in upper or lower case. Newer messages begin with a
-/// capital letter. `words` must have a blank, or end in a punctuation mark.
-bool has(std::string_view text, std::string_view words) {
-    const auto small = [](char c) {
-        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    };
-    // Every line comes here. A blank has no case, so it can be searched for quickly.
-    std::size_t anchor = words.find(' ');
-    if (anchor == std::string_view::npos) anchor = words.size() - 1;
-    for (auto at = text.find(words[anchor], anchor); at < text.size();
-         at = text.find(words[anchor], at + 1))
-        if (std::ranges::equal(text.substr(at - anchor, words.size()), words, {}, small))
-            return true;
-    return false;
-}
-
-bool says_lost(std::string_view text) {
-    return has(text, "leaderelection lost") || has(text, "leader election lost");
-}
-
-bool says_failed(std::string_view text) {
-    return has(text, "failed to renew lease");
-}
-
-/// A line about a loss, or a line whose time matters.
+/// A line about the lease or a shutdown, or a line whose time matters.
 struct ElectionLine {
-    enum class Says : std::uint8_t { Other, Failed, Lost };
-    Says says = Says::Other;
+    ElectionEvent says = ElectionEvent::None;
     std::optional<ControllerTime> time;
     std::uint64_t number = 0;
+    /// The process had waited for the lease, and had not got it.
+    bool standby = false;
+    /// The lines of the same process with its latest Signal and Stopping, or zero.
+    std::uint64_t signal = 0;
+    std::uint64_t stopping = 0;
 
     std::int64_t ns() const { return time ? time->wall.ns : 0; }
+    bool from_client_go() const {
+        return says == ElectionEvent::GaveUp || says == ElectionEvent::Expired;
+    }
+    bool ends_lease() const { return says >= ElectionEvent::Canceled; }
 };
 
-/// A loss has two lines: client-go says that the renewal failed, and the controller says that the
-/// lease is lost. Their clocks differ in precision, so either may seem to be the first.
-bool is_same_loss(const ElectionLine& a, const ElectionLine& b) {
-    if (a.says == b.says) return false;
+Duration time_between(const ElectionLine& a, const ElectionLine& b) {
     Duration apart{std::abs(a.ns() - b.ns())};
     // klog writes local time. Zones differ by multiples of a quarter of an hour.
     if (a.time && b.time && a.time->has_year != b.time->has_year &&
@@ -55,62 +39,125 @@ bool is_same_loss(const ElectionLine& a, const ElectionLine& b) {
         apart.ns %= seconds(900).ns;
         apart = std::min(apart, seconds(900) - apart);
     }
-    return apart < seconds(60);
+    return apart;
 }
 
-class Election final : public Format {
-    using Says = ElectionLine::Says;
+/// Decides which lines show a loss. A loss has up to two kinds of lines: client-go says that the
+/// renewal failed, and the controller says that the lease is lost. Their clocks differ in
+/// precision, so either may seem to be the first.
+class LossCounter {
+public:
+    explicit LossCounter(const std::vector<ElectionLine>& lines) {
+        for (const ElectionLine& line : lines)
+            if (line.says == ElectionEvent::Signal || line.says == ElectionEvent::Stopping)
+                by_number_[line.number] = &line;
+    }
 
+    /// Returns why the line is not a further loss, or an empty text if it is one.
+    std::string_view judge(const ElectionLine& line) {
+        if (line.says == ElectionEvent::Canceled || is_orderly(line)) {
+            if (line.time) canceled_ = &line;
+            return "ends of the lease at an orderly shutdown";
+        }
+        // Nobody gets and loses a lease again within a few seconds.
+        const bool repeated =
+            last_ != nullptr && line.time && time_between(*last_, line) < seconds(5);
+        last_ = &line;
+        const auto half = std::ranges::find_if(halves_, [&](const ElectionLine* one) {
+            return one->from_client_go() != line.from_client_go() &&
+                   time_between(*one, line) < seconds(60);
+        });
+        const bool second = half != halves_.end();
+        if (second) halves_.erase(half);
+        if (second || repeated) return "second lines about the same loss";
+        if (halves_.size() == 64) halves_.erase(halves_.begin());
+        if (line.time || line.from_client_go()) halves_.push_back(&line);
+        return "";
+    }
+
+private:
+    bool follows(const ElectionLine& line, std::uint64_t number, Duration within) const {
+        const auto earlier = by_number_.find(number);
+        return earlier != by_number_.end() && time_between(*earlier->second, line) < within;
+    }
+
+    bool is_orderly(const ElectionLine& line) const {
+        if (line.says == ElectionEvent::Expired) return false;
+        if (line.says == ElectionEvent::GaveUp) return follows(line, line.signal, seconds(5));
+        // Kubernetes gives a process 30 s to stop, by default.
+        return line.standby || follows(line, line.signal, seconds(60)) ||
+               (canceled_ != nullptr && time_between(*canceled_, line) < seconds(5)) ||
+               (line.says == ElectionEvent::Lost && follows(line, line.stopping, seconds(35)));
+    }
+
+    std::map<std::uint64_t, const ElectionLine*> by_number_;
+    std::vector<const ElectionLine*> halves_;  ///< the latest losses with only one kind of line
+    const ElectionLine* last_ = nullptr;       ///< about a loss
+    const ElectionLine* canceled_ = nullptr;
+};
+
+class Election final : public Format {
 public:
     explicit Election(Measure measure) : measure_(measure) {}
 
     Line line(std::string_view text, Sink& sink) override {
-        ElectionLine line{Says::Other, time_of(text), sink.line()};
-        if (says_lost(text)) {
-            line.says = Says::Lost;
-        } else if (says_failed(text)) {
-            line.says = Says::Failed;
-        } else if (has(text, "successfully acquired lease")) {
+        ElectionLine line{election_event(text), time_of(text), sink.line()};
+        if (line.says != ElectionEvent::None) follow_process(line);
+        if (line.says == ElectionEvent::Acquired)
             sink.skip("messages about acquired leases");
-        } else if (has(text, "error retrieving resource lock")) {
+        else if (line.says == ElectionEvent::Retry)
             sink.skip("failed renewals that were tried again");
-        } else {
+        else if (!line.ends_lease())
             sink.skip("messages about something else");
-        }
-        if (line.says == Says::Other && !line.time) return Line::Ours;
+        const bool matters = line.says >= ElectionEvent::Signal;
+        if (!matters && !line.time) return Line::Ours;
         if (line.time) latest_ = line.time;
         line.time = latest_;
-        if (line.says == Says::Other)
-            keep_time(line);
-        else
+        if (matters)
             lines_.push_back(line);
+        else
+            keep_time(line);
         return Line::Ours;
     }
 
     void finish(Sink& sink) override {
         sink.looked_for(measure_);
         const bool has_year = sort_by_time();
-        std::vector<const ElectionLine*>
-            halves;  // the latest losses that have only one line so far
+        LossCounter counter(lines_);
         for (const ElectionLine& line : lines_) {
             sink.begin_line(line.number);
             if (line.time)
                 sink.stamp(has_year ? Stamp{line.time->wall, {}} : Stamp{{}, Duration{line.ns()}});
-            if (line.says == Says::Other) continue;
-            const auto half = std::ranges::find_if(
-                halves, [&](const ElectionLine* one) { return is_same_loss(*one, line); });
-            if (half != halves.end()) {
-                halves.erase(half);
-                sink.skip("second lines about the same loss");
-                continue;
-            }
-            sink.ended(measure_, Duration{});
-            if (halves.size() == 64) halves.erase(halves.begin());
-            if (line.time || line.says == Says::Failed) halves.push_back(&line);
+            if (!line.ends_lease()) continue;
+            if (const std::string_view why = counter.judge(line); why.empty())
+                sink.ended(measure_, Duration{});
+            else
+                sink.skip(why);
         }
     }
 
 private:
+    struct Process {
+        bool waiting = false;
+        bool leading = false;
+        std::uint64_t signal = 0;
+        std::uint64_t stopping = 0;
+    };
+
+    /// One replica's shutdown says nothing about the loss of another one.
+    void follow_process(ElectionLine& line) {
+        if (processes_.size() > 10'000) processes_.clear();
+        Process& process = processes_[std::string(source())];
+        if (line.says == ElectionEvent::Waiting) process = {true, process.leading};
+        if (line.says == ElectionEvent::Acquired) process = {false, true};
+        if (line.says == ElectionEvent::Signal) process.signal = line.number;
+        if (line.says == ElectionEvent::Stopping) process.stopping = line.number;
+        line.standby = process.waiting && !process.leading;
+        line.signal = process.signal;
+        line.stopping = process.stopping;
+        if (line.ends_lease()) process.waiting = process.leading = false;
+    }
+
     std::optional<ControllerTime> time_of(std::string_view text) const {
         const Stamp& wrapper = received();
         if (wrapper.wall) return ControllerTime{*wrapper.wall};
@@ -149,11 +196,13 @@ private:
     std::vector<ElectionLine> lines_;
     std::map<std::int64_t, std::size_t> days_;  ///< where the two lines of a day are in `lines_`
     std::optional<ControllerTime> latest_;
+    std::map<std::string, Process> processes_;
 };
 
 bool is_election_line(std::string_view line) {
-    return says_lost(line) || says_failed(line) || has(line, "successfully acquired lease") ||
-           (has(line, "leaderelection.go:") && has(line, "] "));
+    const ElectionEvent event = election_event(line);
+    return event >= ElectionEvent::Canceled || event == ElectionEvent::Acquired ||
+           (mentions(line, "leaderelection.go:") && mentions(line, "] "));
 }
 
 }  // namespace

@@ -99,7 +99,9 @@ public:
             }
             records_.end_line(sink);
         }
-        return ours || is_detail(rest) ? Line::Ours : Line::Foreign;
+        if (ours) return Line::Ours;
+        if (!is_detail(rest)) return Line::Foreign;
+        return records_.inside() ? Line::Ours : Line::Unknown;
     }
 
     void finish(Sink& sink) override {

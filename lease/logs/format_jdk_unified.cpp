@@ -144,13 +144,14 @@ public:
             sink.skip("warnings that Java dropped lines, so pauses may be missing");
             return Line::Ours;
         }
-        bool ours = false;
+        Line result = Line::Foreign;
         while (!text.empty()) {
             const std::size_t end = next_unified_record(text);
-            ours = read(text.substr(0, end), sink) || ours;
+            const Line part = read(text.substr(0, end), sink);
+            if (result != Line::Ours && part != Line::Foreign) result = part;
             text.remove_prefix(end);
         }
-        return ours ? Line::Ours : Line::Foreign;
+        return result;
     }
 
     void finish(Sink& sink) override {
@@ -164,7 +165,8 @@ public:
     }
 
 private:
-    bool read(std::string_view text, Sink& sink) {
+    Line read(std::string_view text, Sink& sink) {
+        Line result = Line::Ours;
         UnifiedRecord record = unified_record(text);
         const std::tuple shape{record.decorations, record.stamp.up.has_value(),
                                record.stamp.wall.has_value()};
@@ -175,8 +177,9 @@ private:
             record.message = *pause;
         } else if (shape == shape_ && (record.stamp.up || record.stamp.wall)) {
             record.message = {};  // another tag of the JVM: only its time matters
+            result = Line::Unknown;
         } else {
-            return false;
+            return Line::Foreign;
         }
         if (shape == shape_ && record.stamp.up) {
             if (started_line_ > 0 && started_full_ && *record.stamp.up < last_up_ - seconds(1))
@@ -186,7 +189,7 @@ private:
         }
         if (shape == shape_) stamp_line(record.stamp, sink);
         message(record, sink);
-        return true;
+        return result;
     }
 
     void message(const UnifiedRecord& record, Sink& sink) {

@@ -4,6 +4,7 @@
 #include "input/document.hpp"
 #include "input/limits.hpp"
 #include "lease/logs/format.hpp"
+#include "lease/logs/running_totals.hpp"
 #include "lease/logs/table_names.hpp"
 #include "lease/logs/table_rows.hpp"
 #include "text/text.hpp"
@@ -144,8 +145,11 @@ private:
     /// Returns zero, and refuses the file, unless the values are lengths with a known unit.
     std::int64_t unit_of(const std::vector<RangeSeries>& all, const std::string& name,
                          Sink& sink) const {
-        if (table::is_one_of(name.substr(name.rfind('_') + 1), "total sum count bucket")) {
-            sink.refuse(name + " is a counter; expected lengths, so query a maximum or a quantile");
+        const std::string suffix = name.substr(name.rfind('_') + 1);
+        const bool is_total = table::is_one_of(suffix, "total sum");
+        if (table::is_one_of(suffix, "count bucket") || (is_total && options_.cumulative.empty())) {
+            sink.refuse(name + " is a counter; expected lengths, so query a maximum or a quantile" +
+                        (is_total ? ", or read its increases with --cumulative yes" : ""));
             return 0;
         }
         std::vector<std::string> notes;
@@ -172,17 +176,19 @@ private:
         const std::int64_t unit = unit_of(all, name, sink);
         if (unit == 0) return;
         sink.note("each sample counts as one event; a query for an average hides the longest");
-        for (const RangeSeries& series : all)
-            for (const RangeSample& sample : series.samples) {
+        RunningTotals totals(options_, measure_, name, name.empty() ? "the value" : name, false);
+        for (std::size_t i = 0; i < all.size(); ++i)
+            for (const RangeSample& sample : all[i].samples) {
                 sink.stamp_in_any_order(sample.at);
                 std::string_view rest = sample.value;
                 if (const auto number = take_decimal(rest, false); number && rest.empty())
-                    sink.began(measure_, scaled(*number, unit));
+                    totals.add(std::to_string(i), scaled(*number, unit), sink);
                 else if (sample.value == "NaN")
                     sink.skip("samples without a value (NaN)");
                 else
                     sink.unreadable("samples that are not a finite number");
             }
+        totals.finish(sink);
     }
 
     const ReadOptions& options_;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "lease/logs/line_pattern.hpp"
+#include "lease/logs/log_times.hpp"
 #include "lease/logs/reading.hpp"
 
 #include <map>
@@ -14,8 +16,10 @@ namespace lockstep::data {
 /// readers.
 class MixedLog {
 public:
-    /// `only`: the format that the user chose, or null. `options` must outlive this object.
-    MixedLog(const FormatEntry* only, const ReadOptions& options, bool keep_points);
+    /// `only`: the format that the user chose, or null. `pattern`: the compiled pattern of the
+    /// options, or null. It and `options` must outlive this object.
+    MixedLog(const FormatEntry* only, const ReadOptions& options, LinePattern* pattern,
+             bool keep_points);
 
     void take(const LogLine& line);
     const std::optional<Error>& refused() const { return refused_; }
@@ -24,6 +28,8 @@ public:
     std::vector<FileFound> finish();
     /// True if a line so far was of a known format.
     bool recognised_any() const { return has_election_ || !readings_.empty(); }
+    /// The first line that cannot be read although its format is unknown, or null.
+    const Skipped* damage() const;
 
 private:
     struct KeptLine {
@@ -32,13 +38,19 @@ private:
     };
 
     const FormatEntry* format_of(std::string_view text);
-    bool offer(const std::string& process, const LogLine& line);
+    bool take_warning(const std::string& process, const LogLine& line);
+    Format::Line offer(const std::string& process, const LogLine& line);
+    void pass_over(const std::string& process, const LogLine& line);
+    LogTimes& times_of(const std::string& process);
     void begin(const FormatEntry& entry, const std::string& process, const LogLine& line);
     void keep(const std::string& process, const LogLine& line);
 
     const FormatEntry* only_;
     const ReadOptions& options_;
+    LinePattern* pattern_;
+    bool has_match_ = false;  ///< of the pattern
     bool keep_points_;
+    std::map<std::string, LogTimes> times_;  ///< by process; the readers point into it
     std::map<std::string, std::vector<Reading>> readings_;  ///< by process
     /// The first and the latest lines of each process without a reader. They may turn out to be a
     /// header, or to say when the log began.

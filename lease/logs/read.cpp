@@ -11,13 +11,16 @@
 namespace lockstep::data {
 namespace {
 
+// Warnings come before the collectors' logs, because Elasticsearch's "[gc]" looks like a JVM's tag.
 constexpr std::array entries{
-    &probe_format,      &hdr_log_format,  &hdr_percentiles_format,
-    &go_gctrace_format, &ping_format,     &prometheus_range_format,
-    &prometheus_format, &fio_format,      &etcd_format,
-    &election_format,   &throttle_format, &jdk_unified_format,
-    &jdk8_format,       &openj9_format,   &node_format,
-    &csv_format,        &numbers_format,
+    &probe_format,         &hdr_log_format,       &hdr_percentiles_format,
+    &go_gctrace_format,    &ping_format,          &prometheus_range_format,
+    &prometheus_format,    &fio_format,           &etcd_format,
+    &zookeeper_format,     &pause_monitor_format, &cassandra_format,
+    &elasticsearch_format, &election_format,      &throttle_format,
+    &jdk_unified_format,   &jdk8_format,          &openj9_format,
+    &node_format,          &csv_format,           &numbers_format,
+    &pattern_format,
 };
 
 Result<FileContents> read_path(const std::string& path, const ReadOptions& options,
@@ -54,6 +57,28 @@ const FormatEntry* format_of_set(const FileContents& empty,
     return nullptr;
 }
 
+/// Returns an error if an option had no effect on any file.
+std::optional<Error> unused_option(std::vector<FileFound>& parts, const ReadOptions& options) {
+    const auto any_of_format = [&parts](std::initializer_list<const FormatEntry*> formats) {
+        return std::ranges::any_of(formats, [&parts](const FormatEntry* entry) {
+            return std::ranges::count(parts, entry->note.name, &FileFound::format) > 0;
+        });
+    };
+    std::string why;
+    if (!options.pattern.empty() && !any_of_format({&pattern_format}))
+        why = "--pattern matches no line";
+    else if (!options.where.empty() && !any_of_format({&csv_format, &numbers_format}))
+        why = "--where applies only to tables";
+    else if (!options.cumulative.empty() &&
+             !any_of_format({&csv_format, &numbers_format, &prometheus_range_format}))
+        why = "--cumulative applies only to tables and range queries";
+    if (why.empty() || parts.empty()) return std::nullopt;
+    if (!options.may_not_apply)
+        return Error{why + "; correct it, or leave it out", parts.front().name, 0, 0};
+    parts.front().sink.note(why);
+    return std::nullopt;
+}
+
 Result<std::vector<Summary>> read_all(const std::vector<std::string>& paths,
                                       const ReadOptions& options, bool keep_points) {
     std::vector<FileContents> files;
@@ -85,6 +110,7 @@ Result<std::vector<Summary>> read_all(const std::vector<std::string>& paths,
     std::vector<FileFound> found;
     for (FileContents& file : files)
         for (FileFound& part : file.parts) found.push_back(std::move(part));
+    if (auto error = unused_option(found, options)) return *std::move(error);
     return combine(found, keep_points);
 }
 
@@ -127,6 +153,7 @@ Result<std::vector<Series>> read_text(const std::string& name, std::string_view 
     auto one = read_log_file(name, source, bytes.size(), options, true);
     if (!one) return one.error();
     if (const auto& error = one.value().nothing_found) return *error;
+    if (auto error = unused_option(one.value().parts, options)) return *std::move(error);
     return series_of(combine(one.value().parts, true));
 }
 

@@ -32,6 +32,16 @@ struct ReadOptions {
     /// `unit` was given for several inputs, so a unit in the name of a column or metric comes
     /// first.
     bool unit_is_shared = false;
+    /// A regular expression that finds the length, and perhaps the time, in the lines of any log.
+    std::string pattern = {};
+    /// Tables: conditions that a row must all meet, as "COLUMN=VALUE" or "COLUMN!=VALUE". "all"
+    /// accepts rows of several kinds.
+    std::vector<std::string> where = {};
+    /// "yes": the values are running totals. "no": they are lengths, even if they only grow.
+    std::string cumulative = {};
+    /// `pattern`, `where` and `cumulative` were given for several inputs, and may be meant for
+    /// another one.
+    bool may_not_apply = false;
 };
 
 /// Reads all files. "-" is standard input, and files may be compressed with gzip. Returns one

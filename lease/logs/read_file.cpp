@@ -51,10 +51,26 @@ bool has_length_field(std::string_view row) {
 }
 
 bool is_header_of_table(std::string_view line) {
-    const std::string_view first = line.substr(0, line.find_first_of(",;\t|"));
-    const table::Name name = table::understand_name(first);
-    return name.known() && (name.time || first.find(' ') == std::string_view::npos) &&
-           std::ranges::none_of(line, is_digit);
+    if (std::ranges::any_of(line, is_digit)) return false;
+    for (std::string_view rest = line; !rest.empty();) {
+        const std::string_view field = rest.substr(0, rest.find_first_of(",;\t|"));
+        const table::Name name = table::understand_name(field);
+        if (name.known() && (name.time || field.find(' ') == std::string_view::npos)) return true;
+        rest.remove_prefix(std::min(field.size() + 1, rest.size()));
+    }
+    return false;
+}
+
+constexpr std::string_view pattern_advice =
+    "--pattern 'stalled for (\\d+ms)' reads lengths from any other log";
+
+bool matches_any_line(LinePattern& pattern, std::string_view beginning) {
+    LineSource source(beginning);
+    LogLines lines(source);
+    for (LogLine line; lines.next(line);)
+        for (const std::string_view text : {line.text, line.raw})
+            if (pattern.search(text) != LinePattern::Outcome::None) return true;
+    return false;
 }
 
 /// What the first lines say about the format.
@@ -133,6 +149,19 @@ private:
             if (!named) return named.error();
             chosen = named.value();
         }
+        if (chosen == &pattern_format && options_.pattern.empty())
+            return error_in_line(
+                fmt::format("--format pattern needs a pattern: {}", pattern_advice));
+        if (!options_.pattern.empty()) {
+            auto compiled = LinePattern::compile(options_.pattern);
+            if (!compiled) return compiled.error();
+            pattern_.emplace(std::move(compiled).value());
+            if ((chosen == nullptr || is_program_log(*chosen)) &&
+                (!options_.may_not_apply || matches_any_line(*pattern_, beginning))) {
+                log_.emplace(chosen, options_, &*pattern_, keep_points_);
+                return std::nullopt;
+            }
+        }
         const FormatEntry* entry = chosen != nullptr ? chosen : glance_.recognised;
         if (entry != nullptr && !is_program_log(*entry) &&
             (!glance_.has_source || entry != glance_.recognised)) {
@@ -141,11 +170,12 @@ private:
                    (entry->may_be(beginning) || !entry->may_be(unwrapped(beginning)));
             return std::nullopt;
         }
-        log_.emplace(chosen, options_, keep_points_);
+        log_.emplace(chosen, options_, pattern_ ? &*pattern_ : nullptr, keep_points_);
         if (chosen == nullptr &&
             (entry == nullptr || entry == &election_format || glance_.in_row)) {
             raw_ = try_table(beginning);
-            if (!raw_) try_table(unwrapped(beginning));
+            if (!raw_ && !try_table(unwrapped(beginning)) && entry == nullptr)
+                beginning_ = beginning;
         }
         return std::nullopt;
     }
@@ -153,7 +183,7 @@ private:
     /// True if the table is refused, and many more lines have shown no log either.
     bool is_only_a_bad_table(std::uint64_t line) const {
         constexpr std::uint64_t patience = 100'000;
-        if (!whole_ || !log_ || log_->recognised_any()) return false;
+        if (!whole_ || !log_ || pattern_ || log_->recognised_any()) return false;
         const auto& error = whole_->refused();
         return error && line > static_cast<std::uint64_t>(error->line) + patience;
     }
@@ -167,12 +197,18 @@ private:
 
     bool is_table(std::vector<FileFound>& table, std::vector<FileFound>& log) const {
         if (log.empty()) return true;
+        if (std::ranges::count(log, pattern_format.note.name, &FileFound::format) > 0) return false;
         const FileFound& rows = table.front();
         const bool read = !rows.sink.refused() && values_in(table) > 0;
         if (log.front().format == election_format.note.name)
             return glance_.in_row ||
                    (read && (first_unreadable(rows) == nullptr || !options_.column.empty()));
-        return read && glance_.recognised != nullptr && values_in(table) > values_in(log);
+        if (glance_.recognised == nullptr) return false;
+        // A remark in a table may quote a warning, whose length is not that of the row.
+        if (is_warning_log(*glance_.recognised) && glance_.in_row &&
+            is_header_of_table(glance_.first_line))
+            return true;
+        return read && values_in(table) > values_in(log);
     }
 
     Result<FileContents> contents(std::uint64_t lines) {
@@ -183,8 +219,11 @@ private:
             if (!whole_ || !is_table(file.parts, parts)) {
                 file.parts = std::move(parts);
             } else if (const auto& error = file.parts.front().sink.refused()) {
+                Error why = *error;
+                if (std::ranges::count_if(glance_.first_line, is_digit) >= 6)
+                    why.message += "; if this is a log, --pattern reads its lengths";
                 // The other files of a rotated set may show that this is no table.
-                return FileContents{"", {}, error};
+                return FileContents{"", {}, why};
             }
         }
         file.blank = glance_.first_line.empty();
@@ -206,29 +245,47 @@ private:
         if (file.blank)
             return error_in_line(lines == 0 ? "the file is empty"
                                             : "the file has only empty lines");
-        if (file.parts.empty() && lines == 1 && is_header_of_table(glance_.first_line))
-            return error_in_line(
-                "the table has a header, but no rows; expected rows such as 2026-03-01 12:00,90s",
-                1);
-        if (file.parts.empty())
-            return error_in_line(fmt::format("no known format has lines like '{}'; `lockstep data "
-                                             "--help` lists the formats, and --format chooses one",
-                                             harness::printable(glance_.first_line)),
-                                 1);
+        if (file.parts.empty()) return why_no_format(lines);
         const FileFound& part = file.parts.front();
         if (const auto& error = part.sink.refused()) return *error;
         const Skipped* damaged = first_unreadable(part);
+        if (damaged == nullptr) damaged = first_unreadable(file.parts.back());
+        const FormatEntry& entry = *format_named(part.format).value();
+        std::string why = part.sink.why_empty();
+        if (why.empty() || damaged != nullptr)
+            why = fmt::format("nothing was found in {} line{} of the format {}{}: {}",
+                              harness::grouped(lines), lines == 1 ? "" : "s", part.format,
+                              damaged == nullptr ? "" : ", except " + damaged->why, entry.if_empty);
+        if (is_program_log(entry) && !pattern_) why += "; --pattern reads lengths from other lines";
+        return error_in_line(why, damaged == nullptr ? 0 : damaged->first_line);
+    }
+
+    Error why_no_format(std::uint64_t lines) const {
+        const std::string first_line = harness::printable(glance_.first_line);
+        if (const Skipped* damaged = log_ ? log_->damage() : nullptr)
+            return error_in_line("found no known format, and " + damaged->why, damaged->first_line);
+        if (pattern_)
+            return error_in_line(
+                fmt::format("--pattern matches no line, such as '{}'; try it with grep -P",
+                            first_line),
+                1);
+        if (lines == 1 && is_header_of_table(glance_.first_line))
+            return error_in_line(
+                "the table has a header, but no rows; expected rows such as 2026-03-01 12:00,90s",
+                1);
+        if (auto error = table_beyond_limits(beginning_)) return *std::move(error);
         return error_in_line(
-            fmt::format("nothing was found in {} line{} of the format {}{}: {}",
-                        harness::grouped(lines), lines == 1 ? "" : "s", part.format,
-                        damaged == nullptr ? "" : ", except " + damaged->why,
-                        format_named(part.format).value()->if_empty),
-            damaged == nullptr ? 0 : damaged->first_line);
+            fmt::format("no known format has lines like '{}'; `lockstep data --help` lists the "
+                        "formats, and {}",
+                        first_line, pattern_advice),
+            1);
     }
 
     const ReadOptions& options_;
     bool keep_points_;
     Glance glance_;
+    std::string beginning_;  ///< only if it shows no format
+    std::optional<LinePattern> pattern_;
     std::optional<Reading> whole_;  ///< for a format that has the file to itself
     bool raw_ = false;              ///< `whole_` reads a table, whose rows only look wrapped
     std::optional<MixedLog> log_;

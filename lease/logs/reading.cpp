@@ -1,5 +1,7 @@
 #include "lease/logs/reading.hpp"
 
+#include "lease/logs/same_process.hpp"
+#include "lease/logs/warning_lines.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -14,43 +16,61 @@ bool is_among(const FormatEntry& entry, std::initializer_list<const FormatEntry*
 Measure measure_for(const FormatEntry& entry, const ReadOptions& options) {
     if (options.as) return *options.as;
     const bool open = is_among(entry, {&csv_format, &numbers_format, &prometheus_range_format,
-                                       &hdr_log_format, &hdr_percentiles_format});
+                                       &hdr_log_format, &hdr_percentiles_format, &pattern_format});
     return open ? options.expected.value_or(entry.note.measure) : entry.note.measure;
 }
 
 }  // namespace
 
 const FormatEntry* recognised_format(std::string_view line) {
+    const bool may_warn = may_be_warning(line);
     for (const FormatEntry* const entry : all_formats())
-        if (entry->recognises != nullptr && entry->recognises(line)) return entry;
+        if (entry->recognises != nullptr && (may_warn || !is_warning_log(*entry)) &&
+            entry->recognises(line))
+            return entry;
     return nullptr;
 }
 
-bool is_program_log(const FormatEntry& entry) {
-    return is_among(entry, {&jdk_unified_format, &jdk8_format, &openj9_format, &node_format,
-                            &go_gctrace_format, &etcd_format, &election_format});
+bool is_warning_log(const FormatEntry& entry) {
+    return is_among(entry, {&pause_monitor_format, &cassandra_format, &elasticsearch_format,
+                            &zookeeper_format, &etcd_format, &pattern_format});
 }
 
-Reading::Reading(const FormatEntry& entry, const ReadOptions& options, bool keep_points)
+bool is_program_log(const FormatEntry& entry) {
+    return is_warning_log(entry) ||
+           is_among(entry, {&jdk_unified_format, &jdk8_format, &openj9_format, &node_format,
+                            &go_gctrace_format, &election_format});
+}
+
+Reading::Reading(const FormatEntry& entry, const ReadOptions& options, bool keep_points,
+                 const LogTimes* times)
     : entry_(&entry),
       format_(entry.make(options, measure_for(entry, options))),
-      sink_(keep_points) {}
+      sink_(keep_points) {
+    format_->set_log_times(times);
+    if (is_collector_log(entry.note.name) || may_repeat_pauses(entry.note.name))
+        sink_.keep_comparable_points();
+}
 
-bool Reading::offer(const LogLine& line) {
+Format::Line Reading::offer(const LogLine& line) {
     Stamp received;
     if (line.has_year)
         received.wall = line.time;
     else if (line.time)
         received.up = Duration{line.time->ns};
     format_->set_received(received);
+    format_->set_source(line.source);
     sink_.begin_line(line.number);
-    return format_->line(line.text, sink_) == Format::Line::Ours;
+    return format_->line(line.text, sink_);
 }
 
 void Reading::take(const LogLine& line) {
     sink_.begin_line(line.number);
     if (line.after_zeros) sink_.skip(lines_after_zeros);
-    if (line.text.empty() || offer(line) || trimmed(line.text).empty()) return;
+    if (lacks_journal_message(line.text)) return sink_.unreadable(journal_left_out);
+    if (line.text.empty() || offer(line) != Format::Line::Foreign || trimmed(line.text).empty())
+        return;
+    sink_.pass_over(line.text);
     const FormatEntry* other = recognised_format(line.text);
     if (other == nullptr || other == entry_) return sink_.skip(foreign_lines);
     sink_.refuse(

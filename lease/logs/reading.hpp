@@ -15,13 +15,16 @@ const FormatEntry* recognised_format(std::string_view line);
 /// several of them.
 bool is_program_log(const FormatEntry& entry);
 
+/// True for the formats that have only a few lines among the messages of a program.
+bool is_warning_log(const FormatEntry& entry);
+
 /// The reader of one format, and what it has found.
 class Reading {
 public:
-    Reading(const FormatEntry& entry, const ReadOptions& options, bool keep_points);
+    Reading(const FormatEntry& entry, const ReadOptions& options, bool keep_points,
+            const LogTimes* times = nullptr);
 
-    /// Returns false if the line is not of this format.
-    bool offer(const LogLine& line);
+    Format::Line offer(const LogLine& line);
     /// Like `offer`, but counts a line of no format, and refuses a line of another format.
     void take(const LogLine& line);
     /// Call once, after the last line. The result's sink is empty if nothing was found.

@@ -1,9 +1,12 @@
 #include "lease/logs/sink.hpp"
 
+#include "lease/logs/named_stops.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
+#include <functional>
 
 namespace lockstep::data {
 namespace {
@@ -106,7 +109,8 @@ void Sink::at(Measure measure, Duration at, Duration length) {
     found.timed = found.timed && timed;
     ++found.count;
     const Point point{timed ? at : Duration{}, length, 0, narrowed(line_)};
-    if (keep_points_)
+    const std::size_t most_kept = length >= milliseconds(100) ? 500'000 : 20'000;
+    if (keep_points_ || (keep_comparable_ && found.points.size() < most_kept))
         found.points.push_back(point);
     else
         found.histogram.add(point);
@@ -151,6 +155,20 @@ void Sink::unreadable_at(std::string_view what, std::uint64_t line) {
         return;
     }
     skipped_.push_back({std::string(what), 1, 0, narrowed(line), true});
+}
+
+void Sink::pass_over(std::string_view text) {
+    constexpr std::size_t most_of_topic = 1'000;
+    const auto stop = named_stop(text);
+    if (!stop) return;
+    named_stops_.push_back({stop->topic, stop->length, line_});
+    if (named_stops_.size() < 8 * most_of_topic) return;
+    std::ranges::stable_sort(named_stops_, std::greater<>{}, &NamedStop::length);
+    std::array<std::size_t, 4> seen{};
+    std::vector<NamedStop> longest;
+    for (const NamedStop& one : named_stops_)
+        if (++seen.at(static_cast<std::size_t>(one.topic)) <= most_of_topic) longest.push_back(one);
+    named_stops_ = std::move(longest);
 }
 
 void Sink::refuse(std::string why) {

@@ -18,12 +18,21 @@ namespace lockstep::data {
 /// What one file contains about one measure.
 struct Found {
     Measure measure = Measure::Pause;
-    std::vector<Point> points;  ///< `at` is on the axis of the file; empty without keep_points
-    Histogram histogram;        ///< only without keep_points
+    std::vector<Point> points;  ///< `at` is on the axis of the file
+    Histogram histogram;        ///< the lengths that are not kept as points
     std::vector<Bucket> buckets;
     std::uint64_t count = 0;
     bool timed = true;
     Duration none_below;
+    std::vector<std::uint64_t> without_collection = {};  ///< lines of pauses in which no GC ran
+};
+
+/// An event that a skipped line names.
+struct NamedStop {
+    enum class Topic : std::uint8_t { Pause, Timeout, Sync, Outage };
+    Topic topic = Topic::Pause;
+    Duration length;
+    std::uint64_t line = 0;
 };
 
 /// Collects what a format finds in the lines of one file.
@@ -32,6 +41,10 @@ public:
     /// With `keep_points`, all points are kept. Otherwise they are only counted, in constant
     /// memory.
     explicit Sink(bool keep_points) : keep_points_(keep_points) {}
+
+    /// Keeps a limited number of points even without `keep_points`, above all the long ones,
+    /// because another log may report the same pauses.
+    void keep_comparable_points() { keep_comparable_ = true; }
 
     /// A longer length is an error: the clock was set, or the line is damaged.
     static constexpr Duration longest_length = seconds(30 * 86'400);
@@ -77,7 +90,12 @@ public:
     /// nothing. `what` is a plural, such as "pauses without a length".
     void unreadable(std::string_view what) { unreadable_at(what, line_); }
     void unreadable_at(std::string_view what, std::uint64_t line);
+    /// Searches a line that is not read. If it names a longer stop than any of the series, it will
+    /// count as unreadable.
+    void pass_over(std::string_view text);
     void note(std::string text) { notes_.push_back(std::move(text)); }
+    /// Sets the error message for the case that the file has no measurement.
+    void explain_empty(std::string why) { why_empty_ = std::move(why); }
     /// Rejects the file, because its data cannot be trusted. The first call counts, and ends the
     /// reading.
     void refuse(std::string why);
@@ -89,6 +107,8 @@ public:
     std::vector<Found>& all() { return found_; }
     const std::vector<Skipped>& skipped() const { return skipped_; }
     std::vector<std::string> notes() const;
+    const std::vector<NamedStop>& named_stops() const { return named_stops_; }
+    const std::string& why_empty() const { return why_empty_; }
     const TimeAxis& time_axis() const { return time_axis_; }
     /// For programs of release d62095c.
     const TimeAxis& timeline() const { return time_axis_; }
@@ -107,6 +127,7 @@ private:
     void jumped(const TimeAxis::Moment& moment);
 
     bool keep_points_;
+    bool keep_comparable_ = false;
     std::uint64_t line_ = 0;
     Duration now_;
     TimeAxis time_axis_;
@@ -114,6 +135,8 @@ private:
     std::vector<Found> found_;
     std::vector<Skipped> skipped_;
     std::vector<std::string> notes_;
+    std::vector<NamedStop> named_stops_;  ///< the longest of each topic
+    std::string why_empty_;
     Jumps back_, wall_off_, restarts_;
     std::optional<Error> refused_;
 };

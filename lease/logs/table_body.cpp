@@ -15,20 +15,51 @@ constexpr const char* numbers_lack_unit =
 
 }  // namespace
 
-Body::Body(const Layout& layout, Columns columns, const ReadOptions& options, Measure measure)
+Body::Body(const Layout& layout, Columns columns, Selection selection, const ReadOptions& options,
+           Measure measure)
     : header_(layout.header),
       columns_(std::move(columns)),
+      selection_(std::move(selection)),
+      kinds_(layout, columns_, selection_, measure),
       measure_(measure),
       notation_(options, layout.separator),
       width_(header_.fields.empty() ? layout.width : header_.fields.size()),
       padded_width_(layout.width) {
     for (const Row& row : layout.rows)
         if (!is_text(row)) padded_width_ = std::min(padded_width_, row.fields.size());
-    for (const std::size_t column : columns_.lengths)
-        units_.push_back(unit_under(header_[column], options, columns_.notes));
+    for (const std::size_t column : columns_.lengths) {
+        // In a table of several metrics, the selected one may name the unit of the column "value".
+        std::string name(header_[column]);
+        const std::string metric = selection_.only_value();
+        if (understand_name(name).unit == 0 && understand_name(metric).unit != 0) name = metric;
+        units_.push_back(unit_under(name, options, columns_.notes));
+        totals_.emplace_back(options, measure, name,
+                             harness::printable(column_called(header_[column], column)),
+                             width_ == 1 && header_.fields.empty());
+    }
     if (const auto pair = columns_.undated)
         for (const std::size_t column : {pair->start, pair->end})
             units_.push_back(unit_under(header_[column], options, columns_.notes));
+}
+
+void Body::check_sample(const Layout& layout, Sink& sink) {
+    Sink unused(false);
+    for (const Row& row : layout.rows) {
+        if (ends_at(row)) break;
+        if (!skips(row, unused) && selection_.selects(row) && has_value(row)) kinds_.see(row);
+    }
+    kinds_.check(sink);
+}
+
+std::string Body::topics() const {
+    return columns_.lengths.empty() ? "" : metric_topics(header_[columns_.lengths.front()]);
+}
+
+bool Body::has_value(const Row& row) const {
+    if (columns_.end) return !row[columns_.end->column].empty();
+    return columns_.undated || std::ranges::any_of(columns_.lengths, [&row](std::size_t column) {
+               return !is_blank(folded(row[column]));
+           });
 }
 
 bool Body::ends_at(const Row& row) const {
@@ -72,6 +103,7 @@ bool Body::skips(const Row& row, Sink& sink) const {
         sink.unreadable("rows with another separator");
     else
         sink.skip("rows of text");
+    sink.pass_over(*first);
     return true;
 }
 
@@ -91,8 +123,16 @@ bool Body::fits(const Row& row, Sink& sink) const {
 void Body::take(const Row& row, Sink& sink) {
     sink.begin_line(row.line);
     if (skips(row, sink) || !fits(row, sink)) return;
-    if (columns_.undated) return take_undated(row, *columns_.undated, sink);
     Entry entry{row.line, columns_.start ? columns_.start->text(row) : "", "", 0};
+    entry.selected = selection_.selects(row);
+    if (!entry.selected) {
+        sink.skip("rows that --where leaves out");
+        if (is_time(entry.start) && !read(entry, sink)) waiting_.push_back(entry);
+        return;
+    }
+    if (has_value(row)) kinds_.see(row);
+    if (columns_.undated) return take_undated(row, *columns_.undated, sink);
+    entry.series = kinds_.series_of(row);
     if (columns_.end) {
         if (!row[columns_.end->column].empty()) entry.value = columns_.end->text(row);
         if (!read(entry, sink)) waiting_.push_back(entry);
@@ -100,6 +140,7 @@ void Body::take(const Row& row, Sink& sink) {
     for (std::size_t i = 0; i < units_.size(); ++i) {
         entry.value = folded(row[columns_.lengths[i]]);
         entry.unit = units_[i];
+        entry.column = i;
         const std::size_t next = columns_.lengths[i] + 1;
         const auto unit_column =
             is_one_of(folded(header_[next]), "unit units einheit") ? next : columns_.unit;
@@ -154,6 +195,7 @@ bool Body::read(const Entry& entry, Sink& sink) {
         return true;
     }
     if (!start.later) sink.stamp_in_any_order(*start.value);
+    if (!entry.selected) return !start.later;
     return columns_.end ? read_end(entry, *start.value, start.later, sink)
                         : read_length(entry, start.later, sink);
 }
@@ -172,7 +214,7 @@ bool Body::read_length(const Entry& entry, bool start_waits, Sink& sink) {
             "'{}' is ambiguous; add --unit m for minutes:seconds, or --unit h for hours:minutes",
             harness::printable(entry.value)));
     else
-        sink.began(measure_, length->value);
+        totals_[entry.column].add(entry.series, length->value, sink);
     return true;
 }
 
@@ -199,12 +241,18 @@ bool Body::read_end(const Entry& entry, WallTime start, bool start_waits, Sink& 
 
 void Body::finish(Sink& sink) {
     for (const std::string& note : columns_.notes) sink.note(note);
+    for (const std::string& note : selection_.notes) sink.note(note);
+    kinds_.check(sink);
+    kinds_.add_notes(sink);
+    if (!selection_.conditions.empty())
+        sink.explain_empty("no row that --where selects has a length; check its value");
     notation_.settle(sink);
     for (const Entry& entry : waiting_) {
         if (sink.refused()) return;
         sink.begin_line(entry.line);
         read(entry, sink);
     }
+    for (RunningTotals& totals : totals_) totals.finish(sink);
     if (waiting_.empty()) return;
     for (Found& found : sink.all()) std::ranges::stable_sort(found.points, {}, &Point::line);
 }

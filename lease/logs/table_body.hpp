@@ -1,6 +1,8 @@
 #pragma once
 
+#include "lease/logs/running_totals.hpp"
 #include "lease/logs/table_columns.hpp"
+#include "lease/logs/table_kinds.hpp"
 #include "lease/logs/table_notation.hpp"
 
 #include <cstdint>
@@ -14,8 +16,14 @@ namespace lockstep::data::table {
 /// undecided.
 class Body {
 public:
-    Body(const Layout& layout, Columns columns, const ReadOptions& options, Measure measure);
+    Body(const Layout& layout, Columns columns, Selection selection, const ReadOptions& options,
+         Measure measure);
 
+    /// Refuses the table if its first rows are of several kinds. This comes before all other
+    /// errors, because they may concern rows that the user does not want.
+    void check_sample(const Layout& layout, Sink& sink);
+    /// What the column of lengths measures, as far as its name shows: see metric_topics().
+    std::string topics() const;
     /// True if the row is the header of another table.
     bool ends_at(const Row& row) const;
     void take(const Row& row, Sink& sink);
@@ -28,9 +36,13 @@ private:
         std::string start;
         std::string value;  ///< the length, or the end
         std::int64_t unit = 0;
+        std::size_t column = 0;  ///< position in Columns::lengths
+        std::string series = {};
+        bool selected = true;  ///< false: only the time of the row counts
     };
 
     bool skips(const Row& row, Sink& sink) const;
+    bool has_value(const Row& row) const;
     bool fits(const Row& row, Sink& sink) const;
     void take_undated(const Row& row, UndatedColumns columns, Sink& sink) const;
     /// These return false if the entry must wait for Notation::settle().
@@ -40,6 +52,9 @@ private:
 
     Row header_;
     Columns columns_;
+    Selection selection_;
+    RowKinds kinds_;
+    std::vector<RunningTotals> totals_;  ///< for each of Columns::lengths
     Measure measure_;
     Notation notation_;
     std::size_t width_;                ///< columns of the table

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 namespace lockstep::data::table {
@@ -74,7 +75,6 @@ Profile profile_of(const Layout& layout, std::size_t column) {
         made.kind = Holds::Time;
     else if (!label && lengths > 0 && (for_lengths || 2 * lengths + absent >= filled))
         made.kind = Holds::Length;
-    made.name.series = name.series && made.kind != Holds::Length;
     return made;
 }
 
@@ -86,7 +86,8 @@ public:
     }
 
     Result<Columns> choose(const std::string& wanted) {
-        const auto named = all_.size() == 1 ? std::optional<std::size_t>(0) : find(wanted);
+        const auto named =
+            all_.size() == 1 ? std::optional<std::size_t>(0) : find_column(layout_, wanted);
         if (named && all_.size() > 1 && all_[*named].kind == Holds::Time && all_[*named].name.end) {
             find_times(named);
         } else if (named) {
@@ -136,16 +137,6 @@ private:
             return all_[i].kind == Holds::Empty && layout_.header[i].empty();
         });
         return found;
-    }
-
-    std::optional<std::size_t> find(const std::string& wanted) const {
-        if (wanted.empty()) return std::nullopt;
-        for (std::size_t i = 0; i < all_.size(); ++i)
-            if (layout_.header[i] == wanted) return i;
-        for (std::size_t i = 0; i < all_.size(); ++i)
-            if (folded(layout_.header[i]) == folded(wanted) || std::to_string(i + 1) == wanted)
-                return i;
-        return std::nullopt;
     }
 
     bool has_states(std::size_t column) const {
@@ -231,6 +222,9 @@ private:
     /// True if the columns measure the same thing, each for another process.
     bool are_series(const Positions& columns) const {
         if (columns.size() < 2 || !made_.start || layout_.header.fields.empty()) return false;
+        std::set<std::string> topics;
+        for (const std::size_t i : columns) topics.insert(metric_topics(layout_.header[i]));
+        if (topics.size() > (topics.contains("") ? 2U : 1U)) return false;
         const Name& first = all_[columns.front()].name;
         const auto alike = [&](std::size_t i) {
             return all_[i].name.stem == first.stem && folded(first.stem) != "p";  // not p50, p99
@@ -273,10 +267,7 @@ private:
         return others.size() == 1 ? others : Positions{};
     }
 
-    std::string called(std::size_t i) const {
-        return layout_.header[i].empty() ? fmt::format("column {}", i + 1)
-                                         : fmt::format("column '{}'", layout_.header[i]);
-    }
+    std::string called(std::size_t i) const { return column_called(layout_.header[i], i); }
 
     void add_notes(bool guessed) {
         auto& notes = made_.notes;
@@ -300,8 +291,6 @@ private:
         else if (guessed && !made_.end && possible_series().size() > 1)
             notes.push_back(fmt::format("the lengths come from {}; --column selects another",
                                         called(made_.lengths.front())));
-        for (const std::size_t i : where([](const Profile& p) { return p.name.series; }))
-            notes.push_back(fmt::format("all rows count together, whatever {} says", called(i)));
     }
 
     Error refusal(std::string text) const {
@@ -327,6 +316,20 @@ std::string TimeColumn::text(const Row& row) const {
     if (const auto colon = day.find(':'); colon != std::string_view::npos)
         day = day.substr(0, day.find_last_of(" T", colon));
     return fmt::format("{} {}", day, row[column]);
+}
+
+std::optional<std::size_t> find_column(const Layout& layout, const std::string& wanted) {
+    if (wanted.empty()) return std::nullopt;
+    const std::size_t width = std::max(layout.width, layout.header.fields.size());
+    for (std::size_t i = 0; i < width; ++i)
+        if (layout.header[i] == wanted) return i;
+    for (std::size_t i = 0; i < width; ++i)
+        if (folded(layout.header[i]) == folded(wanted) || std::to_string(i + 1) == wanted) return i;
+    return std::nullopt;
+}
+
+std::string column_called(std::string_view name, std::size_t column) {
+    return name.empty() ? fmt::format("column {}", column + 1) : fmt::format("column '{}'", name);
 }
 
 Result<Columns> choose_columns(const Layout& layout, const std::string& wanted) {

@@ -36,6 +36,11 @@ struct Columns {
     std::vector<std::string> notes;         ///< choices that the user should check
 };
 
+/// Finds a column by its name, or by its number from 1.
+std::optional<std::size_t> find_column(const Layout& layout, const std::string& wanted);
+/// Names a column in a message: "column 'Event'", or "column 3" if it has no name.
+std::string column_called(std::string_view name, std::size_t column);
+
 /// `wanted` is the value of --column: a name, a number from 1, "all", or empty.
 Result<Columns> choose_columns(const Layout& layout, const std::string& wanted);
 

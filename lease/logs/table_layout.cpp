@@ -12,8 +12,6 @@
 namespace lockstep::data::table {
 namespace {
 
-constexpr std::size_t most_titles = 20;
-
 /// One character for each field: 't' for a time, 'l' for a length, '-' for anything else.
 using Shape = std::string;
 
@@ -192,7 +190,7 @@ Layout find_layout(const std::vector<NumberedLine>& lines, std::optional<char> s
     });
     const auto without_rules = std::ranges::count_if(
         layout.rows, [](const Row& row) { return !row[0].starts_with("+--"); });
-    layout.convincing = layout.titles <= most_titles && !is_json && (named || measures) &&
+    layout.convincing = !is_json && (named || measures) &&
                         std::cmp_greater_equal(2 * sample.with_values, without_rules);
     return layout;
 }

@@ -6,24 +6,11 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <vector>
 
 namespace lockstep::data::table {
 namespace {
-
-/// Splits "pause_ms", "Pause (ms)" and "pauseMs" alike.
-std::vector<std::string> words_of_name(std::string_view name) {
-    std::string spaced;
-    for (const char c : name) {
-        if (c >= 'A' && c <= 'Z' && !spaced.empty() && spaced.back() >= 'a' && spaced.back() <= 'z')
-            spaced += ' ';
-        spaced += std::string_view("_()[].,-@\n").find(c) == std::string_view::npos ? c : ' ';
-    }
-    spaced = folded(spaced);
-    std::vector<std::string> words;
-    for (std::string_view rest = spaced; !rest.empty();) words.emplace_back(take_word(rest));
-    return words;
-}
 
 std::int64_t unit_at_end(std::vector<std::string> words, bool in_brackets) {
     while (!words.empty() && is_one_of(words.back(), "max avg mean p50 p90 p95 p99"))
@@ -42,7 +29,64 @@ std::int64_t unit_at_end(std::vector<std::string> words, bool in_brackets) {
     return unit_of_word(last);
 }
 
+/// Finds the unit in "seconds_to_resolve", "minutes down" or "gc_seconds_total".
+std::int64_t unit_within(const std::vector<std::string>& words) {
+    const auto is_moment = [](const std::string& word) {
+        return is_one_of(word, "since epoch unix ago per timestamp");
+    };
+    if (std::ranges::any_of(words, is_moment)) return 0;
+    for (std::size_t i = 0; i + 1 < words.size(); ++i)
+        if (is_one_of(words[i],
+                      "ns nanoseconds micros microseconds ms msec msecs millis milliseconds "
+                      "sec secs seconds mins minutes hrs hours") &&
+            (i == 0 || (is_one_of(words[i + 1], "to total sum") && !is_digit(words[i - 1].back()))))
+            return unit_of_word(words[i]);
+    return 0;
+}
+
 }  // namespace
+
+std::vector<std::string> words_of_name(std::string_view name) {
+    std::string spaced;
+    for (const char c : name) {
+        if (c >= 'A' && c <= 'Z' && !spaced.empty() && spaced.back() >= 'a' && spaced.back() <= 'z')
+            spaced += ' ';
+        spaced += std::string_view("_()[].,-@\n").find(c) == std::string_view::npos ? c : ' ';
+    }
+    spaced = folded(spaced);
+    std::vector<std::string> words;
+    for (std::string_view rest = spaced; !rest.empty();) words.emplace_back(take_word(rest));
+    return words;
+}
+
+std::string metric_topics(std::string_view name) {
+    static constexpr std::array<std::string_view, 19> topics{"pause pauses gc stall safepoint",
+                                                             "latency rtt ping request response",
+                                                             "fsync fdatasync sync disk",
+                                                             "outage downtime",
+                                                             "heap memory mem bytes rss",
+                                                             "cpu",
+                                                             "count requests",
+                                                             "uptime",
+                                                             "concurrent",
+                                                             "interval",
+                                                             "avg mean average",
+                                                             "p50 median",
+                                                             "p90",
+                                                             "p95",
+                                                             "p99",
+                                                             "p999",
+                                                             "min",
+                                                             "max",
+                                                             "sum total"};
+    const auto words = words_of_name(name.substr(0, name.find('{')));
+    std::string found;
+    for (std::string_view topic : topics)
+        if (std::ranges::any_of(words,
+                                [topic](const auto& word) { return is_one_of(word, topic); }))
+            found.append(take_word(topic)).append(" ");
+    return found;
+}
 
 Name understand_name(std::string_view name) {
     const std::size_t labels = name.find('{');
@@ -55,6 +99,7 @@ Name understand_name(std::string_view name) {
         "time timestamp ts date datetime date/time at when epoch unix utc zeit uhrzeit datum fecha";
     Name made;
     made.unit = unit_at_end(words, name.ends_with(')') || name.ends_with(']'));
+    if (made.unit == 0) made.unit = unit_within(words);
     made.time = has(times) && std::ranges::all_of(words, [times](const std::string& word) {
                     return is_one_of(word, times) || unit_of_word(word) != 0;
                 });
@@ -70,9 +115,9 @@ Name understand_name(std::string_view name) {
                       "durée duración") ||
                   (words.size() == 1 && made.unit != 0) || folded(name).starts_with("time to ");
     made.date = has("date datetime datum fecha");
-    made.series = words.size() == 1 && has("series metric instance pod host node");
-    made.label = made.series || (made.unit == 0 && !made.length &&
-                                 has("# id no nr index count note notes comment comments"));
+    const bool series = words.size() == 1 && has("series metric instance pod host node");
+    made.label = series || (made.unit == 0 && !made.length &&
+                            has("# id no nr index count note notes comment comments"));
     if (labels == std::string_view::npos) name = name.substr(0, name.find_first_of("-0123456789"));
     made.stem = name;
     return made;

@@ -17,7 +17,6 @@ struct Name {
     bool end = false;       ///< "End time"
     bool length = false;    ///< "duration", "pause_ms", "seconds"
     bool label = false;     ///< "id", "Series", "notes"
-    bool series = false;    ///< "Series", "pod"
     std::int64_t unit = 0;  ///< in nanoseconds; zero: none
     /// What the names of several series have in common: "pod" for "pod-a", "up" for "up{job=a}".
     std::string stem;
@@ -26,6 +25,13 @@ struct Name {
 };
 
 Name understand_name(std::string_view name);
+
+/// Splits "pause_ms", "Pause (ms)" and "pauseMs" alike, into folded words.
+std::vector<std::string> words_of_name(std::string_view name);
+
+/// Returns the same text for two names that measure the same thing, such as "gc" and
+/// "pause_seconds". The text is empty if the name has no word for a measurement.
+std::string metric_topics(std::string_view name);
 
 /// Returns the unit of the bare numbers under this name, in nanoseconds, or zero. Adds a note if
 /// the name and the options disagree.

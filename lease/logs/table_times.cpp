@@ -1,11 +1,11 @@
 #include "lease/logs/table_times.hpp"
 
 #include "input/words.hpp"
+#include "input/zones.hpp"
 #include "lease/logs/line_search.hpp"
 #include "lease/logs/table_rows.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <chrono>
 #include <string>
@@ -76,19 +76,8 @@ std::optional<WallTime> take_date(std::string_view& text, DateOrder order) {
 
 /// Returns how far a zone is ahead of UTC: "z", "cet", "+01:00", "gmt+1", "+0100 cet".
 std::optional<Duration> zone_offset(std::string_view text) {
-    static constexpr std::array<std::pair<int, std::string_view>, 10> zones{{{0, "z utc gmt uhr"},
-                                                                             {1, "cet bst"},
-                                                                             {2, "cest eet"},
-                                                                             {3, "eest msk"},
-                                                                             {9, "jst kst"},
-                                                                             {-4, "edt"},
-                                                                             {-5, "est cdt"},
-                                                                             {-6, "cst mdt"},
-                                                                             {-7, "mst pdt"},
-                                                                             {-8, "pst"}}};
-    if (text.empty()) return Duration{};
-    for (const auto& [hours, names] : zones)
-        if (is_one_of(text, names)) return seconds(3'600) * hours;
+    if (text.empty() || text == "uhr") return Duration{};
+    if (const auto known = zone_named(text)) return known;
     if (!take(text, "utc")) take(text, "gmt");
     const bool behind = take(text, "-");
     if (!behind && !take(text, "+")) return std::nullopt;

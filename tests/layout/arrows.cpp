@@ -93,6 +93,7 @@ const std::vector<Guest>& guests() {
          {"input/unzip.cpp", "repro/timeline/page_data.cpp", "tests/repro/timeline/",
           "tests/input/"}},
         {"libfccp/", {"lease/logs/table_rows.cpp"}},
+        {"pcre2.h", {"lease/logs/line_pattern.cpp"}},
         {"simdjson.h", {"history/json_members.cpp"}},
         {"xxhash.h", {"core/base/blob.cpp"}},
         {"curl/", {"history/live/http"}},

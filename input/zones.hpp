@@ -1,0 +1,13 @@
+#pragma once
+
+#include "core/base/time.hpp"
+
+#include <optional>
+#include <string_view>
+
+namespace lockstep::data {
+
+/// Returns how far a zone is ahead of UTC, by its abbreviation in upper or lower case: "CEST".
+std::optional<Duration> zone_named(std::string_view name);
+
+}  // namespace lockstep::data

@@ -1,0 +1,250 @@
+#include "lease/logs/named_stops.hpp"
+
+#include "lease/logs/line_search.hpp"
+#include "lease/logs/stems.hpp"
+#include "lease/logs/table_lengths.hpp"
+#include "lease/logs/table_rows.hpp"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+namespace lockstep::data {
+namespace {
+
+using Topic = NamedStop::Topic;
+
+/// A word in lower case, or a number.
+struct Token {
+    std::string word;  ///< empty for a number
+    std::optional<Duration> length;
+    bool assigned = false;  ///< it follows a '='
+};
+
+bool is_capital(char c) {
+    return c >= 'A' && c <= 'Z';
+}
+
+bool is_lower_case(char c) {
+    return c >= 'a' && c <= 'z';
+}
+
+bool is_alphabetic(char c) {
+    return is_capital(c) || is_lower_case(c);
+}
+
+/// Removes one word from the front. "MaxGCPauseMillis" has four.
+std::string take_camel_word(std::string_view& text) {
+    std::size_t size = 1;
+    for (; size < text.size() && is_alphabetic(text[size]); ++size)
+        if (is_capital(text[size]) && (is_lower_case(text[size - 1]) ||
+                                       (size + 1 < text.size() && is_lower_case(text[size + 1]))))
+            break;
+    const std::string_view word = text.substr(0, size);
+    text.remove_prefix(size);
+    return table::folded(word);
+}
+
+/// Removes a number and its unit from the front. `before` is the word before it, which may be the
+/// unit, as in "pause_ms=40".
+std::optional<Duration> take_named_length(std::string_view& text, std::string_view before) {
+    const std::string_view all = text;
+    std::string number(text.substr(0, text.find_first_not_of("0123456789.,:")));
+    text.remove_prefix(number.size());
+    while (!is_digit(number.back())) number.pop_back();
+    const bool ends_clause = number.size() < all.size() - text.size();
+    std::string_view rest = text;
+    take(rest, "]");
+    take(rest, " ");
+    const std::string_view letters(rest.begin(), std::ranges::find_if_not(rest, is_alphabetic));
+    std::int64_t unit = ends_clause ? 0 : table::unit_of_word(table::folded(letters));
+    // "512m" and "24M" are more often sizes, and "5d" is part of an ID.
+    const bool doubtful = letters.size() == 1 && letters != "s";
+    if (unit != 0 && rest.size() > letters.size() && is_digit(rest[letters.size()])) {
+        rest = all;
+        const auto span = take_span(rest);  // "1m30s"
+        if (!span || (!rest.empty() && is_digit(rest.front()))) return std::nullopt;
+        text = rest;
+        return span;
+    }
+    if (doubtful && (is_capital(letters[0]) || !table::is_one_of(before, "for after took lasted")))
+        unit = 0;
+    if (unit != 0)
+        text = rest.substr(letters.size());
+    else if (before.size() > 1 && (text.empty() || !is_alphabetic(text.front())))
+        unit = table::unit_of_word(before);
+    if (unit == 0 || unit > 3'600 * ns_per_s || mentions(number, ":")) return std::nullopt;
+    auto length = table::parse_length(number, '.', unit);
+    if (!length) length = table::parse_length(number, ',', unit);
+    return length ? std::optional(length->value) : std::nullopt;
+}
+
+std::vector<Token> tokens_of_line(std::string_view text) {
+    std::vector<Token> tokens;
+    char last = ' ';
+    bool assigned = false;
+    while (!text.empty()) {
+        const char c = text.front();
+        if (is_alphabetic(c)) {
+            tokens.push_back({take_camel_word(text), std::nullopt, assigned});
+        } else if (is_digit(c)) {
+            const auto length = take_named_length(text, tokens.empty() ? "" : tokens.back().word);
+            const bool in_name = is_alphabetic(last) || last == '-' || last == '_';
+            tokens.push_back({"", in_name ? std::nullopt : length, assigned});
+        } else {
+            text.remove_prefix(1);
+        }
+        assigned = c == '=' || (assigned && (c == ' ' || c == '"'));
+        last = c;
+    }
+    return tokens;
+}
+
+/// Decides what the lengths in one line mean, by the words around them.
+class Sentence {
+public:
+    explicit Sentence(std::string_view line)
+        : tokens_(tokens_of_line(line)),
+          has_flags_(mentions(line, "-XX:")),
+          warns_(any(0, 0, 24, "warn warning error fatal severe")) {}
+
+    std::optional<NamedStop> longest() const {
+        std::optional<NamedStop> found;
+        for (std::size_t at = 0; at < tokens_.size(); ++at) {
+            const auto length = tokens_[at].length;
+            if (!length || (found && *length <= found->length) || is_setting(at)) continue;
+            if (const auto topic = topic_near(at)) found = NamedStop{*topic, *length};
+        }
+        return found;
+    }
+
+private:
+    /// True if a word of `list` stands between `from` and `to` places after `at`.
+    bool any(std::size_t at, int from, int to, std::string_view list) const {
+        for (auto i = static_cast<std::ptrdiff_t>(at) + from;
+             i <= static_cast<std::ptrdiff_t>(at) + to && i < std::ssize(tokens_); ++i)
+            if (i >= 0 && table::is_one_of(tokens_[static_cast<std::size_t>(i)].word, list))
+                return true;
+        return false;
+    }
+
+    /// True for a limit, a plan, a sum or a moment, rather than the length of one event.
+    bool is_setting(std::size_t at) const {
+        if (any(at, 1, 1, "ago interval threshold limit target goal budget")) return true;
+        int words = 0;
+        while (words < 4 && at > static_cast<std::size_t>(words) &&
+               !tokens_[at - static_cast<std::size_t>(words) - 1].word.empty())
+            ++words;
+        if (any(at, -std::min(words, 2), -1, "took lasted approximately paused stalled"))
+            return any(at, -1, -1, "at total");
+        if (any(at, -1, -1, "to at every last past since within instead under below")) return true;
+        if (any(at, -words, -1, "exceeded exceeds")) return false;
+        return any(at, -words, -1,
+                   "threshold limit max maximum min minimum target goal interval every default "
+                   "budget expected less instead retry retrying backoff sleep sleeping next "
+                   "uptime total cumulative period allowed acceptable tolerance ttl frequency "
+                   "reconnect reconnecting");
+    }
+
+    /// Returns the topic of the nearest word that names an event.
+    std::optional<Topic> topic_near(std::size_t at) const {
+        for (std::size_t distance = 1; distance <= 14; ++distance) {
+            if (distance <= at)
+                if (const auto topic = topic_of(at - distance, at)) return topic;
+            if (distance <= 5 && at + distance < tokens_.size())
+                if (const auto topic = topic_of(at + distance, at)) return topic;
+        }
+        return std::nullopt;
+    }
+
+    bool is_about_settings(std::size_t word) const {
+        if (any(word, -3, 3, "detected observed occurred took lasted")) return false;
+        return has_flags_ ||
+               any(word, -8, 8,
+                   "config configuration configured setting settings set starting initializing "
+                   "initialized using default negotiated option options will would if should must "
+                   "enabled scheduled scheduling");
+    }
+
+    std::optional<Topic> topic_of(std::size_t word, std::size_t length) const {
+        if (names_pause(word, length)) return Topic::Pause;
+        if (names_timeout(word, length)) return Topic::Timeout;
+        const auto is = [&](std::string_view list) { return any(word, 0, 0, list); };
+        if (is("fsync fdatasync") && !is_about_settings(word)) return Topic::Sync;
+        if ((is("outage downtime unavailable unreachable") ||
+             (is("down") && any(word, 1, 1, "for"))) &&
+            !is_about_settings(word))
+            return Topic::Outage;
+        return std::nullopt;
+    }
+
+    bool names_pause(std::size_t word, std::size_t length) const {
+        const auto is = [&](std::string_view list) { return any(word, 0, 0, list); };
+        if (is("paused stalled froze frozen hung unresponsive starvation hiccup lockup"))
+            return !any(word, -2, -1, "be if when");
+        if (is("blocked stuck suspended stopped slept stop"))
+            return any(word, -2, 2, "world instead") ||
+                   (!is("stop") && any(word, 1, 2, "for") &&
+                    any(word, -14, -1,
+                        "thread threads loop task process jvm vm cpu host application"));
+        if (is("pause pauses stall freeze stw safepoint")) {
+            // "Pause consumer for 5s" is what a program does on purpose.
+            const bool order = any(word, 2, 2, "for") && !any(word, -1, -1, "gc jvm host long a") &&
+                               !any(word, 1, 1, "detected observed lasted lasting occurred");
+            return !order && !is_about_settings(word);
+        }
+        return is("gc garbage") && word < length && length - word < 6 &&
+               any(length, -1, -1, "took in duration lasted spent gc") &&
+               !any(word, -4, 4, "concurrent cycles") && !is_about_settings(word);
+    }
+
+    bool names_timeout(std::size_t word, std::size_t length) const {
+        const auto is = [&](std::string_view list) { return any(word, 0, 0, list); };
+        if (is("timed")) return any(word, 1, 1, "out") && !any(word, -1, -1, "be");
+        if (is("heard heartbeat heartbeats")) return any(word, -2, -1, "not no missed without");
+        if (is("deadline")) return any(word, 1, 1, "exceeded");
+        if (is("expired"))
+            return any(word, -4, -1, "session lease") && any(length, -1, -1, "after");
+        if (!is("timeout")) return false;
+        if (any(word, 1, 1, "exception")) return true;
+        if (tokens_[length].assigned || is_about_settings(word)) return false;
+        return any(word, 1, 1, "after while waiting") ||
+               any(word, -3, 4, "exceeded expired elapsed occurred reached") ||
+               (warns_ && length + 2 >= word && length <= word + 2);
+    }
+
+    std::vector<Token> tokens_;
+    bool has_flags_;
+    bool warns_;
+};
+
+/// Cassandra's failure detector logs the nanoseconds between two rounds, which are 1 s apart.
+std::optional<Duration> gossip_pause(std::string_view line) {
+    std::string_view rest = after(line, "due to local pause of ").value_or("");
+    const Duration apart = scaled(take_decimal(rest).value_or(Decimal{}), 1);
+    return apart > seconds(1) ? std::optional(apart - seconds(1)) : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<NamedStop> named_stop(std::string_view line) {
+    static constexpr Stems stems{"paus", "stal", "froz", "reez", "hung", "unre", "tarv", "hicc",
+                                 "ckup", "cked", "tuck", "susp", "stop", "slep", "stw ", "afep",
+                                 "garb", "imed", "meou", "hear", "dlin", "xpir", "fsyn", "asyn",
+                                 "utag", "down", "unav", " gc ", "[gc]", "gc t", "gc i"};
+    if (!stems.occur_in(line)) return std::nullopt;
+    if (const auto pause = gossip_pause(line)) return NamedStop{Topic::Pause, *pause};
+    // A message is at the front of its line. The rest of a very long line is data.
+    constexpr std::size_t longest_message = 16'384;
+    return Sentence(line.substr(0, longest_message)).longest();
+}
+
+bool belongs_to(const NamedStop& stop, Measure measure) {
+    if (measure == Measure::LeadershipLost) return false;
+    if (stop.topic == Topic::Sync) return measure == Measure::DiskSync;
+    if (stop.topic == Topic::Outage) return measure == Measure::Outage;
+    // The timeouts in the log of a server are those of its clients, not of its disk.
+    return stop.topic == Topic::Pause || measure != Measure::DiskSync;
+}
+
+}  // namespace lockstep::data

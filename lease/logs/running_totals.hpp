@@ -1,0 +1,57 @@
+#pragma once
+
+#include "lease/logs/read.hpp"
+#include "lease/logs/sink.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::data {
+
+/// Takes the values of a column or a metric, which may be lengths or running totals of lengths.
+/// Refuses values that only grow, unless ReadOptions::cumulative says what they are.
+class RunningTotals {
+public:
+    /// `name` may show that the values are totals. `called` names them in messages. `may_be_sorted`
+    /// is true for a plain list, whose order has no meaning.
+    RunningTotals(const ReadOptions& options, Measure measure, const std::string& name,
+                  std::string called, bool may_be_sorted);
+
+    /// Adds the value of the current line and time. Each series has its own total.
+    void add(const std::string& series, Duration value, Sink& sink);
+    void finish(Sink& sink);
+
+private:
+    struct Value {
+        Duration at;
+        Duration value;
+        std::uint64_t line = 0;
+    };
+
+    /// How the values change from one time to the next.
+    struct Steps {
+        std::uint64_t rises = 0;
+        std::uint64_t resets = 0;  ///< falls to less than half, as after a restart
+        std::uint64_t falls = 0;
+        bool regular = true;  ///< the times are evenly spaced, as those of samples are
+    };
+
+    Steps steps() const;
+    void add_increases(Sink& sink);
+
+    Measure measure_;
+    std::string answer_;  ///< of the user: "yes", "no" or empty
+    std::string called_;
+    bool may_be_sorted_;
+    /// The rises that show a total, if the name suggests one.
+    std::optional<std::uint64_t> rises_for_name_;
+    std::uint64_t count_ = 0;
+    std::uint64_t first_line_ = 0;
+    /// All values if they are totals, otherwise only the first ones.
+    std::map<std::string, std::vector<Value>> series_;
+};
+
+}  // namespace lockstep::data
