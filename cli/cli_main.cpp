@@ -41,14 +41,12 @@ constexpr const char* about =
 
 constexpr const char* first_steps =
     "First steps:\n"
-    "  lockstep run pause-past-lease          the story of one run\n"
+    "  lockstep gate                          may this change be merged?\n"
+    "  lockstep run chaos --seed 4711         the story of one seed\n"
+    "  lockstep lease --pauses gc.log         which lease fits your pauses\n"
     "  lockstep run fencing-none --html a.html\n"
     "                                         a lost update, as an HTML page\n"
     "  lockstep show pause-past-lease         a scenario to copy and change\n"
-    "  lockstep explore --seeds 100           every scenario with a hundred seeds\n"
-    "  lockstep lease --pauses gc.log         which lease fits your pauses\n"
-    "  lockstep check history.jsonl           judge what a real service did\n"
-    "  lockstep list                          scenarios, faults, properties, marks\n"
     "\n"
     "Exit codes: 0 as expected (also a violation that the scenario intends), 1 a\n"
     "property was violated, 2 bad input, 3 undecided (interrupted, out of time),\n"

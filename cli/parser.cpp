@@ -21,7 +21,8 @@ void add_run(CLI::App& app, RunArguments& arguments) {
         ->type_name("N")
         ->check(whole_number());
     add_sets(command, arguments.sets);
-    command->add_flag("-v,--verbose", arguments.verbose, "Prints every event and message");
+    command->add_flag("-v,--verbose", arguments.verbose,
+                      "Prints every event, message, mark and property");
     command->add_option("--until", arguments.until, "Ends the run at this simulated time: 12.5s")
         ->type_name("TIME");
     command
@@ -275,7 +276,8 @@ void add_digest(CLI::App& app, DigestArguments& arguments) {
     add_sets(command, arguments.sets);
     command->footer(
         "Prints lines of `scenario seed digest`. Every build of the same plan epoch must\n"
-        "print the same lines. With --twice, the exit code is 4 if a digest differs.\n"
+        "print the same lines. The exit code is 1 if a run crashes. With --twice, it is 4\n"
+        "if a digest differs.\n"
         "\n"
         "Examples:\n"
         "  lockstep digest --seeds 50 > g++.txt\n"
@@ -353,6 +355,13 @@ void add_list(CLI::App& app, ListArguments& arguments) {
                     joined(list_groups())));
 }
 
+/// Puts all commands that have no heading yet under this one.
+void name_group(CLI::App& app, const std::string& heading) {
+    // A new command inherits the group of the app.
+    for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; }))
+        if (command->get_group() == app.get_group()) command->group(heading);
+}
+
 }  // namespace
 
 void add_commands(CLI::App& app, Arguments& arguments) {
@@ -363,26 +372,30 @@ void add_commands(CLI::App& app, Arguments& arguments) {
                    "File with default options (default lockstep.toml)");
     app.add_flag("--no-config", arguments.no_config, "Ignores lockstep.toml");
     app.get_formatter()->column_width(26);
+    // The help shows the commands in this order.
+    add_gate(app, arguments.gate);
+    add_explore(app, arguments.explore);
+    add_merge(app, arguments.merge);
+    add_digest(app, arguments.digest);
+    name_group(app, "Gate a change");
+    add_run(app, arguments.run);
+    add_shrink(app, arguments.shrink);
+    add_replay(app, arguments.replay);
+    add_pinpoint(app, arguments.pinpoint);
+    add_confirm(app, arguments.confirm);
+    add_accept(app, arguments.accept);
+    name_group(app, "Reproduce a failing seed");
+    add_lease(app, arguments.lease);
+    add_data(app, arguments.data);
+    add_probe(app, arguments.probe);
+    name_group(app, "Choose a lease");
+    add_compare(app, arguments.compare);
+    add_live(app, arguments.live);
+    add_check(app, arguments.check);
+    name_group(app, "Test other locks");
     add_list(app, arguments.list);
     add_show(app, arguments.show);
     add_explain(app, arguments.explain);
-    add_run(app, arguments.run);
-    add_explore(app, arguments.explore);
-    add_compare(app, arguments.compare);
-    add_live(app, arguments.live);
-    add_merge(app, arguments.merge);
-    add_gate(app, arguments.gate);
-    add_confirm(app, arguments.confirm);
-    add_digest(app, arguments.digest);
-    add_check(app, arguments.check);
-    add_shrink(app, arguments.shrink);
-    add_replay(app, arguments.replay);
-    add_accept(app, arguments.accept);
-    add_pinpoint(app, arguments.pinpoint);
-    add_data(app, arguments.data);
-    add_probe(app, arguments.probe);
-
-    add_lease(app, arguments.lease);
     CLI::App* completion =
         app.add_subcommand("completion", "Prints a completion script for bash or zsh");
     completion->add_option("shell", arguments.shell, "bash or zsh")
@@ -395,6 +408,7 @@ void add_commands(CLI::App& app, Arguments& arguments) {
         "  eval \"$(lockstep completion zsh)\"");
     app.add_subcommand("version", "Prints version, plan epoch, compiler and build")
         ->footer("Two programs with the same build hash print the same digests.");
+    name_group(app, "Look things up");
 }
 
 }  // namespace lockstep::cli
