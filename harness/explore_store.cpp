@@ -196,11 +196,13 @@ std::optional<Error> ExploreStore::begin(const ExplorationIdentity& identity,
             const bool one = !body.empty() && body[0] == static_cast<std::byte>(Kind::Outcome);
             outcomes += one ? 1 : 0;
         }
-        if (identity.build.empty())
+        if (complete)
+            why = "";  // nothing could have been continued, so no note is needed
+        else if (identity.build.empty())
             why = "the program cannot read its own file to check whether it has changed";
         else if (!difference.empty())
             why = difference + " changed";
-        else if (!complete) {
+        else {
             opened.resumes = true;
             opened.note = fmt::format("continues where it stopped, after {} runs", outcomes);
             // Remove a half-written record. Otherwise it would stay between good records.
@@ -208,8 +210,6 @@ std::optional<Error> ExploreStore::begin(const ExplorationIdentity& identity,
                 return cannot(path_, "cannot be written", errno);
             end_ = first;
             return std::nullopt;
-        } else {
-            why = "";  // the same exploration again, from the beginning: no note is needed
         }
     }
     ::close(file_);

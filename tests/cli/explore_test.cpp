@@ -62,6 +62,15 @@ TEST_CASE("cli: Ctrl-C keeps what has finished, in the table and on disk") {
     CHECK(says(other, "2 runs"));
 }
 
+TEST_CASE("cli: another exploration after a finished one starts without a message") {
+    const Folder folder;
+    REQUIRE(folder.lockstep_says("explore calm --seeds 2 --jobs 1").code == 0);
+    const Answer other = folder.lockstep_says("explore fencing-none --seeds 2 --jobs 1");
+    INFO(other.out);
+    CHECK(says(other, "2 runs"));
+    CHECK_FALSE(says(other, "starts over"));
+}
+
 TEST_CASE("cli: a second exploration in one directory is refused") {
     const Folder folder;
     const Answer answer =
