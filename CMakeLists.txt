@@ -90,6 +90,7 @@ lockstep_library(harness harness lockstep::text lockstep::properties lockstep::s
   lockstep::services_dynamodb lockstep::services_postgres lockstep::workloads)
 lockstep_embed_catalogue(lockstep_harness catalogue histories incidents troubles)
 target_link_libraries(lockstep_harness PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+include(cmake/backtrace.cmake)
 lockstep_library(repro repro lockstep::harness)
 lockstep_embed_text(lockstep_repro repro/former_fingerprints.txt repro/former_fingerprints.hpp
   harness::former_fingerprints)

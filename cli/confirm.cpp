@@ -54,7 +54,7 @@ void count(const harness::Repro& repro, const Outcome& outcome, Confirmed& all) 
     ++all.runs;
     // The worker itself judges every run, except when a signal ends the worker.
     const bool crashed = outcome.end == End::Crashed;
-    const bool same = crashed ? harness::fingerprints(outcome).front() == repro.fingerprint
+    const bool same = crashed ? covers(repro.fingerprint, harness::fingerprints(outcome).front())
                               : outcome.end_detail == same_reason;
     if (same)
         ++all.again;

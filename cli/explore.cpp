@@ -73,6 +73,7 @@ Result<harness::ExplorePlan> plan_of(const ExploreArguments& arguments, std::siz
         harness::part_of(shard.value_or(harness::Shard{}), {arguments.first_seed, arguments.seeds});
     plan.first_seed = part.first;
     plan.seeds = part.count;
+    plan.repeat_crashes = true;
     plan.jobs = jobs_of(arguments.jobs);
     if (!arguments.budget.empty()) {
         const auto budget = parse_wall_time("--budget", arguments.budget);
@@ -185,6 +186,7 @@ ExitCode explore(const ExploreArguments& arguments) {
         [&](std::size_t subject, const harness::Outcome& outcome) {
             const auto before = batch.tallies[subject].failed();
             batch.tallies[subject].add(outcome);
+            failed = failed || !batch.tallies[subject].stray_crashes().empty();
             if (batch.tallies[subject].failed() == before) return;
             failed = true;
             progress.count_failure();

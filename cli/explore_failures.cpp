@@ -3,6 +3,7 @@
 #include "cli/input.hpp"
 #include "cli/progress.hpp"
 #include "cli/shrink_progress.hpp"
+#include "harness/failure_kinds.hpp"
 #include "harness/stop_signals.hpp"
 
 #include "gate/shrunk_failure.hpp"
@@ -26,11 +27,11 @@ using harness::Failure;
 using harness::Fingerprint;
 using harness::Tally;
 
-/// Shrinks at most this many kinds of failures. The others are only listed, because a broken build
-/// can fail in very many ways.
+/// Shrinks at most this many kinds of failures. The others get a repro that is not shrunk, because
+/// a broken build can fail in very many ways.
 constexpr std::size_t kinds_told = 5;
 /// Runs at most this many failures again to find out their causes, the same number of each
-/// scenario.
+/// scenario. The first failure of each kind is always among them.
 constexpr std::size_t most_examined = 1'000;
 
 /// One kind of failure of one scenario.
@@ -38,15 +39,17 @@ struct Kind {
     std::size_t subject = 0;
     std::uint64_t seed = 0;  ///< the first that fails in this way
     Fingerprint why;
-    std::uint64_t failed = 0;  ///< how many of the examined runs failed in this way
+    /// How many runs failed in this way. A violation counts only the runs that were examined.
+    std::uint64_t failed = 0;
 };
 
 /// Returns how many failures of each scenario to examine.
 std::size_t examined_of_each(const harness::Batch& batch) {
     const auto failing = std::count_if(batch.tallies.begin(), batch.tallies.end(),
                                        [](const Tally& tally) { return tally.failed() > 0; });
-    return most_examined /
-           std::clamp<std::size_t>(static_cast<std::size_t>(failing), 1, most_examined);
+    return std::min(Tally::failures_kept,
+                    most_examined / std::clamp<std::size_t>(static_cast<std::size_t>(failing), 1,
+                                                            most_examined));
 }
 
 struct Kinds {
@@ -61,10 +64,8 @@ Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario
     std::vector<harness::FailedRun> runs;
     std::vector<std::size_t> subjects;
     for (std::size_t i = 0; i < scenarios.size(); ++i) {
-        std::size_t taken = 0;
-        for (const Failure& failure : batch.tallies[i].failures()) {
-            if (taken++ >= of_each) continue;
-            runs.push_back({&scenarios[i], &failure});
+        for (const Failure* failure : harness::varied_failures(batch.tallies[i], of_each)) {
+            runs.push_back({&scenarios[i], failure});
             subjects.push_back(i);
         }
     }
@@ -83,10 +84,16 @@ Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario
             else
                 ++same->failed;
         }
+    // A crash needs no second run to tell its kind, so the tally has counted all of them.
+    std::size_t examined = runs.size();
+    for (Kind& kind : kinds)
+        for (const harness::FailureKind& counted : batch.tallies[kind.subject].kinds())
+            if (!kind.why.property && counted.names == std::vector{to_string(kind.why)})
+                examined += counted.runs - std::exchange(kind.failed, counted.runs);
     std::stable_sort(kinds.begin(), kinds.end(), [](const Kind& a, const Kind& b) {
         return a.subject != b.subject ? a.subject < b.subject : a.failed > b.failed;
     });
-    return {std::move(kinds), runs.size()};
+    return {std::move(kinds), examined};
 }
 
 /// Lists the kinds of failures with their causes.
@@ -118,15 +125,16 @@ std::string folder_of(const ExploreArguments& arguments) {
 }
 
 void tell(const ExploreArguments& arguments, const harness::Batch& batch,
-          const scenario::Scenario& scenario, const Kind& kind, std::chrono::milliseconds budget) {
+          const scenario::Scenario& scenario, const Kind& kind, bool shrinks) {
+    const auto shrink_for = parse_wall_time("--shrink-for", arguments.shrink_for);
     ShrinkProgress progress;
     harness::ShrinkOptions options;
-    options.budget = budget;
+    // A repro needs fixed values even without shrinking, so the shrinker runs in any case.
+    options.budget = shrinks && shrink_for ? shrink_for.value() : std::chrono::milliseconds(1);
     options.stop = harness::StopSignals::caught;
     options.on_progress = [&](const harness::ShrinkProgress& p) { progress.show(p); };
     const Tally& tally = batch.tallies[kind.subject];
-    const bool all_examined =
-        tally.failed() <= examined_of_each(batch) && tally.failed() == tally.failures().size();
+    const bool all_examined = !kind.why.property || tally.failed() <= examined_of_each(batch);
     auto told =
         harness::shrink_and_explain({&scenario, batch.repeats[kind.subject], kind.seed, kind.why,
                                      all_examined ? tally.runs() : 0, kind.failed},
@@ -136,13 +144,33 @@ void tell(const ExploreArguments& arguments, const harness::Batch& batch,
         const auto path =
             harness::keep_repro(told.repro, folder_of(arguments),
                                 harness::repro_name(scenario.name, kind.why, kind.seed));
-        if (path)
+        if (path && !shrinks)
+            fmt::print("not shrunk: {} in {}\n", to_string(kind.why),
+                       harness::printable(path.value()));
+        else if (path)
             harness::tell_where(told.facts, path.value(), told.repro.seed);
         else
             fmt::print(stderr, "explore: {}: {}\n", path.error().file, path.error().message);
     }
+    if (!shrinks) return;
     fmt::print("\n{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
                                                harness::width_for(STDOUT_FILENO)));
+}
+
+/// Returns each fingerprint once. Those that differ from an earlier one only in their cause come
+/// last.
+std::vector<const Kind*> distinct_kinds(const std::vector<Kind>& kinds) {
+    std::vector<const Kind*> all;
+    for (const bool by_cause : {false, true})
+        for (const Kind& kind : kinds) {
+            const auto same = [&](const Kind* other) {
+                return other->why.property == kind.why.property &&
+                       other->why.kind == kind.why.kind &&
+                       (!by_cause || other->why.cause == kind.why.cause);
+            };
+            if (std::ranges::none_of(all, same)) all.push_back(&kind);
+        }
+    return all;
 }
 
 }  // namespace
@@ -151,17 +179,17 @@ void tell_failures(const ExploreArguments& arguments, const harness::Batch& batc
                    const std::vector<scenario::Scenario>& scenarios) {
     const harness::StopSignals signals;
     const Kinds found = kinds_of(batch, scenarios, jobs_of(arguments.jobs));
-    const std::vector<Kind>& kinds = found.all;
-    if (kinds.size() > 1) fmt::print("\n{}", list_of(found, batch));
-    const auto budget = parse_wall_time("--shrink-for", arguments.shrink_for);
-    for (std::size_t i = 0; i < std::min(kinds.size(), kinds_told); ++i) {
+    if (found.all.size() > 1) fmt::print("\n{}", list_of(found, batch));
+    const std::vector<const Kind*> kinds = distinct_kinds(found.all);
+    for (std::size_t i = 0; i < kinds.size(); ++i) {
         if (harness::StopSignals::caught()) return;
-        tell(arguments, batch, scenarios[kinds[i].subject], kinds[i],
-             budget ? budget.value() : std::chrono::milliseconds(30'000));
+        if (i == kinds_told)
+            fmt::print(
+                "\n{} more kinds of failures were not shrunk; use `lockstep shrink` for them\n",
+                kinds.size() - kinds_told);
+        if (i < kinds_told || !arguments.no_out)
+            tell(arguments, batch, scenarios[kinds[i]->subject], *kinds[i], i < kinds_told);
     }
-    if (kinds.size() > kinds_told)
-        fmt::print("\n{} more kinds of failures were not shrunk; use `lockstep shrink` for them\n",
-                   kinds.size() - kinds_told);
 }
 
 }  // namespace lockstep::cli

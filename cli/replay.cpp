@@ -1,6 +1,7 @@
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "cli/output.hpp"
+#include "harness/crash_log.hpp"
 #include "harness/export_json.hpp"
 #include "harness/isolated.hpp"
 #include "harness/services.hpp"
@@ -10,6 +11,7 @@
 #include "repro/explain/every_fault.hpp"
 #include "repro/explain/failure_report.hpp"
 #include "repro/repro.hpp"
+#include "repro/story.hpp"
 #include "text/paths.hpp"
 #include <fmt/core.h>
 
@@ -38,6 +40,14 @@ std::string why_text(const Repro& repro, const Replay& replay, const Fingerprint
     const auto steps = harness::last_steps_of_repro(replay.outcome, settings);
     return fmt::format("{}  {}\n", steps.story.empty() ? "" : text_of(steps),
                        replay.outcome.end_detail);
+}
+
+void print_story(const Repro& repro, const harness::Outcome& outcome, const Paint& paint) {
+    harness::StoryOptions story;
+    story.paint = paint;
+    story.width = harness::width_for(STDOUT_FILENO);
+    fmt::print("{}\n", harness::tell_story(
+                           outcome, harness::resolve(repro.scenario, outcome.seed).plan, story));
 }
 
 void print_result(const Repro& repro, const Replay& replay, const Paint& paint) {
@@ -177,14 +187,12 @@ ExitCode replay(const ReplayArguments& arguments) {
     options.stop = harness::StopSignals::caught;
     // Events of two builds can only be compared if both ran the same seed.
     const bool wants_events = !arguments.events.empty() || !arguments.against.empty();
-    const Replay replay = harness::replay_any_seed(repro, options);
+    Replay replay = harness::replay_any_seed(repro, options);
     const bool fatal = harness::is_fatal(replay.outcome.end_detail);
-    if (fatal && wants_events)
-        return bad_input(
-            {"this run ends its process, so it leaves no events; use `run --until TIME --events "
-             "FILE`",
-             arguments.file});
-    const Replay own = wants_events ? harness::replay(repro, options) : Replay();
+    if (fatal) replay.outcome = harness::with_crash_log(repro.scenario, replay.outcome, options);
+    Replay own;
+    if (wants_events)
+        own = fatal && replay.outcome.seed == repro.seed ? replay : harness::replay(repro, options);
     if (replay.outcome.end == harness::End::OutOfTime || own.outcome.end == harness::End::OutOfTime)
         return ExitCode::Undecided;
     if (events.value()) {
@@ -198,6 +206,7 @@ ExitCode replay(const ReplayArguments& arguments) {
         if (events.value().is_standard_output()) return ExitCode::AsExpected;
     }
     const Paint paint = harness::paint_for(STDOUT_FILENO);
+    if (replay.outcome.end == harness::End::Crashed) print_story(repro, replay.outcome, paint);
     print_result(repro, replay, paint);
     if (!arguments.sets.empty()) print_repair(arguments, repro, replay);
     print_seeds(repro, replay, !arguments.sets.empty());

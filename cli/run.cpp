@@ -5,18 +5,22 @@
 #include "cli/output.hpp"
 #include "cli/run_exports.hpp"
 #include "cli/run_story.hpp"
+#include "core/base/joined.hpp"
 #include "harness/determinism.hpp"
 #include "harness/exercise.hpp"
 #include "harness/explore_store.hpp"
 #include "harness/export_json.hpp"
+#include "harness/isolated.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
+#include "harness/supervisor.hpp"
 #include "harness/verdict.hpp"
 #include "scenarios/resolve.hpp"
 
 #include "history/writer.hpp"
 #include "repro/explain/every_fault.hpp"
 #include "repro/explain/failure_report.hpp"
+#include "repro/explain/last_steps.hpp"
 #include "repro/story.hpp"
 #include "repro/timeline/timeline.hpp"
 #include <fmt/core.h>
@@ -76,7 +80,7 @@ ExitCode exit_code_of(const harness::Demands& demands, const Outcome& outcome) {
 }
 
 /// Runs the seed again without a log, as explorations do. The log must not change the run. Returns
-/// the first difference, or "".
+/// what differs, or "".
 std::string difference_without_log(const scenario::Scenario& scenario, const Outcome& outcome,
                                    const std::optional<sim::SimTime>& until) {
     harness::RunOptions bare;
@@ -85,14 +89,42 @@ std::string difference_without_log(const scenario::Scenario& scenario, const Out
     bare.stop = harness::StopSignals::caught;
     const Outcome unlogged = harness::run(scenario, outcome.seed, bare);
     if (unlogged.end == End::OutOfTime || unlogged.digest == outcome.digest) return "";
-    return harness::first_difference(unlogged, outcome);
+    return "without the log, the same seed gives another run; " +
+           harness::first_difference(unlogged, outcome);
+}
+
+/// The command runs a seed several times. Returns a doubt if only a later one of these runs
+/// crashes, and "" otherwise.
+std::string doubt_about(const harness::SupervisedCrash& crash,
+                        const std::optional<sim::SimTime>& until) {
+    if (crash.first_run) return "";
+    harness::RunOptions bare;
+    bare.until = until;
+    bare.stop = harness::StopSignals::caught;
+    const End alone = harness::run_isolated(*crash.scenario, crash.outcome.seed, bare).end;
+    if (alone == End::Crashed || alone == End::OutOfTime) return "";
+    return "the seed does not crash in a fresh process, but only after another run. That run may "
+           "have damaged memory or left static state behind";
+}
+
+std::string last_steps_text(const Outcome& outcome, const scenario::Resolved& settings,
+                            const std::vector<std::string>& callers, const harness::Paint& paint) {
+    if (outcome.end != End::Crashed) return "";
+    const harness::Explanation steps = harness::last_steps(outcome, settings);
+    std::string text;
+    if (!steps.story.empty())
+        text = harness::explanation_text(steps, outcome.process_names, paint,
+                                         harness::width_for(STDOUT_FILENO));
+    if (!callers.empty())
+        text += fmt::format("The function that crashed was called from {}.\n",
+                            harness::printable(joined(callers)));
+    return text.empty() ? "" : text + "\n";
 }
 
 std::string last_line(ExitCode code, const harness::Demands& demands, const Outcome& outcome,
                       const std::string& difference, const harness::Paint& paint) {
     if (!difference.empty())
-        return fmt::format("{}: without the log, the same seed gives another run; {}",
-                           paint(Tone::Bad, "NOT DETERMINISTIC"), difference);
+        return fmt::format("{}: {}", paint(Tone::Bad, "NOT DETERMINISTIC"), difference);
     if (code == ExitCode::Undecided && outcome.end == End::Cut)
         return paint(Tone::Warn, "stopped early, without a verdict");
     if (code == ExitCode::Undecided)
@@ -232,12 +264,34 @@ ExitCode run(const RunArguments& given) {
     LogNeed need = LogNeed::None;
     if (options.keep_messages || exports[Export::Events] || exports[Export::History])
         need = arguments.budget.empty() ? LogNeed::Whole : LogNeed::WithinBudget;
-    auto told = run_with_story(scenario, arguments.seed, options, story, need);
+    harness::Supervisor supervisor;
+    const auto crash = supervisor.fork_and_wait();
+    if (crash) {
+        options.stop = harness::StopSignals::caught;  // the budget may be used up by now
+        // The last messages belong to the story of a crash, but to --events only if verbose.
+        if (!exports[Export::Events]) options.keep_messages = true;
+    }
+    auto told =
+        crash ? Result<ToldRun>(tell_until_crash(scenario, crash->outcome, options, story, need))
+              : run_with_story(scenario, arguments.seed, options, story, need);
     if (!told) return bad_input(told.error());
     Outcome& outcome = told.value().outcome;
     if (outcome.end == End::OutOfTime)
         outcome.end_detail +=
             harness::StopSignals::caught() ? ", by a signal" : ", when the budget was used up";
+    // Make all further runs before any output. Each of them may crash.
+    std::optional<harness::Explanation> why;
+    if ((!quiet || exports[Export::Html]) &&
+        (!crash || (options.keep_messages && !outcome.log.empty())))
+        why = why_violated(scenario, outcome, options);
+    ExitCode code = exit_code_of(demands, outcome);
+    std::string difference;
+    if (crash)
+        difference = doubt_about(*crash, options.until);
+    else if (code != ExitCode::Undecided)
+        difference = difference_without_log(scenario, outcome, options.until);
+    if (!difference.empty()) code = ExitCode::Inconclusive;
+
     const harness::Repeat repeat{arguments.scenario, arguments.sets,
                                  arguments.reproduce_without_config, arguments.until};
     const auto resolved = harness::resolve(scenario, arguments.seed);
@@ -251,17 +305,10 @@ ExitCode run(const RunArguments& given) {
                                          {version_number(), harness::build_id()}));
     if (OutputFile& history = exports[Export::History])
         history.write(history::history_of(outcome, resolved));
-    std::optional<harness::Explanation> why;
-    if (!quiet || exports[Export::Html]) why = why_violated(scenario, outcome, options);
     write_timelines(scenario.name, harness::repeat_command(repeat, arguments.seed), outcome,
                     resolved, why, exports);
     const bool whole = exports.close();
 
-    ExitCode code = exit_code_of(demands, outcome);
-    std::string difference;
-    if (code != ExitCode::Undecided)
-        difference = difference_without_log(scenario, outcome, options.until);
-    if (!difference.empty()) code = ExitCode::Inconclusive;
     // An interruption also stops the second run. Then nobody knows whether the log changed the run.
     if (harness::StopSignals::caught()) {
         if (code == ExitCode::AsExpected) code = ExitCode::Undecided;
@@ -273,8 +320,10 @@ ExitCode run(const RunArguments& given) {
         else
             fmt::print("  drawn from the seed: {} values and faults (--verbose lists them)\n",
                        outcome.resolved_lines.size());
-        fmt::print("\n{}\n{}{}  reproduce  {}\n  {}\n", told.value().story,
+        fmt::print("\n{}\n{}{}{}  reproduce  {}\n  {}\n", told.value().story,
                    why_text(why, outcome, paint),
+                   last_steps_text(outcome, resolved,
+                                   crash ? crash->callers : std::vector<std::string>(), paint),
                    harness::verdict_text(outcome, demands,
                                          harness::printing_for(STDOUT_FILENO, arguments.verbose)),
                    harness::repeat_command(repeat, arguments.seed),

@@ -1,5 +1,7 @@
 #include "cli/run_story.hpp"
 
+#include "harness/crash_log.hpp"
+#include "harness/isolated.hpp"
 #include "harness/services.hpp"
 
 #include "repro/story_writer.hpp"
@@ -80,6 +82,31 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
                      {}};
     outcome.log = std::vector<harness::LoggedEvent>();
     return tell_long_run(scenario, outcome, options, story);
+}
+
+ToldRun tell_until_crash(const scenario::Scenario& scenario, const harness::Outcome& crash,
+                         const harness::RunOptions& options, const harness::StoryOptions& story,
+                         LogNeed need) {
+    const scenario::Resolved settings = harness::resolve(scenario, crash.seed);
+    if (crash.events <= events_logged || need != LogNeed::None) {
+        harness::Outcome outcome = harness::with_crash_log(scenario, crash, options);
+        std::string text = harness::tell_story(outcome, settings.plan, story);
+        return {std::move(outcome), std::move(text)};
+    }
+    // The log would be too long. So this process repeats the run up to the last instant, if a child
+    // has survived that.
+    harness::RunOptions before = options;
+    before.keep_log = before.keep_messages = false;
+    before.until = sim::SimTime{crash.simulated.ns - 1};
+    if (harness::run_isolated(scenario, crash.seed, before).end != harness::End::Cut)
+        return {crash, ""};
+    ToldRun told =
+        tell_while_running(scenario, harness::run(scenario, crash.seed, before), before, story);
+    told.outcome.end = crash.end;
+    told.outcome.end_detail = crash.end_detail;
+    told.outcome.digest = crash.digest;
+    told.outcome.simulated = crash.simulated;
+    return told;
 }
 
 }  // namespace lockstep::cli

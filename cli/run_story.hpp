@@ -31,4 +31,9 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
                                const harness::RunOptions& options,
                                const harness::StoryOptions& story, LogNeed need);
 
+/// The same for a run that has ended its process. The story ends at the crash.
+ToldRun tell_until_crash(const scenario::Scenario& scenario, const harness::Outcome& crash,
+                         const harness::RunOptions& options, const harness::StoryOptions& story,
+                         LogNeed need);
+
 }  // namespace lockstep::cli

@@ -89,10 +89,12 @@ BaselineAnswer no_answer(std::string why) {
     return {Verdict::CouldNotTell, std::move(why)};
 }
 
-/// Another assertion, exception or signal is another failure.
+/// Another assertion, exception, signal or function is another failure. An older baseline tells
+/// only the signal.
 BaselineAnswer compare_bad_end(const Outcome& theirs, const Fingerprint& why) {
     const Fingerprint found = fingerprints(theirs).front();
-    return {covers(why, found) ? Verdict::FailsToo : Verdict::FailsOtherwise, to_string(found)};
+    const bool same = covers(why, found) || covers(found, why);
+    return {same ? Verdict::FailsToo : Verdict::FailsOtherwise, to_string(found)};
 }
 
 std::string text_in(const nlohmann::json& object, const char* key, const char* otherwise = "") {

@@ -1,5 +1,7 @@
 #include "gate/junit.hpp"
 
+#include "harness/failure_kinds.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -11,7 +13,7 @@ namespace {
 using properties::PropertyId;
 using CaseResult = JunitCase::Result;
 
-/// A case lists at most this many failing seeds.
+/// A case lists this many failing seeds, and then only those of another kind.
 constexpr std::size_t seeds_listed = 20;
 
 constexpr const char* endings_name = "every run ends";
@@ -34,19 +36,36 @@ std::string again(const Repeat& repeat, std::uint64_t seed) {
     return fmt::format("  reproduce: {}\n", repeat_command(repeat, seed));
 }
 
-void add_count(JunitCase& one, std::size_t seeds) {
-    if (seeds > seeds_listed) one.body += fmt::format("and {} more seeds\n", seeds - seeds_listed);
-}
+/// Decides which failures a case lists.
+class ListedSeeds {
+public:
+    explicit ListedSeeds(const Tally& tally) : first_of_kinds_(varied_failures(tally, 0)) {}
+
+    bool admit(const Failure& failure) {
+        const bool listed = listed_ < seeds_listed ||
+                            std::ranges::find(first_of_kinds_, &failure) != first_of_kinds_.end();
+        ++(listed ? listed_ : left_out_);
+        return listed;
+    }
+    std::string rest() const {
+        return left_out_ == 0 ? "" : fmt::format("and {} more seeds\n", left_out_);
+    }
+
+private:
+    std::vector<const Failure*> first_of_kinds_;
+    std::size_t listed_ = 0;
+    std::size_t left_out_ = 0;
+};
 
 JunitCase endings(const Batch& batch, std::size_t subject) {
     const Tally& tally = batch.tallies[subject];
     JunitCase one;
     one.name = endings_name;
-    std::size_t seeds = 0;
+    ListedSeeds seeds(tally);
     for (const Failure& failure : tally.failures()) {
         if (failure.end == End::Finished) continue;
         const std::string how = failure.end == End::Stuck ? "stuck" : "crashed";
-        if (seeds++ >= seeds_listed) continue;
+        if (!seeds.admit(failure)) continue;
         const std::string line =
             fmt::format("seed {} {}: {}", failure.seed, how, failure.end_detail);
         if (one.message.empty()) one.message = line;
@@ -54,7 +73,7 @@ JunitCase endings(const Batch& batch, std::size_t subject) {
         one.kind = how;
         one.result = CaseResult::Failed;
     }
-    add_count(one, seeds);
+    one.body += seeds.rest();
     for (const GivenUp& seed : batch.exploration.given_up) {
         if (seed.subject != subject) continue;
         const std::string line =
@@ -63,6 +82,13 @@ JunitCase endings(const Batch& batch, std::size_t subject) {
         one.body += line + "\n" + again(batch.repeats[subject], seed.seed);
         if (one.result == CaseResult::Passed) one.result = CaseResult::Error;
         if (one.kind.empty()) one.kind = "gave-up";
+    }
+    for (const StrayCrash& crash : tally.stray_crashes()) {
+        const std::string line = stray_crash_text(crash);
+        if (one.message.empty()) one.message = line;
+        one.body += line + "\n";
+        if (one.result == CaseResult::Passed) one.result = CaseResult::Error;
+        if (one.kind.empty()) one.kind = "untrustworthy";
     }
     return one;
 }
@@ -77,13 +103,13 @@ JunitCase group_case(const Batch& batch, std::size_t subject, const std::string&
         const auto& property = tally.properties()[static_cast<std::size_t>(id)];
         exercised += property.held + property.violated + property.excused;
     }
-    std::size_t seeds = 0;
+    ListedSeeds seeds(tally);
     for (const Failure& failure : tally.failures())
         for (const auto& report : failure.violated) {
             if (group_of(report.id) != group) continue;
             const auto& property = properties::describe(report.id);
             one.result = CaseResult::Failed;
-            if (seeds++ >= seeds_listed) continue;
+            if (!seeds.admit(failure)) continue;
             std::string line =
                 fmt::format("{} {}, seed {}", property.code, property.name, failure.seed);
             if (report.first)
@@ -93,7 +119,7 @@ JunitCase group_case(const Batch& batch, std::size_t subject, const std::string&
             if (one.kind.empty()) one.kind = property.code;
             one.body += line + "\n" + again(batch.repeats[subject], failure.seed);
         }
-    add_count(one, seeds);
+    one.body += seeds.rest();
     if (exercised == 0 && one.result == CaseResult::Passed) {
         one.result = CaseResult::Skipped;
         one.message = "not exercised in any run";
@@ -115,8 +141,11 @@ JunitCase demands_case(std::string name, const std::vector<std::string>& doubts)
 std::string case_text(const std::string& suite, const JunitCase& one) {
     std::string out = fmt::format("    <testcase classname=\"{}\" name=\"{}\"", xml_text(suite),
                                   xml_text(one.name));
-    if (one.result == CaseResult::Passed) return out + "/>\n";
+    if (one.result == CaseResult::Passed && one.body.empty()) return out + "/>\n";
     out += ">\n";
+    if (one.result == CaseResult::Passed)
+        return out + fmt::format("      <system-out>{}</system-out>\n    </testcase>\n",
+                                 xml_text(one.body));
     if (one.result == CaseResult::Skipped)
         return out + fmt::format("      <skipped message=\"{}\"/>\n    </testcase>\n",
                                  xml_text(one.message));

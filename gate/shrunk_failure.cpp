@@ -1,6 +1,7 @@
 #include "gate/shrunk_failure.hpp"
 
 #include "core/base/joined.hpp"
+#include "harness/crash_log.hpp"
 #include "harness/isolated.hpp"
 #include "harness/services.hpp"
 
@@ -74,10 +75,12 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     logged.keep_log = true;
     logged.keep_messages = true;
     // A run that ends its process would end this one, too.
-    told.outcome = is_fatal(told.shrunk.outcome.end_detail) ||
-                           (told.shrunk.outcome.end == End::OutOfTime && !failure.why.property)
-                       ? told.shrunk.outcome
-                       : run(told.shrunk.scenario, told.shrunk.seed, logged);
+    if (is_fatal(told.shrunk.outcome.end_detail))
+        told.outcome = with_crash_log(told.shrunk.scenario, told.shrunk.outcome, logged);
+    else if (told.shrunk.outcome.end == End::OutOfTime && !failure.why.property)
+        told.outcome = told.shrunk.outcome;
+    else
+        told.outcome = run(told.shrunk.scenario, told.shrunk.seed, logged);
     FailureFacts& facts = told.facts;
     facts.scenario = failure.scenario->name;
     facts.seed = failure.seed;
@@ -87,8 +90,6 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     facts.process_names = told.outcome.process_names;
     facts.reduction = reduction_text(told.shrunk);
     facts.again = repeat_command(failure.repeat, failure.seed);
-    if (is_fatal(told.outcome.end_detail))
-        facts.until = fmt::format("{}ms", told.shrunk.after.horizon.ns / 1'000'000);
     scenario::Scenario pinned = told.shrunk.scenario;
     if (const auto* violation = violation_of(told.outcome, failure.why)) {
         facts.explanation = explain_repro(

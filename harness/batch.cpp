@@ -2,6 +2,7 @@
 
 #include "core/base/joined.hpp"
 #include "harness/exercise.hpp"
+#include "harness/failure_kinds.hpp"
 #include "harness/verdict.hpp"
 #include "scenarios/resolve.hpp"
 
@@ -19,7 +20,7 @@ using properties::PropertyId;
 using Align = Table::Align;
 using Cell = Table::Cell;
 
-/// Prints at most this many failures for each scenario. Counts the others.
+/// Prints this many failures for each scenario, or more if each is of another kind.
 constexpr std::size_t failures_printed = 5;
 
 Cell heading(std::string_view text) {
@@ -264,6 +265,23 @@ std::string failure_text(const Tally& tally, const Failure& failure, const Repea
     return out + fmt::format("      reproduce: {}\n", repeat_command(repeat, failure.seed));
 }
 
+/// Counts the kinds of crashes that did not repeat. They make even a single shard inconclusive.
+std::size_t stray_kinds(const Batch& batch) {
+    std::size_t kinds = 0;
+    for (const Tally& tally : batch.tallies) kinds += tally.stray_crashes().size();
+    return kinds;
+}
+
+std::string stray_lines(const Batch& batch, const Printing& how) {
+    std::string out;
+    for (const Tally& tally : batch.tallies)
+        for (const StrayCrash& crash : tally.stray_crashes())
+            out += how.paint(Tone::Bad, fmt::format("INCONCLUSIVE  {}: {}", tally.scenario(),
+                                                    stray_crash_text(crash))) +
+                   "\n";
+    return out;
+}
+
 std::string end_line(const Batch& batch, std::size_t doubts, const Printing& how) {
     const Exploration& exploration = batch.exploration;
     const auto [runs, failed, steps, simulated] = totals(batch);
@@ -316,10 +334,10 @@ std::string batch_text(const Batch& batch, const Printing& how) {
                                   : scenario_table(batch, how, false) + overview(batch, how) + "\n";
     for (std::size_t i = 0; i < batch.tallies.size(); ++i) {
         const Tally& tally = batch.tallies[i];
-        const auto& failures = tally.failures();
-        const std::size_t printed = std::min(failures.size(), failures_printed);
-        for (std::size_t k = 0; k < printed; ++k)
-            out += failure_text(tally, failures[k], batch.repeats[i], how);
+        const auto failures = varied_failures(tally, failures_printed);
+        const std::size_t printed = failures.size();
+        for (const Failure* failure : failures)
+            out += failure_text(tally, *failure, batch.repeats[i], how);
         if (tally.failed() > printed)
             out += fmt::format("      further failed runs of {}: {}\n", tally.scenario(),
                                grouped(tally.failed() - printed));
@@ -331,7 +349,7 @@ std::string batch_text(const Batch& batch, const Printing& how) {
                "\n      reproduce: " + repeat_command(batch.repeats[seed.subject], seed.seed) +
                "\n";
     if (batch.shard)
-        return out + end_line(batch, 0, how) +
+        return out + stray_lines(batch, how) + end_line(batch, stray_kinds(batch), how) +
                fmt::format(
                    "shard {}: `merge` will check whether marks, faults and expected violations "
                    "occurred often enough in all shards together\n",
@@ -445,7 +463,7 @@ ExitCode exit_code(const Batch& batch) {
     if (sum.runs == 0) return ExitCode::Undecided;
     if (batch.exploration.interrupted || !batch.exploration.given_up.empty())
         return ExitCode::Undecided;
-    if (batch.shard) return ExitCode::AsExpected;
+    if (batch.shard) return stray_kinds(batch) > 0 ? ExitCode::Inconclusive : ExitCode::AsExpected;
     for (const Tally& tally : batch.tallies)
         if (!tally.doubts().empty()) return ExitCode::Inconclusive;
     return batch_doubts(batch).empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;

@@ -2,7 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "harness/explore_store.hpp"
-#include "harness/isolated.hpp"
+#include "harness/failure_kinds.hpp"
 #include "harness/stop_signals.hpp"
 #include "harness/worker.hpp"
 
@@ -221,6 +221,7 @@ public:
         const std::uint64_t jobs = std::clamp<std::uint64_t>(plan_.jobs, 1, 256);
         workers_.resize(static_cast<std::size_t>(std::min(jobs, result_.total)));
         while (!StopSignals::caught() && !enough()) {
+            hand_out_repeats();
             if (!out_of_time() && !hand_out()) continue;
             if (all_idle()) break;
             wait();
@@ -256,6 +257,14 @@ private:
     }
 
     void finished(std::size_t subject, Outcome outcome) {
+        const auto first = first_crashes_.extract({subject, outcome.seed});
+        if (first.empty() && plan_.repeat_crashes && outcome.end == End::Crashed) {
+            first_crashes_[{subject, outcome.seed}] = outcome.end_detail;
+            to_repeat_.push_back({subject, outcome.seed, 1});
+            return;
+        }
+        if (!first.empty() && outcome.end == End::Finished)
+            note_stray_crash(outcome, first.mapped());
         if (plan_.store != nullptr) plan_.store->keep(subject, outcome);
         ++result_.done;
         order_.add(subject, std::move(outcome));
@@ -275,6 +284,19 @@ private:
     bool all_idle() const {
         return std::all_of(workers_.begin(), workers_.end(),
                            [](const auto& w) { return w == nullptr || w->idle(); });
+    }
+
+    /// Replaces idle workers by fresh ones that repeat crashed runs, even after the budget.
+    void hand_out_repeats() {
+        for (auto& worker : workers_) {
+            if (to_repeat_.empty()) return;
+            if (worker != nullptr && !worker->idle()) continue;
+            worker.reset();
+            worker = std::make_unique<Worker>(run_seed_, open_fds());
+            // If the worker has died already, collect() notices.
+            worker->give(to_repeat_.front());
+            to_repeat_.pop_front();
+        }
     }
 
     /// Gives work to every idle worker. Returns false if a worker has died.
@@ -327,7 +349,7 @@ private:
     /// counts as crashed or given up. Other workers run its remaining seeds.
     void bury(std::unique_ptr<Worker>& worker, bool given_up) {
         Chunk rest = worker->rest();
-        const std::string how = worker->end();
+        Outcome crashed = given_up || rest.count == 0 ? Outcome() : worker->end_crashed();
         worker.reset();
         if (rest.count == 0) return;
         if (given_up) {
@@ -335,7 +357,6 @@ private:
             order_.skip(rest.subject, rest.first);
             ++result_.done;
         } else {
-            Outcome crashed = fatal_outcome(how);
             crashed.seed = rest.first;
             finished(rest.subject, std::move(crashed));
         }
@@ -360,6 +381,9 @@ private:
     Clock::time_point start_;
     Clock::time_point last_report_{};
     std::vector<std::unique_ptr<Worker>> workers_;
+    std::deque<Chunk> to_repeat_;
+    /// The details of crashes whose second run has no outcome yet, by subject and seed.
+    std::map<std::pair<std::size_t, std::uint64_t>, std::string> first_crashes_;
     Exploration result_;
 };
 

@@ -33,6 +33,10 @@ struct ExplorePlan {
     /// outcomes in that order. So the exploration ends at the same outcome for any number of
     /// workers. If absent, all seeds run.
     std::function<bool()> enough = nullptr;
+    /// Repeats each run that crashed in a fresh worker, and passes on the second outcome. An
+    /// earlier run may have damaged the first worker. If the second run finishes, its `end_detail`
+    /// names the crash, and a Tally counts it as a StrayCrash.
+    bool repeat_crashes = false;
 };
 
 /// The progress of an exploration, for progress lines.

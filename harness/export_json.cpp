@@ -1,7 +1,9 @@
 #include "harness/export_json.hpp"
 
+#include "harness/crash_kind.hpp"
 #include "harness/describe.hpp"
 #include "harness/exercise.hpp"
+#include "harness/failure_kinds.hpp"
 #include "scenarios/resolve.hpp"
 
 #include <fmt/core.h>
@@ -165,6 +167,16 @@ Json scenario_json(const Tally& tally, const Repeat& repeat) {
     Json failures = Json::array();
     for (const auto& failure : tally.failures()) failures.push_back(failure_json(failure, repeat));
     json["failures"] = std::move(failures);
+    json["failure_kinds"] = Json::array();
+    for (const FailureKind& kind : kinds_by_name(tally))
+        json["failure_kinds"].push_back({{"fingerprint", kind.names.front()},
+                                         {"runs", kind.runs},
+                                         {"seed", kind.first_seed},
+                                         {"again", repeat_command(repeat, kind.first_seed)}});
+    json["unrepeated_crashes"] = Json::array();
+    for (const StrayCrash& crash : tally.stray_crashes())
+        json["unrepeated_crashes"].push_back(
+            {{"end_detail", crash.end_detail}, {"times", crash.times}});
     return json;
 }
 
@@ -298,6 +310,7 @@ std::string outcome_json(const Outcome& outcome, const Demands& demands, const R
     json["doubt"] = progress_doubt(exercise_of(outcome), demands);
     json["warning"] = warning_of(outcome, demands);
     json["again"] = repeat_command(repeat, outcome.seed);
+    if (outcome.end == End::Crashed) json["fingerprint"] = "end/" + crash_kind(outcome.end_detail);
     return written(json, 2) + "\n";
 }
 

@@ -1,5 +1,6 @@
 #include "harness/run.hpp"
 
+#include "harness/crash_trap.hpp"
 #include "harness/exercise_meter.hpp"
 #include "harness/services.hpp"
 #include "harness/simulation.hpp"
@@ -15,7 +16,12 @@ Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOpt
     ExerciseMeter meter(settings, scenario.swarm.has_value(), options.observer);
     RunOptions metered = options;
     metered.observer = &meter;
+    WatchedRun watched(&scenario, seed);
     Simulation simulation(settings, metered);
+    watched.follow([&simulation] {
+        const sim::World& now = simulation.simulated_world();
+        return RunPosition{now.steps(), simulation.events_so_far(), now.digest(), now.now().ns};
+    });
     try {
         simulation.run();
     } catch (const std::exception& failure) {
@@ -24,6 +30,7 @@ Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOpt
         outcome.end = End::Crashed;
         outcome.end_detail = failure.what();
     }
+    watched.stop_following();
     simulation.report(outcome);
     if (outcome.end == End::Finished) outcome.exercise = meter.exercise();
     return outcome;

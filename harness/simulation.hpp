@@ -36,6 +36,10 @@ public:
     void run();
     /// Writes the results so far into `outcome`.
     void report(Outcome& outcome) const;
+    /// Returns the records that the log has gained since the last call, and removes them from it.
+    std::vector<LoggedEvent> take_log();
+    const sim::World& simulated_world() const { return world_; }
+    std::uint64_t events_so_far() const { return recorder_.events(); }
 
 private:
     class Log;

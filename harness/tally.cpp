@@ -1,7 +1,9 @@
 #include "harness/tally.hpp"
 
 #include "core/base/hash.hpp"
+#include "harness/crash_kind.hpp"
 #include "harness/exercise.hpp"
+#include "harness/failure_kinds.hpp"
 
 #include <fmt/core.h>
 
@@ -90,18 +92,35 @@ void Tally::add(const Outcome& outcome) {
         }
         properties_[index_of(report.id)] += one;
     }
+    if (const auto crash = stray_crash_of(outcome)) add_stray_crash(*crash);
     const Judgement judgement = judge(demands_, outcome);
     if (!judgement.as_intended.empty()) ++intended_runs_;
     if (judgement.as_expected()) return;
     ++failed_;
-    if (failures_.size() == failures_kept) return;
     Failure failure{outcome.seed, outcome.digest, outcome.end, outcome.end_detail, {}};
     for (const auto& report : outcome.reports) {
         const auto& list = judgement.unexpected;
         if (std::find(list.begin(), list.end(), report.id) != list.end())
             failure.violated.push_back(report);
     }
+    add_failure(std::move(failure));
+}
+
+void Tally::add_failure(Failure failure) {
+    const std::vector<std::string> names = kind_names(failure);
+    auto kind = std::ranges::find(kinds_, names, &FailureKind::names);
+    if (kind == kinds_.end()) kind = kinds_.insert(kind, {names, failure.seed, 0, 0});
+    ++kind->runs;
+    if (kind->kept == kept_of_each_) return;
+    ++kind->kept;
     failures_.push_back(std::move(failure));
+}
+
+void Tally::add_stray_crash(const std::string& end_detail) {
+    auto same = std::ranges::find(stray_crashes_, crash_kind(end_detail),
+                                  [](const StrayCrash& one) { return crash_kind(one.end_detail); });
+    if (same == stray_crashes_.end()) same = stray_crashes_.insert(same, {end_detail, 0});
+    ++same->times;
 }
 
 std::uint64_t Tally::marks_required() const {
@@ -117,6 +136,7 @@ std::uint64_t Tally::marks_reached() const {
 std::vector<std::string> Tally::doubts() const {
     std::vector<std::string> doubts;
     if (runs_ == 0) return doubts;
+    for (const StrayCrash& crash : stray_crashes_) doubts.push_back(stray_crash_text(crash));
     if (auto doubt = progress_doubt(exercise_, demands_); !doubt.empty())
         doubts.push_back(std::move(doubt));
     for (const auto& mark : demands_.required_marks)

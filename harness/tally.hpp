@@ -52,6 +52,20 @@ struct Failure {
     std::vector<properties::Report> violated;  ///< only unexpected violations
 };
 
+/// The runs that failed in the same ways.
+struct FailureKind {
+    std::vector<std::string> names;  ///< fingerprints without causes
+    std::uint64_t first_seed = 0;
+    std::uint64_t runs = 0;
+    std::uint64_t kept = 0;  ///< those in Tally::failures
+};
+
+/// Crashes of one kind that did not repeat when a fresh process ran their seeds.
+struct StrayCrash {
+    std::string end_detail;  ///< of the first one
+    std::uint64_t times = 0;
+};
+
 /// Sums up Outcome::exercise over several runs.
 struct ExerciseTally {
     std::uint64_t runs = 0;
@@ -71,15 +85,19 @@ struct ExerciseTally {
 /// the tally is the same for any number of worker processes.
 class Tally {
 public:
-    /// All failures are counted. Details are kept for the first ones, up to this number.
+    /// All failures are counted. Details are kept for the first ones of each kind, up to this
+    /// number.
     static constexpr std::size_t failures_kept = 100;
 
     Tally(std::string scenario, Demands demands);
     void add(const Outcome& outcome);
+    /// Keeps the details of all later failures, however many there are.
+    void keep_all_failures() { kept_of_each_ = UINT64_MAX; }
 
     /// Returns the reasons why the runs are inconclusive although they went as expected. Examples:
     /// a required mark was not reached, an expected violation never came, a planned fault never
-    /// fired, or too few runs exercised a property. Empty if there were no runs.
+    /// fired, too few runs exercised a property, or a crash did not repeat. Empty if there were no
+    /// runs.
     std::vector<std::string> doubts() const;
 
     const std::string& scenario() const { return scenario_; }
@@ -104,9 +122,15 @@ public:
         return properties_;
     }
     const std::vector<Failure>& failures() const { return failures_; }
+    /// In the order of their first seeds.
+    const std::vector<FailureKind>& kinds() const { return kinds_; }
+    const std::vector<StrayCrash>& stray_crashes() const { return stray_crashes_; }
     const ExerciseTally& exercise() const { return exercise_; }
 
 private:
+    void add_failure(Failure failure);
+    void add_stray_crash(const std::string& end_detail);
+
     std::string scenario_;
     Demands demands_;
     std::uint64_t runs_ = 0;
@@ -121,6 +145,9 @@ private:
     TriggerCount triggers_;
     std::array<PropertyTally, properties::property_count> properties_{};
     std::vector<Failure> failures_;
+    std::vector<FailureKind> kinds_;
+    std::uint64_t kept_of_each_ = failures_kept;
+    std::vector<StrayCrash> stray_crashes_;
     ExerciseTally exercise_;
 };
 

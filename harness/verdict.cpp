@@ -1,6 +1,7 @@
 #include "harness/verdict.hpp"
 
 #include "core/base/joined.hpp"
+#include "harness/crash_kind.hpp"
 #include "harness/exercise.hpp"
 #include "harness/services.hpp"
 
@@ -19,6 +20,8 @@ using properties::Verdict;
 
 /// The column in which the text of a line starts, after its label.
 constexpr std::size_t text_column = 13;
+/// If a run that went as expected misses more required marks, they are only counted.
+constexpr std::size_t marks_named = 2;
 
 std::string_view end_word(End end) {
     if (end == End::OutOfTime || end == End::Cut) return "stopped";
@@ -53,8 +56,8 @@ std::string violation_text(const Report& report, bool intended, const Printing& 
     return out;
 }
 
-/// Lists the properties that held, those that were not exercised, and intended violations that the
-/// run did not show.
+/// Counts the properties that held and those that were not exercised. Lists intended violations
+/// that the run did not show.
 std::string checked_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
     std::uint64_t held = 0;
     std::uint64_t checks = 0;
@@ -71,7 +74,8 @@ std::string checked_text(const Outcome& outcome, const Demands& demands, const P
     }
     std::string text = fmt::format("{} properties in {} checks", held, grouped(checks));
     if (!not_exercised.empty())
-        text += fmt::format("; {} not exercised: {}", not_exercised.size(), joined(not_exercised));
+        text += fmt::format("; {} not exercised{}", not_exercised.size(),
+                            how.verbose ? ": " + joined(not_exercised) : " (--verbose lists them)");
     std::string out = labelled("held", text, how, Tone::Good);
     if (!not_shown.empty())
         out += labelled("missing",
@@ -101,6 +105,12 @@ std::string counts_text(const Outcome& outcome, const Printing& how) {
                           how);
 }
 
+bool is_inconclusive(const Outcome& outcome, const Demands& demands) {
+    const Judgement judgement = judge(demands, outcome);
+    return judgement.as_expected() && (judgement.as_intended.size() < demands.violated.size() ||
+                                       !progress_doubt(exercise_of(outcome), demands).empty());
+}
+
 /// Marks that the scenario requires and this run did not reach. One seed need not reach them all.
 std::string not_reached_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
     std::vector<std::string> missing;
@@ -110,11 +120,18 @@ std::string not_reached_text(const Outcome& outcome, const Demands& demands, con
             }))
             missing.push_back(required);
     if (missing.empty()) return "";
+    if (!how.verbose && !is_inconclusive(outcome, demands)) {
+        if (!judge(demands, outcome).as_expected()) return "";
+        if (missing.size() > marks_named)
+            return labelled("missing",
+                            fmt::format("{} of {} required marks; other seeds may reach them",
+                                        missing.size(), demands.required_marks.size()),
+                            how, Tone::Warn);
+    }
     const bool no_late_write = std::ranges::find(missing, "stale-write-refused") != missing.end();
     return labelled("missing",
                     "this seed did not reach " + joined(missing) +
-                        ". The scenario requires that at least one seed does, so run more seeds "
-                        "with `explore`" +
+                        "; `explore` checks that some seed does" +
                         (no_late_write ? ". For a late write, let clients hold the lock for longer "
                                          "(workload.hold), or write without a check "
                                          "(workload.mistake = \"never-checks\")"
@@ -149,14 +166,18 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const P
                how.paint(Tone::Bad,
                          fmt::format("{:<9}  {}", end_word(outcome.end), outcome.end_detail)) +
                "\n";
+    if (outcome.end == End::Crashed)
+        out += fmt::format("{:{}}fingerprint: end/{}\n", "", text_column,
+                           crash_kind(outcome.end_detail));
     for (const Report& report : outcome.reports)
         if (report.verdict == Verdict::Violated || report.verdict == Verdict::Excused)
             out += violation_text(report, demands.expects(report.id), how);
-    out += checked_text(outcome, demands, how);
+    // A process that died early has left no reports.
+    if (!outcome.reports.empty()) out += checked_text(outcome, demands, how);
     std::vector<std::string> marks;
     for (const auto& mark : outcome.marks)
         if (mark.reached > 0) marks.push_back(fmt::format("{} x{}", mark.mark, mark.reached));
-    if (!marks.empty()) out += labelled("reached", joined(marks), how);
+    if (how.verbose && !marks.empty()) out += labelled("reached", joined(marks), how);
     out += not_reached_text(outcome, demands, how);
     if (how.verbose) out += counts_text(outcome, how);
     out += labelled(

@@ -27,8 +27,8 @@ std::string repeat_command(const Repeat& repeat, std::uint64_t seed);
 /// Returns a warning if the run went as expected but says little about the lock. Otherwise "".
 std::string warning_of(const Outcome& outcome, const Demands& demands);
 
-/// Describes the result of one run: violations with their evidence, what was checked, and the marks
-/// that were reached. If verbose, adds faults, roles and counts.
+/// Describes the result of one run: violations with their evidence, and what the run missed. If
+/// verbose, adds marks, faults, roles, counts, and the properties that were not exercised.
 std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how);
 /// For programs of release d62095c. The template keeps a call with `{}` unambiguous.
 template <std::same_as<Paint> P>

@@ -18,6 +18,8 @@
 #endif
 
 #include "core/base/assert.hpp"
+#include "harness/crash_trap.hpp"
+#include "harness/isolated.hpp"
 #include "harness/summary.hpp"
 
 namespace lockstep::harness {
@@ -59,7 +61,8 @@ Outcome run_guarded(const RunSeed& run_seed, std::size_t subject, std::uint64_t 
 }
 
 /// The main loop of a worker process. Ends when the parent closes the command pipe.
-[[noreturn]] void serve(const RunSeed& run_seed, int commands, int results) {
+[[noreturn]] void serve(const RunSeed& run_seed, CrashTrap& trap, int commands, int results) {
+    trap.arm();
     std::array<std::byte, command_size> command{};
     Writer body;
     Writer header;
@@ -69,6 +72,7 @@ Outcome run_guarded(const RunSeed& run_seed, std::size_t subject, std::uint64_t 
         const std::uint64_t first = in.u64();
         const std::uint64_t count = in.u64();
         for (std::uint64_t i = 0; i < count; ++i) {
+            trap.forget_run();
             Outcome outcome = run_guarded(run_seed, subject, first + i);
             outcome.seed = first + i;
             body.clear();
@@ -107,7 +111,13 @@ std::string signal_text(int signal) {
     return fmt::format("signal {} ({})", signal, ::strsignal(signal));
 }
 
-Worker::Worker(const RunSeed& run_seed, const std::vector<int>& siblings) {
+std::string status_text(int status) {
+    if (WIFSIGNALED(status)) return signal_text(WTERMSIG(status));
+    return fmt::format("exit status {}", WIFEXITED(status) ? WEXITSTATUS(status) : status);
+}
+
+Worker::Worker(const RunSeed& run_seed, const std::vector<int>& siblings)
+    : trap_(std::make_unique<CrashTrap>()) {
     std::array<int, 2> commands{};
     std::array<int, 2> results{};
     if (::pipe(commands.data()) != 0) refuse(errno);
@@ -128,7 +138,7 @@ Worker::Worker(const RunSeed& run_seed, const std::vector<int>& siblings) {
         ::close(commands[1]);
         ::close(results[0]);
         set_signals_of_worker();
-        serve(run_seed, commands[0], results[1]);
+        serve(run_seed, *trap_, commands[0], results[1]);
     }
     ::close(commands[0]);
     ::close(results[1]);
@@ -188,15 +198,18 @@ std::string Worker::end() {
     if (pid_ < 0) return "";
     ::close(commands_);
     ::close(results_);
-    int status = 0;
     // An idle worker exits when its pipes are closed. A worker that hung up is already exiting. Any
     // other worker is in the middle of a run and must be killed.
     if (!idle() && !hung_up_) ::kill(pid_, SIGKILL);
-    while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
+    while (::waitpid(pid_, &status_, 0) < 0 && errno == EINTR) {
     }
     pid_ = -1;
-    if (WIFSIGNALED(status)) return signal_text(WTERMSIG(status));
-    return fmt::format("exit status {}", WIFEXITED(status) ? WEXITSTATUS(status) : status);
+    return status_text(status_);
+}
+
+Outcome Worker::end_crashed() {
+    end();
+    return fatal_outcome(status_, trap_->record());
 }
 
 }  // namespace lockstep::harness

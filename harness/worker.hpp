@@ -4,12 +4,15 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <stdexcept>
 #include <sys/types.h>
 #include <vector>
 
 namespace lockstep::harness {
+
+class CrashTrap;
 
 /// Consecutive seeds of one subject.
 struct Chunk {
@@ -27,6 +30,8 @@ public:
 
 /// Returns "signal 11 (Segmentation fault)".
 std::string signal_text(int signal);
+/// Returns the signal_text() or the "exit status 1" in a status of waitpid().
+std::string status_text(int status);
 
 /// A child process that runs seeds one after the other. It sends each outcome before it starts the
 /// next seed, so the parent always knows which seed it is running.
@@ -54,12 +59,17 @@ public:
     bool receive(std::vector<Outcome>& outcomes);
     /// Ends the process. Returns how it ended: "signal 11 (Segmentation fault)".
     std::string end();
+    /// Call this in place of end() if the worker has died. Returns the outcome of the run that it
+    /// died in, without the seed.
+    Outcome end_crashed();
 
     int result_fd() const { return results_; }
     std::vector<int> fds() const { return {commands_, results_}; }
 
 private:
+    std::unique_ptr<CrashTrap> trap_;
     pid_t pid_ = -1;
+    int status_ = 0;  ///< of waitpid()
     int commands_ = -1;
     int results_ = -1;
     bool hung_up_ = false;

@@ -1,10 +1,13 @@
 #include "repro/examine.hpp"
 
+#include "harness/failure_kinds.hpp"
+
 #include "repro/cause_finder.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -74,10 +77,11 @@ std::vector<std::vector<Fingerprint>> examine(
     plan.budget = budget;
     if (budget.count() > 0)
         plan.watchdog = std::min(plan.watchdog, budget + std::chrono::seconds(5));
-    // Scenarios take turns, so that a short budget reaches the first failure of each.
+    // Scenarios and kinds take turns, so that a short budget reaches the first failure of each.
     std::vector<std::size_t> turn(runs.size());
-    for (std::size_t i = 1; i < runs.size(); ++i)
-        if (runs[i].scenario == runs[i - 1].scenario) turn[i] = turn[i - 1] + 1;
+    std::map<std::pair<const scenario::Scenario*, std::vector<std::string>>, std::size_t> seen;
+    for (const std::size_t i : again)
+        turn[i] = seen[{runs[i].scenario, kind_names(*runs[i].failure)}]++;
     std::stable_sort(again.begin(), again.end(),
                      [&](std::size_t a, std::size_t b) { return turn[a] < turn[b]; });
     std::vector<bool> answered(runs.size());

@@ -1,5 +1,7 @@
 #include "repro/fingerprint.hpp"
 
+#include "harness/crash_kind.hpp"
+
 #include "repro/former_fingerprints.hpp"
 
 #include <algorithm>
@@ -12,25 +14,6 @@ using properties::Verdict;
 
 /// Replaces the property's code if the run crashed or got stuck. No property has this code.
 constexpr std::string_view bad_end = "end";
-
-/// Returns the file and the condition of a failed assertion, or the first words of another
-/// exception. Leaves out the line number, because it changes whenever code above it changes.
-std::string crash_kind(std::string_view detail) {
-    constexpr std::string_view failed = ": assertion failed: ";
-    constexpr std::size_t most_letters = 80;
-    std::string_view place = detail.substr(0, detail.find('\n'));
-    std::string_view condition;
-    if (const auto at = place.find(failed); at != place.npos) {
-        condition = place.substr(at + failed.size());
-        condition = condition.substr(0, condition.find(": "));
-        place = place.substr(0, place.find(':'));
-        if (const auto slash = place.rfind('/'); slash != place.npos)
-            place.remove_prefix(slash + 1);
-    }
-    const std::string words = std::string(place) + " " + std::string(condition);
-    std::string kind = dashed(std::string_view(words).substr(0, most_letters));
-    return kind.empty() ? "crashed" : "crashed-" + kind;
-}
 
 std::string kind_today(const Fingerprint& why) {
     return why.property ? stable_kind(*why.property, why.kind) : why.kind;
@@ -45,6 +28,8 @@ bool is_kind(std::string_view text) {
 }  // namespace
 
 bool covers(const Fingerprint& named, const Fingerprint& found) {
+    if (!named.property && !found.property)
+        return covers_crash(named.kind, found.kind) && (!named.cause || named.cause == found.cause);
     return named.property == found.property && kind_today(named) == found.kind &&
            (!named.cause || named.cause == found.cause);
 }
@@ -99,7 +84,7 @@ std::optional<sim::SimTime> failed_at(const Outcome& outcome, const Fingerprint&
     const bool ended_badly = outcome.end == End::Stuck || outcome.end == End::Crashed;
     if (ended_badly != !why.property) return std::nullopt;
     if (ended_badly) {
-        if (fingerprints(outcome).front().kind != why.kind) return std::nullopt;
+        if (!covers_crash(why.kind, fingerprints(outcome).front().kind)) return std::nullopt;
         return sim::SimTime{} + outcome.simulated;
     }
     for (const auto& report : outcome.reports)

@@ -20,7 +20,7 @@ namespace lockstep::harness {
 struct Fingerprint {
     std::optional<properties::PropertyId> property;  ///< absent if the run crashed or got stuck
     /// properties::Violation::kind, in lower case with dashes: "two-clients-believe". If the run
-    /// did not finish: "stuck", or "crashed-" and the place of the assertion.
+    /// did not finish: "stuck", or "crashed-" and the place of the crash.
     std::string kind;
     /// Absent: not known. Such a fingerprint stands for failures with any cause.
     std::optional<Cause> cause = std::nullopt;

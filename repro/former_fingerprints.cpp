@@ -131,18 +131,6 @@ bool fits_pattern(const std::string& pattern, const std::string& kind) {
 
 }  // namespace
 
-std::string dashed(std::string_view text) {
-    std::string out;
-    for (const char c : text) {
-        if (is_letter(c))
-            out += lower(c);
-        else if (!out.empty() && out.back() != '-')
-            out += '-';
-    }
-    while (out.ends_with('-')) out.pop_back();
-    return out;
-}
-
 std::string kind_from_words(const Outcome& outcome, std::string_view evidence) {
     const std::string clause = main_clause(evidence);
     Normaliser normaliser(outcome);

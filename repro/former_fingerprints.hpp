@@ -1,5 +1,6 @@
 #pragma once
 
+#include "harness/crash_kind.hpp"
 #include "harness/run.hpp"
 #include "properties/property.hpp"
 
@@ -16,9 +17,6 @@ std::string stable_kind(properties::PropertyId property, std::string_view kind);
 /// Returns the kind that version 0.1.0 made from this evidence: its first words, without names,
 /// numbers and times.
 std::string kind_from_words(const Outcome& outcome, std::string_view evidence);
-
-/// Returns the letters of the text in lower case. Everything between letters becomes one dash.
-std::string dashed(std::string_view text);
 
 /// Returns the text of repro/former_fingerprints.txt.
 std::string_view former_fingerprints();

@@ -92,6 +92,14 @@ add_test(NAME tests_runs.lease-browser
 set_tests_properties(tests_runs.lease-browser PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
   ENVIRONMENT "LOCKSTEP_BUILD=${PROJECT_BINARY_DIR}")
 
+# A program whose service crashes in a shared library, for cli/crash_test.cpp.
+add_library(crashing_library SHARED planted/crashing_library.cpp)
+target_compile_features(crashing_library PRIVATE cxx_std_20)
+add_executable(crashing planted/crashing.cpp)
+target_compile_options(crashing PRIVATE -O0)
+target_link_libraries(crashing PRIVATE lockstep::cli crashing_library)
+add_dependencies(tests_runs crashing)
+
 file(GLOB node_sources CONFIGURE_DEPENDS core/node/*.cpp)
 lockstep_tests(tests_node "${node_sources}" lockstep::node nlohmann_json::nlohmann_json)
 

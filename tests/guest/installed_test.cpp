@@ -152,9 +152,9 @@ TEST_CASE("installed: the violated run of the example is told as clearly as our 
              "reproduce  lease-file run scenarios/late-writer.toml --seed 1",
          })
         says(run, line);
-    // What nobody reported was not checked.
-    says(run, "not exercised: RAFT-1,");
     const Said verbose = lease_file("run scenarios/late-writer.toml --verbose");
+    // What nobody reported was not checked.
+    says(verbose, "not exercised: RAFT-1,");
     says(verbose, "worker-a -> n1 read-file id=");
 }
 

@@ -45,6 +45,22 @@ TEST_CASE("printed: the verdict of one run") {
     CHECK(full == golden("verdict_verbose.txt", full));
 }
 
+TEST_CASE("printed: many missed marks are listed only if verbose or inconclusive") {
+    const Outcome outcome = held_outcome(1);
+    harness::Demands demands;
+    demands.required_marks = {"lease-expired", "leader-changed", "two-leaders"};
+    const auto lists = [&](bool verbose) {
+        return harness::verdict_text(outcome, demands, {{}, 0, verbose}).find("two-leaders") !=
+               std::string::npos;
+    };
+    CHECK_FALSE(lists(false));
+    CHECK(harness::verdict_text(outcome, demands, {}).find("3 of 3 required marks") !=
+          std::string::npos);
+    CHECK(lists(true));
+    demands.violated = {PropertyId::Fence2};
+    CHECK(lists(false));
+}
+
 TEST_CASE("printed: a green run whose fault was too weak gets a warning") {
     Outcome outcome = held_outcome(1);
     outcome.exercise.weakness = harness::Weakness::ShortWork;

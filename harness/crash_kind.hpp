@@ -1,0 +1,42 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// The text that describes a crash (Outcome::end_detail), and the kind that fingerprints make of
+/// it.
+namespace lockstep::harness {
+
+/// Where a process died.
+struct CrashPlace {
+    std::string function;  ///< empty: the place is unknown
+    std::string file;      ///< without its folder; empty without debug information
+    int line = 0;
+    std::string condition;  ///< of a failed assert()
+    bool stack_overflow = false;
+    std::vector<std::string> callers;  ///< the nearest first
+};
+
+/// Describes a run that ended its process. `how` is what Worker::end() returns.
+std::string fatal_detail(const std::string& how, const CrashPlace& place);
+/// True for the Outcome::end_detail of such a run. It would end any process that repeats it.
+bool is_fatal(const std::string& end_detail);
+/// True if such a detail does not name a function.
+bool lacks_place(const std::string& end_detail);
+
+/// Returns the kind of a crash: "crashed-", then the assertion, the first words of the exception,
+/// or the signal and the function. Leaves out line numbers and addresses, which differ between
+/// builds.
+std::string crash_kind(const std::string& end_detail);
+/// True if the kind `named` stands for the crash `found`. Up to version 0.2.0, the kind of a fatal
+/// crash had no function, so it stands for all of them. The source file counts only if both kinds
+/// have one, because builds without debug information do not know it.
+bool covers_crash(std::string_view named, std::string_view found);
+
+/// Returns the name in a signature, with its scope: "Log::append" for "void Log<int>::append(int)".
+std::string qualified_name(std::string_view signature);
+/// Returns the letters of the text in lower case. Everything between letters becomes one dash.
+std::string dashed(std::string_view text);
+
+}  // namespace lockstep::harness

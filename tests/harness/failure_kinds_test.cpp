@@ -1,0 +1,79 @@
+#include "harness/failure_kinds.hpp"
+
+#include "harness/batch.hpp"
+#include "harness/crash_kind.hpp"
+#include "tests/harness/fixtures.hpp"
+#include "tests/support/catch.hpp"
+
+#include "gate/junit.hpp"
+
+#include <set>
+#include <string>
+
+namespace lockstep::test::kinds {
+namespace {
+
+std::string kind_at(const std::string& function, const std::string& file = "", int line = 0) {
+    harness::CrashPlace place;
+    place.function = function;
+    place.file = file;
+    place.line = line;
+    return harness::crash_kind(fatal_detail("signal 11 (Segmentation fault)", place));
+}
+
+TEST_CASE("kinds: a crash is named after its function and file, and not after its line") {
+    CHECK(kind_at("apply", "log.c", 10) == kind_at("apply", "log.c", 99));
+    const std::set<std::string> different{
+        kind_at("apply", "log.c"), kind_at("apply", "vote.c"), kind_at("step1"),
+        kind_at("step2"),          kind_at("A::run()"),        kind_at("B::run()"),
+        kind_at("A::run(int)"),    kind_at("a_run"),           kind_at("libraft.so.2+0x1170")};
+    CHECK(different.size() == 9);
+    // A build without debug information does not know the file.
+    CHECK(harness::covers_crash(kind_at("apply"), kind_at("apply", "log.c")));
+    CHECK(harness::covers_crash(kind_at("apply", "log.c"), kind_at("apply")));
+    CHECK_FALSE(harness::covers_crash(kind_at("apply", "log.c"), kind_at("apply", "vote.c")));
+    CHECK_FALSE(harness::covers_crash(kind_at("apply"), kind_at("apply_all")));
+    CHECK_FALSE(harness::covers_crash("crashed-out", "crashed-out-of-range"));
+    CHECK(kind_at("") == "crashed-the-process-that-ran-it-ended-with-signal-segmentation-fault");
+    CHECK(harness::covers_crash(kind_at(""), kind_at("apply")));
+    CHECK_FALSE(harness::covers_crash(kind_at("apply"), kind_at("")));
+}
+
+TEST_CASE("kinds: g++ and clang give the function of an assert the same name") {
+    for (const char* signature :
+         {"void my::{anonymous}::Log<T>::append(int) const [with T = int]",
+          "void my::(anonymous namespace)::Log<int>::append(int) const [T = int]",
+          "static const char *my::Log::append(std::vector<int> &)"})
+        CHECK(harness::qualified_name(signature) == "my::Log::append");
+    CHECK(harness::qualified_name("int raft_step(struct raft *)") == "raft_step");
+    CHECK(harness::qualified_name("raft_step") == "raft_step");
+}
+
+TEST_CASE("kinds: a rare violation is kept and shown beside a frequent one") {
+    harness::Batch batch;
+    batch.tallies = {{"one", {}}};
+    batch.repeats = {{"one", {}}};
+    for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+        Outcome outcome = held_outcome(seed);
+        violate(outcome, PropertyId::Lock1, sim::SimTime{1}, "two holders");
+        if (auto& first = report_of(outcome, PropertyId::Lock1).first)
+            first->kind = seed == 250 ? "rare" : "frequent";
+        // This one never comes alone.
+        if (seed == 270) violate(outcome, PropertyId::Lock2, sim::SimTime{2}, "token");
+        batch.tallies[0].add(outcome);
+    }
+    const harness::Tally& tally = batch.tallies[0];
+    CHECK(tally.failures().size() == harness::Tally::failures_kept + 2);
+    std::vector<std::uint64_t> seeds;
+    for (const harness::Failure* failure : varied_failures(tally, 5))
+        seeds.push_back(failure->seed);
+    CHECK(seeds == std::vector<std::uint64_t>{1, 2, 3, 250, 270});
+    CHECK(varied_failures(tally, 1).size() == 3);
+    CHECK(kinds_by_name(tally).front().runs == 299);
+    for (const std::string& text : {harness::batch_text(batch, {}), harness::batch_junit(batch)})
+        for (const char* command : {"--seed 250\n", "--seed 270\n"})
+            CHECK(text.find(command) != std::string::npos);
+}
+
+}  // namespace
+}  // namespace lockstep::test::kinds
