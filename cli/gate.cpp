@@ -10,6 +10,7 @@
 #include "gate/baseline.hpp"
 #include "gate/failure_files.hpp"
 #include "gate/gate_runs.hpp"
+#include "gate/gate_totals.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -149,6 +150,9 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
     }
     in.plan.every_failure_blocks =
         in.known.empty() && (!arguments.pr || arguments.baseline.empty());
+    in.plan.causes_decide = std::ranges::any_of(in.known, [](const harness::KnownFailure& known) {
+        return known.fingerprint.cause.has_value();
+    });
     const bool there = fs::is_directory(default_regressions, code);
     const std::string folder =
         arguments.regressions.empty() && there ? default_regressions : arguments.regressions;
@@ -189,8 +193,16 @@ std::chrono::milliseconds within_budget(std::chrono::milliseconds limit,
 void ask_baseline(const GateArguments& arguments, const harness::GatePlan& plan, GateTime begin,
                   harness::GateReport& report) {
     if (arguments.baseline.empty()) return;
-    std::size_t asked = 0;
+    // Ask about each distinct failure first, so that a frequent one cannot use up the questions.
+    std::vector<std::pair<std::size_t, harness::GateFailure*>> turns;
     for (auto& failure : report.failures) {
+        const auto same = [&](const auto& turn) { return turn.second->why == failure.why; };
+        turns.emplace_back(static_cast<std::size_t>(std::ranges::count_if(turns, same)), &failure);
+    }
+    std::ranges::stable_sort(turns, {}, [](const auto& turn) { return turn.first; });
+    std::size_t asked = 0;
+    for (const auto& turn : turns) {
+        harness::GateFailure& failure = *turn.second;
         if (asked++ == 2 * looked_into || harness::StopSignals::caught()) break;
         if (out_of_budget(plan, begin)) {
             failure.baseline = {harness::BaselineAnswer::Verdict::CouldNotTell,
@@ -215,32 +227,21 @@ void write_repros(const GateArguments& arguments, const Inputs& in, GateTime beg
                   harness::GateReport& report) {
     harness::ReproOptions options;
     options.directory = arguments.out;
-    options.shrink = !arguments.no_shrink;
     options.stop = harness::StopSignals::caught;
     options.version = version_number();
     std::size_t written = 0;
-    for (auto& failure : report.failures) {
+    for (const harness::DistinctFailure& distinct : harness::distinct_failures(report)) {
+        harness::GateFailure& failure = report.failures[distinct.shown];
         if (!blocks(failure.standing) || harness::StopSignals::caught()) continue;
-        const auto same =
-            std::find_if(report.failures.begin(), report.failures.end(), [&](const auto& other) {
-                return other.subject == failure.subject && other.why == failure.why &&
-                       !other.repro.empty();
-            });
-        if (same != report.failures.end()) {
-            // The same failure already has a repro.
-            failure.repro = same->repro;
-            continue;
-        }
-        // The first failure always gets a repro, if need be without shrinking.
-        if (written > 0 && out_of_budget(in.plan, begin)) {
-            failure.trouble = "no time was left; increase --budget";
-            continue;
-        }
-        if (written++ == looked_into) break;
+        // Each failure gets a repro, if need be without shrinking.
+        options.shrink =
+            !arguments.no_shrink && written++ < looked_into && !out_of_budget(in.plan, begin);
         options.shrink_for = within_budget(in.shrink_for, in.plan, begin);
         const auto& name = in.plan.repeats[failure.subject].scenario;
-        say(arguments.no_shrink ? "explaining" : "shrinking", name, failure);
+        say(options.shrink ? "shrinking" : "explaining", name, failure);
         harness::write_failure(in.plan.scenarios[failure.subject], name, options, failure);
+        for (harness::GateFailure& other : report.failures)
+            if (other.why == failure.why && blocks(other.standing)) other.repro = failure.repro;
     }
 }
 
@@ -256,16 +257,16 @@ ExitCode gate(const GateArguments& arguments) {
     const harness::StopSignals signals;
     fmt::print(stderr, "gate: base '{}', fresh seeds from {}\n", harness::printable(in.plan.base),
                harness::seed_of(in.plan.base));
+    if (!in.regressions.empty())
+        fmt::print(stderr, "gate: regressions: replaying {}\n", in.regressions.size());
     auto regressions = harness::replay_regressions(in.regressions);
 
     Progress progress("gate");
-    std::string stage;
-    auto ran = harness::run_corpus_and_fresh(
-        in.plan, begin, [&](const std::string& what, const harness::ExploreProgress& p) {
-            if (what != stage) progress.finish();
-            stage = what;
-            progress.show(p);
-        });
+    const auto show = [&](const std::string& stage, const harness::ExploreProgress& p) {
+        progress.enter(stage);
+        progress.show(p);
+    };
+    auto ran = harness::run_corpus_and_fresh(in.plan, begin, show);
     progress.finish();
     if (!ran) return bad_input(ran.error());
     harness::GateReport& report = ran.value();
@@ -277,7 +278,8 @@ ExitCode gate(const GateArguments& arguments) {
     auto known_still = in.known;
     std::erase_if(known_still,
                   [](const harness::KnownFailure& known) { return known.expires < today(); });
-    harness::find_reasons(in.plan, known_still, report);
+    harness::find_reasons(in.plan, known_still, report, show);
+    progress.finish();
     ask_baseline(arguments, in.plan, begin, report);
     harness::set_standings(report, in.known, today());
     report.minimums = harness::minimums(report.all, in.rates);

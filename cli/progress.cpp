@@ -29,6 +29,10 @@ std::string left_text(const harness::ExploreProgress& progress) {
 
 Progress::Progress(std::string command) : command_(std::move(command)) {}
 
+void Progress::enter(const std::string& stage) {
+    if (std::exchange(stage_, stage) != stage) line_.hurry();
+}
+
 void Progress::show(const harness::ExploreProgress& progress) {
     if (!line_.due()) return;
     const auto ms =
@@ -38,6 +42,7 @@ void Progress::show(const harness::ExploreProgress& progress) {
         harness::grouped(progress.total),
         harness::grouped((progress.done - progress.resumed) * 1'000 / ms), left_text(progress));
     if (failures_ > 0) text += fmt::format(", {} not as expected", harness::grouped(failures_));
+    if (!stage_.empty()) text = fmt::format("{}: {}", stage_, text);
     if (!line_.on_terminal()) {
         line_.show(fmt::format("{}: {}", command_, text));
         return;

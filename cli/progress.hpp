@@ -14,6 +14,8 @@ class Progress {
 public:
     /// `command` is printed at the start of each line that does not go to a terminal.
     explicit Progress(std::string command = "explore");
+    /// Names the stage in the following lines. A new stage gets its first line at once.
+    void enter(const std::string& stage);
     void show(const harness::ExploreProgress& progress);
     /// Removes the line from the terminal.
     void finish() { line_.finish(); }
@@ -21,6 +23,7 @@ public:
 
 private:
     std::string command_;
+    std::string stage_;
     StatusLine line_;
     std::uint64_t failures_ = 0;
 };

@@ -26,12 +26,13 @@ StatusLine::StatusLine() : terminal_(renews_lines()), shown_(Clock::now()) {}
 
 bool StatusLine::due() const {
     const auto since = Clock::now() - shown_;
-    return terminal_ ? since >= renewed_every : since >= plain_every;
+    return hurried_ || (terminal_ ? since >= renewed_every : since >= plain_every);
 }
 
 void StatusLine::show(std::string_view line) {
     if (!due()) return;
     shown_ = Clock::now();
+    hurried_ = false;
     if (!terminal_) {
         fmt::print(stderr, "{}\n", line);
         return;

@@ -15,6 +15,8 @@ public:
     /// compute.
     bool due() const;
     void show(std::string_view line);
+    /// Lets the next call of `show` print, however recent the last line is.
+    void hurry() { hurried_ = true; }
     /// Removes the line from the terminal. The destructor calls this, too.
     void finish();
 
@@ -28,6 +30,7 @@ public:
 private:
     bool terminal_;
     bool visible_ = false;
+    bool hurried_ = false;
     /// Time of the last line; before the first line, the time when the work began.
     Clock::time_point shown_;
 };

@@ -1,8 +1,11 @@
 #include "gate/failure_files.hpp"
 
+#include "core/base/codec.hpp"
+#include "harness/determinism.hpp"
 #include "harness/explore.hpp"
 #include "harness/isolated.hpp"
 #include "harness/services.hpp"
+#include "harness/stop_signals.hpp"
 #include "scenarios/scenario_toml.hpp"
 
 #include "gate/shrunk_failure.hpp"
@@ -13,6 +16,7 @@
 #include <filesystem>
 #include <fstream>
 #include <optional>
+#include <span>
 #include <system_error>
 
 namespace lockstep::harness {
@@ -66,6 +70,77 @@ void record_replay(const Repro& repro, const Replay& replayed, GateRegression& o
             one.evidence = violation != nullptr ? violation->evidence : replayed.outcome.end_detail;
 }
 
+/// A worker returns its findings as bytes in the outcome's `end_detail`.
+std::string encode_findings(const GateRegression& one) {
+    Writer out;
+    out.u8(static_cast<std::uint8_t>(one.result));
+    out.text(one.evidence);
+    out.varint(one.found.size());
+    for (const Fingerprint& why : one.found) out.text(to_string(why));
+    for (const std::string& label : one.missed) out.text(label);
+    return {reinterpret_cast<const char*>(out.bytes().data()), out.size()};
+}
+
+void decode_findings(const std::string& bytes, GateRegression& one) {
+    Reader in(std::as_bytes(std::span(bytes)));
+    one.result = static_cast<GateRegression::Result>(in.u8());
+    one.evidence = in.text();
+    for (auto n = in.count(); n > 0; --n) {
+        const std::string text = in.text();
+        one.found.push_back(parse_fingerprint(text).value_or(Fingerprint{std::nullopt, text}));
+    }
+    while (in.left() > 0 && !in.failed()) one.missed.push_back(in.text());
+}
+
+/// Returns std::nullopt if the job hung or was interrupted.
+std::optional<Outcome> in_fresh_process(const std::function<Outcome()>& job) {
+    std::optional<Outcome> result;
+    if (StopSignals::caught()) return result;
+    ExplorePlan plan;
+    plan.seeds = 1;
+    explore(
+        plan, [&](std::size_t, std::uint64_t) { return job(); },
+        [&](std::size_t, const Outcome& outcome) { result = outcome; }, {});
+    return result;
+}
+
+/// Tested code never runs in this process. It could damage the memory that all workers inherit.
+GateRegression replay_regression(const RegressionFile& file) {
+    GateRegression one = regression_of(file);
+    const auto first = in_fresh_process([&] {
+        const Replay replayed = replay_any_seed(file.repro);
+        GateRegression findings = one;
+        record_replay(file.repro, replayed, findings);
+        Outcome outcome;
+        outcome.digest = replayed.outcome.digest;
+        outcome.measured = {replayed.outcome.seed == file.repro.seed ? 0 : 1};
+        outcome.end_detail = encode_findings(findings);
+        return outcome;
+    });
+    if (first && first->end == End::Crashed) {
+        one.found = fingerprints(*first);
+        one.evidence = first->end_detail;
+        one.result = covers(one.was, one.found.front()) ? GateRegression::Result::Fails
+                                                        : GateRegression::Result::FailsOtherwise;
+        return one;
+    }
+    if (first) decode_findings(first->end_detail, one);
+    if (failed(one)) return one;
+    const auto second = !first ? std::nullopt : in_fresh_process([&] {
+        const HeapNoise noise(file.repro.seed);
+        // Search a second time only if the first result came from another seed.
+        return (first->measured.front() != 0 ? replay_any_seed(file.repro) : replay(file.repro))
+            .outcome;
+    });
+    if (!second) {
+        one.result = GateRegression::Result::NoLongerExercises;
+        one.missed = {StopSignals::caught() ? "a result (interrupted)" : "a result (timed out)"};
+    } else if (second->digest != first->digest) {
+        one.result = GateRegression::Result::Untrustworthy;
+    }
+    return one;
+}
+
 }  // namespace
 
 Result<std::vector<RegressionFile>> load_regressions(const std::string& directory) {
@@ -88,46 +163,9 @@ Result<std::vector<RegressionFile>> load_regressions(const std::string& director
 
 std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files) {
     std::vector<GateRegression> all;
-    for (const auto& file : files) all.push_back(regression_of(file));
-    if (files.empty()) return all;
-    std::vector<std::optional<Outcome>> outcomes(files.size());
-    ExplorePlan plan;
-    plan.subjects = files.size();
-    plan.seeds = 1;
-    const auto exploration = explore(
-        plan,
-        [&](std::size_t subject, std::uint64_t seed) {
-            Outcome outcome = replay_any_seed(files[subject].repro).outcome;
-            // A repro may cut its run off early. Explorations do not expect such an outcome.
-            if (outcome.end == End::Cut) outcome.end = End::Finished;
-            outcome.measured = {outcome.seed == files[subject].repro.seed ? 0 : 1};
-            outcome.seed = seed;
-            return outcome;
-        },
-        [&](std::size_t subject, const Outcome& outcome) { outcomes[subject] = outcome; }, {});
-    for (std::size_t i = 0; i < files.size(); ++i) {
-        GateRegression& one = all[i];
-        if (!outcomes[i]) {
-            one.result = GateRegression::Result::NoLongerExercises;
-            one.missed.emplace_back(exploration.interrupted ? "a result (interrupted)"
-                                                            : "a result (timed out)");
-        } else if (is_fatal(outcomes[i]->end_detail)) {
-            one.found = fingerprints(*outcomes[i]);
-            one.evidence = outcomes[i]->end_detail;
-            const bool same = !one.found.empty() && one.found.front() == one.was;
-            one.result =
-                same ? GateRegression::Result::Fails : GateRegression::Result::FailsOtherwise;
-        } else {
-            // Search a second time only if the worker's result came from another seed.
-            const bool other_seed =
-                !outcomes[i]->measured.empty() && outcomes[i]->measured.front() != 0;
-            const Replay replayed =
-                other_seed ? replay_any_seed(files[i].repro) : replay(files[i].repro);
-            record_replay(files[i].repro, replayed, one);
-            if (replayed.outcome.digest != outcomes[i]->digest && !failed(one))
-                one.result = GateRegression::Result::Untrustworthy;
-        }
-    }
+    all.reserve(files.size());
+    const StopSignals signals;
+    for (const auto& file : files) all.push_back(replay_regression(file));
     return all;
 }
 

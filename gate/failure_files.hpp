@@ -20,8 +20,7 @@ struct RegressionFile {
 };
 /// Loads the repros in a folder, ordered by name. Fails at the first file that is not a repro.
 Result<std::vector<RegressionFile>> load_regressions(const std::string& directory);
-/// Replays the repros. Each one runs in its own process first, so that a crash does not end this
-/// process.
+/// Replays the repros. Each one runs in a process of its own, so that a crash affects no other run.
 std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files);
 
 struct ReproOptions {

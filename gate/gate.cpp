@@ -2,6 +2,7 @@
 
 #include "core/base/hash.hpp"
 #include "harness/exercise.hpp"
+#include "harness/failure_kinds.hpp"
 
 #include <fmt/core.h>
 
@@ -173,6 +174,11 @@ std::vector<std::string> too_little(const GateReport& report) {
 
 std::vector<std::string> gate_doubts(const GateReport& report) {
     std::vector<std::string> all;
+    for (const Tally& tally : report.all.tallies)
+        for (const StrayCrash& crash : tally.stray_crashes())
+            all.push_back(tally.scenario() + ": " + stray_crash_text(crash));
+    for (const StrayCrash& crash : report.stray_crashes)
+        all.push_back("second runs: " + stray_crash_text(crash));
     for (const Differing& run : report.differing)
         all.push_back(fmt::format(
             "{} seed {} had another result when it ran again: digest {:016x}, then {:016x}",

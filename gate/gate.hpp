@@ -113,7 +113,7 @@ struct GateReport {
     std::vector<GateFailure> failures;
     /// The number of failing runs whose reason was not examined, because there were too many or the
     /// gate was interrupted. If there were too many, they are counted with the first failure of
-    /// their scenario and stage.
+    /// their kind, scenario and stage.
     std::uint64_t not_looked_at = 0;
     std::vector<Minimum> minimums;
     std::uint64_t sampled = 0;    ///< runs selected for a second execution
@@ -128,6 +128,9 @@ struct GateReport {
     Exploration swarm = {};
     /// Failing runs that are known failures only if they have a certain cause, which was not found.
     std::uint64_t without_cause = 0;
+    std::uint64_t swarm_failed = 0;  ///< runs of `swarm` that were not as expected
+    /// Crashes among the second runs that did not repeat. The tallies have those of the first.
+    std::vector<StrayCrash> stray_crashes = {};
 };
 
 /// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are

@@ -1,7 +1,7 @@
 #include "harness/export_json.hpp"
 #include "scenarios/resolve.hpp"
 
-#include "gate/gate.hpp"
+#include "gate/gate_totals.hpp"
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
@@ -65,6 +65,34 @@ Json stage_json(const Batch& batch, std::uint64_t first, std::uint64_t seeds) {
             {"elapsed_ms", batch.exploration.elapsed.count()}};
 }
 
+Json summary_json(const GateReport& report) {
+    Json stages = Json::array();
+    for (const StageCount& stage : stage_counts(report))
+        stages.push_back({{"stage", stage.name},
+                          {"runs", stage.runs},
+                          {"planned", stage.planned},
+                          {"not_as_expected", stage.failed},
+                          {"out_of_time", stage.out_of_time}});
+    Json failures = Json::array();
+    for (const DistinctFailure& distinct : distinct_failures(report)) {
+        const GateFailure& one = report.failures[distinct.shown];
+        failures.push_back({{"fingerprint", to_string(one.why)},
+                            {"standing", to_string(one.standing)},
+                            {"blocks", blocks(one.standing)},
+                            {"runs", distinct.runs},
+                            {"scenarios", distinct.scenarios},
+                            {"again", one.again}});
+    }
+    const StageCount all = all_stages(report);
+    return {{"runs", all.runs},
+            {"planned", all.planned},
+            {"out_of_time", all.out_of_time},
+            {"budget_ms", report.budget.count()},
+            {"ended", why_it_ended(report)},
+            {"stages", stages},
+            {"failures", failures}};
+}
+
 }  // namespace
 
 std::string gate_json(const GateReport& report, const Provenance& provenance) {
@@ -73,6 +101,7 @@ std::string gate_json(const GateReport& report, const Provenance& provenance) {
                 {"build", provenance.build},
                 {"plan_epoch", scenario::plan_epoch}}},
               {"exit_code", static_cast<int>(exit_code(report))},
+              {"summary", summary_json(report)},
               {"base", report.base},
               {"pr", report.pr},
               {"corpus", stage_json(report.corpus, 1, report.corpus_seeds)},

@@ -1,4 +1,5 @@
 #include "gate/gate.hpp"
+#include "gate/gate_totals.hpp"
 #include "gate/junit.hpp"
 #include <fmt/core.h>
 
@@ -9,10 +10,9 @@ namespace {
 
 using CaseResult = JunitCase::Result;
 
-std::string text_of(const GateFailure& failure) {
-    std::string out =
-        fmt::format("{}, {} of {} runs, {}\n{}\n", to_string(failure.why), failure.runs,
-                    failure.of_runs, to_string(failure.standing), failure.evidence);
+std::string text_of(const GateFailure& failure, std::uint64_t runs, std::uint64_t of_runs) {
+    std::string out = fmt::format("{}, {} of {} runs, {}\n{}\n", to_string(failure.why), runs,
+                                  of_runs, to_string(failure.standing), failure.evidence);
     if (!failure.also.empty()) out += "also violated: " + also_text(failure) + "\n";
     if (!failure.known.empty()) out += failure.known + "\n";
     const std::string baseline = baseline_words(failure.baseline);
@@ -28,11 +28,11 @@ void refine(const GateReport& report, std::size_t subject, JunitCase& one) {
     std::string body;
     bool any_blocks = false;
     const GateFailure* first = nullptr;
-    for (const GateFailure& failure : report.failures) {
-        if (failure.subject != subject || junit_case_of(failure.why.property) != one.name) continue;
-        body += text_of(failure);
-        const bool better = blocks(failure.standing) && !any_blocks;
-        if (first == nullptr || better) first = &failure;
+    for (const DistinctFailure& distinct : distinct_failures(report, subject)) {
+        const GateFailure& failure = report.failures[distinct.shown];
+        if (junit_case_of(failure.why.property) != one.name) continue;
+        body += text_of(failure, distinct.runs, report.all.tallies[subject].runs());
+        if (first == nullptr) first = &failure;
         any_blocks = any_blocks || blocks(failure.standing);
     }
     if (first == nullptr) {
@@ -66,7 +66,8 @@ JunitSuite regressions(const GateReport& report) {
         one.kind = to_string(regression.was);
         one.message = std::string(to_string(regression.result));
         for (const auto& why : regression.found) one.message += ", " + to_string(why);
-        one.body = regression.evidence + "\n  reproduce: " + regression.again + "\n";
+        if (regression.result != GateRegression::Result::Held)
+            one.body = regression.evidence + "\n  reproduce: " + regression.again + "\n";
         if (failed(regression))
             one.result = blocks(regression.standing) ? CaseResult::Failed : CaseResult::Skipped;
         else if (regression.result != GateRegression::Result::Held)
@@ -87,6 +88,17 @@ JunitCase lines_case(std::string name, const std::vector<std::string>& lines, co
     return one;
 }
 
+/// Has no times, like the whole report.
+JunitCase summary_case(const GateReport& report) {
+    const StageCount all = all_stages(report);
+    JunitCase one;
+    one.name = "summary";
+    one.body = fmt::format("{} of {} planned runs; {}\n", grouped(all.runs), grouped(all.planned),
+                           why_it_ended(report));
+    for (const std::string& line : failure_sentences(report)) one.body += line + "\n";
+    return one;
+}
+
 }  // namespace
 
 std::string gate_junit(const GateReport& report) {
@@ -97,10 +109,10 @@ std::string gate_junit(const GateReport& report) {
     for (std::size_t subject = 0; subject < suites.size(); ++subject)
         for (JunitCase& one : suites[subject].cases) refine(report, subject, one);
     suites.insert(suites.begin(), regressions(report));
-    suites.push_back(
-        {"gate",
-         {lines_case("the gate reached a decision", too_little(report), "gave-up"),
-          lines_case("the result is conclusive", gate_doubts(report), "untrustworthy")}});
+    suites.push_back({"gate",
+                      {lines_case("the gate reached a decision", too_little(report), "gave-up"),
+                       lines_case("the result is conclusive", gate_doubts(report), "untrustworthy"),
+                       summary_case(report)}});
     return junit_text("lockstep gate", suites);
 }
 

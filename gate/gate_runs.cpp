@@ -2,12 +2,10 @@
 
 #include "core/base/hash.hpp"
 #include "harness/determinism.hpp"
-#include "harness/isolated.hpp"
+#include "harness/failure_kinds.hpp"
 #include "harness/services.hpp"
-#include "harness/stop_signals.hpp"
 
 #include "gate/seed_order.hpp"
-#include "repro/examine.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -29,6 +27,8 @@ constexpr int seeds_until = 92;
 constexpr int seeds_until_after_failure = 60;
 /// Swarm seeds end at this percentage of these times, if other scenarios still have seeds to run.
 constexpr int swarm_share = 80;
+/// Finding the cause of a failure takes at most about as long as this many runs.
+constexpr std::uint64_t runs_for_a_cause = 20;
 
 /// `lockstepd` is the same core as `raft`, behind its HTTP interface.
 bool is_own(const std::string& service) {
@@ -108,6 +108,7 @@ public:
             if (const auto error = begin_batch(*batch)) return *error;
         std::vector<std::size_t> all(plan_.scenarios.size());
         std::iota(all.begin(), all.end(), 0);
+        report_.swarm.total = swarm_order(plan_, 0).size();
         explore_stage({"corpus", {all, 1, plan_.corpus}, plan_.corpus}, report_.corpus);
         const auto swarms = swarm_subjects(plan_);
         report_.swarm_seeds = plan_.swarm_seeds;
@@ -130,6 +131,7 @@ private:
     ExplorePlan plan_until(int percent) const {
         ExplorePlan plan;
         plan.jobs = plan_.jobs;
+        plan.repeat_crashes = true;
         plan.budget = time_left(plan_, begin_, percent);
         plan.watchdog = plan_.budget.count() == 0
                             ? watchdog
@@ -142,6 +144,7 @@ private:
             auto demands = demands_of(scenario, 1);
             if (!demands) return demands.error();
             batch.tallies.emplace_back(scenario.name, std::move(demands).value());
+            if (plan_.causes_decide) batch.tallies.back().keep_all_failures();
         }
         batch.repeats = plan_.repeats;
         batch.whole_catalogue = plan_.whole_catalogue;
@@ -168,10 +171,14 @@ private:
                       report_.fresh);
         SeedOrder rest{{}, from + needed, plan_.seeds - needed};
         std::ranges::set_difference(all, swarms, std::back_inserter(rest.major));
-        if (!report_.all.exploration.out_of_time)
+        report_.swarm.out_of_time = report_.all.exploration.out_of_time;
+        if (!report_.swarm.out_of_time) {
+            const std::uint64_t failed_before = totals(report_.fresh).failed;
             report_.swarm = explore_stage({"swarm seeds", swarm_order(plan_, from + plan_.seeds), 0,
                                            true, rest.size() == 0 ? 100 : swarm_share},
                                           report_.fresh);
+            report_.swarm_failed = totals(report_.fresh).failed - failed_before;
+        }
         explore_stage({"fresh seeds", rest}, report_.fresh);
     }
 
@@ -179,20 +186,34 @@ private:
 
     bool must_turn_to_failures(const Stage& stage) const {
         if (is_decided()) return true;
-        // Further failures would not be examined, and could hide behind a known one.
-        const auto is_full = [&](std::size_t subject) {
-            return report_.fresh.tallies[subject].failed() >= Tally::failures_kept;
-        };
-        if (stage.extra && (std::ranges::any_of(stage.order.major, is_full) ||
-                            std::ranges::any_of(stage.order.minor, is_full)))
-            return true;
-        return plan_.budget.count() > 0 &&
-               elapsed() >= plan_.budget * seeds_until_after_failure / 100 * stage.share / 100;
+        if (plan_.budget.count() == 0) return false;
+        return elapsed() >= plan_.budget * seeds_until_after_failure / 100 * stage.share / 100 ||
+               (plan_.causes_decide &&
+                elapsed() + time_for_causes() >= plan_.budget * seeds_until / 100);
+    }
+
+    std::chrono::milliseconds time_for_causes() const {
+        const Totals sum = totals(report_.all);
+        if (sum.failed < Tally::failures_kept) return {};
+        return elapsed() * static_cast<std::int64_t>(runs_for_a_cause * sum.failed) /
+               static_cast<std::int64_t>(sum.runs);
+    }
+
+    /// Counts the runs of all stages together, so that the count never starts again.
+    void tell_progress(const std::string& stage) const {
+        if (!on_progress_) return;
+        const std::uint64_t planned =
+            (plan_.corpus + plan_.seeds) * plan_.scenarios.size() + report_.swarm.total;
+        on_progress_(stage, {totals(report_.all).runs, planned, 0, elapsed(), plan_.budget});
     }
 
     Exploration explore_stage(const Stage& stage, Batch& batch) {
         const SeedOrder& order = stage.order;
-        if (order.size() == 0 || report_.interrupted || is_decided()) return {};
+        if (order.size() == 0 || report_.interrupted || is_decided()) {
+            Exploration skipped;
+            skipped.total = order.size();
+            return skipped;
+        }
         // The "seeds" of this exploration are the places in the order.
         ExplorePlan plan = plan_until(seeds_until * stage.share / 100);
         plan.first_seed = 0;
@@ -219,18 +240,18 @@ private:
                 failed_ = failed_ || batch.tallies[subject].failed() > 0;
                 ++done;
             },
-            [&](const ExploreProgress& progress) {
-                if (on_progress_) on_progress_(stage.name, progress);
-            });
+            [&](const ExploreProgress&) { tell_progress(stage.name); });
+        ran.done = done;  // without the runs that came too late to count
         report_.interrupted = ran.interrupted;
         for (GivenUp& one : ran.given_up) one = {order[one.seed].subject, order[one.seed].seed};
-        const bool lacked_time = ran.out_of_time || (ran.ended_early && !is_decided());
+        ran.out_of_time = ran.out_of_time || (ran.ended_early && !is_decided() &&
+                                              ran.given_up.empty() && done < order.size());
         for (Exploration* sum : {&batch.exploration, &report_.all.exploration}) {
             sum->done += ran.done;
             sum->total += ran.total;
             sum->given_up.insert(sum->given_up.end(), ran.given_up.begin(), ran.given_up.end());
             sum->elapsed += ran.elapsed;
-            sum->out_of_time = sum->out_of_time || (!stage.extra && lacked_time);
+            sum->out_of_time = sum->out_of_time || (!stage.extra && ran.out_of_time);
         }
         batch.exploration.interrupted = ran.interrupted;
         return ran;
@@ -257,6 +278,8 @@ private:
             [&](std::size_t subject, const Outcome& outcome) {
                 const SampledRun& first = sample[subject];
                 ++report_.ran_twice;
+                if (const auto crash = stray_crash_of(outcome))
+                    report_.stray_crashes.push_back({*crash, 1});
                 if (outcome.digest != first.digest)
                     report_.differing.push_back(
                         {first.subject, first.seed, first.digest, outcome.digest});
@@ -275,112 +298,6 @@ private:
     bool ends_at_failure_ = false;
 };
 
-/// Groups the failing runs of one stage by their reasons.
-class Reasons {
-public:
-    Reasons(const GatePlan& plan, const std::vector<KnownFailure>& known, GateReport& report)
-        : plan_(plan), known_(known), report_(report), begin_(Clock::now() - report.elapsed) {}
-
-    void sort(GateStage stage, const Batch& batch) {
-        std::vector<FailedRun> runs;
-        for (std::size_t subject = 0; subject < batch.tallies.size(); ++subject)
-            for (const Failure& failure : batch.tallies[subject].failures())
-                runs.push_back({&plan_.scenarios[subject], &failure});
-        // Leave time for the baseline and the repros, unless the verdict may depend on causes.
-        auto budget = time_left(plan_, begin_);
-        if (std::ranges::none_of(known_, [](const KnownFailure& known) {
-                return known.fingerprint.cause.has_value();
-            }))
-            budget -= budget / 2;
-        const auto found = examine(runs, plan_.jobs, {}, budget);
-        std::size_t next = 0;
-        for (std::size_t subject = 0; subject < batch.tallies.size(); ++subject) {
-            const Tally& tally = batch.tallies[subject];
-            const std::size_t first = report_.failures.size();
-            for (const Failure& failure : tally.failures()) {
-                auto reasons = found[next++];
-                if (reasons.empty() && StopSignals::caught()) {
-                    // Nobody knows why this run failed. It may be a known failure.
-                    ++report_.not_looked_at;
-                    report_.interrupted = true;
-                    continue;
-                }
-                if (std::erase_if(reasons, [&](const auto& why) { return needs_cause(why); }) > 0) {
-                    ++report_.without_cause;
-                    if (reasons.empty()) continue;
-                }
-                GateFailure one = described(subject, failure, reasons);
-                one.stage = stage;
-                one.of_runs = tally.runs();
-                add(std::move(one), first);
-            }
-            const std::uint64_t beyond = tally.failed() - tally.failures().size();
-            report_.not_looked_at += beyond;
-            if (beyond > 0 && first < report_.failures.size())
-                report_.failures[first].runs += beyond;
-        }
-    }
-
-private:
-    /// True if only the missing cause could tell whether the failure is known.
-    bool needs_cause(const Fingerprint& why) const {
-        return !why.cause && find_known(known_, why) == nullptr &&
-               std::ranges::any_of(known_, [&](const KnownFailure& known) {
-                   return covers(why, known.fingerprint);
-               });
-    }
-
-    GateFailure described(std::size_t subject, const Failure& failure,
-                          const std::vector<Fingerprint>& found) const {
-        GateFailure one;
-        one.subject = subject;
-        one.seed = failure.seed;
-        one.again = repeat_command(plan_.repeats[subject], failure.seed);
-        if (const auto reason = reason_of(found, known_)) {
-            one.why = reason->why;
-            one.also = reason->also;
-        } else if (!failure.violated.empty()) {
-            // It did not happen again. The second runs (`run_twice`) report such differences.
-            one.why = {failure.violated.front().id, "not-again"};
-        }
-        if (!one.why.property) one.evidence = failure.end_detail;
-        for (const auto& report : failure.violated)
-            if (report.id == one.why.property && report.first) {
-                one.at_ns = report.first->at.ns;
-                one.evidence = report.first->evidence;
-            }
-        return one;
-    }
-
-    void add(GateFailure one, std::size_t first) {
-        const auto same =
-            std::find_if(report_.failures.begin() + static_cast<std::ptrdiff_t>(first),
-                         report_.failures.end(), [&](const GateFailure& other) {
-                             // For a pull request, the baseline is asked about all properties that
-                             // a run violates.
-                             return other.why == one.why && (!plan_.pr || other.also == one.also);
-                         });
-        // These fingerprints say too little, so the baseline must be asked about each seed.
-        const bool vague =
-            one.why.property ? !one.why.cause : is_fatal(one.evidence) || one.why.kind == "stuck";
-        if (same == report_.failures.end() ||
-            (plan_.pr && one.stage == GateStage::Fresh && vague)) {
-            report_.failures.push_back(std::move(one));
-            return;
-        }
-        ++same->runs;
-        std::vector<properties::PropertyId> also;
-        std::set_union(same->also.begin(), same->also.end(), one.also.begin(), one.also.end(),
-                       std::back_inserter(also));
-        same->also = std::move(also);
-    }
-
-    const GatePlan& plan_;
-    const std::vector<KnownFailure>& known_;
-    GateReport& report_;
-    const Clock::time_point begin_;
-};
-
 }  // namespace
 
 std::chrono::milliseconds time_left(const GatePlan& plan, Clock::time_point begin, int percent) {
@@ -390,29 +307,9 @@ std::chrono::milliseconds time_left(const GatePlan& plan, Clock::time_point begi
     return std::max(plan.budget * percent / 100 - elapsed, std::chrono::milliseconds(1));
 }
 
-std::optional<Reason> reason_of(const std::vector<Fingerprint>& found,
-                                const std::vector<KnownFailure>& known) {
-    if (found.empty()) return std::nullopt;
-    const auto is_new = [&](const Fingerprint& why) { return find_known(known, why) == nullptr; };
-    const auto first = std::find_if(found.begin(), found.end(), is_new);
-    if (first == found.end()) return Reason{found.front(), {}};
-    Reason reason{*first, {}};
-    for (const Fingerprint& why : found)
-        if (why != *first && is_new(why) && why.property) reason.also.push_back(*why.property);
-    std::sort(reason.also.begin(), reason.also.end());
-    return reason;
-}
-
 Result<GateReport> run_corpus_and_fresh(const GatePlan& plan, Clock::time_point begin,
                                         const GateProgress& on_progress) {
     return GateRunner(plan, begin, on_progress).go();
-}
-
-void find_reasons(const GatePlan& plan, const std::vector<KnownFailure>& known,
-                  GateReport& report) {
-    Reasons reasons(plan, known, report);
-    reasons.sort(GateStage::Corpus, report.corpus);
-    reasons.sort(GateStage::Fresh, report.fresh);
 }
 
 }  // namespace lockstep::harness

@@ -32,6 +32,9 @@ struct GatePlan {
     /// Neither known.toml nor a baseline can let a failure pass. After a failure, a gate with swarm
     /// seeds then finishes only the corpus and `min_seeds`.
     bool every_failure_blocks = false;
+    /// known.toml names a cause, so the gate must find the cause of each failing run. It keeps time
+    /// for that.
+    bool causes_decide = false;
 };
 
 /// Returns the time until `percent` of the budget is used up, and at least a millisecond. Returns
@@ -39,7 +42,8 @@ struct GatePlan {
 std::chrono::milliseconds time_left(const GatePlan& plan,
                                     std::chrono::steady_clock::time_point begin, int percent = 100);
 
-/// Called a few times a second. `what` is "corpus", "fresh seeds", "swarm seeds" or "second runs".
+/// Called a few times a second. `what` is "corpus", "fresh seeds", "swarm seeds", "second runs" or
+/// "causes". The first three share one count of runs.
 using GateProgress = std::function<void(const std::string& what, const ExploreProgress&)>;
 
 /// Runs the corpus, then fresh seeds, then a sample of both a second time, within the budget. The
@@ -61,9 +65,12 @@ std::optional<Reason> reason_of(const std::vector<Fingerprint>& found,
 
 /// Runs failing seeds again to find out why they fail, and groups them by reason. A failure in
 /// `known` becomes the reason only if the run has no other failure. `known` must not contain
-/// expired entries. Examines the first hundred failures of each scenario and stage
-/// (Tally::failures_kept). After SIGINT or SIGTERM, leaves out the runs that were not examined.
-/// Looks for causes only in what `report.elapsed` has left of the budget.
+/// expired entries. Examines the first hundred failures of each kind, scenario and stage
+/// (Tally::failures_kept), or all with GatePlan::causes_decide. After SIGINT or SIGTERM, leaves out
+/// the runs that were not examined. Looks for causes only in what `report.elapsed` has left of the
+/// budget.
 void find_reasons(const GatePlan& plan, const std::vector<KnownFailure>& known, GateReport& report);
+void find_reasons(const GatePlan& plan, const std::vector<KnownFailure>& known, GateReport& report,
+                  const GateProgress& on_progress);
 
 }  // namespace lockstep::harness

@@ -1,6 +1,7 @@
+#include "core/base/joined.hpp"
 #include "harness/services.hpp"
 
-#include "gate/gate.hpp"
+#include "gate/gate_totals.hpp"
 #include "text/html.hpp"
 #include "text/markdown.hpp"
 #include "text/paths.hpp"
@@ -57,20 +58,20 @@ std::string failures_table(const GateReport& report) {
     std::string out =
         "\n### Failures\n\n| | scenario | seed | runs | why | evidence | |\n"
         "|---|---|---|---|---|---|---|\n";
-    for (const GateFailure& one : report.failures) {
+    for (const DistinctFailure& distinct : distinct_failures(report)) {
+        const GateFailure& one = report.failures[distinct.shown];
         std::string note = one.known.empty() ? "" : markdown_escaped(one.known);
         if (!one.also.empty())
             note += (note.empty() ? "" : "; ") + markdown_escaped("also " + also_text(one));
         if (const auto words = baseline_words(one.baseline); !words.empty())
             note += (note.empty() ? "" : "; ") + markdown_escaped(words);
-        out +=
-            markdown_row({std::string(to_string(one.standing)),
-                          markdown_escaped(report.all.tallies[one.subject].scenario()),
-                          fmt::format("{} ({})", one.seed, to_string(one.stage)),
-                          fmt::format("{} of {}", one.runs, one.of_runs),
-                          markdown_code(to_string(one.why)), markdown_escaped(one.evidence), note});
+        out += markdown_row(
+            {std::string(to_string(one.standing)), markdown_escaped(joined(distinct.scenarios)),
+             fmt::format("{} ({})", one.seed, to_string(one.stage)), grouped(distinct.runs),
+             markdown_code(to_string(one.why)), markdown_escaped(one.evidence), note});
     }
-    for (const GateFailure& one : report.failures) {
+    for (const DistinctFailure& distinct : distinct_failures(report)) {
+        const GateFailure& one = report.failures[distinct.shown];
         out += fmt::format("\n    {}\n", printable(one.again));
         if (!one.repro.empty())
             out += fmt::format("    {} replay {}\n", shell_word(program_name()),
@@ -105,18 +106,18 @@ std::string gate_markdown(const GateReport& report) {
     const auto held = std::count_if(
         report.regressions.begin(), report.regressions.end(),
         [](const GateRegression& one) { return one.result == GateRegression::Result::Held; });
-    const Totals corpus = totals(report.corpus);
-    const Totals fresh = totals(report.fresh);
-    std::string out = fmt::format("## Lockstep gate: {}\n\n", headline(exit_code(report)));
-    out += "| stage | runs | not as expected |\n|---|---|---|\n";
-    out += fmt::format("| regressions | {} | {} |\n", report.regressions.size(),
+    std::string out = fmt::format("## Lockstep gate: {}\n\n{}.\n\n", headline(exit_code(report)),
+                                  runs_sentence(report));
+    out += "| stage | runs | planned | not as expected |\n|---|---|---|---|\n";
+    out += fmt::format("| regressions | {0} | {0} | {1} |\n", report.regressions.size(),
                        static_cast<std::ptrdiff_t>(report.regressions.size()) - held);
-    out += fmt::format("| corpus | {} | {} |\n", grouped(corpus.runs), grouped(corpus.failed));
-    out += fmt::format("| fresh seeds from {} | {} | {} |\n", report.fresh_from,
-                       grouped(fresh.runs), grouped(fresh.failed));
-    out += fmt::format("\nBase {}. Repeated {} of {} sampled runs; {} had another result.\n",
-                       markdown_code(report.base), grouped(report.ran_twice),
-                       grouped(report.sampled), report.differing.size());
+    for (const StageCount& stage : stage_counts(report))
+        out += fmt::format("| {} | {} | {} | {} |\n", stage.name, grouped(stage.runs),
+                           grouped(stage.planned), grouped(stage.failed));
+    out += fmt::format(
+        "\nBase {}, fresh seeds from {}. Repeated {} of {} sampled runs; {} had another result.\n",
+        markdown_code(report.base), report.fresh_from, grouped(report.ran_twice),
+        grouped(report.sampled), report.differing.size());
     out += failures_table(report) + regressions_table(report);
     out += list("Undecided", too_little(report));
     return out + list("Inconclusive", gate_doubts(report));
@@ -124,12 +125,14 @@ std::string gate_markdown(const GateReport& report) {
 
 std::string gate_annotations(const GateReport& report) {
     std::string out;
-    for (const GateFailure& one : report.failures)
+    for (const DistinctFailure& distinct : distinct_failures(report)) {
+        const GateFailure& one = report.failures[distinct.shown];
         out += annotation(
             blocks(one.standing),
             fmt::format("{} in {} ({})", to_string(one.why),
                         report.all.tallies[one.subject].scenario(), to_string(one.standing)),
             fmt::format("{}\n{}", one.evidence, one.again));
+    }
     for (const GateRegression& one : report.regressions)
         if (one.result != GateRegression::Result::Held)
             out += annotation(!failed(one) || blocks(one.standing),

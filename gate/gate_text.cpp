@@ -1,6 +1,4 @@
-#include "core/base/joined.hpp"
-
-#include "gate/gate.hpp"
+#include "gate/gate_totals.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -16,15 +14,9 @@ Tone tone_of(Standing standing) {
 }
 
 std::string regression_lines(const GateReport& report, const Paint& paint, std::size_t width) {
-    if (report.regressions.empty())
-        return fmt::format("  regressions   {}\n", report.regressions_note);
-    std::size_t held = 0;
     std::string out;
     for (const GateRegression& one : report.regressions) {
-        if (one.result == GateRegression::Result::Held) {
-            ++held;
-            continue;
-        }
+        if (one.result == GateRegression::Result::Held) continue;
         out += paint(tone_of(one.standing),
                      fmt::format("FAIL  {}  {}", one.file, to_string(one.result))) +
                "\n";
@@ -37,15 +29,39 @@ std::string regression_lines(const GateReport& report, const Paint& paint, std::
                                one.known.empty() ? "" : ": " + one.known);
         out += fmt::format("      reproduce: {}\n", one.again);
     }
-    return fmt::format("  regressions   {} of {} held\n", held, report.regressions.size()) + out;
+    return out;
 }
 
-std::string stage_line(const char* name, const Batch& batch, std::uint64_t seeds,
-                       const std::string& which) {
-    const Totals sum = totals(batch);
-    return fmt::format("  {:<13} {} runs of {} scenarios ({} seeds each{}), {} not as expected\n",
-                       name, grouped(sum.runs), batch.tallies.size(), grouped(seeds), which,
-                       grouped(sum.failed));
+std::string summary_line(std::string_view label, const std::string& text, std::size_t width) {
+    constexpr std::size_t column = 16;
+    return fmt::format("  {:<13} {}\n", label, wrapped(printable(text), column, width));
+}
+
+std::string stage_lines(const GateReport& report, std::size_t width) {
+    const auto held = std::ranges::count(report.regressions, GateRegression::Result::Held,
+                                         &GateRegression::result);
+    std::string out = summary_line(
+        "regressions",
+        report.regressions.empty() ? report.regressions_note
+                                   : fmt::format("{} of {} held", held, report.regressions.size()),
+        width);
+    for (const StageCount& stage : stage_counts(report)) {
+        std::string text =
+            fmt::format("{} of {} runs", grouped(stage.runs), grouped(stage.planned));
+        if (stage.failed > 0) text += fmt::format(", {} not as expected", grouped(stage.failed));
+        out +=
+            summary_line(stage.name, stage.out_of_time ? text + ": the budget ended" : text, width);
+    }
+    if (report.sampled > 0)
+        out += summary_line("second runs",
+                            fmt::format("{} of {} sampled runs repeated, {} had another result",
+                                        grouped(report.ran_twice), grouped(report.sampled),
+                                        grouped(report.differing.size())),
+                            width);
+    const auto met = std::ranges::count_if(report.minimums,
+                                           [](const Minimum& m) { return m.least > 0 && m.met(); });
+    const auto demanded = report.minimums.size() - not_demanded(report).size();
+    return out + summary_line("minimums", fmt::format("{} of {} met", met, demanded), width);
 }
 
 /// Says whether the failure blocks, and what known.toml and the baseline say about it.
@@ -122,48 +138,31 @@ std::string verdict_line(const GateReport& report, const Paint& paint) {
 }  // namespace
 
 std::string gate_text(const GateReport& report, const Paint& paint, std::size_t width) {
-    std::string out = regression_lines(report, paint, width);
-    out += stage_line("corpus", report.corpus, report.corpus_seeds, "");
-    out +=
-        stage_line("fresh seeds", report.fresh, report.fresh_seeds,
-                   fmt::format(" from {}, base '{}'", report.fresh_from, printable(report.base)));
-    if (report.swarm.total > 0)
-        out += fmt::format(
-            "  swarm seeds   {}\n",
-            wrapped(
-                fmt::format("{} of the fresh runs, in {} (up to {} more seeds each of {})",
-                            grouped(report.swarm.done),
-                            span_text(milliseconds(report.swarm.elapsed.count())),
-                            grouped(report.swarm_seeds), printable(joined(report.swarm_scenarios))),
-                16, width));
-    if (report.sampled > 0)
-        out += fmt::format(
-            "  second runs   {} of {} sampled runs repeated, {} had another result\n",
-            grouped(report.ran_twice), grouped(report.sampled), grouped(report.differing.size()));
-    const auto met = std::count_if(report.minimums.begin(), report.minimums.end(),
-                                   [](const Minimum& m) { return m.least > 0 && m.met(); });
-    const auto rare = not_demanded(report).size();
-    out += fmt::format("  minimums      {} of {} met\n", met, report.minimums.size() - rare);
-    out += undemanded_line(report, width);
-    for (const GateFailure& failure : report.failures)
-        out += failure_lines(report, failure, paint, width);
-    if (report.not_looked_at > 0)
-        out += fmt::format("      failing runs that were not examined: {}\n",
-                           grouped(report.not_looked_at));
-    for (const auto& what : too_little(report))
-        out += wrapped("UNDECIDED  " + what, 0, width, paint, Tone::Warn) + "\n";
+    std::string out = undemanded_line(report, width);
     for (const Tally& tally : report.all.tallies)
         if (const std::string warning = warning_of(tally); !warning.empty())
             out += paint(Tone::Warn, "warning  ") +
                    wrapped(tally.scenario() + ": " + warning, 9, width) + "\n";
+    out += regression_lines(report, paint, width);
+    for (const DistinctFailure& distinct : distinct_failures(report))
+        out += failure_lines(report, report.failures[distinct.shown], paint, width);
+
+    out += "\n" + stage_lines(report, width);
+    for (const std::string& line : failure_sentences(report))
+        out += summary_line("failure", line, width);
+    if (report.not_looked_at > 0)
+        out += summary_line(
+            "not examined",
+            fmt::format("the causes of {} failing runs", grouped(report.not_looked_at)), width);
+    for (const auto& what : too_little(report))
+        out += wrapped("UNDECIDED  " + what, 0, width, paint, Tone::Warn) + "\n";
     const auto doubts = gate_doubts(report);
     for (std::size_t i = 0; i < std::min(doubts.size(), lines_printed); ++i)
         out += wrapped("INCONCLUSIVE  " + doubts[i], 0, width, paint, Tone::Bad) + "\n";
     if (doubts.size() > lines_printed)
         out += fmt::format("      and {} more reasons\n", doubts.size() - lines_printed);
-    return out + fmt::format("gate: {} after {} runs in {}\n", verdict_line(report, paint),
-                             grouped(totals(report.all).runs),
-                             span_text(milliseconds(report.elapsed.count())));
+    return out +
+           fmt::format("gate: {} after {}\n", verdict_line(report, paint), runs_sentence(report));
 }
 
 }  // namespace lockstep::harness

@@ -74,10 +74,12 @@ TEST_CASE("gate: swarms of the service under test get more seeds, unless --seeds
     const program::Folder folder;
     const auto more = folder.lockstep_says(
         "gate calm redis-trouble storm lockstepd-storm --corpus 0 --seeds 1 --swarm-seeds 2 "
-        "--twice 0");
+        "--twice 0 --json g.json");
     INFO(more.out);
-    CHECK(says(more, "2 more seeds each of storm, lockstepd-storm)"));
-    CHECK(says(more, "after 7 runs"));
+    CHECK(says(more, "swarm seeds   3 of 3 runs"));
+    CHECK(says(more, "after 7 of 7 planned runs"));
+    CHECK(
+        says(program::Answer{0, folder.read("g.json")}, "\"storm\",\n      \"lockstepd-storm\"\n"));
     const auto has_default = [&](const std::string& options) {
         return says(folder.lockstep_says("gate storm --budget 1ms --json - " + options),
                     "\"seeds\": 5000");
@@ -135,7 +137,8 @@ TEST_CASE("gate: a failure ends the swarm seeds only if it is sure to block") {
             options);
         INFO(said.out);
         CHECK(says(said, "gate: FAILED"));
-        CHECK(says(said, "after 4 runs") != options.empty());
+        CHECK(says(said, "after 4 of 4 planned runs") != options.empty());
+        CHECK(says(said, "because a failure blocks the change") == options.empty());
     }
 }
 
