@@ -1,7 +1,9 @@
-// The options, JSON keys, defaults and fingerprints of each release are still there.
+// The options, JSON keys, defaults, fingerprints and headers of each release are still there.
+#include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_fields.hpp"
+#include "scenarios/services/lockstepd/lockstepd_service.hpp"
 #include "tests/released/release.hpp"
 
 #include "repro/fingerprint.hpp"
@@ -9,6 +11,8 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+#include <fstream>
 #include <iterator>
 #include <set>
 #include <sstream>
@@ -24,7 +28,9 @@ std::vector<std::string> words_in(const std::string& line) {
 }
 
 /// Adds paths such as ".properties.held". The elements of an array have the path of the array.
-void add_keys(const nlohmann::json& json, const std::string& path, std::set<std::string>& keys) {
+/// A space in a key becomes a plus.
+void add_keys(const nlohmann::json& json, std::string path, std::set<std::string>& keys) {
+    std::ranges::replace(path, ' ', '+');
     keys.insert(path);
     if (!json.is_structured()) return;
     for (const auto& item : json.items())
@@ -92,6 +98,7 @@ TEST_CASE("released: each command still writes its JSON keys") {
 }
 
 TEST_CASE("released: a setting that a repro does not name has the value of the repro's release") {
+    harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
     for (const char* release : releases) {
         const Stored files(release);
         const std::string whole = files.read("repro.toml");
@@ -99,9 +106,11 @@ TEST_CASE("released: a setting that a repro does not name has the value of the r
         for (const std::string& line : files.lines_of("defaults.txt")) {
             INFO(release << ": " << line);
             const auto words = words_in(line);  // service, key, value
+            const harness::ServiceEntry* service = harness::find_service(words.at(0));
+            REQUIRE(service != nullptr);
             const std::string text =
-                fmt::format("service = \"{}\"\n{}\n{}", words.at(0),
-                            words.at(0) == "redis" ? "cluster.servers = 1" : "", note);
+                fmt::format("service = \"{}\"\n{}\n{}", service->name,
+                            service->face.most_servers == 1 ? "cluster.servers = 1" : "", note);
             const auto repro = harness::load_scenario(files.write("bare.toml", text), {});
             REQUIRE(repro);
             CHECK(value_in(repro.value(), words.at(1)) == words.at(2));
@@ -132,6 +141,23 @@ TEST_CASE("released: no kind of violation has been renamed, and none shadows ano
         CHECK((code.find('"' + words.at(1) + '"') != code.npos));
         CHECK(read_as(words.at(0) + "/" + words.at(2)) == words.at(0) + "/" + words.at(1));
     }
+    for (const std::string& line : Stored(releases.back()).lines_of("fingerprints.txt")) {
+        INFO(line);
+        const std::string kind = line.substr(line.rfind('/') + 1);
+        CHECK((code.find('"' + kind + '"') != code.npos));
+    }
+}
+
+TEST_CASE("released: each header of a release has its line in cmake/headers.txt") {
+    std::set<std::string> installed{"lockstep/lockstep.hpp"};  // its line lacks the folder
+    std::ifstream list(std::string(places::source_dir) + "/cmake/headers.txt");
+    for (std::string line; std::getline(list, line);)
+        installed.insert(line.substr(0, line.find(' ')));
+    for (const char* release : releases)
+        for (const std::string& header : Stored(release).lines_of("headers.txt")) {
+            INFO(release << ": " << header);
+            CHECK(installed.contains(header));
+        }
 }
 
 TEST_CASE("released: rewording a message changes no fingerprint") {

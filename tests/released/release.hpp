@@ -10,7 +10,7 @@
 
 namespace lockstep::test::released {
 
-inline constexpr std::array<const char*, 2> releases{"d62095c", "157646f"};
+inline constexpr std::array<const char*, 3> releases{"d62095c", "157646f", "67e10b6"};
 
 inline std::string stored_by(const std::string& release) {
     return std::string(places::source_dir) + "/tests/released/" + release;

@@ -3,10 +3,12 @@
 import json
 import shutil
 import unittest
+from urllib.parse import quote
 
 from cluster import LOCKSTEPD, ROOT, Cluster, must_run
 
 SAMPLES = sorted((ROOT / "tests/released").glob("lockstepd-*"))
+RELEASES = sorted(path.parent for path in (ROOT / "tests/released").glob("*/server-data.tar.gz"))
 
 
 class StoredServerTest(unittest.TestCase):
@@ -34,11 +36,29 @@ class StoredServerTest(unittest.TestCase):
             self.assertEqual(successor["clientId"], "worker-8")
             self.assertGreater(successor["fencingToken"], token)
 
-    def test_a_backup_is_restored(self):
-        for sample in SAMPLES:
+    def test_the_data_folder_of_a_release_keeps_its_session_and_grants(self):
+        self.assertTrue(RELEASES)
+        for release in RELEASES:
+            then = json.loads((release / "server-grants.json").read_text())
             server = Cluster(self, 0).new_server()
-            must_run(LOCKSTEPD, "restore", "--data", server.data, "--backup", sample / "backup.json", "--quiet", "0")
-            backup = json.loads((sample / "backup.json").read_text())
+            server.data.mkdir(mode=0o700)
+            must_run("tar", "xzf", release / "server-data.tar.gz", "-C", server.data, "--strip-components=1",
+                     "--no-same-owner")
+            server.start()
+            status, session = server.settled("POST", f"/sessions/{then['session']}/renew", {"clientId": "c"})
+            self.assertEqual((status, session["renewed"]), (200, True))
+            for key, token in then["tokens"].items():
+                status, answer = server.settled("DELETE", f"/locks/{quote(key, safe='')}",
+                                                {"clientId": "c", "fencingToken": token})
+                self.assertEqual((status, answer["released"]), (200, True))
+                self.assertGreater(server.acquire(key), token)
+
+    def test_a_backup_is_restored(self):
+        files = [sample / "backup.json" for sample in SAMPLES]
+        for file in files + [release / "server-backup.json" for release in RELEASES]:
+            server = Cluster(self, 0).new_server()
+            must_run(LOCKSTEPD, "restore", "--data", server.data, "--backup", file, "--quiet", "0")
+            backup = json.loads(file.read_text())
             self.assertGreater(server.start().acquire("report"), backup["highestToken"])
             self.assertEqual(len(server.groups()), backup["shards"])
 
