@@ -8,6 +8,7 @@ include(cmake/lockstep_options.cmake)
 include(cmake/embed_catalogue.cmake)
 include(cmake/embed_page.cmake)
 include(cmake/embed_text.cmake)
+include(cmake/first_story.cmake)
 option(LOCKSTEP_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(LOCKSTEP_INSTALL "Let `cmake --install` install Lockstep" ${PROJECT_IS_TOP_LEVEL})
 
@@ -88,7 +89,7 @@ lockstep_library(harness harness lockstep::text lockstep::properties lockstep::s
   lockstep::services_etcd lockstep::services_consul lockstep::services_chubby
   lockstep::services_consumers lockstep::services_none lockstep::services_kubernetes
   lockstep::services_dynamodb lockstep::services_postgres lockstep::workloads)
-lockstep_embed_catalogue(lockstep_harness catalogue histories incidents troubles)
+lockstep_embed_catalogue(story_harness catalogue histories incidents troubles)
 target_link_libraries(lockstep_harness PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 include(cmake/backtrace.cmake)
 lockstep_library(repro repro lockstep::harness)
@@ -114,6 +115,12 @@ include(cmake/simdjson.cmake)
 lockstep_library(live history/live lockstep::history Threads::Threads)
 target_link_libraries(lockstep_live PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(adapter history/adapter lockstep::live lockstep::gate)
+# The pages and reports of `lease` are compiled apart from its simulation, which must be fast.
+file(GLOB reports CONFIGURE_DEPENDS lease/answer*.cpp lease/emit.cpp lease/page*.cpp
+  lease/plot*.cpp lease/report*.cpp)
+set_source_files_properties(${reports} PROPERTIES UNITY_GROUP reports)
+set_source_files_properties(${PROJECT_BINARY_DIR}/unity/lease_reports.cpp
+  PROPERTIES COMPILE_OPTIONS "${lockstep_rarely_run}")
 lockstep_library(lease lease lockstep::logs)
 target_compile_definitions(lockstep_lease PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lockstep_lease PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
@@ -167,11 +174,14 @@ if(LOCKSTEP_SANITIZE)
   endforeach()
 endif()
 
-# A run spends no time in these libraries, so the everyday build does not wait for their optimisation.
-option(LOCKSTEP_QUICK_BUILD "Do not optimise code that runs rarely" OFF)
+# A run spends no time in these libraries, so the everyday build optimises them less.
+foreach(name IN ITEMS cli compare gate repro shrink explain timeline live adapter lease_known)
+  target_compile_options(lockstep_${name} PRIVATE ${lockstep_rarely_run})
+endforeach()
+# These must be fast, but a debugger rarely needs their line numbers.
 if(LOCKSTEP_QUICK_BUILD)
-  foreach(name IN ITEMS cli compare gate shrink explain timeline live adapter lease_known)
-    target_compile_options(lockstep_${name} PRIVATE -O0)
+  foreach(name IN ITEMS input logs lease history)
+    target_compile_options(lockstep_${name} PRIVATE -g0)
   endforeach()
 endif()
 
@@ -222,9 +232,7 @@ endif()
 if(LOCKSTEP_INSTALL)
   include(cmake/packages.cmake)
 endif()
-# The first thing that script/run shows.
-add_executable(story examples/story.cpp)
-target_link_libraries(story PRIVATE lockstep::repro)
+lockstep_first_story()
 add_subdirectory(bench)
 if(LOCKSTEP_FUZZ)
   add_subdirectory(tests/fuzz)

@@ -34,7 +34,7 @@ constexpr std::array<FaultCase, 8> cases{{
     {"holder cut off", live::FaultKind::Cut, live::Aim::Holder},
 }};
 
-using Row = std::vector<harness::Table::Cell>;
+using Cells = std::vector<harness::Table::Cell>;
 
 harness::Table::Cell cell_of(const live::Score& score) {
     const auto tone = score.bad_runs() > 0            ? harness::Tone::Bad
@@ -43,9 +43,9 @@ harness::Table::Cell cell_of(const live::Score& score) {
     return {score.worst(), tone};
 }
 
-std::string markdown_of(const std::vector<Row>& rows) {
+std::string markdown_of(const std::vector<Cells>& rows) {
     std::string out;
-    for (const Row& row : rows) {
+    for (const Cells& row : rows) {
         std::vector<std::string> cells;
         for (const auto& cell : row)
             cells.push_back(cell.tone == harness::Tone::Bad ? "**" + cell.text + "**" : cell.text);
@@ -90,7 +90,7 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
     if (!no_networks.empty())
         fmt::print(stderr, "live: skipping cuts and delays: {}\n", no_networks);
     // One row for each case, and one for its models.
-    std::vector<Row> rows{{{""}}};
+    std::vector<Cells> rows{{{""}}};
     for (const FaultCase& fault_case : cases) {
         rows.push_back({{fault_case.title}});
         if (arguments.against_model) rows.push_back({{"- in the model"}});
@@ -105,7 +105,7 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
                                : fmt::format("it is not installed. Type: {}", service.install));
             continue;
         }
-        for (Row& row : rows) row.push_back({"not tested"});
+        for (Cells& row : rows) row.push_back({"not tested"});
         rows.front().back().text = service.name;
         live::TestResult real;
         auto row = rows.begin();
@@ -142,7 +142,7 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
     const std::string why = markdown.value().close();
     if (!quiet) {
         harness::Table table(std::vector(rows.front().size(), harness::Table::Align::Left));
-        for (const Row& one : rows) table.row(one);
+        for (const Cells& one : rows) table.row(one);
         fmt::print("{}\n{}\nHistories and timelines are in .lockstep/live\n",
                    table.text(harness::paint_for(STDOUT_FILENO), ""), all.agreement());
     }

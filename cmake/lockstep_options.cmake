@@ -30,7 +30,9 @@ find_program(LOCKSTEP_CCACHE ccache)
 if(LOCKSTEP_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # With a base directory, ccache gives the compiler relative paths. So another checkout on the same
   # machine can reuse the objects. Debuggers find the sources from the root of the checkout.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${LOCKSTEP_CCACHE})
+  # Without the name of the build folder in its hash, presets share the objects with equal options.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    ${LOCKSTEP_CCACHE})
   file(RELATIVE_PATH to_sources ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
   string(REGEX REPLACE "/$" "" to_sources "${to_sources}")
   list(APPEND own_options -fmacro-prefix-map=${to_sources}/=
@@ -74,10 +76,10 @@ function(lockstep_umbrella name)
   lockstep_export(${name})
 endfunction()
 
-# The headers of a file take longer to compile than the file itself. So several files of a folder
-# are compiled together. Names in their unnamed namespaces must therefore differ. The core is
-# compiled file by file, so that script/mutants can replace single objects.
-option(LOCKSTEP_UNITY "Compile several files of a folder together, except in core/" ON)
+# The headers of a file take longer to compile than the file itself. So the files of a folder are
+# compiled together. Names in their unnamed namespaces must therefore differ. script/mutants needs
+# the core compiled file by file, because it replaces single objects.
+option(LOCKSTEP_UNITY "Compile the files of a folder together, except in core/" ON)
 option(LOCKSTEP_UNITY_CORE "The same in core/; script/mutants cannot use such a build" OFF)
 
 # lockstep_unity_files(VARIABLE NAME MAX_FILES SOURCES...): sets VARIABLE to generated files. Each
@@ -121,22 +123,56 @@ function(lockstep_unity_files variable name max_files)
 endfunction()
 
 # lockstep_library(NAME FOLDER LINKS...): makes one target of all sources directly in FOLDER. Leaves
-# out main.cpp, which belongs to a program.
+# out main.cpp, which belongs to a program. Sources in the list story_sources also form the object
+# library story_NAME, which can be built before the rest (cmake/first_story.cmake).
 function(lockstep_library name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
   list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
   if(NOT sources)
     add_library(lockstep_${name} INTERFACE)
     target_link_libraries(lockstep_${name} INTERFACE lockstep_options ${ARGN})
-  else()
-    if(LOCKSTEP_UNITY AND (LOCKSTEP_UNITY_CORE OR NOT folder MATCHES "^core/"))
-      lockstep_unity_files(sources ${name} 20 ${sources})
+    lockstep_export(${name})
+    return()
+  endif()
+  set(early "")
+  foreach(source IN LISTS story_sources)
+    if(source IN_LIST sources)
+      list(APPEND early ${source})
+      list(REMOVE_ITEM sources ${source})
     endif()
-    add_library(lockstep_${name} STATIC ${sources})
-    target_link_libraries(lockstep_${name} PUBLIC lockstep_options ${ARGN})
+  endforeach()
+  if(LOCKSTEP_UNITY AND (LOCKSTEP_UNITY_CORE OR NOT folder MATCHES "^core/"))
+    lockstep_unity_files(sources ${name} 60 ${sources})
+    lockstep_unity_files(early ${name}_story 60 ${early})
+  endif()
+  add_library(lockstep_${name} STATIC ${sources})
+  target_link_libraries(lockstep_${name} PUBLIC lockstep_options ${ARGN})
+  if(early)
+    add_library(story_${name} OBJECT ${early})
+    foreach(property COMPILE_DEFINITIONS COMPILE_OPTIONS)
+      set_property(TARGET story_${name} PROPERTY ${property}
+        $<TARGET_PROPERTY:lockstep_${name},${property}>)
+    endforeach()
+    target_link_libraries(story_${name} PRIVATE lockstep_options ${ARGN})
+    target_sources(lockstep_${name} PRIVATE $<TARGET_OBJECTS:story_${name}>)
   endif()
   lockstep_export(${name})
 endfunction()
+
+# The options for code that runs rarely. They leave out the slowest passes of g++, but not inlining.
+# -O0 would compile more slowly, because it emits every small function of the standard library. It
+# would also halve the speed of runs: the linker keeps the first copy of each inline function.
+option(LOCKSTEP_QUICK_BUILD "Spend less time on optimising code that runs rarely" OFF)
+set(lockstep_rarely_run "")
+if(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  set(lockstep_rarely_run cprop-registers dse forward-propagate if-conversion if-conversion2
+    inline-functions-called-once ipa-modref move-loop-invariants thread-jumps tree-bit-ccp
+    tree-dominator-opts tree-dse tree-fre tree-loop-optimize tree-pta tree-reassoc tree-sink
+    tree-slsr tree-sra)
+  list(TRANSFORM lockstep_rarely_run PREPEND -fno-)
+  # Without those passes, this warning has false positives. The other presets keep it.
+  list(APPEND lockstep_rarely_run -g0 -Wno-maybe-uninitialized)
+endif()
 
 # lockstep_link_time_optimised(TARGETS...): optimises the targets when programs are linked, because
 # the simulator's hot paths cross its files. The objects also have ordinary code, for other

@@ -1,5 +1,5 @@
 // Runs one scenario of the catalogue and tells what happened, like `lockstep run`. Shows how to use
-// Lockstep as a library. script/run builds this program first, because it needs only half of the
+// Lockstep as a library. script/run builds this program first, because it needs only a part of the
 // code.
 #include "repro/story.hpp"
 
@@ -34,4 +34,5 @@ int main(int argc, char** argv) {
     fmt::print("{}\n  {}\n\n{}\n{}", scenario.value().name, about.substr(0, about.find('\n')),
                harness::tell_story(outcome, harness::resolve(scenario.value(), seed).plan, story),
                harness::verdict_text(outcome, demands.value(), printing));
+    return harness::judge(demands.value(), outcome).as_expected() ? 0 : 1;
 }

@@ -3,8 +3,13 @@
 #include "harness/services.hpp"
 
 #include <string>
+#include <vector>
 
 namespace lockstep::harness {
+
+/// Returns the models of known services. This function has a file of its own, so that the first
+/// story of script/run can be linked without them (cmake/first_story.cmake).
+std::vector<ServiceEntry> models();
 
 /// Adds a service that comes with Lockstep, but that not every program of `harness` should have to
 /// compile. As with the models, a user's service of this name keeps the name. A second call does

@@ -5,6 +5,7 @@
 #include "harness/exercise.hpp"
 #include "harness/failure_kinds.hpp"
 #include "scenarios/resolve.hpp"
+#include "scenarios/world/recorder.hpp"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>

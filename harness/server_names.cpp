@@ -14,11 +14,12 @@
 namespace lockstep::harness {
 namespace {
 
-using Names = std::vector<std::string>;
+using NameList = std::vector<std::string>;
 
 class Renaming {
 public:
-    Renaming(Names before, Names after) : before_(std::move(before)), after_(std::move(after)) {}
+    Renaming(NameList before, NameList after)
+        : before_(std::move(before)), after_(std::move(after)) {}
 
     void operator()(std::string& name) const {
         const std::size_t bare = name.starts_with('!') ? 1 : 0;
@@ -34,14 +35,14 @@ public:
     }
 
 private:
-    Names before_;
-    Names after_;
+    NameList before_;
+    NameList after_;
 };
 
 }  // namespace
 
-Names server_names(const world::ServiceFace& face, std::size_t count) {
-    Names names;
+NameList server_names(const world::ServiceFace& face, std::size_t count) {
+    NameList names;
     const std::size_t single = face.server_names.empty() ? 0 : face.server_names.size() - 1;
     for (std::size_t i = 0; i < count; ++i) {
         if (face.server_names.empty())
@@ -54,7 +55,7 @@ Names server_names(const world::ServiceFace& face, std::size_t count) {
     return names;
 }
 
-Names servers_of(const scenario::Scenario& scenario) {
+NameList servers_of(const scenario::Scenario& scenario) {
     const ServiceEntry* service = find_service(scenario.service);
     LOCKSTEP_ASSERT(service != nullptr, "service={}", scenario.service);
     return server_names(service->face, scenario::server_names(scenario).size());
@@ -62,7 +63,7 @@ Names servers_of(const scenario::Scenario& scenario) {
 
 void use_server_names(scenario::Resolved& resolved, const world::ServiceFace& face) {
     if (face.server_names.empty()) return;
-    const Names names = server_names(face, resolved.servers.size());
+    const NameList names = server_names(face, resolved.servers.size());
     const Renaming rename(resolved.servers, names);
     resolved.servers = names;
     for (auto& zone : resolved.zones)

@@ -12,22 +12,26 @@ target_compile_definitions(places PRIVATE
 
 # lockstep_tests(NAME SOURCES LINKS...): one binary, and in ctest one entry for each module in it
 # (what stands before the colon in the names of its test cases), with one more for any other test.
+# The name of each entry begins with the target that builds all that it needs: script/test relies on
+# that.
 function(lockstep_tests name sources)
   if(NOT sources)
     return()
   endif()
   set(units ${sources})
   if(LOCKSTEP_UNITY)
-    lockstep_unity_files(units ${name} 10 ${sources})
+    lockstep_unity_files(units ${name} 60 ${sources})
   endif()
   add_executable(${name} ${units} ${PROJECT_SOURCE_DIR}/tests/support/defaults.cpp)
   target_link_libraries(${name} PRIVATE ${ARGN} places Catch2::Catch2WithMain)
   # Optimising the tests takes more time than it saves. The code that they test stays optimised.
-  target_compile_options(${name} PRIVATE -O0)
+  target_compile_options(${name} PRIVATE -O0 $<$<BOOL:${LOCKSTEP_QUICK_BUILD}>:-g0>)
+  # With this, an exception in a CHECK ends its test case, and each CHECK needs no try block.
+  target_compile_definitions(${name} PRIVATE CATCH_CONFIG_FAST_COMPILE)
   # The linker keeps the first copy of an inline function, so the optimised libraries come first.
   set(first base events wire raft lock client resource server sim properties scenario audit world
     services_raft services_kv workloads harness)
-  if(name STREQUAL "tests_runs")
+  if(name IN_LIST whole_program_tests)
     list(APPEND first repro explain timeline input logs lease history)
   endif()
   if(name STREQUAL "tests_node")
@@ -61,35 +65,43 @@ endfunction()
 file(GLOB_RECURSE all_sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER all_sources EXCLUDE REGEX "/tests/(support|fuzz|planted|core/node|released|serve)/")
 
-set(rapid_sources "")
-set(core_sources "")
-set(runs_sources "")
-set(adapter_sources "")
-foreach(source IN LISTS all_sources)
-  if(source MATCHES "/tests/rapid/")
-    list(APPEND rapid_sources ${source})
-  elseif(source MATCHES "/tests/history/(adapter|live)/")
-    list(APPEND adapter_sources ${source})
-  elseif(source MATCHES "/tests/(core|sim|properties|layout|text|scenarios/workloads)/")
-    list(APPEND core_sources ${source})
-  else()
-    list(APPEND runs_sources ${source})
-  endif()
-endforeach()
+# take_sources(VARIABLE FOLDERS): moves the sources in these folders from all_sources to VARIABLE.
+macro(take_sources variable folders)
+  set(${variable} ${all_sources})
+  list(FILTER ${variable} INCLUDE REGEX "/tests/(${folders})/")
+  list(FILTER all_sources EXCLUDE REGEX "/tests/(${folders})/")
+endmacro()
+take_sources(rapid_sources "rapid")
+take_sources(adapter_sources "history/adapter|history/live")
+take_sources(core_sources "core")
+take_sources(sim_sources "sim|layout|text|scenarios/workloads")
+take_sources(properties_sources "properties")
+take_sources(cli_sources "cli|compare|gate|guest|mutants")
+take_sources(history_sources "history|input")
+take_sources(lease_sources "lease")
+take_sources(scenarios_sources "scenarios")
+set(runs_sources ${all_sources} ${scenarios_sources})
 
-lockstep_tests(tests_core "${core_sources}" lockstep::harness)
+# These are compiled apart from the rest of their binary, which would need too much memory.
+foreach(part IN ITEMS sim properties scenarios)
+  set_source_files_properties(${${part}_sources} PROPERTIES UNITY_GROUP ${part})
+endforeach()
+lockstep_tests(tests_core "${core_sources};${sim_sources};${properties_sources}" lockstep::harness)
 # What the generators drive and the hand-written schedules drive, too.
 list(APPEND rapid_sources ${PROJECT_SOURCE_DIR}/tests/core/raft/random_cluster.cpp)
 lockstep_tests(tests_rapid "${rapid_sources}" lockstep::shrink lockstep::node rapidcheck)
-lockstep_tests(tests_runs "${runs_sources}" lockstep::live lockstep::history lockstep::timeline lockstep::gate
-  lockstep::compare lockstep_lease_known lockstep::services_lockstepd)
-if(TARGET tests_runs)
-  add_dependencies(tests_runs lockstep)
-endif()
 
-add_test(NAME tests_runs.lease-browser
+set(whole_program_tests tests_runs tests_cli tests_history tests_lease)
+foreach(name IN LISTS whole_program_tests)
+  string(REPLACE "tests_" "" part ${name})
+  lockstep_tests(${name} "${${part}_sources}" lockstep::live lockstep::history lockstep::timeline
+    lockstep::gate lockstep::compare lockstep::lease_known lockstep::services_lockstepd)
+  add_dependencies(${name} lockstep)
+endforeach()
+
+add_test(NAME tests_lease.browser
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lease/page_browser_test.py)
-set_tests_properties(tests_runs.lease-browser PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
+set_tests_properties(tests_lease.browser PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
   ENVIRONMENT "LOCKSTEP_BUILD=${PROJECT_BINARY_DIR}")
 
 # A program whose service crashes in a shared library, for cli/crash_test.cpp.
@@ -107,7 +119,7 @@ lockstep_tests(tests_adapter "${adapter_sources}" lockstep::adapter)
 add_dependencies(tests_adapter lockstep)
 
 file(GLOB released_sources CONFIGURE_DEPENDS released/*_test.cpp)
-lockstep_tests(tests_released "${released_sources}" lockstep::repro)
+lockstep_tests(tests_released "${released_sources}" lockstep::repro lockstep::services_lockstepd)
 add_dependencies(tests_released lockstep)
 find_library(LOCKSTEP_YAML yaml-cpp)
 if(LOCKSTEP_YAML)
@@ -118,10 +130,13 @@ endif()
 if(TARGET lockstepd)
   add_library(bad_disk MODULE serve/daemon/bad_disk.cpp)
   target_compile_features(bad_disk PRIVATE cxx_std_20)
+  add_custom_target(tests_serve)
+  add_dependencies(tests_serve lockstep lockstepd lockstepctl bad_disk)
   file(GLOB_RECURSE serve_tests CONFIGURE_DEPENDS serve/*_test.py released/*_test.py)
   foreach(source IN LISTS serve_tests)
     string(REGEX REPLACE ".*/tests/(.*)_test.py" "\\1" name ${source})
-    string(REPLACE "/" "." name tests_${name})
+    string(REGEX REPLACE "^serve/" "" name ${name})
+    string(REPLACE "/" "." name tests_serve.${name})
     add_test(NAME ${name} COMMAND /usr/bin/python3 -B ${source})
     set_tests_properties(${name} PROPERTIES TIMEOUT 600 ENVIRONMENT
       "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/serve;LOCKSTEP_BUILD=${PROJECT_BINARY_DIR}")
