@@ -32,7 +32,7 @@ Warning warning_of(Warns kind, std::optional<Duration> length) {
     return length ? Warning{kind, *length} : Warning{Warns::Damaged};
 }
 
-std::uint64_t number_after(std::string_view text, std::string_view mark) {
+std::uint64_t count_after(std::string_view text, std::string_view mark) {
     std::string_view rest = after(text, mark).value_or("");
     return whole(take_decimal(rest, false).value_or(Decimal{})).value_or(0);
 }
@@ -94,7 +94,7 @@ Warning cassandra_warning(std::string_view line) {
     const auto rest = after(line, "GC for ");
     if (!rest || !mentions_any(line, {"GCInspector", " used; max is "})) return {};
     Warning warning = warning_of(Warns::Collection, warned_length(after(*rest, ": ")));
-    warning.is_sum = number_after(*rest, " ms for ") > 1;
+    warning.is_sum = count_after(*rest, " ms for ") > 1;
     return warning;
 }
 
@@ -107,7 +107,7 @@ Warning elasticsearch_warning(std::string_view line) {
     // "[gc][3433] overhead, spent [593ms] collecting in the last [1.2s]"
     if (const auto spent = after(*rest, "] overhead, spent [")) {
         Warning warning = warning_of(Warns::Overhead, warned_length(spent, "]"));
-        warning.check = number_after(*rest, "");
+        warning.check = count_after(*rest, "");
         warning.is_sum = true;
         return warning;
     }
@@ -117,8 +117,8 @@ Warning elasticsearch_warning(std::string_view line) {
     Warning warning = names_concurrent_cycle(rest->substr(0, rest->find(']')))
                           ? Warning{Warns::Concurrent}
                           : warning_of(Warns::Collection, warned_length(duration, "]"));
-    warning.check = number_after(*rest, "][");
-    warning.is_sum = number_after(*duration, "collections [") > 1;
+    warning.check = count_after(*rest, "][");
+    warning.is_sum = count_after(*duration, "collections [") > 1;
     return warning;
 }
 
