@@ -110,7 +110,7 @@ target_compile_features(crashing_library PRIVATE cxx_std_20)
 add_executable(crashing planted/crashing.cpp)
 target_compile_options(crashing PRIVATE -O0)
 target_link_libraries(crashing PRIVATE lockstep::cli crashing_library)
-add_dependencies(tests_runs crashing)
+add_dependencies(tests_cli crashing)
 
 file(GLOB node_sources CONFIGURE_DEPENDS core/node/*.cpp)
 lockstep_tests(tests_node "${node_sources}" lockstep::node nlohmann_json::nlohmann_json)
