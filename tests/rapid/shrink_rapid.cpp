@@ -7,6 +7,7 @@
 #include "repro/shrink/simpler.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace lockstep::scenario {
 
@@ -49,7 +50,10 @@ TEST_CASE("shrink: what is simpler is another scenario that can be run, and the 
 }
 
 TEST_CASE("shrink: the result fails for the same reason, and nothing can be taken away from it") {
-    check_property("shrunk scenarios", [] {
+    auto params = rc::detail::configuration().testParams;
+    if (std::getenv("LOCKSTEP_LONG_TESTS") == nullptr)
+        params.maxSuccess = 8;  // each is shrunk twice
+    const auto property = [] {
         Scenario scenario = *rapid::scenarios();
         // No service answers so quickly: there is something to shrink.
         scenario.run.slack = milliseconds(1);
@@ -68,7 +72,8 @@ TEST_CASE("shrink: the result fails for the same reason, and nothing can be take
         const auto again = harness::shrink(scenario, seed, why, options);
         RC_ASSERT(again.scenario == shrunk.scenario);
         RC_ASSERT(again.seed == shrunk.seed);
-    });
+    };
+    check_property("shrunk scenarios", property, params);
 }
 
 }  // namespace lockstep::test::shrinking
