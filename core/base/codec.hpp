@@ -122,7 +122,7 @@ public:
             return 0;
         }
         const auto v = static_cast<std::uint8_t>(rest_.front());
-        rest_ = rest_.subspan(1);
+        skip(1);
         return v;
     }
     std::uint32_t u32() { return word<std::uint32_t>(); }
@@ -133,7 +133,7 @@ public:
             return u8();
         const Varint read = long_varint(rest_);
         if (read.size == 0) fail();
-        rest_ = rest_.subspan(read.size);
+        skip(read.size);
         return read.value;
     }
     std::span<const std::byte> raw(std::size_t n) {
@@ -142,7 +142,7 @@ public:
             return {};
         }
         const auto head = rest_.first(n);
-        rest_ = rest_.subspan(n);
+        skip(n);
         return head;
     }
     Blob blob() { return Blob::copy_of(raw(varint())); }
@@ -228,9 +228,14 @@ private:
         std::array<std::byte, sizeof(Word)> bytes;
         std::memcpy(bytes.data(), rest_.data(), sizeof(Word));
         if constexpr (std::endian::native == std::endian::big) std::ranges::reverse(bytes);
-        rest_ = rest_.subspan(sizeof(Word));
+        skip(sizeof(Word));
         return std::bit_cast<Word>(bytes);
     }
+    /// Unlike subspan(), this is inlined also in the everyday build.
+    [[gnu::always_inline]] void skip(std::size_t n) {
+        rest_ = {rest_.data() + n, rest_.size() - n};
+    }
+
     std::span<const std::byte> rest_;
     bool failed_ = false;
 };
