@@ -62,7 +62,7 @@ void append_plain(std::string& text, std::string_view markdown) {
     }
 }
 
-/// Returns one line of plain text for each paragraph and each item of a list.
+/// Returns one line of plain text for each paragraph, item of a list and row of a table.
 std::vector<std::string> paragraphs(std::string_view markdown) {
     std::vector<std::string> out;
     bool begins = true;
@@ -70,6 +70,14 @@ std::vector<std::string> paragraphs(std::string_view markdown) {
         const std::size_t end = std::min(markdown.find('\n'), markdown.size());
         std::string_view line = markdown.substr(0, end);
         markdown.remove_prefix(std::min(end + 1, markdown.size()));
+        if (line.starts_with('|')) {
+            // Of a table with two columns, the rows below the header become "- first: second".
+            const std::size_t bar = line.find(" | ");
+            if (bar == std::string_view::npos || markdown.starts_with("|-")) continue;
+            append_plain(out.emplace_back("- "), line.substr(2, bar - 2));
+            append_plain(out.back() += ": ", line.substr(bar + 3, line.size() - bar - 5));
+            continue;
+        }
         const bool item = line.starts_with("* ");
         line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
         if (line.empty()) {

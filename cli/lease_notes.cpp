@@ -54,7 +54,7 @@ public:
                 no_effect({option}, "the format of each input settles this");
         };
         needs("--column", {"csv", "numbers", "prometheus"});
-        needs("--unit", {"csv", "numbers", "prometheus-range", "hdr"});
+        needs("--unit", {"csv", "numbers", "prometheus-range", "hdr", "pattern"});
         needs("--decimal", {"csv", "numbers"});
         needs("--dates", {"csv", "numbers", "ping"});
         needs("--where", {"csv", "numbers", "prometheus"});
