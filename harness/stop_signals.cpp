@@ -4,6 +4,7 @@ namespace lockstep::harness {
 namespace {
 
 volatile std::sig_atomic_t stop_requested = 0;
+bool expects_echoes = false;
 extern "C" void request_stop(int) {
     stop_requested = 1;
 }
@@ -22,9 +23,14 @@ StopSignals::StopSignals() {
 }
 
 StopSignals::~StopSignals() {
+    if (expects_echoes && caught()) return;
     ::sigaction(SIGINT, &old_int_, nullptr);
     ::sigaction(SIGTERM, &old_term_, nullptr);
     if (old_int_.sa_handler != request_stop) stop_requested = 0;
+}
+
+void StopSignals::expect_echoes() {
+    expects_echoes = true;
 }
 
 bool StopSignals::caught() {

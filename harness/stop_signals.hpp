@@ -16,6 +16,9 @@ public:
     /// Returns true if a signal came since the outermost object was created. Returns false if no
     /// object exists.
     static bool caught();
+    /// For a process that gets each signal from the terminal and again from its parent. After the
+    /// first signal, the handlers then stay, so that the second cannot end the process.
+    static void expect_echoes();
 
 private:
     struct sigaction old_int_{};

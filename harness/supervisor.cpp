@@ -2,6 +2,7 @@
 
 #include "harness/crash_place.hpp"
 #include "harness/isolated.hpp"
+#include "harness/stop_signals.hpp"
 
 #include <cerrno>
 #include <csignal>
@@ -82,6 +83,7 @@ std::optional<SupervisedCrash> Supervisor::fork_and_wait() {
     const pid_t child = ::fork();
     if (child == 0) {
         ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+        StopSignals::expect_echoes();
         trap_->arm();
     }
     if (child <= 0) {
