@@ -112,7 +112,9 @@ std::string_view always_missing(Wanted what, scenario::Scenario scenario) {
     const std::vector<scenario::Choice> draws = std::exchange(scenario.draws, {});
     const auto fits = [&](const scenario::Choice& choice, const std::string& value) {
         scenario::Scenario drawn = scenario;
-        return !scenario::set_value(drawn, choice.key, value) &&
+        const std::size_t dots = value.find("..");  // of a range, its end stands for all
+        const std::string one = dots == std::string::npos ? value : value.substr(dots + 2);
+        return !scenario::set_value(drawn, choice.key, one) &&
                missing_setting(what, drawn).empty();
     };
     const std::string_view missing = missing_setting(what, scenario);
