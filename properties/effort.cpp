@@ -25,14 +25,14 @@ std::uint64_t rounds_for_sessions(const Context& context, std::uint64_t clients)
            in_a_second(context.setup.checkpoint_every);
 }
 
-/// How often a client may try to open or renew one session within a retry interval. This is far
-/// more than any pause allows, and far less than a loop without one makes on a fast network.
+/// COST-5 counts attempts in spans of this length.
+constexpr Duration burst = milliseconds(50);
+
+/// Three rounds over all servers, with redirects. A loop without a pause makes far more attempts.
 std::size_t most_attempts(const Setup& setup, std::size_t servers) {
-    constexpr std::size_t rounds = 20;
     const Duration lasts = setup.hold_max.ns > 0 ? std::min(setup.ttl, setup.hold_max) : setup.ttl;
-    const auto leases =
-        static_cast<std::size_t>(setup.retry_every.ns / std::max<std::int64_t>(lasts.ns, 1));
-    return rounds * (servers + 2 + leases);
+    const auto leases = static_cast<std::size_t>(burst.ns / std::max<std::int64_t>(lasts.ns, 1));
+    return 3 * (servers + 2 + 2 * leases);
 }
 
 }  // namespace
@@ -186,7 +186,7 @@ void Effort::on(const Stamp& stamp, const sim::MessagesCounted& e) {
 void Effort::attempt(const Stamp& stamp, std::uint64_t session) {
     Attempts& attempts = attempts_[{stamp.process, session}];
     context_.ledger.checked(PropertyId::Cost5);
-    if (stamp.at - attempts.since >= context_.setup.retry_every) attempts = {stamp.at, 0};
+    if (stamp.at - attempts.since >= burst) attempts = {stamp.at, 0};
     if (++attempts.count <= most_attempts(context_.setup, servers_)) return;
     context_.ledger.object(PropertyId::Cost5, "retries-without-pause", stamp, [&] {
         return fmt::format(

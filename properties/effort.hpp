@@ -82,7 +82,7 @@ private:
         LogIndex base;  ///< its snapshot covers the log up to this index
         sim::SimTime long_since = sim::SimTime::never();  ///< since when its log has been too long
     };
-    /// How often a client has tried to open or renew one session, within one retry interval.
+    /// How often a client has tried to open or renew one session, within one burst.
     struct Attempts {
         sim::SimTime since;
         std::size_t count = 0;

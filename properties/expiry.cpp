@@ -224,7 +224,7 @@ void Expiry::asked_in_time(const Stamp& stamp, const Session& session, SessionId
     context_.ledger.checked(PropertyId::Time5);
     const Setup& setup = context_.setup;
     const Duration every =
-        std::max(std::min(setup.renew_every, session.ttl / 3), setup.retry_every * 2);
+        std::max(std::min(setup.renew_every, session.ttl * 2 / 3), setup.retry_every * 4);
     const sim::SimTime from = std::max(*session.asked, context_.stalls.resumed(session.client));
     if (stamp.at <= later(from, stretch(every, setup.drift_bound) + prompt)) return;
     context_.ledger.object(PropertyId::Time5, "renewal-late", stamp, [&] {

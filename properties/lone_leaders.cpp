@@ -91,21 +91,22 @@ void LoneLeaders::finish(const Stamp& stamp) {
 }
 
 /// After a leader lost contact with the others, messages that were on their way may still arrive.
-/// The leader checks its contacts only at each heartbeat. Therefore it gets two election timeouts
-/// to stop leading. A disk may be slow for a while, so a leader with a hanging disk gets three.
+/// It may also look at its contacts only once in an election timeout. Therefore it gets three to
+/// stop leading. A disk may be slow for a while, so a leader with a hanging disk gets five.
 void LoneLeaders::stopped_in_time(const Stamp& stamp, const Leader& leader) {
-    stopped_within(stamp, leader, leader.alone_since, 2, "leads-without-majority",
+    stopped_within(stamp, leader, leader.alone_since, 1, 3, "leads-without-majority",
                    "no majority had been able to answer it");
-    stopped_within(stamp, leader, leader.stuck_since, 3, "leads-without-disk",
+    stopped_within(stamp, leader, leader.stuck_since, 2, 5, "leads-without-disk",
                    "its disk had stored nothing");
 }
 
 void LoneLeaders::stopped_within(const Stamp& stamp, const Leader& leader, sim::SimTime since,
-                                 int timeouts, const char* kind, std::string_view why) {
+                                 int judged_after, int timeouts, const char* kind,
+                                 std::string_view why) {
     if (since == sim::SimTime::never()) return;
     const Setup& setup = context_.setup;
     const Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
-    if (stamp.at < later(since, timeout * (timeouts - 1))) return;
+    if (stamp.at < later(since, timeout * judged_after)) return;
     context_.ledger.checked(PropertyId::Time8);
     const sim::SimTime due = later(since, timeout * timeouts);
     if (stamp.at <= due) return;

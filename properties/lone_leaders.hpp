@@ -46,8 +46,8 @@ private:
     /// Call this when the reason to stop is gone, when the server no longer leads, or when the run
     /// is over.
     void stopped_in_time(const Stamp&, const Leader&);
-    void stopped_within(const Stamp&, const Leader&, sim::SimTime since, int timeouts,
-                        const char* kind, std::string_view why);
+    void stopped_within(const Stamp&, const Leader&, sim::SimTime since, int judged_after,
+                        int timeouts, const char* kind, std::string_view why);
 
     Context& context_;
     std::vector<Leader> leaders_;  ///< servers that believe that they lead; usually one

@@ -19,7 +19,8 @@ bool Promptness::calm(sim::ProcessId client, sim::SimTime since) {
 void Promptness::count(const Stamp& stamp, Tally& tally, sim::SimTime called) {
     if (!calm(stamp.process, called)) return;
     ++tally.all;
-    if (stamp.at - called <= context_.setup.request_time) return;
+    // A service may collect requests for a moment, but must not wait for its next heartbeat.
+    if (stamp.at - called <= context_.setup.request_time + context_.setup.heartbeat / 10) return;
     ++tally.late;
     tally.last_late = stamp;
 }

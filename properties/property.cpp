@@ -155,8 +155,8 @@ constexpr std::array<Description, property_count> descriptions{
          "the leader writes a checkpoint of the leases once every checkpoint interval",
          server_rates, server_disks),
     make(PropertyId::Time8, "TIME-8", "UselessLeaderStops",
-         "a leader that no majority can answer, or whose disk hangs, stops leading within two or "
-         "three election timeouts",
+         "a leader that no majority can answer, or whose disk hangs, stops leading within a few "
+         "election timeouts",
          server_rates),
     make(PropertyId::Cost1, "COST-1", "SnapshotsSentOnce",
          "a leader waits for an answer before it sends a server the same snapshot again",

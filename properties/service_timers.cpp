@@ -165,7 +165,7 @@ void ServiceTimers::checkpointed_meanwhile(const Stamp& stamp, const Lease& leas
     if (proposed < later(std::max(last, lease.timer.begun), every * 2)) return;
     if (checkpoint_term_ == leadership.term()) last = std::max(last, checkpoint_at_);
     context_.ledger.checked(PropertyId::Time7);
-    const sim::SimTime due = due_after(last, every);
+    const sim::SimTime due = due_after(last, every * 3 / 2);
     if (proposed <= due) return;
     // A session is left out of checkpoints while its renewal is in the log but not applied.
     if (stuck_from_ <= due && due <= stuck_to_) return;

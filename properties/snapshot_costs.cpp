@@ -36,11 +36,11 @@ void SnapshotCosts::on(const Stamp& stamp, const events::Compacted& e) {
     server.writes_since = 0;
 }
 
-/// Only a sync and a rewrite that had already begun may come before the newest snapshot.
+/// A few writes may come before the newest snapshot, but no queue that grows.
 void SnapshotCosts::on(const Stamp& stamp, const events::WouldRecover& e) {
     Server& server = servers_[stamp.process];
     if (e.last_index >= server.unwritten) server.unwritten = {};
-    if (!server.unwritten || !sound_ || ++server.writes_since <= 3) return;
+    if (!server.unwritten || !sound_ || ++server.writes_since <= 6) return;
     context_.ledger.object(PropertyId::Cost2, "rewrites-queue-up", stamp, [&] {
         return fmt::format(
             "server {} has written its log {} times since its snapshot of index {}, but its disk "

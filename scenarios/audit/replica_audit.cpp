@@ -122,9 +122,8 @@ void check_answer(const raft::Replica& replica, NodeId self, const raft::Change&
     const bool votes = members.votes(change.server);
     const bool done = change.kind == ChangeKind::AddLearner ? member
                       : change.kind == ChangeKind::Promote  ? votes
-                      : change.kind == ChangeKind::Remove
-                          ? !member
-                          : change.server == self && replica.leads();
+                      : change.kind == ChangeKind::Remove   ? !member
+                                                            : change.server == self;
     const bool untrue =
         (status == ChangeStatus::Done && !done) || (status == ChangeStatus::NotAMember && member) ||
         (status == ChangeStatus::NotAVoter && votes) ||

@@ -3,8 +3,11 @@
 #include "core/raft/log_file.hpp"
 #include "sim/disk.hpp"
 
+#include <algorithm>
 #include <bit>
+#include <span>
 #include <utility>
+#include <vector>
 
 namespace lockstep::world {
 namespace {
@@ -65,6 +68,7 @@ private:
     std::uint64_t life() override { return process_.life(); }
 
     void look_at_disk();
+    bool refuses_gap(std::span<const std::byte> durable);
 
     sim::Process& process_;
     const Report report_;
@@ -87,7 +91,17 @@ void RaftLog::Adapter::look_at_disk() {
     if (!content || log.failed()) return;
     const raft::wal::Promises found = raft::wal::promises(*content);
     report_(events::WouldRecover{found.hard.term, found.hard.vote, found.last_index,
-                                 found.last_term, found.refused});
+                                 found.last_term, found.refused || refuses_gap(*content)});
+}
+
+/// A power loss may keep a later page of the unsynced records, and lose an earlier one.
+bool RaftLog::Adapter::refuses_gap(std::span<const std::byte> durable) {
+    if (syncs_ != first_look || log.rewriting() || disk().size(log.name()) <= durable.size())
+        return false;
+    std::vector<std::byte> file = disk().read(log.name());
+    if (!std::ranges::equal(durable, std::span(file).first(durable.size()))) return false;
+    file[durable.size()] = ~file[durable.size()];
+    return raft::wal::promises(file).refused;
 }
 
 RaftLog::RaftLog(sim::Process& process, Report report, OnDurable on_durable,

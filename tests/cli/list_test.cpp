@@ -65,7 +65,10 @@ TEST_CASE("cli: each property in the table has the negative test that the table 
         ++rows;
         const std::string name = line.substr(open + 3, close - open - 3);
         INFO(name);
-        CHECK(tests.find("{" + name + ",") != std::string::npos);
+        if (name.ends_with(".cpp"))
+            CHECK_FALSE(source("tests/properties/" + name).empty());
+        else
+            CHECK(tests.find("{" + name + ",") != std::string::npos);
     }
     CHECK(rows > 20);
 }

@@ -69,11 +69,10 @@ void idle_messages(Story& story, std::uint64_t count) {
     story.at(seconds(11)).by(sim::ProcessId(), sim::MessagesCounted{1'000 + count, 0});
 }
 
-/// A client of three servers tries to open a session 101 times within the span.
+/// A client of three servers tries to open a session 16 times within the span.
 void opens_within(Story& story, Duration span) {
-    for (std::uint64_t i = 0; i <= 100; ++i)
-        story.at(seconds(1) + span * static_cast<std::int64_t>(i) / 100)
-            .by(alice, opens(5, i == 0));
+    for (std::uint64_t i = 0; i <= 15; ++i)
+        story.at(seconds(1) + span * static_cast<std::int64_t>(i) / 15).by(alice, opens(5, i == 0));
 }
 
 Setup with_snapshots() {
@@ -130,9 +129,9 @@ Pairs effort_pairs() {
           [](Story& story) { idle_messages(story, 148); },
           "149 messages were sent within 1.000000 s while no client requested a lock"}},
         {Cost5,
-         {[=](Story& story) { opens_within(story, milliseconds(500) - tick); },
-          [](Story& story) { opens_within(story, milliseconds(500)); },
-          "client alice tried 101 times within 0.49"}},
+         {[=](Story& story) { opens_within(story, milliseconds(50) - tick); },
+          [](Story& story) { opens_within(story, milliseconds(50)); },
+          "client alice tried 16 times within 0.049"}},
     };
 }
 

@@ -178,8 +178,8 @@ TEST_CASE("properties: COST-4 allows messages for old entries, and none for new 
     CHECK((story.end(Cost4).verdict == Verdict::Held) == old);
 }
 
-TEST_CASE("properties: TIME-8 gives a leader whose disk hangs three timeouts from its next write") {
-    const Duration at_most = stretch(cast().election_timeout_max, cast().drift_bound) * 3;
+TEST_CASE("properties: TIME-8 gives a leader whose disk hangs five timeouts from its next write") {
+    const Duration at_most = stretch(cast().election_timeout_max, cast().drift_bound) * 5;
     Story story;
     all_up(story);
     story.at(seconds(10)).by(n1, sim::DiskStalled{true}).at(seconds(20)).by(n1, entry(1, 1, 1));

@@ -29,7 +29,7 @@ TEST_CASE("properties: answers that are late, refused without need, or worth not
     objects(PropertyId::Avail1, "usually-late", [](Story& s, bool bad) {
         for (int i = 30; i < 40; ++i) {
             s.at(seconds(i)).by(alice, events::RenewalSent{session, SendingNo(i)});
-            s.at(seconds(i) + milliseconds(bad ? 21 : 20))
+            s.at(seconds(i) + milliseconds(bad ? 21 : 20) + cast().heartbeat / 10)
                 .by(alice, events::DeadlineMoved{session, {}});
         }
     });

@@ -91,10 +91,10 @@ Pairs time_pairs() {
     const Ppm drift = cast().drift_bound;
     const Duration second_at_least = shrink(seconds(1), drift);
     const Duration ttl_at_most = stretch(cast().ttl, drift) + cast().heartbeat + prompt;
-    const Duration renewal_at_most = stretch(cast().ttl / 3, drift) + prompt;
+    const Duration renewal_at_most = stretch(cast().renew_every, drift) + prompt;
     const Duration belief_at_most =
         stretch(shrink(cast().ttl, drift) - cast().margin, drift) + prompt;
-    const Duration alone_at_most = stretch(cast().election_timeout_max, drift) * 2;
+    const Duration alone_at_most = stretch(cast().election_timeout_max, drift) * 3;
     const Duration tick{1};
     return {
         {Time1,

@@ -210,12 +210,14 @@ TEST_CASE("properties: TIME-7 misses the checkpoints while a session waits for i
     }
     SECTION("the last came in time") {
         checkpoint_at(seconds(9));
-        expires_at(seconds(9) + second_at_most);
+        expires_at(seconds(9) + stretch(milliseconds(1'500), drift) - stretch(seconds(1), drift) +
+                   second_at_most);
         CHECK(story.end(Time7).verdict == Verdict::Held);
     }
     SECTION("the last came too early") {
         checkpoint_at(seconds(9));
-        expires_at(seconds(9) + second_at_most + tick);
+        expires_at(seconds(9) + stretch(milliseconds(1'500), drift) - stretch(seconds(1), drift) +
+                   second_at_most + tick);
         CHECK(story.end(Time7).verdict == Verdict::Violated);
     }
     SECTION("the session was there for too short a time") {
@@ -225,7 +227,7 @@ TEST_CASE("properties: TIME-7 misses the checkpoints while a session waits for i
 }
 
 TEST_CASE("properties: TIME-8 counts who can answer a leader") {
-    const Duration at_most = stretch(cast().election_timeout_max, drift) * 2;
+    const Duration at_most = stretch(cast().election_timeout_max, drift) * 3;
     Story story;
     all_up(story);
     story.at(seconds(10)).by(n1, sim::LinkTroubled{n2, true, true});

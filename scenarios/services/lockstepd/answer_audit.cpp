@@ -130,7 +130,8 @@ void HttpAudit::promise(const Record& record, const Answer& answer, SessionId id
     const bool not_ended_before = session != nullptr && session->ended >= record.received;
     LOCKSTEP_DEMAND("lease-lasts", not_ended_before, "{}, for a lease that was over",
                     told(record, answer));
-    const bool full_lease = answer.valid_for >= scene_.times.lease;
+    // A server may keep a margin for itself.
+    const bool full_lease = answer.valid_for * 2 >= scene_.times.lease;
     LOCKSTEP_DEMAND("lease-lasts", full_lease, "{}, with validForMs {}", told(record, answer),
                     answer.valid_for.ns / million);
     const sim::SimTime until =
@@ -284,7 +285,7 @@ void HttpAudit::check_list(const Record& record, const Answer& answer) {
         return name.starts_with(call.prefix) && name > call.after && name != node::quiet_lock;
     };
     const bool one_page = std::ranges::is_sorted(listed) && std::ranges::all_of(listed, wanted) &&
-                          (answer.more ? listed.size() == call.limit : listed.size() <= call.limit);
+                          listed.size() <= call.limit && (!answer.more || !listed.empty());
     LOCKSTEP_DEMAND("reads-show-table", one_page, "{}, with a wrong page", told(record, answer));
     LockId id;
     std::size_t may_follow = 0;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <exception>
 #include <string>
 #include <string_view>
 
@@ -113,7 +114,7 @@ Answer read_answer(Verb verb, int status, std::string_view body) {
             answer.flaw = "the error is empty";
         else if (parsed.contains("fencingToken"))
             answer.flaw = "a refusal names a token";
-    } catch (const Json::exception& wrong) {
+    } catch (const std::exception& wrong) {
         answer.flaw = wrong.what();
     }
     return answer;

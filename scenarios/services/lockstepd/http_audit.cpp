@@ -29,7 +29,6 @@ HttpAudit::HttpAudit(Scene& scene)
     : scene_(scene), recorder_(scene.recorder), judges_(scene.settings.audits) {}
 
 node::CallId HttpAudit::sent(sim::ProcessId caller, const Call& call) {
-    changes_ += call.verb == Verb::Change ? 1 : 0;
     last_call_ = last_call_.next();
     calls_.emplace(last_call_, Record{call, caller, last_call_});
     return last_call_;
@@ -129,7 +128,6 @@ std::optional<HttpAudit::Record> HttpAudit::answered(const sim::Process& server,
     });
     if (!one_answer) return std::nullopt;
     Record record = std::move(calls_.extract(found).mapped());
-    changes_ -= record.call.verb == Verb::Change ? 1 : 0;
     if (crowded()) crowded_at_ = server.true_now();
     servers_[server.id()].open.erase({record.due, record.id});
 

@@ -56,8 +56,6 @@ public:
     void started(sim::ProcessId server);
     void leaves(const sim::Process& server);
     bool is_leaving(sim::ProcessId server) { return servers_[server].leaving; }
-    /// True if an administrator's call has no answer yet.
-    bool awaits_change() const { return changes_ > 0; }
     std::vector<node::CallId> open_calls(sim::ProcessId server, sim::ProcessId caller);
 
     void on_change(const Claim& claim) override;
@@ -128,7 +126,6 @@ private:
     const bool judges_;
     std::map<node::CallId, Record> calls_;  ///< that are not answered yet
     node::CallId last_call_;
-    std::uint64_t changes_ = 0;  ///< calls of administrators in `calls_`
     sim::ProcessId reporter_;
     std::map<sim::ProcessId, Server> servers_;
     sim::SimTime crowded_at_{-1};  ///< when a limit of open calls could last have been reached

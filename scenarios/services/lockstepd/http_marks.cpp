@@ -10,7 +10,9 @@ void HttpAudit::count_marks(const Record& record, const Answer& answer) {
     const Verb verb = record.call.verb;
     if (verb == Verb::Bad) scene_.hit("http-bad-request");
     if (answer.status == 503) scene_.hit("http-unavailable");
-    if (answer.status == 503 && crowded_at_ >= record.received) scene_.hit("http-overloaded");
+    const Server& server = servers_[record.server];
+    if (answer.status == 503 && !server.leaving && server.open.size() >= scene_.fewest_calls)
+        scene_.hit("http-overloaded");
     if (answer.status == 503 && meets_quiet(record)) scene_.hit("http-quiet");
     if (!scene_.weather.disks_honest()) return;
     if (verb == Verb::RenewSession && answer.locks.size() > 1) scene_.hit("http-session-renewed");

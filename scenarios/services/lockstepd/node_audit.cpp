@@ -30,13 +30,14 @@ std::optional<node::Letter> NodeAudit::read(const Blob& frame, NodeId receiver) 
 }
 
 void NodeAudit::before_frame(const Blob& frame) {
-    if (!scene_.audit.awaits_change()) return;
     const auto letter = read(frame, process_.id());
     if (!letter) return;
     const auto* ask = std::get_if<node::Ask>(&letter->content);
-    if (ask != nullptr && ask->kind == node::Ask::Kind::Change &&
-        replica(letter->group).voters().size() > 1)
-        unconfirmed_ = ask->id;
+    if (ask == nullptr) return;
+    const raft::Replica& own = replica(letter->group);
+    if (ask->kind == node::Ask::Kind::Change && own.voters().size() > 1) unconfirmed_ = ask->id;
+    if (ask->kind == node::Ask::Kind::Order && own.leads() && ask->term != own.term())
+        stale_.emplace(letter->peer, ask->id);
 }
 
 void NodeAudit::after(std::span<const node::Effects::Frame> frames,
@@ -47,20 +48,27 @@ void NodeAudit::after(std::span<const node::Effects::Frame> frames,
         groups_[group].audit.stepped();
         check_address(group);
     }
-    if (!unconfirmed_) return;
-    for (const node::Effects::Frame& frame : frames) check_denial(frame);
+    if (!unconfirmed_ && stale_.empty()) return;
+    for (const node::Effects::Frame& frame : frames) check_reply(frame);
     unconfirmed_.reset();
 }
 
-/// A leader that was deposed may have missed a join. Its denial would make a removal count as done.
-/// So a denial is a read, and cannot come in the step of its ask.
-void NodeAudit::check_denial(const node::Effects::Frame& frame) const {
+void NodeAudit::check_reply(const node::Effects::Frame& frame) {
     const auto letter = read(frame.bytes, frame.to);
-    const auto* reply = letter ? std::get_if<node::Reply>(&letter->content) : nullptr;
+    if (!letter) return;
+    const auto* reply = std::get_if<node::Reply>(&letter->content);
+    if (reply == nullptr) return;
+    // A leader that was deposed may have missed a join. Its denial would make a removal count as
+    // done. So a denial is a read, and cannot come in the step of its ask.
     LOCKSTEP_DEMAND("round-needs-majority",
-                    reply == nullptr || unconfirmed_ != reply->id ||
-                        reply->change != events::ChangeStatus::NotAMember,
+                    unconfirmed_ != reply->id || reply->change != events::ChangeStatus::NotAMember,
                     "it denies that a member exists, without confirming that it still leads");
+    // The sender may have told its caller since then that nothing was done.
+    const bool stale = stale_.erase({frame.to, reply->id}) > 0;
+    const bool turned_away = reply->status == node::Reply::Status::Later ||
+                             reply->status == node::Reply::Status::Overloaded;
+    LOCKSTEP_DEMAND("copy-acts-only-in-its-term", !stale || turned_away,
+                    "it acts on a call that server {} forwarded in another term", frame.to.value);
 }
 
 /// The correction is a change of members, so it has the time of one.

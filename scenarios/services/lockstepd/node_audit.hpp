@@ -7,7 +7,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
+#include <utility>
 #include <vector>
 
 namespace lockstep::services::lockstepd {
@@ -36,14 +38,15 @@ private:
 
     const raft::Replica& replica(std::uint32_t group) const { return groups_[group].replica; }
     std::optional<node::Letter> read(const Blob& frame, NodeId receiver) const;
-    void check_denial(const node::Effects::Frame& frame) const;
+    void check_reply(const node::Effects::Frame& frame);
     void check_address(std::uint32_t number);
 
     const node::Node& node_;
     sim::Process& process_;
     Scene& scene_;
     std::vector<Group> groups_;
-    std::optional<std::uint64_t> unconfirmed_;  ///< this step's ask for a change of members
+    std::optional<std::uint64_t> unconfirmed_;          ///< this step's ask for a change of members
+    std::set<std::pair<NodeId, std::uint64_t>> stale_;  ///< unanswered asks of other terms
 };
 
 }  // namespace lockstep::services::lockstepd

@@ -1,3 +1,5 @@
+#include "core/node/ask.hpp"
+#include "core/node/call.hpp"
 #include "tests/core/node/nodes.hpp"
 #include "tests/support/catch.hpp"
 
@@ -37,6 +39,28 @@ TEST_CASE("node: calls and places in the queue survive a failover") {
     CHECK(nodes.answered(first));
     CHECK_FALSE(nodes.answered(second));
     CHECK(nodes.await(second).token() > nodes.await(first).token());
+}
+
+TEST_CASE("node: a leader does not act on a copy that was forwarded in an earlier term") {
+    Nodes nodes(3);
+    const std::uint32_t leader = nodes.leader();
+    const node::Config& config = nodes.at(leader).config();
+    const Term term = nodes.at(leader).server(0).replica().term();
+    const auto entries_for = [&](Term sent_in) {
+        const lock::Order open{.kind = lock::Order::Kind::Open,
+                               .caller = node::blob_of("a"),
+                               .key = 7,
+                               .ttl = seconds(9),
+                               .via = NodeId(nodes.follower())};
+        Writer frame;
+        node::encode({NodeId(leader), 0, node::Ask{.id = 1, .term = sent_in, .order = open}},
+                     {config.cluster, NodeId(nodes.follower()), config.groups}, frame);
+        node::Effects effects;
+        REQUIRE(nodes.at(leader).on_frame(frame.bytes(), nodes.now(), effects).empty());
+        return effects.writes.size();
+    };
+    CHECK(entries_for(term.prev()) == 0);
+    CHECK(entries_for(term) == 1);
 }
 
 TEST_CASE("node: a lost reply gives one grant, and never a wrong 409") {

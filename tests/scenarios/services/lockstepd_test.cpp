@@ -12,6 +12,7 @@
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 #include "scenarios/services/none/no_lock.hpp"
+#include "sim/fiber.hpp"
 #include "tests/support/catch.hpp"
 
 #include <cstddef>
