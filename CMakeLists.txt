@@ -42,6 +42,7 @@ endif()
 # The installed fmt library is shared, and is built with libstdc++, which does not link with libc++.
 option(LOCKSTEP_FMT_HEADER_ONLY "Use fmt as headers alone" OFF)
 set(fmt_library $<IF:$<BOOL:${LOCKSTEP_FMT_HEADER_ONLY}>,fmt::fmt-header-only,fmt::fmt>)
+include(cmake/precompiled.cmake)
 lockstep_library(base core/base ${fmt_library} xxhash::xxhash)
 lockstep_library(events core/events lockstep::base)
 lockstep_library(wire core/wire lockstep::events)

@@ -32,7 +32,7 @@ if(LOCKSTEP_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # machine can reuse the objects. Debuggers find the sources from the root of the checkout.
   # Without the name of the build folder in its hash, presets share the objects with equal options.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    ${LOCKSTEP_CCACHE})
+    CCACHE_SLOPPINESS=pch_defines,time_macros ${LOCKSTEP_CCACHE})
   file(RELATIVE_PATH to_sources ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
   string(REGEX REPLACE "/$" "" to_sources "${to_sources}")
   list(APPEND own_options -fmacro-prefix-map=${to_sources}/=
@@ -147,12 +147,16 @@ function(lockstep_library name folder)
   endif()
   add_library(lockstep_${name} STATIC ${sources})
   target_link_libraries(lockstep_${name} PUBLIC lockstep_options ${ARGN})
+  if(NOT folder MATCHES "^(core/|sim|text)")
+    lockstep_use_precompiled(lockstep_${name} libraries)
+  endif()
   if(early)
     add_library(story_${name} OBJECT ${early})
     foreach(property COMPILE_DEFINITIONS COMPILE_OPTIONS)
       set_property(TARGET story_${name} PROPERTY ${property}
         $<TARGET_PROPERTY:lockstep_${name},${property}>)
     endforeach()
+    lockstep_use_precompiled(story_${name} libraries)
     target_link_libraries(story_${name} PRIVATE lockstep_options ${ARGN})
     target_sources(lockstep_${name} PRIVATE $<TARGET_OBJECTS:story_${name}>)
   endif()

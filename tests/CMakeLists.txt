@@ -12,6 +12,7 @@ target_compile_definitions(places PRIVATE
 
 # lockstep_tests(NAME SOURCES LINKS...): one binary, and in ctest one entry for each module in it
 # (what stands before the colon in the names of its test cases), with one more for any other test.
+# Cases with the tag [long] form the entry NAME.long, which script/test runs only if asked.
 # The name of each entry begins with the target that builds all that it needs: script/test relies on
 # that.
 function(lockstep_tests name sources)
@@ -28,6 +29,7 @@ function(lockstep_tests name sources)
   target_compile_options(${name} PRIVATE -O0 $<$<BOOL:${LOCKSTEP_QUICK_BUILD}>:-g0>)
   # With this, an exception in a CHECK ends its test case, and each CHECK needs no try block.
   target_compile_definitions(${name} PRIVATE CATCH_CONFIG_FAST_COMPILE)
+  lockstep_use_precompiled(${name} tests)
   # The linker keeps the first copy of an inline function, so the optimised libraries come first.
   set(first base events wire raft lock client resource server sim properties scenario audit world
     services_raft services_kv workloads harness)
@@ -49,17 +51,18 @@ function(lockstep_tests name sources)
     endforeach()
   endforeach()
   list(REMOVE_DUPLICATES modules)
-  set(others "")
-  foreach(module IN LISTS modules)
-    add_test(NAME ${name}.${module} COMMAND ${name} "${module}: *")
-    # In one argument all conditions must hold; of several arguments one is enough.
-    string(APPEND others "~\"${module}: *\" ")
-  endforeach()
-  # There may be none, which Catch2 v3 would call a failure.
+  # A group may be empty, which Catch2 v3 would call a failure.
   if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
     set(if_none --allow-running-no-tests)
   endif()
-  add_test(NAME ${name}.others COMMAND ${name} "${others}" ${if_none})
+  set(others "")
+  foreach(module IN LISTS modules)
+    add_test(NAME ${name}.${module} COMMAND ${name} "\"${module}: *\" ~[long]" ${if_none})
+    # In one argument all conditions must hold; of several arguments one is enough.
+    string(APPEND others "~\"${module}: *\" ")
+  endforeach()
+  add_test(NAME ${name}.others COMMAND ${name} "${others}~[long]" ${if_none})
+  add_test(NAME ${name}.long COMMAND ${name} "[long]" ${if_none})
 endfunction()
 
 file(GLOB_RECURSE all_sources CONFIGURE_DEPENDS *.cpp)

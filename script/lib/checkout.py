@@ -73,7 +73,7 @@ class Checkout:
         steps = map(shlex.split, self._ninja("commands", target))
         # For each object: the compiler with its options, and the source.
         self.units = {words[-3]: (words[:words.index("-MD")], Path(words[-1]))
-                      for words in steps if "-MD" in words}
+                      for words in steps if "-MD" in words and "c++-header" not in words}
 
     def _ninja(self, *tool: str) -> list[str]:
         return output_of(["ninja", "-C", self.build, "-t", *tool]).splitlines()

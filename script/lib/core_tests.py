@@ -11,7 +11,7 @@ from checkout import Checkout, output_of, refuse
 
 TARGETS = ("tests_core", "tests_node", "tests_rapid")
 # These groups test other code, with whole runs. The exploration has done such runs already.
-LEFT_OUT = {"layout", "lin", "shrink", "clusters", "mistakes", "workloads", "others"}
+LEFT_OUT = {"layout", "lin", "shrink", "clusters", "mistakes", "workloads", "others", "long"}
 LONGEST_SECONDS = 120
 
 

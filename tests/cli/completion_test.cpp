@@ -34,7 +34,7 @@ bool offers(const std::string& words, const std::string& word) {
 
 }  // namespace
 
-TEST_CASE("cli: bash completes commands, options, scenarios, keys and groups") {
+TEST_CASE("cli: bash completes commands, options, scenarios, keys and groups", "[long]") {
     CHECK(offered("lockstep explo") == std::set<std::string>{"explore"});
     CHECK(offers("lockstep ''", "completion"));
     CHECK(offered("lockstep explore --watch") == std::set<std::string>{"--watchdog"});

@@ -208,7 +208,8 @@ TEST_CASE("exercise: a mild fault does not excuse a long time without work") {
     CHECK_FALSE(says(with_file(slow, "run s.toml --set 'fault[1].extra=9s'"), "no work was done"));
 }
 
-TEST_CASE("exercise: random faults that end before the lease are told a time that does harm") {
+TEST_CASE("exercise: random faults that end before the lease are told a time that does harm",
+          "[long]") {
     const std::string swarm =
         "service='redis'\ncluster.servers=1\nlease.ttl='120s'\nresource.fencing='none'\n"
         "workload.hold='20s'\nswarm.kinds=['pause']";

@@ -21,7 +21,7 @@ const std::string program_path = places::program;
 
 }  // namespace
 
-TEST_CASE("cli: an exploration that was killed continues where it stopped") {
+TEST_CASE("cli: an exploration that was killed continues where it stopped", "[long]") {
     const Folder folder;
     const std::string arguments = "explore calm torn-log --seeds 60 --jobs 1";
     const Answer undisturbed = folder.lockstep_says(arguments + " --no-out");
@@ -94,7 +94,7 @@ TEST_CASE("cli: a directory for results that cannot be made is refused at the st
     CHECK(says(answer, "--no-out"));
 }
 
-TEST_CASE("cli: a disk that is full loses nothing of the result") {
+TEST_CASE("cli: a disk that is full loses nothing of the result", "[long]") {
     const Folder folder;
     // A mount of its own needs privileges that a test may not have.
     const std::string mounted = "unshare -m sh -c 'mount -t tmpfs -o size=32k none " +
@@ -150,7 +150,7 @@ TEST_CASE("cli: --fail-fast ends an exploration at the first failure of any scen
     }
 }
 
-TEST_CASE("cli: a run that hangs is given up, not judged") {
+TEST_CASE("cli: a run that hangs is given up, not judged", "[long]") {
     const Answer answer = shell("LOCKSTEP_TEST_RUN='hang calm 2' " + program_path +
                                 " explore calm --no-out --seeds 4 --jobs 1 --watchdog 3s");
     INFO(answer.out);
@@ -159,7 +159,7 @@ TEST_CASE("cli: a run that hangs is given up, not judged") {
     CHECK(says(answer, "3 runs: unfinished"));
 }
 
-TEST_CASE("cli: a seed that was given up is tried again by the same command") {
+TEST_CASE("cli: a seed that was given up is tried again by the same command", "[long]") {
     const Folder folder;
     const std::string arguments = " explore calm --seeds 4 --jobs 1 --watchdog 3s";
     CHECK(shell("cd " + folder.path() + " && LOCKSTEP_TEST_RUN='hang calm 2' " + program_path +

@@ -70,7 +70,7 @@ TEST_CASE("lease-answer: a daily pause of 14 s needs more than 15 s, unless loss
     CHECK(tells(verbose, "<- better, not listed"));
 }
 
-TEST_CASE("lease-answer: crashes, deploys and today's setting count") {
+TEST_CASE("lease-answer: crashes, deploys and today's setting count", "[long]") {
     const Folder folder;
     const std::string lease = std::string(daily_pause) + "--loss-cost 1m --lease 5s,60s ";
     expect_words(folder, lease, "Use 60/");

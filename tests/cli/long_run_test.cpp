@@ -2,7 +2,7 @@
 
 namespace lockstep::test::program {
 
-TEST_CASE("long-runs: the story is the same with and without a log") {
+TEST_CASE("long-runs: the story is the same with and without a log", "[long]") {
     const std::string run =
         "run fencing-none --set run.faults_for=50m --set fault[1].at=5m --set workload.think=100ms";
     const Answer streamed = lockstep_says(run);

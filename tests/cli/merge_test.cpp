@@ -27,7 +27,7 @@ std::string without_rates(const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("cli: four shards, one killed and run again, merge to what one process finds") {
+TEST_CASE("cli: four shards, one killed and run again, merge to what one process finds", "[long]") {
     const Folder folder;
     const Answer one = folder.lockstep_says(
         merge_arguments.substr(1) + " --no-out --json one.json --junit one.xml 2>/dev/null");

@@ -136,7 +136,7 @@ TEST_CASE("cli: the help of a command is about that command") {
     CHECK(says(lockstep_says("list --help"), "services, faults"));
 }
 
-TEST_CASE("cli: a signal ends a run and digests with a word, and exports tell what was") {
+TEST_CASE("cli: a signal ends a run and digests with a word, and exports tell what was", "[long]") {
     const Folder folder;
     const std::string program = places::program;
     for (const std::string signal : {"INT", "TERM"}) {

@@ -155,7 +155,7 @@ void records(const Example& example) {
 TEST_CASE("recorders: Python") {
     records(python);
 }
-TEST_CASE("recorders: Java") {
+TEST_CASE("recorders: Java", "[long]") {
     records(java);
 }
 TEST_CASE("recorders: Go") {

@@ -39,7 +39,8 @@ TEST_CASE("repair: the power loss of Redis is the decisive step, and the server 
     CHECK(lines_in(text) < 70);
 }
 
-TEST_CASE("repair: a deposed leader that restarts does not turn a power loss into a failover") {
+TEST_CASE("repair: a deposed leader that restarts does not turn a power loss into a failover",
+          "[long]") {
     const Folder folder;
     const Answer answer = folder.lockstep_says(
         "shrink redis-failover-trouble --seed 136 --property BELIEF-1 --set "
@@ -123,7 +124,7 @@ TEST_CASE("repair: the story of a row speaks of versions, not of tokens") {
         CHECK_FALSE(says(answer, word));
 }
 
-TEST_CASE("repair: the repros of compare replay, and its tables fit 120 columns") {
+TEST_CASE("repair: the repros of compare replay, and its tables fit 120 columns", "[long]") {
     const Folder folder;
     const Answer answer = folder.lockstep_says(
         "compare consul --seeds 1 --jobs 1 --shrink-for 100ms --html a.html --faults "

@@ -162,7 +162,8 @@ TEST_CASE("installed: pages show what the example's program prints") {
     documented::check_pages("lease-file", program().parent_path().string());
 }
 
-TEST_CASE("installed: a Redis lock in few lines loses its lock in a failover, unless it waits") {
+TEST_CASE("installed: a Redis lock in few lines loses its lock in a failover, unless it waits",
+          "[long]") {
     const std::string explore = "cd " + example("redis-lock").string() + " && " +
                                 program("redis-lock").string() +
                                 " explore scenarios/failover.toml --seeds 100 --no-out --no-shrink";

@@ -136,7 +136,7 @@ TEST_CASE("cause: fingerprints have a cause, or stand for all") {
     }
 }
 
-TEST_CASE("cause: shrinking keeps the cause") {
+TEST_CASE("cause: shrinking keeps the cause", "[long]") {
     const auto scenario =
         load_scenario("redis-failover-trouble",
                       {"service_settings.appendfsync=everysec",

@@ -40,7 +40,7 @@ TEST_CASE("runs: a few seeds of every scenario go as it says") {
     }
 }
 
-TEST_CASE("runs: a run is a function of scenario and seed") {
+TEST_CASE("runs: a run is a function of scenario and seed", "[long]") {
     for (const CatalogueFile& file : catalogue_files()) {
         const auto scenario = named(file.name);
         const TwiceResult twice =
@@ -53,7 +53,7 @@ TEST_CASE("runs: a run is a function of scenario and seed") {
     }
 }
 
-TEST_CASE("runs: keeping a log, and encoding every message, changes nothing") {
+TEST_CASE("runs: keeping a log, and encoding every message, changes nothing", "[long]") {
     for (const CatalogueFile& file : catalogue_files()) {
         const auto scenario = named(file.name);
         INFO(file.name);

@@ -109,7 +109,7 @@ HandMade long_run() {
     return made;
 }
 
-TEST_CASE("timeline-page: a long run is cut to size around its violation") {
+TEST_CASE("timeline-page: a long run is cut to size around its violation", "[long]") {
     HandMade made = long_run();
     const sim::SimTime at{400'000'000'000};
     violate(made.outcome(), PropertyId::Lock1, at, "two");
