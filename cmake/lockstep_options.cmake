@@ -147,7 +147,9 @@ function(lockstep_library name folder)
   endif()
   add_library(lockstep_${name} STATIC ${sources})
   target_link_libraries(lockstep_${name} PUBLIC lockstep_options ${ARGN})
-  if(NOT folder MATCHES "^(core/|sim|text)")
+  # `history` has a function quoted(), which std::quoted would beat. In `lease/logs`, g++ 12 would
+  # warn about a string that only gets shorter.
+  if(NOT folder MATCHES "^(core/.*|sim|text|history|lease/logs)$")
     lockstep_use_precompiled(lockstep_${name} libraries)
   endif()
   if(early)

@@ -34,7 +34,7 @@ Result<FileContents> read_path(const std::string& path, const ReadOptions& optio
 /// The same for "gc.log", "gc.log.2.gz", "gc.log.3.current" and "gc-2026-03-01.log".
 std::string rotation_stem(std::string name) {
     for (const std::string_view suffix : {".gz", ".current", ".old"})
-        if (name.ends_with(suffix)) name.erase(name.size() - suffix.size());
+        if (name.ends_with(suffix)) name.resize(name.size() - suffix.size());
     std::erase_if(name, [](char c) { return is_digit(c) || c == '.' || c == '-' || c == '_'; });
     return name;
 }
