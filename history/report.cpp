@@ -140,7 +140,7 @@ std::string evidence_json(const HistoryReport& report, const Evidence& evidence)
     for (const std::uint64_t line : evidence.lines) {
         const char* comma = lines.empty() ? "" : ",";
         lines += fmt::format("{}{}", comma, number_in_file(line));
-        files += comma + quoted(printable(report.files[file_of(line)]));
+        files += comma + history::quoted(printable(report.files[file_of(line)]));
     }
     JsonObject out;
     out.number("time", evidence.time)
@@ -240,7 +240,7 @@ std::string report_text(const HistoryReport& report, const Paint& paint) {
 std::string report_json(const HistoryReport& report) {
     std::string files;
     for (const std::string& file : report.files)
-        files += (files.empty() ? "" : ",") + quoted(printable(file));
+        files += (files.empty() ? "" : ",") + history::quoted(printable(file));
     JsonObject out;
     if (report.files.size() == 1)
         out.raw("file", files);
