@@ -165,11 +165,47 @@ private:
         return true;
     }
 
-    Place sending_of(std::uint64_t op, Place before) const {
-        for (Place place = before; place-- > 0;)
-            if (const auto* sent = log_.event<events::WriteSent>(place); sent && sent->op == op)
-                return place;
-        return nowhere;
+    /// The way of one write. A client repeats a write until it gets an answer, and the network may
+    /// duplicate each attempt.
+    struct Journey {
+        Place first_sent = nowhere;
+        Place last_sent = nowhere;
+        Place first_accepted = nowhere;
+        Place arrived = nowhere;  ///< the acceptance that came too late
+
+        bool was_repeated() const { return first_sent != last_sent; }
+        bool is_copy() const { return first_accepted != arrived; }
+    };
+    Journey journey_to(Place arrived) const {
+        const auto* write = log_.event<events::WriteAccepted>(arrived);
+        const auto is_same = [&](const auto* other) {
+            return other != nullptr && other->op == write->op && other->token == write->token &&
+                   other->n == write->n;
+        };
+        Journey way{.first_accepted = arrived, .arrived = arrived};
+        for (Place place = arrived; place-- > 0;) {
+            if (is_same(log_.event<events::WriteSent>(place))) {
+                way.first_sent = place;
+                if (way.last_sent == nowhere) way.last_sent = place;
+            }
+            if (is_same(log_.event<events::WriteAccepted>(place)) &&
+                log_.process(place) == log_.process(arrived))
+                way.first_accepted = place;
+        }
+        return way;
+    }
+    void show(const HoldTale& hold, const Journey& way) {
+        t_.step(way.first_sent, way.was_repeated() ? Rank::Needed : Rank::Linked);
+        if (way.was_repeated())
+            t_.step(way.last_sent, Rank::Linked,
+                    fmt::format("repeats the write, token {}", hold.token.value));
+        if (!way.is_copy()) return;
+        const auto* copy = log_.event<events::WriteAccepted>(way.arrived);
+        t_.step(way.first_accepted, Rank::Needed);
+        t_.step(way.arrived, Rank::Needed,
+                fmt::format(
+                    "ACCEPTS a copy of {}'s write, token {}: version {}, computed from version {}",
+                    t_.name(hold.client), hold.token.value, copy->version, copy->read_version));
     }
     Place asked_before(const HoldTale& hold, Place before) const {
         for (Place place = before; place != nowhere && place-- > 0;) {
@@ -182,12 +218,12 @@ private:
 
     /// Explains why this holder's write was late.
     void late(const HoldTale& hold, const HoldTale* next, Place arrived) {
-        const auto* write = log_.event<events::WriteAccepted>(arrived);
-        const Place sent = sending_of(write->op, arrived);
+        const Journey way = journey_to(arrived);
+        const Place sent = way.first_sent;
         const Place asked = asked_before(hold, sent != nowhere ? sent : arrived);
         t_.step(hold.granted != nowhere ? hold.granted : hold.told, Rank::Needed);
         t_.step(asked, Rank::Linked);
-        t_.step(sent, Rank::Linked);
+        show(hold, way);
         t_.step(hold.belief_end, Rank::Linked);
         t_.troubles({hold.client, log_.process(arrived)}, asked != nowhere ? asked : hold.told,
                     arrived, Rank::Linked);
@@ -199,8 +235,10 @@ private:
         if (account.flawed) {
             t_.pivot = account.pivot;
             t_.looks_like = account.looks_like;
-        } else if (!broke_off(hold, sent) && !overslept(hold, asked, sent, arrived) &&
+        } else if (!broke_off(hold, way) && !applied_twice(hold, way) &&
+                   !overslept(hold, asked, way) &&
                    !(next != nullptr && blame_unnoticed_loss(t_, hold, *next))) {
+            if (way.was_repeated()) blame_repetition(hold, way);
             t_.looks_like = why_accepted(t_);
         }
         if (t_.decisive == nowhere) t_.decide(ended ? session->ended : arrived);
@@ -211,18 +249,23 @@ private:
 
     /// True if the client sent its write after its hold had ended, and knew that or could have
     /// known it.
-    bool broke_off(const HoldTale& hold, Place sent) {
-        if (sent == nowhere || hold.belief_end == nowhere || sent < hold.belief_end) return false;
+    bool broke_off(const HoldTale& hold, const Journey& way) {
+        const Place sent = way.first_sent;
+        if (sent == nowhere || hold.belief_end == nowhere || way.last_sent < hold.belief_end)
+            return false;
+        const bool began_in_time = sent < hold.belief_end;
         const std::string who = t_.name(hold.client);
         if (log_.event<events::ReleaseCalled>(hold.belief_end) != nullptr) {
-            t_.pivot = fmt::format(
-                "{} released {} at {}, but sent its write only afterwards, at {}.", who,
-                t_.words.lock(hold.lock), t_.words.when(hold.belief_end), t_.words.when(sent));
+            t_.pivot = fmt::format("{} released {} at {}, but {} afterwards, at {}.", who,
+                                   t_.words.lock(hold.lock), t_.words.when(hold.belief_end),
+                                   began_in_time ? "repeated its write" : "sent its write only",
+                                   t_.words.when(began_in_time ? way.last_sent : sent));
             t_.looks_like = "a client that writes after it has released the lock";
             t_.decide(hold.belief_end);
             return true;
         }
-        if (log_.still_since(hold.client, hold.belief_end) != nowhere) return false;
+        if (began_in_time || log_.still_since(hold.client, hold.belief_end) != nowhere)
+            return false;
         for (const PauseTale& pause : log_.pauses())
             if (pause.process == hold.client && pause.from <= hold.belief_end &&
                 hold.belief_end < pause.to)
@@ -235,9 +278,39 @@ private:
         return true;
     }
 
+    /// True if the resource had accepted the same write before.
+    bool applied_twice(const HoldTale& hold, const Journey& way) {
+        if (!way.is_copy()) return false;
+        t_.pivot =
+            fmt::format("{} had accepted {}'s write at {}, and applied a copy of it again at {}.",
+                        t_.name(log_.process(way.arrived)), t_.name(hold.client),
+                        t_.words.when(way.first_accepted), t_.words.when(way.arrived));
+        if (way.was_repeated())
+            t_.pivot += fmt::format(" {} had no answer, and had repeated the write at {}.",
+                                    t_.name(hold.client), t_.words.when(way.last_sent));
+        t_.decide(way.arrived);
+        t_.looks_like = why_accepted(t_);
+        return true;
+    }
+
+    void blame_repetition(const HoldTale& hold, const Journey& way) {
+        t_.pivot = fmt::format(
+            "{} first sent its write at {}{}. It got no answer, and repeated the write at {}",
+            t_.name(hold.client), t_.words.when(way.first_sent),
+            way.first_sent < std::min(hold.belief_end, hold.freed) ? ", in time" : "",
+            t_.words.when(way.last_sent));
+        if (hold.belief_end < way.last_sent)
+            t_.pivot += fmt::format(", although it could rely on {} only until {}",
+                                    t_.words.lock(hold.lock), t_.words.when(hold.belief_end));
+        t_.pivot += fmt::format(". The write arrived at {}.", t_.words.when(way.arrived));
+        t_.decide(way.last_sent);
+    }
+
     /// True if the client was paused before its write arrived, or if the write took too long to
     /// arrive.
-    bool overslept(const HoldTale& hold, Place asked, Place sent, Place arrived) {
+    bool overslept(const HoldTale& hold, Place asked, const Journey& way) {
+        const Place sent = way.first_sent;
+        const Place arrived = way.arrived;
         const std::string who = t_.name(hold.client);
         const Place from = asked != nowhere ? asked : hold.told;
         for (const PauseTale& pause : log_.pauses()) {
@@ -257,7 +330,8 @@ private:
             t_.looks_like = why_accepted(t_);
             return true;
         }
-        if (sent == nowhere || log_.time(arrived) - log_.time(sent) < milliseconds(100))
+        if (sent == nowhere || way.was_repeated() ||
+            log_.time(arrived) - log_.time(sent) < milliseconds(100))
             return false;
         t_.pivot = fmt::format("{}'s write was in flight from {} to {}.", who, t_.words.when(sent),
                                t_.words.when(arrived));

@@ -82,6 +82,60 @@ bool should_still_last(const Telling& t, const HoldTale& hold, Place by) {
            t.log.time(by) - t.log.time(last_renewed(t, hold, by)) < t.settings.usable_ttl();
 }
 
+/// Returns where the server's next answer to the client confirms that it has emptied the record
+/// with this key. Returns `nowhere` if the answer says something else, or if none comes before
+/// `by`.
+Place confirmed_empty(const Telling& t, Place taken, sim::ProcessId client, const std::string& key,
+                      Place by) {
+    for (Place place = taken; place < by; ++place) {
+        const auto* answer = std::get_if<MessageLine>(&t.log.at(place).what);
+        if (answer == nullptr || answer->to != client ||
+            t.log.process(place) != t.log.process(taken) ||
+            answer->text.find("key=" + key + " ") == std::string::npos)
+            continue;
+        const bool emptied = answer->text.find("met=true") != std::string::npos &&
+                             answer->text.find(key + " record=( value=0 0s") != std::string::npos;
+        return emptied ? place : nowhere;
+    }
+    return nowhere;
+}
+
+/// A store of lease records (kv::WatchedLease) reports no releases. Only its messages show one: a
+/// client writes a record without a holder, and the store confirms it.
+bool blame_erased_lease(Telling& t, const HoldTale& hold, Place by) {
+    const std::string key = fmt::format("lock-{}", hold.lock.value);
+    for (Place place = hold.told; place < by; ++place) {
+        const auto* taken = std::get_if<MessageTaken>(&t.log.at(place).what);
+        if (taken == nullptr || taken->from == hold.client) continue;
+        const Place sent = t.log.sending_of(taken->number);
+        if (sent == nowhere ||
+            std::get<MessageLine>(t.log.at(sent).what).text.find("put(" + key + " = 0 0s") ==
+                std::string::npos)
+            continue;
+        const Place erased = confirmed_empty(t, place, taken->from, key, by);
+        if (erased == nowhere || !should_still_last(t, hold, erased)) continue;
+        const HoldTale* sender = nullptr;
+        for (const HoldTale& other : t.log.holds())
+            if (other.lock == hold.lock && other.client == taken->from && other.told < sent)
+                sender = &other;
+        if (sender == nullptr || sender->told > hold.told) continue;  // it released its own lease
+        t.about(*sender);
+        t.step(sender->told, Rank::Linked);
+        t.step(sender->noticed, Rank::Linked);
+        t.troubles({sender->client}, sender->told, sent, Rank::Linked);
+        t.decide(sent, fmt::format("sends a late release of {}", t.words.lock(hold.lock)));
+        t.step(erased, Rank::Needed, fmt::format("erases {}'s lease", t.name(hold.client)));
+        t.pivot = fmt::format(
+            "{} sent a release at {}, when it no longer held {}. The release erased {}'s lease at "
+            "{}.",
+            t.name(sender->client), t.words.when(sent), t.words.lock(hold.lock),
+            t.name(hold.client), t.words.when(erased));
+        t.looks_like = "a late release that does not compare the owner";
+        return true;
+    }
+    return false;
+}
+
 /// Returns the last leader that took over from another server between the places, or null.
 const LeaderTale* last_takeover(const Telling& t, Place from, Place to) {
     const LeaderTale* takeover = nullptr;
@@ -319,9 +373,10 @@ bool blame_unnoticed_loss(Telling& t, const HoldTale& hold, const HoldTale& next
     if (hold.told > by || hold.belief_end < by) return false;
     if (blame_old_grant(t, hold) || blame_old_grant(t, next)) return true;
     if (next.freed < by) return false;  // the next holder is the one who is wrong
-    return blame_late_release(t, hold, by) || blame_clock_jump(t, hold, by) ||
-           blame_restart(t, hold, by) || blame_early_expiry(t, hold, *session, by) ||
-           blame_missing_deadline(t, hold, by) || blame_failover(t, hold, by);
+    return blame_late_release(t, hold, by) || blame_erased_lease(t, hold, by) ||
+           blame_clock_jump(t, hold, by) || blame_restart(t, hold, by) ||
+           blame_early_expiry(t, hold, *session, by) || blame_missing_deadline(t, hold, by) ||
+           blame_failover(t, hold, by);
 }
 
 }  // namespace lockstep::harness

@@ -142,5 +142,42 @@ TEST_CASE("explain: a request that took effect twice shows both effects") {
         }));
 }
 
+TEST_CASE("explain: a copy of an accepted write is not a slow write") {
+    FailureLog log;
+    log.settings().fencing = scenario::Fencing::None;
+    log.begin(n1).at(800, worker_a, events::WriteSent{store, FencingToken(4), 1, 7, 0});
+    log.at(803, store, events::WriteAccepted{FencingToken(4), 1, 7, 0, 0, 1});
+    log.at(810, worker_a, events::ReleaseCalled{job, of_a, FencingToken(4)});
+    log.at(811, n1, events::Released{job, of_a, {}, FencingToken(4), LogIndex(6)});
+    log.grant(900, n1, worker_b, 5);
+    log.at(950, store, events::WriteAccepted{FencingToken(5), 1, 8, 1, 1, 2});
+    log.at(3'000, store, events::WriteAccepted{FencingToken(4), 1, 7, 0, 2, 3});
+    const auto why = log.why(PropertyId::Fence2);
+    CHECK(contains(why.cause, "write at 0.803, and applied a copy of it again at 3.000"));
+    CHECK(shows_step(why, "ACCEPTS worker-a's write, token 4: version 1"));
+    CHECK(contains(decisive_step(why), "ACCEPTS a copy of worker-a's write"));
+}
+
+TEST_CASE("explain: a write that began in time and was repeated is not one past the deadline") {
+    for (const bool in_time : {false, true}) {
+        FailureLog log;
+        log.settings().fencing = scenario::Fencing::None;
+        const events::WriteSent write{store, FencingToken(4), 1, 7, 0};
+        log.begin(n1);
+        if (in_time) log.at(10'000, worker_a, write);
+        log.deadline(10'400).at(10'500, worker_a, write);
+        log.expiry(11'000, n1, 20, 1, 1).grant(11'003, n1, worker_b, 5);
+        log.at(11'100, store, events::WriteAccepted{FencingToken(5), 1, 8, 0, 0, 1});
+        log.at(11'500, worker_a, write);
+        log.at(11'502, store, events::WriteAccepted{FencingToken(4), 1, 7, 0, 1, 2});
+        const auto why = log.why(PropertyId::Fence2);
+        CHECK(contains(why.cause, in_time ? "at 10.000, in time. It got no answer, and repeated"
+                                          : "still sent its write at 10.500"));
+        CHECK(contains(why.looks_like, in_time ? "does not check tokens" : "past its deadline"));
+        CHECK(shows_step(why, "sends a write"));
+        CHECK(shows_step(why, "repeats the write"));
+    }
+}
+
 }  // namespace
 }  // namespace lockstep::test::explain

@@ -37,6 +37,28 @@ TEST_CASE("explain: a run that is cut short has no verdict, unless a promise was
     }
 }
 
+TEST_CASE("explain: a late release that erases the next leader's lease is blamed") {
+    const Folder folder;
+    folder.write("late.toml", R"(service = "kubernetes"
+fault = [{ kind = "pause", aim = "holder", at = "2700ms", for = "17s" },
+         { kind = "pause", aim = "leader", at = "1900ms", for = "800ms" }]
+cluster = { servers = 1 }
+lease = { ttl = "9s" }
+resource = { fencing = "none" }
+workload = { think = "500ms", hold = "1300ms", writes = 1, drain = "0s" }
+run = { faults_for = "20s" }
+[service_settings]
+release_compares = "false"
+release_on_cancel = "true"
+stops_by_clock = "true"
+whole_seconds = "false"
+)");
+    const Answer run = folder.lockstep_says("run late.toml --seed 3");
+    INFO(run.out);
+    CHECK(says(run, "worker-b  sends a late release of job  <- decisive"));
+    CHECK(says(run, "n1        erases worker-a's lease"));
+}
+
 TEST_CASE("pinpoint: the program finds the pause, with any number of workers") {
     const std::string command = "pinpoint fencing-none --points 6 --runs 10 --no-config --jobs ";
     const Answer one = lockstep_says(command + "1");
