@@ -263,7 +263,9 @@ ExitCode gate(const GateArguments& arguments) {
 
     Progress progress("gate");
     const auto show = [&](const std::string& stage, const harness::ExploreProgress& p) {
-        progress.enter(stage);
+        // The stages that run new seeds share one count.
+        const bool has_own_count = stage == "second runs" || stage == "causes";
+        progress.enter(has_own_count ? stage : "running " + stage + "; all stages");
         progress.show(p);
     };
     auto ran = harness::run_corpus_and_fresh(in.plan, begin, show);

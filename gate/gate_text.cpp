@@ -108,18 +108,24 @@ std::string failure_lines(const GateReport& report, const GateFailure& failure, 
     return out;
 }
 
+/// "LOCK-3 judged", "fault pause"
+std::string counted_by(const Minimum& minimum) {
+    if (minimum.feat == Feat::Judged) return minimum.name + " judged";
+    return fmt::format("{} {}", to_string(minimum.feat), minimum.name);
+}
+
 std::string undemanded_line(const GateReport& report, std::size_t width) {
     const auto rare = not_demanded(report);
     if (rare.empty()) return "";
     std::string list;
     for (std::size_t i = 0; i < std::min(rare.size(), lines_printed); ++i)
-        list += fmt::format("{}{} {} {}", i == 0 ? "" : ", ",
-                            rare[i]->scenario.empty() ? "all" : rare[i]->scenario,
-                            to_string(rare[i]->feat), rare[i]->name);
+        list += fmt::format("{}{} in {}", i == 0 ? "" : ", ", counted_by(*rare[i]),
+                            rare[i]->scenario.empty() ? "all scenarios" : rare[i]->scenario);
     if (rare.size() > lines_printed)
         list += fmt::format(" and {} more", rare.size() - lines_printed);
-    return fmt::format("  {}\n",
-                       wrapped("not checked, because too rare in so few runs: " + list, 2, width));
+    return fmt::format(
+        "  {}\n",
+        wrapped("these minimums need more runs, and were not checked: " + list, 2, width));
 }
 
 std::string verdict_line(const GateReport& report, const Paint& paint) {

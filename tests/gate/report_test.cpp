@@ -138,7 +138,7 @@ TEST_CASE("gate: lines of the terminal stay within its width") {
         report.minimums.push_back({"a-scenario-of-a-long-name", harness::Feat::Fault, "pause", 5});
     const std::string text = harness::gate_text(report, {}, 80);
     INFO(text);
-    const auto from = text.find("  not checked, because too rare");
+    const auto from = text.find("  these minimums need more runs");
     REQUIRE(from != std::string::npos);
     const std::string line = text.substr(from, text.find("FAIL", from) - from);
     CHECK(holds(line, "and 8 more"));
