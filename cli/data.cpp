@@ -289,6 +289,25 @@ ExitCode exit_code_of(const std::vector<Summary>& summaries) {
     return ExitCode::AsExpected;
 }
 
+/// Adds a note for each option that none of the formats takes.
+void note_unused_options(const data::ReadOptions& options, std::vector<Summary>& summaries) {
+    std::string formats;
+    for (const Summary& summary : summaries) formats += summary.series.format + " ";
+    const auto needs = [&](std::string_view option, const std::string& value,
+                           std::string_view readers) {
+        if (value.empty() || summaries.empty()) return;
+        while (!readers.empty())
+            if (formats.find(data::take_word(readers)) != std::string::npos) return;
+        summaries.front().series.notes.push_back(
+            fmt::format("{} has no effect: the format of each input settles this", option));
+    };
+    if (!options.pattern.empty()) formats += "pattern";
+    needs("--column", options.column, "csv numbers prometheus");
+    needs("--unit", options.unit, "csv numbers prometheus-range hdr pattern");
+    needs("--decimal", options.decimal, "csv numbers pattern");
+    needs("--dates", options.dates, "csv numbers ping pattern");
+}
+
 void show_bytes(StatusLine& line, std::uint64_t read, std::uint64_t size) {
     if (!line.due()) return;
     line.show(
@@ -313,9 +332,10 @@ ExitCode data(const DataArguments& arguments) {
     options.progress = [&line](std::uint64_t read, std::uint64_t size) {
         show_bytes(line, read, size);
     };
-    const auto summaries = data::summarise(arguments.files, options);
+    auto summaries = data::summarise(arguments.files, options);
     line.finish();
     if (!summaries) return bad_input(summaries.error());
+    note_unused_options(options, summaries.value());
     if (arguments.json) {
         std::vector<std::string> all;
         for (const Summary& summary : summaries.value()) all.push_back(json_of(summary));

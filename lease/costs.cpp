@@ -69,7 +69,7 @@ WinningRange winning_range(const SettingResult& winner, const Sweep& sweep,
         const double more_losses = rival->figures.losses.value - winner.figures.losses.value;
         const double less_waiting = lost_time(winner, waits_only) - lost_time(*rival, waits_only);
         if (more_losses == 0 || (more_losses > 0 && less_waiting < equal_within_s)) continue;
-        const BreakEven even{std::max(less_waiting / more_losses, 0.0), rival};
+        const BreakEven even{std::max(0.0, less_waiting / more_losses), rival};
         if (more_losses > 0 && (!range.from || even.loss_cost_s > range.from->loss_cost_s))
             range.from = even;
         if (more_losses < 0 && (!range.to || even.loss_cost_s < range.to->loss_cost_s))

@@ -231,6 +231,12 @@ Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& 
     if (wants.empty() && prices.loss_cost_s == 0 && !prices.loss_cost_stated)
         out.prices.loss_cost_s = default_loss_cost_s;
     const double tie = wants.empty() ? equal_within_s : 0;
+    // Of two settings that cost the same, the one with fewer losses is better.
+    const auto beats = [&](const SettingResult& one, const SettingResult& other) {
+        const double saved = lost_time(other, out.prices) - lost_time(one, out.prices);
+        return saved > tie ||
+               (saved >= -tie && one.figures.losses.value < other.figures.losses.value);
+    };
     double nearest = std::numeric_limits<double>::infinity();
     for (std::size_t i = 0; i < sweep.results.size(); ++i) {
         const Figures& figures = sweep.results[i].figures;
@@ -239,16 +245,16 @@ Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& 
         for (const Want& want : wants) judged.push_back(judge(want, figures, sweep.observed));
         const double missed = missed_by(judged, wants);
         if (!works(figures)) continue;
-        if (missed == 0 && (!out.chosen || out.costs[i] < out.costs[*out.chosen] - tie))
+        if (missed == 0 && (!out.chosen || beats(sweep.results[i], sweep.results[*out.chosen])))
             out.chosen = i;
         if (missed < nearest) {
             nearest = missed;
             out.nearest = i;
         }
     }
-    out.keep_now =
-        sweep.now && why_now_is_unsafe(sweep).empty() && qualifies(*sweep.now, sweep, wants) &&
-        (!out.chosen || lost_time(*sweep.now, out.prices) <= out.costs[*out.chosen] + tie);
+    out.keep_now = sweep.now && why_now_is_unsafe(sweep).empty() &&
+                   qualifies(*sweep.now, sweep, wants) &&
+                   (!out.chosen || !beats(sweep.results[*out.chosen], *sweep.now));
     // Targets are judged by their intervals, so only a choice by cost needs this check.
     if (wants.empty() && (out.keep_now || out.chosen) &&
         only_seems_cheap(out.keep_now ? *sweep.now : sweep.results[*out.chosen], sweep,

@@ -30,6 +30,26 @@ ElectionEvent failed_renewal(std::string_view line, std::string_view rest) {
     return mentions(rest, "deadline exceeded") ? ElectionEvent::Expired : ElectionEvent::GaveUp;
 }
 
+bool names_own_signal(std::string_view text) {
+    return mentions_any(
+               text, {"sigterm", "sigint", "received signal", "signal received", "got signal",
+                      "caught signal", "shutdown signal", "termination signal", "interrupt signal",
+                      "signal: terminated", "signal=terminated", R"(signal="terminated)",
+                      R"("signal":"terminated)", "received termination", "requested to terminate",
+                      "shutdown requested"}) &&
+           !mentions_any(text, {"sending sig", "sent sig", "send sig"});
+}
+
+/// True if the line names something that the controller manages, as in "pod default/web-1".
+bool names_managed_object(std::string_view text) {
+    for (const std::string_view kind : {"pod ", "container ", "node ", "job "})
+        if (const auto rest = after(text, kind))
+            if (rest->substr(0, rest->find(' ')).find_first_of("/-0123456789") !=
+                std::string_view::npos)
+                return true;
+    return false;
+}
+
 }  // namespace
 
 ElectionEvent election_event(std::string_view line) {
@@ -37,31 +57,10 @@ ElectionEvent election_event(std::string_view line) {
                                  "shut", "topp", "race", "ermi", "tepp"};
     if (!stems.occur_in(line)) return ElectionEvent::None;
     const std::string text = table::folded(line);
-    const bool signal = mentions_any(text, {"sigterm",
-                                            "sigint",
-                                            "received signal",
-                                            "signal received",
-                                            "got signal",
-                                            "caught signal",
-                                            "shutdown signal",
-                                            "termination signal",
-                                            "interrupt signal",
-                                            "signal: terminated",
-                                            "signal=terminated",
-                                            R"(signal="terminated)",
-                                            R"("signal":"terminated)",
-                                            "received termination",
-                                            "requested to terminate",
-                                            "shutdown requested",
-                                            "graceful shutdown",
-                                            "shutting down gracefully",
-                                            "gracefully shutting down",
-                                            "releasing lease",
-                                            "released lease",
-                                            "releasing leader",
-                                            "stepping down"});
+    const bool signal = names_own_signal(text);
     if (mentions_any(text, {"leaderelection lost", "leader election lost"})) {
-        if (signal || mentions_any(text, {"after stop sequence was engaged", "context cancel"}))
+        if (signal || mentions_any(text, {"after stop sequence was engaged", "context cancel",
+                                          "during graceful", "during shutdown"}))
             return ElectionEvent::Canceled;
         return mentions(text, "running manager") ? ElectionEvent::Failed : ElectionEvent::Lost;
     }
@@ -74,6 +73,11 @@ ElectionEvent election_event(std::string_view line) {
                             "failed to update lock", "failed to update lease"}))
         return mentions(text, "context cancel") ? ElectionEvent::Signal : ElectionEvent::Retry;
     if (signal) return ElectionEvent::Signal;
+    if (names_managed_object(text)) return ElectionEvent::None;
+    if (mentions_any(text,
+                     {"graceful shutdown", "shutting down gracefully", "gracefully shutting down",
+                      "releasing lease", "released lease", "releasing leader", "stepping down"}))
+        return ElectionEvent::Signal;
     return mentions_any(text, {"shutting down", "stopping and waiting for"})
                ? ElectionEvent::Stopping
                : ElectionEvent::None;

@@ -23,6 +23,8 @@ struct ElectionLine {
     /// The lines of the same process with its latest Signal and Stopping, or zero.
     std::uint64_t signal = 0;
     std::uint64_t stopping = 0;
+    /// A request of the same process for the lease has just run into its deadline.
+    bool overdue = false;
 
     std::int64_t ns() const { return time ? time->wall.ns : 0; }
     bool from_client_go() const {
@@ -82,7 +84,7 @@ private:
     }
 
     bool is_orderly(const ElectionLine& line) const {
-        if (line.says == ElectionEvent::Expired) return false;
+        if (line.says == ElectionEvent::Expired || (line.overdue && !line.standby)) return false;
         if (line.says == ElectionEvent::GaveUp) return follows(line, line.signal, seconds(5));
         // Kubernetes gives a process 30 s to stop, by default.
         return line.standby || follows(line, line.signal, seconds(60)) ||
@@ -102,7 +104,7 @@ public:
 
     Line line(std::string_view text, Sink& sink) override {
         ElectionLine line{election_event(text), time_of(text), sink.line()};
-        if (line.says != ElectionEvent::None) follow_process(line);
+        if (line.says != ElectionEvent::None) follow_process(line, text);
         if (line.says == ElectionEvent::Acquired)
             sink.skip("messages about acquired leases");
         else if (line.says == ElectionEvent::Retry)
@@ -142,16 +144,21 @@ private:
         bool leading = false;
         std::uint64_t signal = 0;
         std::uint64_t stopping = 0;
+        std::optional<ElectionLine> late_request = {};
     };
 
     /// One replica's shutdown says nothing about the loss of another one.
-    void follow_process(ElectionLine& line) {
+    void follow_process(ElectionLine& line, std::string_view text) {
         if (processes_.size() > 10'000) processes_.clear();
         Process& process = processes_[std::string(source())];
         if (line.says == ElectionEvent::Waiting) process = {true, process.leading};
         if (line.says == ElectionEvent::Acquired) process = {false, true};
         if (line.says == ElectionEvent::Signal) process.signal = line.number;
         if (line.says == ElectionEvent::Stopping) process.stopping = line.number;
+        if (line.says == ElectionEvent::Retry && line.time && mentions(text, "deadline exceeded"))
+            process.late_request = line;
+        line.overdue = line.time && process.late_request &&
+                       time_between(*process.late_request, line) < seconds(2);
         line.standby = process.waiting && !process.leading;
         line.signal = process.signal;
         line.stopping = process.stopping;

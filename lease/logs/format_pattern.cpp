@@ -1,6 +1,7 @@
 // Any log, with a regular expression that finds the length and the time in a line.
 #include "lease/logs/format.hpp"
 #include "lease/logs/line_pattern.hpp"
+#include "lease/logs/line_search.hpp"
 #include "lease/logs/log_times.hpp"
 #include "lease/logs/table_names.hpp"
 #include "lease/logs/table_notation.hpp"
@@ -45,6 +46,41 @@ Stamp captured_uptime(const std::string& text) {
     if (const auto syslog = prefix_wrapper(text + " host program: ", false); syslog && syslog->time)
         return {std::nullopt, Duration{syslog->time->ns}};
     return time_in_line(text, false);
+}
+
+bool continues_a_word(char c) {
+    return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+}
+
+/// A group may find only a part of a length: the "1" or the "50s" of "1m50s", or the "1" of "1.5s".
+/// Returns the whole length if it has more digits than text[from, to), and that part otherwise.
+std::string_view widened_to_length(std::string_view text, std::size_t from, std::size_t to) {
+    constexpr std::size_t reach = 24;
+    const std::string_view part = text.substr(from, to - from);
+    if (part.empty() || part.size() > reach || !is_digit(part.front())) return part;
+    std::size_t first = from;
+    while (first > 0 && from - first < reach &&
+           (continues_a_word(text[first - 1]) || text[first - 1] == '.' || text[first - 1] == ','))
+        --first;
+    if (!is_digit(text[first]) || (first > 0 && !mentions(" \t=([\"", text.substr(first - 1, 1))))
+        first = from;
+    // Beyond ", " or a blank between two digits stands another value.
+    std::size_t last = to;
+    while (last < text.size() && last - to < reach && !text.substr(last).starts_with(", ") &&
+           !(text[last - 1] == ' ' && is_digit(text[last]) && is_digit(text[last - 2])))
+        ++last;
+    const auto digits = std::ranges::count_if(part, is_digit);
+    for (; last >= to; --last) {
+        const std::string_view longer = text.substr(first, last - first);
+        if (std::ranges::count_if(longer, is_digit) == digits) break;
+        if (!continues_a_word(longer.back()) ||
+            (last < text.size() && continues_a_word(text[last])))
+            continue;
+        const auto length = table::any_length(longer);
+        if (length && length->own_unit != 0 && length->lacks == table::Length::Lacks::Nothing)
+            return longer;
+    }
+    return part;
 }
 
 class PatternLog final : public Format {
@@ -98,8 +134,9 @@ private:
             if (role == GroupRole::End) found.end = value;
             if (role == GroupRole::Unit) found.unit = table::unit_of_word(table::folded(value));
             if (role != GroupRole::Length) continue;
-            found.length = table::folded(value);
-            const auto end = static_cast<std::size_t>(group->data() - text.data()) + group->size();
+            const auto begin = static_cast<std::size_t>(group->data() - text.data());
+            const std::size_t end = begin + group->size();
+            found.length = table::folded(trimmed(widened_to_length(text, begin, end)));
             if (found.unit == 0) found.unit = unit_of_group(names_[i], text.substr(end, 24));
         }
         return found;

@@ -19,6 +19,7 @@ struct Token {
     std::string word;  ///< empty for a number
     std::optional<Duration> length;
     bool assigned = false;  ///< it follows a '='
+    int clause = 0;         ///< counts the commas, colons and so on before it
 };
 
 bool is_capital(char c) {
@@ -45,14 +46,45 @@ std::string take_camel_word(std::string_view& text) {
     return table::folded(word);
 }
 
-/// Removes a number and its unit from the front. `before` is the word before it, which may be the
-/// unit, as in "pause_ms=40".
-std::optional<Duration> take_named_length(std::string_view& text, std::string_view before) {
+/// True if the last words make the next number a length, as "took" and "pause of" do.
+bool announces_length(const std::vector<Token>& tokens) {
+    if (tokens.empty()) return false;
+    const std::size_t last = tokens.size() - 1;
+    const bool has_of = last > 0 && tokens[last].word == "of";
+    return table::is_one_of(tokens[last].word, "for after took lasted lasting approximately") ||
+           table::is_one_of(tokens[has_of ? last - 1 : last].word,
+                            "pause stall freeze timeout outage downtime duration");
+}
+
+/// Removes a length such as "PT1M30S" from the front, if there is one.
+std::optional<Duration> take_iso_length(std::string_view& text) {
+    if (!text.starts_with("PT")) return std::nullopt;
+    std::string_view iso = text.substr(0, text.find_first_not_of("0123456789.HMS", 2));
+    if (iso.ends_with('.')) iso.remove_suffix(1);
+    const auto length = table::any_length(iso);
+    if (!length) return std::nullopt;
+    text.remove_prefix(iso.size());
+    return length->value;
+}
+
+/// Removes a number and its unit from the front. The word before it may be the unit, as in
+/// "pause_ms=40".
+std::optional<Duration> take_named_length(std::string_view& text,
+                                          const std::vector<Token>& earlier) {
+    const std::string_view before = earlier.empty() ? std::string_view() : earlier.back().word;
+    const bool announced = announces_length(earlier);
     const std::string_view all = text;
     std::string number(text.substr(0, text.find_first_not_of("0123456789.,:")));
     text.remove_prefix(number.size());
     while (!is_digit(number.back())) number.pop_back();
     const bool ends_clause = number.size() < all.size() - text.size();
+    // "00:00:48" is a length, unless it may as well be a time of day.
+    if (announced && std::ranges::count(number, ':') == 2 &&
+        (number.starts_with("00:") || number.starts_with("0:") ||
+         table::is_one_of(before, "took lasted"))) {
+        const auto clock = table::any_length(number);
+        return clock ? std::optional(clock->value) : std::nullopt;
+    }
     std::string_view rest = text;
     take(rest, "]");
     take(rest, " ");
@@ -67,8 +99,9 @@ std::optional<Duration> take_named_length(std::string_view& text, std::string_vi
         text = rest;
         return span;
     }
-    if (doubtful && (is_capital(letters[0]) || !table::is_one_of(before, "for after took lasted")))
-        unit = 0;
+    const std::string_view next = rest.substr(letters.size());
+    const bool named = announced || next.starts_with(" pause") || next.starts_with(" GC pause");
+    if (doubtful && (is_capital(letters[0]) || !named || next.starts_with("->"))) unit = 0;
     if (unit != 0)
         text = rest.substr(letters.size());
     else if (before.size() > 1 && (text.empty() || !is_alphabetic(text.front())))
@@ -83,15 +116,19 @@ std::vector<Token> tokens_of_line(std::string_view text) {
     std::vector<Token> tokens;
     char last = ' ';
     bool assigned = false;
+    int clause = 0;
     while (!text.empty()) {
         const char c = text.front();
-        if (is_alphabetic(c)) {
-            tokens.push_back({take_camel_word(text), std::nullopt, assigned});
+        if (const auto iso = take_iso_length(text)) {
+            tokens.push_back({"", iso, assigned, clause});
+        } else if (is_alphabetic(c)) {
+            tokens.push_back({take_camel_word(text), std::nullopt, assigned, clause});
         } else if (is_digit(c)) {
-            const auto length = take_named_length(text, tokens.empty() ? "" : tokens.back().word);
+            const auto length = take_named_length(text, tokens);
             const bool in_name = is_alphabetic(last) || last == '-' || last == '_';
-            tokens.push_back({"", in_name ? std::nullopt : length, assigned});
+            tokens.push_back({"", in_name ? std::nullopt : length, assigned, clause});
         } else {
+            if (c == ',' || c == ';' || c == ':' || text.starts_with(". ")) ++clause;
             text.remove_prefix(1);
         }
         assigned = c == '=' || (assigned && (c == ' ' || c == '"'));
@@ -157,12 +194,28 @@ private:
         return std::nullopt;
     }
 
-    bool is_about_settings(std::size_t word) const {
+    /// True for a rule: "will log a pause of 10s", "a pause must not last 10s" or "pauses over 10s
+    /// will be logged". In "pause of 48s, will rejoin", only the consequence lies ahead.
+    bool is_rule(std::size_t word, std::size_t length) const {
+        for (std::size_t at = word - std::min<std::size_t>(word, 8);
+             at <= word + 8 && at < tokens_.size(); ++at) {
+            if (!any(at, 0, 0, "will would if should must") ||
+                tokens_[at].clause != tokens_[at < word ? word : length].clause)
+                continue;
+            if (at < word ? !any(word, -5, -1, "due because")
+                          : at < length || any(length, -1, -1, "than over above exceeding") ||
+                                any(at, 2, 2, "used applied logged reported"))
+                return true;
+        }
+        return false;
+    }
+
+    bool is_about_settings(std::size_t word, std::size_t length) const {
         if (any(word, -3, 3, "detected observed occurred took lasted")) return false;
-        return has_flags_ ||
+        return has_flags_ || is_rule(word, length) ||
                any(word, -8, 8,
                    "config configuration configured setting settings set starting initializing "
-                   "initialized using default negotiated option options will would if should must "
+                   "initialized using default negotiated option options "
                    "enabled scheduled scheduling");
     }
 
@@ -170,10 +223,10 @@ private:
         if (names_pause(word, length)) return Topic::Pause;
         if (names_timeout(word, length)) return Topic::Timeout;
         const auto is = [&](std::string_view list) { return any(word, 0, 0, list); };
-        if (is("fsync fdatasync") && !is_about_settings(word)) return Topic::Sync;
+        if (is("fsync fdatasync") && !is_about_settings(word, length)) return Topic::Sync;
         if ((is("outage downtime unavailable unreachable") ||
              (is("down") && any(word, 1, 1, "for"))) &&
-            !is_about_settings(word))
+            !is_about_settings(word, length))
             return Topic::Outage;
         return std::nullopt;
     }
@@ -191,11 +244,11 @@ private:
             // "Pause consumer for 5s" is what a program does on purpose.
             const bool order = any(word, 2, 2, "for") && !any(word, -1, -1, "gc jvm host long a") &&
                                !any(word, 1, 1, "detected observed lasted lasting occurred");
-            return !order && !is_about_settings(word);
+            return !order && !is_about_settings(word, length);
         }
         return is("gc garbage") && word < length && length - word < 6 &&
                any(length, -1, -1, "took in duration lasted spent gc") &&
-               !any(word, -4, 4, "concurrent cycles") && !is_about_settings(word);
+               !any(word, -4, 4, "concurrent cycles") && !is_about_settings(word, length);
     }
 
     bool names_timeout(std::size_t word, std::size_t length) const {
@@ -207,7 +260,7 @@ private:
             return any(word, -4, -1, "session lease") && any(length, -1, -1, "after");
         if (!is("timeout")) return false;
         if (any(word, 1, 1, "exception")) return true;
-        if (tokens_[length].assigned || is_about_settings(word)) return false;
+        if (tokens_[length].assigned || is_about_settings(word, length)) return false;
         return any(word, 1, 1, "after while waiting") ||
                any(word, -3, 4, "exceeded expired elapsed occurred reached") ||
                (warns_ && length + 2 >= word && length <= word + 2);

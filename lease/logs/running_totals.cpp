@@ -84,12 +84,14 @@ void RunningTotals::finish(Sink& sink) {
     for (auto& [name, values] : series_) std::ranges::stable_sort(values, {}, &Value::at);
     if (answer_ == "yes") return add_increases(sink);
     const Steps seen = steps();
-    if (series_.empty() || seen.falls > 0) return;
+    // After a reset, a counter may have grown past half of its old value again.
+    if (series_.empty() || (seen.falls > 2 && !rises_for_name_)) return;
     // Independent lengths rise four times in a row once in 120 tables, and six times once in 5,040.
-    const std::uint64_t needed =
-        rises_for_name_.value_or(seen.regular ? 4 : 6) + (rises_for_name_ ? 2 : 3) * seen.resets;
+    const std::uint64_t needed = rises_for_name_.value_or(seen.regular ? 4 : 6) +
+                                 (rises_for_name_ ? 2 : 3) * seen.resets +
+                                 (rises_for_name_ ? 2 : 6) * seen.falls;
     if (may_be_sorted_ || seen.rises < needed) {
-        if (seen.rises >= 3 && seen.resets == 0)
+        if (seen.rises >= 3 && seen.resets + seen.falls == 0)
             sink.note("the values only grow; if they are running totals, add --cumulative yes");
         return;
     }

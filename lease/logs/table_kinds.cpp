@@ -2,6 +2,7 @@
 
 #include "core/base/joined.hpp"
 
+#include "input/words.hpp"
 #include "lease/logs/line_search.hpp"
 #include "lease/logs/table_lengths.hpp"
 #include "lease/logs/table_names.hpp"
@@ -10,6 +11,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 namespace lockstep::data::table {
@@ -27,13 +29,26 @@ bool is_truth_value(std::string_view field) {
     return is_one_of(folded(field), "0 1 true false yes no y n t f");
 }
 
+bool is_http_code(std::string_view field) {
+    return field.size() == 3 && std::ranges::all_of(field, is_digit) && field >= "200" &&
+           field < "600";
+}
+
+constexpr std::string_view names_for_working =
+    "up success ok available healthy online reachable connected alive passed";
+constexpr std::string_view names_for_failing = "down failed offline unavailable unreachable";
+
 Role role_of_column(const Layout& layout, std::size_t column) {
     const auto words = words_of_name(layout.header[column]);
     if (words.empty()) return Role::Unknown;
     if (is_one_of(words.back(), "id uuid no nr number url")) return Role::Remark;
     if (has_word(words, "status state zustand estado statut result outcome health transition"))
         return Role::State;
-    if (has_word(words, "up down success ok available healthy online reachable failed") &&
+    if (is_one_of(words.back(), "http code") &&
+        std::ranges::any_of(layout.rows,
+                            [column](const Row& row) { return is_http_code(row[column]); }))
+        return Role::State;
+    if ((has_word(words, names_for_working) || has_word(words, names_for_failing)) &&
         std::ranges::all_of(layout.rows, [column](const Row& row) {
             return row[column].empty() || is_truth_value(row[column]) || is_text(row);
         }))
@@ -69,7 +84,9 @@ Sense sense_of(const std::string& value) {
     const bool state = !mentions(value, " ") || has_word(words, "is back went monitor service") ||
                        is_digit(value.front());
     if (state && !has_word(words, "not") &&
-        has_word(words, "up ok online available operational healthy uptime passing"))
+        has_word(words,
+                 "up ok online available operational healthy uptime passing pass passed connected "
+                 "reachable alive"))
         return Sense::Working;
     if (has_word(words, "young full mixed remark cleanup gc g1 scavenge safepoint parnew old") &&
         metric_topics(value) == metric_topics(has_word(words, "gc pause safepoint") ? "gc" : ""))
@@ -85,9 +102,21 @@ Sense sense_of(const std::string& value) {
         return Sense::Ended;
     if (has_word(words,
                  "down offline outage unavailable unreachable unhealthy timeout error failed "
-                 "failure downtime"))
+                 "failure downtime fail failing disconnected refused"))
         return Sense::Failing;
     return Sense::None;
+}
+
+/// In a column of states, codes and truth values have a sense, too.
+Sense sense_under(const std::string& name, Role role, const std::string& value) {
+    if (role != Role::State) return sense_of(value);
+    if (is_http_code(value)) return value < "400" ? Sense::Working : Sense::Failing;
+    const auto words = words_of_name(name);
+    const bool failing = has_word(words, names_for_failing);
+    if (!is_truth_value(value) || failing == has_word(words, names_for_working))
+        return sense_of(value);
+    const bool yes = is_one_of(folded(value), "1 true yes y t") != has_word(words, "not");
+    return yes == failing ? Sense::Failing : Sense::Working;
 }
 
 /// The same for "pod-1" and "pod-2", and for one metric with different labels.
@@ -118,6 +147,59 @@ std::set<std::size_t> columns_in_use(const Columns& columns) {
     return used;
 }
 
+/// The length of a row, good enough to compare magnitudes, or zero. Bare numbers count as seconds.
+Duration rough_length(const Layout& layout, const Columns& columns, const Row& row) {
+    if (columns.start && columns.end) {
+        const std::string start = columns.start->text(row);
+        const std::string end = columns.end->text(row);
+        std::string_view start_text = start;
+        std::string_view end_text = end;
+        const auto from = take_wall_time(start_text);
+        const auto to = take_wall_time(end_text);
+        return from && to ? *to - *from : Duration{};
+    }
+    if (columns.lengths.empty()) return {};
+    const std::size_t column = columns.lengths.front();
+    const std::int64_t unit = understand_name(layout.header[column]).unit;
+    const auto length = parse_length(folded(row[column]), '.', unit != 0 ? unit : ns_per_s);
+    return length ? length->value : Duration{};
+}
+
+using MeasuredRows = std::vector<std::pair<const Row*, Duration>>;
+
+/// If a few repeated values of the column separate the lengths by orders of magnitude, returns the
+/// first row with the value of the short ones. Otherwise returns null.
+const Row* first_of_short_kind(const MeasuredRows& rows, std::size_t column, Role role) {
+    struct Kind {
+        const Row* first = nullptr;
+        std::vector<Duration> lengths;
+    };
+    constexpr std::size_t few = 8;
+    std::map<std::string_view, Kind> kinds;
+    for (const auto& [row, length] : rows) {
+        if ((*row)[column].empty()) continue;
+        kinds.try_emplace((*row)[column], Kind{row, {}}).first->second.lengths.push_back(length);
+        if (kinds.size() > few) return nullptr;
+    }
+    const Row* first = nullptr;
+    Duration shortest = Duration::max();
+    Duration longest;
+    std::set<std::string> topics;
+    for (auto& [value, kind] : kinds) {
+        topics.insert(metric_topics(value));
+        const std::size_t count = kind.lengths.size();
+        if (count < 2) continue;
+        std::ranges::sort(kind.lengths);
+        longest = std::max(longest, kind.lengths[(count - 1) / 2]);
+        if (kind.lengths[count / 2] >= shortest) continue;
+        shortest = kind.lengths[count / 2];
+        first = kind.first;
+    }
+    // One host may well be much slower than another, and so may one sort of short pause.
+    if ((role == Role::Process && topics.size() < 2) || longest < seconds(10)) return nullptr;
+    return longest / 100 >= shortest ? first : nullptr;
+}
+
 }  // namespace
 
 RowKinds::RowKinds(const Layout& layout, const Columns& columns, const Selection& selection,
@@ -129,23 +211,44 @@ RowKinds::RowKinds(const Layout& layout, const Columns& columns, const Selection
         names_nothing_ = words.size() == 1 && has_word(words, "value val wert");
     }
     const auto used = columns_in_use(columns);
+    MeasuredRows measured;
+    for (const Row& row : layout.rows)
+        if (const Duration length = rough_length(layout, columns, row);
+            length.ns > 0 && !names_measure_ && selection.selects(row))
+            measured.emplace_back(&row, length);
+    std::optional<std::size_t> separating;  // in watched_
     constexpr std::size_t most_columns = 256;
     const std::size_t width = std::max(layout.width, layout.header.fields.size());
     for (std::size_t column = 0; column < std::min(width, most_columns); ++column) {
         if (used.contains(column)) continue;
         const Role role = role_of_column(layout, column);
         const Name name = understand_name(layout.header[column]);
-        const bool may_be_code =
-            role >= Role::Process && name.unit == 0 && !name.length &&
-            !has_word(words_of_name(layout.header[column]), "time date timestamp at count changed");
-        if (!may_be_code && is_numeric_column(layout, column)) continue;
-        if (!selection.decides(column))
+        const auto words = words_of_name(layout.header[column]);
+        const bool may_be_code = name.unit == 0 && !name.length &&
+                                 !has_word(words, "time date timestamp at count changed");
+        const bool is_grade = has_word(words, "severity priority impact");
+        const Row* short_row =
+            may_be_code && !is_grade ? first_of_short_kind(measured, column, role) : nullptr;
+        if (short_row == nullptr && (!may_be_code || role < Role::Process) &&
+            is_numeric_column(layout, column))
+            continue;
+        if (!selection.decides(column)) {
             watched_.push_back({column, std::string(layout.header[column]), role, {}, false});
+            if (short_row != nullptr) {
+                // Of values without a known sense, advice() takes the first.
+                watched_.back().values.push_back(
+                    {std::string((*short_row)[column].substr(0, 200)), short_row->line});
+                if (!separating || role > watched_[*separating].role)
+                    separating = watched_.size() - 1;
+            }
+        }
         std::set<std::string_view> values;
         for (const Row& row : layout.rows) values.insert(row[column]);
         if (role != Role::Remark && role != Role::State && 2 * values.size() <= layout.rows.size())
             series_columns_.push_back(column);
     }
+    // Whatever its name, such a column tells states apart.
+    if (separating) watched_[*separating].role = std::max(watched_[*separating].role, Role::State);
 }
 
 void RowKinds::see(const Row& row) {
@@ -166,8 +269,11 @@ bool RowKinds::is_mixed(const Watched& column) const {
     std::set<std::string> stems;
     std::set<std::string> topics;
     std::size_t phrases = 0;
+    bool plainly_works = false;  // "OK" or "Monitor is UP", but not a longer remark
     for (const Value& value : column.values) {
-        senses.insert(sense_of(value.text));
+        const Sense sense = sense_under(column.name, column.role, value.text);
+        senses.insert(sense);
+        if (sense == Sense::Working && words_of_name(value.text).size() <= 3) plainly_works = true;
         stems.insert(stem_of_value(value.text));
         topics.insert(metric_topics(value.text));
         phrases += mentions(value.text, " ") ? 1 : 0;
@@ -175,9 +281,13 @@ bool RowKinds::is_mixed(const Watched& column) const {
     const Role role = column.role;
     if (role == Role::Process || stems.empty()) return false;
     if (senses.contains(Sense::Working)) {
-        if (senses.size() > 1) return role != Role::Remark || senses.contains(Sense::Failing);
-        if (measure_ == Measure::Outage && role >= Role::Sort && !names_measure_ &&
-            !stems.contains("ok"))
+        const bool may_be_uptime = measure_ == Measure::Outage && !names_measure_;
+        if (senses.size() > 1)
+            return role != Role::Remark || senses.contains(Sense::Failing) ||
+                   (may_be_uptime && plainly_works);
+        // A failover that went well is still an outage.
+        if (may_be_uptime && role >= Role::Sort && !stems.contains("ok") &&
+            !has_word(words_of_name(column.name), "ok success passed"))
             return true;
     }
     if (role == Role::Remark) return false;
@@ -204,8 +314,8 @@ bool RowKinds::is_mixed(const Watched& column) const {
 }
 
 std::string RowKinds::advice(const Watched& column) const {
-    const auto rank = [this](const Value& value) {
-        const Sense sense = sense_of(value.text);
+    const auto rank = [&](const Value& value) {
+        const Sense sense = sense_under(column.name, column.role, value.text);
         if (metric_topics(value.text) == metric_topics(to_string(measure_))) return 3;
         if (sense == Sense::Failing || sense == Sense::Ended || sense == Sense::Collection)
             return 2;
@@ -213,7 +323,16 @@ std::string RowKinds::advice(const Watched& column) const {
     };
     const Value& likely = *std::ranges::max_element(column.values, {}, rank);
     const std::string name = column.name.empty() ? std::to_string(column.column + 1) : column.name;
-    const std::string condition = name + (rank(likely) == 0 ? "!=" : "=") + likely.text;
+    std::vector<std::string> working;
+    for (const Value& value : column.values)
+        if (rank(value) == 0) working.push_back(value.text);
+    // One of several codes or messages would select only some of the failures.
+    const bool several = column.values.size() > working.size() + 1 && rank(likely) < 3 &&
+                         (std::ranges::count(column.values, rank(likely), rank) > 1 ||
+                          mentions(likely.text, " ") || column.role == Role::Remark);
+    const std::string condition = !working.empty() && (several || rank(likely) == 0)
+                                      ? name + "!=" + joined(working, ",")
+                                      : name + "=" + likely.text;
     return fmt::format("select rows with --where {}, or count all with --where all",
                        harness::shell_word(harness::printable(condition)));
 }
@@ -225,15 +344,17 @@ void RowKinds::check(Sink& sink) const {
     if (mixed == nullptr) return;
     constexpr std::size_t most_shown = 5;
     std::vector<std::string> shown;
-    for (const Value& value : mixed->values)
+    std::vector<Value> values = mixed->values;
+    std::ranges::sort(values, {}, &Value::line);
+    for (const Value& value : values)
         if (shown.size() < most_shown) shown.push_back("'" + value.text.substr(0, 40) + "'");
-    if (mixed->values.size() > most_shown) shown.emplace_back("...");
+    if (values.size() > most_shown) shown.emplace_back("...");
     sink.refuse_at(
         fmt::format("{}: {} has {}; {}",
                     shown.size() > 1 ? "the rows are of several kinds" : "the rows are not outages",
                     harness::printable(column_called(mixed->name, mixed->column)),
                     harness::printable(joined(shown)), advice(*mixed)),
-        mixed->values[shown.size() > 1 ? 1 : 0].line);
+        values[shown.size() > 1 ? 1 : 0].line);
 }
 
 void RowKinds::add_notes(Sink& sink) const {

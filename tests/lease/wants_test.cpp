@@ -228,6 +228,14 @@ TEST_CASE("wants: without any, the least lost time wins, between two break-evens
     CHECK(said(0).starts_with("Use 30/"));
 }
 
+TEST_CASE("wants: of settings that cost the same, the one with the fewest losses wins") {
+    Sweep sweep = sweep_of_a_day();
+    sweep.now = sweep.results.front();
+    const Answer free = answer(sweep, {}, {0, 0, 0, true});
+    CHECK(free.chosen.value() == 2);
+    CHECK_FALSE(free.keep_now);
+}
+
 TEST_CASE("wants: what was counted is held against the model") {
     const auto seen = parse_observed("3 losses in 90d").value();
     CHECK(seen.losses == 3);

@@ -67,6 +67,7 @@ TEST_CASE("data: lines and rows count by their meaning") {
          {R"("count":2)", R"("longest_ns":48000000000,"total_ns":57100000000)",
           R"("measure":"disk")", R"("longest_ns":2500000000)"}},
         {"data pause-monitor.log", 0, {"leaves out values shorter than 1 s"}},
+        {"data pause-monitor.log --unit s", 0, {"--unit has no effect"}},
         {"data etcd-slow-requests.log",
          2,
          {"an etcd log without slow fdatasync", "2 slow requests"}},

@@ -40,6 +40,12 @@ TEST_CASE("data: a skipped line that names a longer pause or timeout is unreadab
              "Full GC took 12 seconds",
              "GC pause exceeded threshold: 48000ms",
              "VM was suspended for 3 min",
+             "Long GC pause (48 s), will rejoin the cluster",
+             "jvm pause: 48000ms, session will expire",
+             "Session will expire: jvm pause of 48000ms",
+             "Long pause of 2m detected",
+             "Detected pause of 00:00:48",
+             "Pause of PT48S detected",
              "[2026-03-01T00:30:00.000+0000][WARN][app] host froze for 48s",
          })
         expect_beside_pauses(line, "0.1 0.1 ?2 .");
@@ -55,6 +61,9 @@ TEST_CASE("data: settings, plans and shorter stops raise no alarm") {
              "jvm.pause.warn-threshold.ms=10000",
              "pause target 200ms, max pause 2s",
              "Pauses longer than 10s will be logged",
+             "Will warn about a pause of 10s",
+             "A GC pause must not exceed 2s",
+             "GC pause at 00:10:48",
              "Using a connection timeout of 30 s",
              "read_request_timeout=5000ms; gc_warn_threshold=1000ms",
              "request timeout: 30s",
@@ -94,6 +103,9 @@ TEST_CASE("data: a pattern reads the time and the length") {
         {"[2026-03-01T00:00:00.000+0000][info][gc] GC(1) Pause Full 2000.0ms\n@ lag 1900ms\n@ lag "
          "9s",
          "2 9 . 1h", with_pattern(R"(lag (\S+))")},
+        {"lag 1m50s\nlag 2.5s\nlag 1 min 5 s\nlag 2s, 30ms allowed", "110 2.5 65 2 .",
+         with_pattern(R"(lag ([\d.]+))")},
+        {"lag 1m50s\nlag 2.5s", "110 2.5 .", with_pattern(R"((\d+)s)")},
         {"lag 2s\nhost froze for 48s", "2 ?2 .", with_pattern(R"(lag (\S+))")},
     });
 }
@@ -132,8 +144,17 @@ TEST_CASE("data: a lost lease needs evidence of a loss") {
     const auto failed = [&](const std::string& why) {
         return klog("10:00:00", "failed to renew lease a/b: " + why);
     };
+    const std::string late =
+        klog("10:00:00", "error retrieving resource lock a/b: context deadline exceeded");
+    const std::string graceful = klog("09:59:58", "starting graceful shutdown");
+    const std::string gave_up = failed("timed out waiting for the condition");
     expect_outcomes({
         {leading + lost, "0 ."},
+        {leading + klog("10:00:00", "leader election lost, starting graceful shutdown"), "0 ."},
+        {leading + klog("09:59:58", "pod a/web-1 began its graceful shutdown") + gave_up + lost,
+         "0 ."},
+        {leading + graceful + late + gave_up + lost, "0 . 2h"},
+        {leading + graceful + gave_up + lost, ". 2h"},
         {leading + failed("timed out waiting for the condition") + stopping + lost, "0 ."},
         {leading + stopping + manager + "Error: leader election lost\n", "0 ."},
         {leading + signal + failed("context deadline exceeded") + lost, "0 ."},

@@ -31,6 +31,11 @@ TEST_CASE("tables: rows of several kinds are refused with their column") {
                                       {"Reason", "OK", "Timeout"},
                                       {"status", "200", "503"},
                                       {"is_up", "1", "0"},
+                                      {"check", "pass", "fail"},
+                                      {"link", "connected", "disconnected"},
+                                      {"http_code", "200", "503"},
+                                      {"reason", "OK", "Connection refused"},
+                                      {"message", "Monitor is UP", "Bad Gateway"},
                                       {"Verlauf", "triggered", "resolved"},
                                       {"Incident State", "a", "b"},
                                       {"metric", "gc_pause", "request_latency"},
@@ -74,6 +79,25 @@ TEST_CASE("tables: rows of several kinds are refused with their column") {
     });
 }
 
+TEST_CASE("tables: a refusal advises the rows that are down") {
+    const auto expect_advice = [](const char* column, const char* up, const char* down,
+                                  const char* advice) {
+        const std::string table = fmt::format(
+            "time,{0},seconds\n@,{1},86000\n@,{2},30\n@,{1},70000\n@,{2},45\n", column, up, down);
+        const std::string got =
+            outcome_of(data::read_text("log", with_times(table), for_outages()));
+        INFO(got);
+        CHECK(got.find(advice) != std::string::npos);
+    };
+    expect_advice("is_up", "1", "0", "is_up=0");
+    expect_advice("is_down", "false", "true", "is_down=true");
+    expect_advice("http_code", "200", "503", "http_code=503");
+    // Only the lengths show that these are two kinds.
+    expect_advice("role", "leader", "none elected", "role=none elected");
+    expect_advice("loss", "0%", "100%", "loss=100%");
+    expect_advice("job", "uptime", "gc_pause", "job=gc_pause");
+}
+
 TEST_CASE("tables: labels of one kind of row are not refused") {
     expect_outcomes({
         {"time,status,seconds\n@,resolved,7\n@,closed,5", "7 5 .", for_outages()},
@@ -84,6 +108,8 @@ TEST_CASE("tables: labels of one kind of row are not refused") {
         {"time,type,duration_s\n@,Young,7\n@,Full GC,5", "7 5 ."},
         {"time,pod,severity,seconds\n@,web,high,7\n@,db,low,5", "7 5 ."},
         {"time,metric,s\n@,gc{pod=a},7\n@,gc{pod=b},5", "7 5 ."},
+        {"time,host,seconds\n@,web,1\n@,db,900\n@,web,2\n@,db,800", "1 900 2 800 ."},
+        {"time,http_code,seconds\n@,502,7\n@,503,5", "7 5 .", for_outages()},
         {"time,minutes_down\n@,2", "120 ."},
         {"ms_since_epoch,seconds\n1772359200000,2", "2 ."},
     });
@@ -111,6 +137,8 @@ TEST_CASE("tables: a column that only grows needs --cumulative") {
         {"time,total_pause_ms\n@,1\n@,2\n@,4", "2: column 'total_pause_ms' only grows"},
         {"time,gcTimeMs\n@,1\n@,2\n@,4\n@,5", "2: column 'gcTimeMs' only grows"},
         {"time,total_pause_s\n@,3\n@,2\n@,4", "3 2 4 ."},
+        {"time,gc_seconds_total\n@,100\n@,104\n@,140\n@,75\n@,80",
+         "2: column 'gc_seconds_total' only grows"},
         {"time,gc_seconds_total\n@,5", "2: column 'gc_seconds_total' only grows"},
         {"1s\n2s\n3s\n4s\n5s\n6s", "1 2 3 4 5 6 ."},
         {R"({"data":{"resultType":"matrix","result":[{"metric":{},"values":[[1772359200,"2"],)"
