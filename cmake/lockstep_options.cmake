@@ -147,9 +147,8 @@ function(lockstep_library name folder)
   endif()
   add_library(lockstep_${name} STATIC ${sources})
   target_link_libraries(lockstep_${name} PUBLIC lockstep_options ${ARGN})
-  # `history` has a function quoted(), which std::quoted would beat. In `lease/logs`, g++ 12 would
-  # warn about a string that only gets shorter.
-  if(NOT folder MATCHES "^(core/.*|sim|text|history|lease/logs)$")
+  # With these headers, g++ 12 would warn in lease/logs about a string that only gets shorter.
+  if(NOT folder MATCHES "^(core/.*|sim|text|lease/logs)$")
     lockstep_use_precompiled(lockstep_${name} libraries)
   endif()
   if(early)

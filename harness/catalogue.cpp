@@ -114,8 +114,7 @@ std::string_view always_missing(Wanted what, scenario::Scenario scenario) {
         scenario::Scenario drawn = scenario;
         const std::size_t dots = value.find("..");  // of a range, its end stands for all
         const std::string one = dots == std::string::npos ? value : value.substr(dots + 2);
-        return !scenario::set_value(drawn, choice.key, one) &&
-               missing_setting(what, drawn).empty();
+        return !scenario::set_value(drawn, choice.key, one) && missing_setting(what, drawn).empty();
     };
     const std::string_view missing = missing_setting(what, scenario);
     if (missing.empty()) return {};

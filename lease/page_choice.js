@@ -38,8 +38,12 @@
   }
   const waits = (s, prices) => s.crash * prices.crashes + s.deploy * prices.deploys;
   const cost = (s, prices) => waits(s, prices) + s.losses * prices.loss;
+  const beats = (s, best, prices) => {
+    const more = cost(s, prices) - cost(best, prices);
+    return Math.abs(more) > tie ? more < 0 : s.losses < best.losses;
+  };
   const cheapest = (list, prices) =>
-    list.reduce((best, s) => (!best || cost(s, prices) < cost(best, prices) - tie ? s : best), null);
+    list.reduce((best, s) => (!best || beats(s, best, prices) ? s : best), null);
 
   function choose(prices) {
     const best = cheapest(allowed('listed'), prices);
