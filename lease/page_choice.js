@@ -48,7 +48,7 @@
   function choose(prices) {
     const best = cheapest(allowed('listed'), prices);
     const [now] = allowed('now');
-    return now && (!best || cost(now, prices) <= cost(best, prices) + tie) ? now : best;
+    return now && (!best || !beats(best, now, prices)) ? now : best;
   }
 
   function betterUnlisted(winner, prices) {

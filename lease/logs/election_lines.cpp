@@ -1,5 +1,6 @@
 #include "lease/logs/election_lines.hpp"
 
+#include "input/words.hpp"
 #include "lease/logs/line_search.hpp"
 #include "lease/logs/stems.hpp"
 #include "lease/logs/table_rows.hpp"

@@ -65,10 +65,12 @@ bool MixedLog::take_warning(const std::string& process, const LogLine& line) {
     const FormatEntry* entry = nullptr;
     if (pattern_ != nullptr) {
         // The user sees the line with its wrappers, and may have written the pattern for that.
-        if (matches(line.text) || (line.raw != line.text && matches(own.text = line.raw)))
+        if (matches(line.text)) {
             entry = &pattern_format;
-        else
-            own.text = line.text;
+        } else if (line.raw != line.text && matches(line.raw)) {
+            entry = &pattern_format;
+            own.text = line.raw;
+        }
     }
     if (entry == nullptr && may_be_warning(line.text))
         for (const FormatEntry* one : all_formats())

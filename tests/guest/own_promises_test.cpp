@@ -27,11 +27,15 @@ const properties::Report& own_report(const harness::Outcome& outcome) {
     return outcome.reports.at(static_cast<std::size_t>(properties::PropertyId::Own1));
 }
 
+properties::Violation violation_in(const harness::Outcome& outcome) {
+    return own_report(outcome).first.value_or(properties::Violation{});
+}
+
 std::string fingerprint_with(const std::string& setting) {
     const harness::Outcome outcome = harness::run(post_with(setting), 1);
     REQUIRE(outcome.end == harness::End::Finished);
     REQUIRE(own_report(outcome).verdict == properties::Verdict::Violated);
-    const harness::Fingerprint found = harness::fingerprint_of(outcome, *own_report(outcome).first);
+    const harness::Fingerprint found = harness::fingerprint_of(outcome, violation_in(outcome));
     CHECK(harness::parse_fingerprint(to_string(found)) == found);
     return to_string(found);
 }
@@ -53,7 +57,7 @@ TEST_CASE("guest: the story of its own promise ends with the objection") {
     CHECK(outcome.digest == harness::run(scenario, 1).digest);
     REQUIRE(own_report(outcome).first);
     const harness::Explanation why =
-        harness::explain(outcome, harness::resolve(scenario, 1), *own_report(outcome).first);
+        harness::explain(outcome, harness::resolve(scenario, 1), violation_in(outcome));
     CHECK(why.harm == "n1 breaks the promise one-holder-v2: lock 1 has a holder");
     REQUIRE(why.story.size() > 2);
     CHECK(why.story.back().text.ends_with("one-holder-v2: lock 1 has a holder"));

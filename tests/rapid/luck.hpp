@@ -21,7 +21,7 @@ void check_with_luck(int cases, Play play) {
     rc::detail::TestParams params = rc::detail::configuration().testParams;
     params.maxSuccess = cases;
     const auto one_case = [&] {
-        Luck luck;
+        Luck luck;  // NOLINT(misc-const-correctness): most tests take it by reference
         play(luck);
     };
     check_property("drawn choices", one_case, params);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/node/ask.hpp"
 #include "core/node/node.hpp"
 #include "scenarios/audit/replica_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
