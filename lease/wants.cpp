@@ -231,11 +231,11 @@ Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& 
     if (wants.empty() && prices.loss_cost_s == 0 && !prices.loss_cost_stated)
         out.prices.loss_cost_s = default_loss_cost_s;
     const double tie = wants.empty() ? equal_within_s : 0;
-    // Of two settings that cost the same, the one with fewer losses is better.
+    // Without targets, of two settings that cost the same, the one with fewer losses is better.
     const auto beats = [&](const SettingResult& one, const SettingResult& other) {
         const double saved = lost_time(other, out.prices) - lost_time(one, out.prices);
-        return saved > tie ||
-               (saved >= -tie && one.figures.losses.value < other.figures.losses.value);
+        return saved > tie || (wants.empty() && saved >= -tie &&
+                               one.figures.losses.value < other.figures.losses.value);
     };
     double nearest = std::numeric_limits<double>::infinity();
     for (std::size_t i = 0; i < sweep.results.size(); ++i) {

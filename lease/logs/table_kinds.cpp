@@ -190,9 +190,13 @@ const Row* first_of_short_kind(const MeasuredRows& rows, std::size_t column, Rol
         const std::size_t count = kind.lengths.size();
         if (count < 2) continue;
         std::ranges::sort(kind.lengths);
-        longest = std::max(longest, kind.lengths[(count - 1) / 2]);
-        if (kind.lengths[count / 2] >= shortest) continue;
-        shortest = kind.lengths[count / 2];
+        // All but a tenth of the rows must keep to their side.
+        const Duration low = kind.lengths[count / 10];
+        const Duration high = kind.lengths[count - 1 - count / 10];
+        // A few outages with one cause may all be long by chance, but not as long as an uptime.
+        if (count >= 10 || low >= seconds(600)) longest = std::max(longest, low);
+        if (high >= shortest) continue;
+        shortest = high;
         first = kind.first;
     }
     // One host may well be much slower than another, and so may one sort of short pause.
