@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 from typing import NamedTuple
 
-from checkout import Checkout, output_of, refuse
+from checkout import CORE, Checkout, output_of, refuse
 
 TARGETS = ("tests_core", "tests_node", "tests_rapid")
 # These groups test other code, with whole runs. The exploration has done such runs already.
@@ -35,7 +35,10 @@ class CoreTests:
     def __init__(self, checkout: Checkout, objects: list[Path], build: bool) -> None:
         if build:
             output_of([checkout.tree / "script/build", "dev", *TARGETS])
-        programs = {target: checkout.link(objects, target=f"tests/{target}") for target in TARGETS}
+        # Not every test program links the simulator, which the other objects need.
+        of_core = [path for path in objects if CORE.search(path.name.replace("-", "/"))]
+        programs = {target: checkout.link(of_core if target == "tests_node" else objects,
+                                          target=f"tests/{target}") for target in TARGETS}
         listed = output_of(["ctest", "--test-dir", checkout.build, "--show-only=json-v1"])
         self.groups: list[Group] = []
         for test in json.loads(listed)["tests"]:
