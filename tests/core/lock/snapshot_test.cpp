@@ -80,7 +80,7 @@ TEST_CASE("lock: a snapshot with a token that a later entry would repeat is refu
     const SessionId a = d.session(1), b = d.session(2);
     d.acquire(b, 1, 6);
     const FencingToken token = d.acquire(a, 1, 5).answer.token;
-    d.acquire(a, 2, 6, true, 2);  // drops the kept answer, so that only the lock has the token
+    d.acquire(a, 2, 6, true, 2);     // drops the kept answer, so that only the lock has the token
     auto bytes = bytes_of(d.table);  // begins with the index of the last entry
     bytes.front() = static_cast<std::byte>(token.value);
     CHECK(lock::Table::decode(bytes).has_value());
