@@ -40,7 +40,7 @@
   const cost = (s, prices) => waits(s, prices) + s.losses * prices.loss;
   const beats = (s, best, prices) => {
     const more = cost(s, prices) - cost(best, prices);
-    return Math.abs(more) > tie ? more < 0 : s.losses < best.losses;
+    return Math.abs(more) > tie ? more < 0 : !hasTargets && s.losses < best.losses;
   };
   const cheapest = (list, prices) =>
     list.reduce((best, s) => (!best || beats(s, best, prices) ? s : best), null);
@@ -101,7 +101,7 @@
 
   function tell(winner, better, prices) {
     const verb = winner.kind === 'now' ? 'Keep' : hasNow ? 'Change to' : 'Use';
-    say('new-headline', `${verb} ${winner.name}: ${winner.row.dataset.lossesText}, ` +
+    say('new-headline', `${verb} ${winner.name} (lease/deadline/renewal): ${winner.row.dataset.lossesText}, ` +
       `${costText(cost(winner, prices))} of lost time a month.`);
     say('new-unlisted', better && `Better, outside your list: ${better.name} has ` +
       `${better.row.dataset.lossesText} and loses ${costText(cost(better, prices))}.`);

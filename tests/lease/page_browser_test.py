@@ -121,6 +121,13 @@ class PageTest(unittest.TestCase):
         self.enter_loss_cost("5", "hours")
         self.assert_chosen("15/")
 
+    def test_with_targets_equal_costs_keep_the_choice_of_the_program(self) -> None:
+        want = ("--want", "crash p99 < 200s")
+        self.open_page(*DAILY_PAUSE, *want)
+        self.enter("#crashes", "0")
+        self.assertRegex(self.lease(*DAILY_PAUSE, *want, "--crashes", "0/month"), "^Use 5/")
+        self.assert_chosen("5/")
+
     def test_an_impossible_price_is_refused(self) -> None:
         self.open_page(*DAILY_PAUSE)
         self.enter("#crashes", "-3")
