@@ -3,7 +3,6 @@
 #include "cli/status_line.hpp"
 
 #include "history/json_writer.hpp"
-#include "input/words.hpp"
 #include "lease/logs/format.hpp"
 #include "lease/logs/read.hpp"
 #include "text/text.hpp"
@@ -293,19 +292,13 @@ ExitCode exit_code_of(const std::vector<Summary>& summaries) {
 void note_unused_options(const data::ReadOptions& options, std::vector<Summary>& summaries) {
     std::string formats;
     for (const Summary& summary : summaries) formats += summary.series.format + " ";
-    const auto needs = [&](std::string_view option, const std::string& value,
-                           std::string_view readers) {
-        if (value.empty() || summaries.empty()) return;
-        while (!readers.empty())
-            if (formats.find(data::take_word(readers)) != std::string::npos) return;
-        summaries.front().series.notes.push_back(
-            fmt::format("{} has no effect: the format of each input settles this", option));
-    };
-    if (!options.pattern.empty()) formats += "pattern";
-    needs("--column", options.column, "csv numbers prometheus");
-    needs("--unit", options.unit, "csv numbers prometheus-range hdr pattern");
-    needs("--decimal", options.decimal, "csv numbers pattern");
-    needs("--dates", options.dates, "csv numbers ping pattern");
+    for (const auto& [option, value] : {std::pair{"--column", options.column},
+                                        {"--unit", options.unit},
+                                        {"--decimal", options.decimal},
+                                        {"--dates", options.dates}})
+        if (!value.empty() && !summaries.empty() && !any_reader_uses(formats, option))
+            summaries.front().series.notes.push_back(
+                fmt::format("{} has no effect: the format of each input settles this", option));
 }
 
 void show_bytes(StatusLine& line, std::uint64_t read, std::uint64_t size) {

@@ -1,5 +1,6 @@
 #include "cli/lease_notes.hpp"
 
+#include "cli/input.hpp"
 #include "core/base/joined.hpp"
 
 #include "lease/costs.hpp"
@@ -46,19 +47,11 @@ public:
         if (!arguments_.observed.empty()) std::erase(options, "--skip-unreadable");
         if (formats.empty() && !options.empty())
             notes_.push_back(no_effect_text(options, "no input is a file"));
-        if (formats.empty() || given("--pattern")) return;
-        const auto needs = [&](std::string_view option, OptionNames readers) {
-            if (std::ranges::none_of(readers, [&](std::string_view reader) {
-                    return formats.find(reader) != std::string::npos;
-                }))
+        if (formats.empty()) return;
+        // The readers themselves object to a --where, --cumulative or --pattern without effect.
+        for (const std::string_view option : {"--column", "--unit", "--decimal", "--dates"})
+            if (!any_reader_uses(formats, option))
                 no_effect({option}, "the format of each input settles this");
-        };
-        needs("--column", {"csv", "numbers", "prometheus"});
-        needs("--unit", {"csv", "numbers", "prometheus-range", "hdr", "pattern"});
-        needs("--decimal", {"csv", "numbers"});
-        needs("--dates", {"csv", "numbers", "ping"});
-        needs("--where", {"csv", "numbers", "prometheus"});
-        needs("--cumulative", {"csv", "numbers", "prometheus"});
     }
 
     void check_settings(const lease::SweepPlan& plan) {

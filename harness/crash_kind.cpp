@@ -1,6 +1,7 @@
 #include "harness/crash_kind.hpp"
 
 #include "core/base/hash.hpp"
+#include "scenarios/world/fingerprint_words.hpp"
 
 #include <fmt/core.h>
 
@@ -20,20 +21,6 @@ constexpr std::string_view overflow_words = ": stack overflow";
 
 bool is_numeral(char c) {
     return c >= '0' && c <= '9';
-}
-
-std::string slug_of(std::string_view text, bool with_digits) {
-    std::string out;
-    for (const char c : text) {
-        if (c >= 'A' && c <= 'Z')
-            out += static_cast<char>(c - 'A' + 'a');
-        else if ((c >= 'a' && c <= 'z') || (with_digits && is_numeral(c)))
-            out += c;
-        else if (!out.empty() && out.back() != '-')
-            out += '-';
-    }
-    while (out.ends_with('-')) out.pop_back();
-    return out;
 }
 
 /// Returns the file and the condition of a failed LOCKSTEP_ASSERT, or the first words of another
@@ -81,10 +68,10 @@ std::string kind_from_place(std::string_view detail) {
     const std::string exact = fmt::format("{} {} {}", function, condition, overflow);
     name += fmt::format(" {:05}", hash_bytes(std::as_bytes(std::span(exact))) % 100'000);
     if (!file.empty()) name += fmt::format(" of {}", file.substr(0, file.rfind(':')));
-    return fmt::format("crashed-{}-in-{}", dashed(how), slug_of(name, true));
+    return fmt::format("crashed-{}-in-{}", dashed(how), world::fingerprint_words(name, true));
 }
 
-/// True if `longer` is the kind `shorter` with a source file.
+/// True if both name the same crash, but only `longer` ends with the source file: "-of-log-cpp".
 bool adds_file(std::string_view shorter, std::string_view longer) {
     return !shorter.empty() && is_numeral(shorter.back()) &&
            longer.starts_with(std::string(shorter) + "-of-");
@@ -149,7 +136,7 @@ std::string qualified_name(std::string_view signature) {
 }
 
 std::string dashed(std::string_view text) {
-    return slug_of(text, false);
+    return world::fingerprint_words(text, false);
 }
 
 }  // namespace lockstep::harness

@@ -1,6 +1,7 @@
 #include "scenarios/world/recorder.hpp"
 
 #include "core/base/assert.hpp"
+#include "scenarios/world/fingerprint_words.hpp"
 
 namespace lockstep::world {
 namespace {
@@ -20,20 +21,6 @@ template <class Variant>
             return hash;
         },
         event);
-}
-
-std::string as_fingerprint_word(std::string_view name) {
-    std::string word;
-    for (const char c : name) {
-        if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'))
-            word += c;
-        else if (c >= 'A' && c <= 'Z')
-            word += static_cast<char>(c - 'A' + 'a');
-        else if (!word.empty() && word.back() != '-')
-            word += '-';
-    }
-    if (word.ends_with('-')) word.pop_back();
-    return word.empty() ? "unnamed" : word;
 }
 
 }  // namespace
@@ -108,7 +95,8 @@ void Recorder::object(Judge judge, sim::ProcessId process, std::string_view prom
     if (found.violations++ > 0) return;
     if (process.value > world_->processes()) process = {};
     found.stamp = {world_->now(), process, ordinal_};
-    found.promise = as_fingerprint_word(promise);
+    found.promise = fingerprint_words(promise, true);
+    if (found.promise.empty()) found.promise = "unnamed";
     const std::string text = fmt::format("breaks the promise {}: {}", found.promise, evidence);
     found.evidence =
         fmt::format("{} {}", process ? world_->process(process).name() : "the service", text);
