@@ -258,14 +258,14 @@ ExitCode gate(const GateArguments& arguments) {
     fmt::print(stderr, "gate: base '{}', fresh seeds from {}\n", harness::printable(in.plan.base),
                harness::seed_of(in.plan.base));
     if (!in.regressions.empty())
-        fmt::print(stderr, "gate: regressions: replaying {}\n", in.regressions.size());
+        fmt::print(stderr, "gate: replaying the regressions ({})\n", in.regressions.size());
     auto regressions = harness::replay_regressions(in.regressions);
 
     Progress progress("gate");
     const auto show = [&](const std::string& stage, const harness::ExploreProgress& p) {
         // The stages that run new seeds share one count.
         const bool has_own_count = stage == "second runs" || stage == "causes";
-        progress.enter(has_own_count ? stage : "running " + stage + "; all stages");
+        progress.enter(has_own_count ? stage : "running " + stage + "; in total");
         progress.show(p);
     };
     auto ran = harness::run_corpus_and_fresh(in.plan, begin, show);

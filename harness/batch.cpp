@@ -20,7 +20,8 @@ using properties::PropertyId;
 using Align = Table::Align;
 using Cell = Table::Cell;
 
-/// Prints this many failures for each scenario, or more if each is of another kind.
+/// The usual number of failures printed for a scenario. The first failure of each kind is always
+/// printed, even beyond this number.
 constexpr std::size_t failures_printed = 5;
 
 Cell heading(std::string_view text) {

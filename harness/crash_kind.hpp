@@ -8,7 +8,7 @@
 /// it.
 namespace lockstep::harness {
 
-/// Where a process died.
+/// The function and the source line in which a process crashed.
 struct CrashPlace {
     std::string function;  ///< empty: the place is unknown
     std::string file;      ///< without its folder; empty without debug information

@@ -64,6 +64,7 @@ std::string assumed_inputs_text(const Sweep& sweep, bool priced) {
 
 std::string rough_span(Duration span) {
     const double days = in_seconds(span) / 86'400;
+    if (span < seconds(3'600)) return harness::span_text(span);
     return days < 2 ? long_span(span) : fmt::format("{:.0f} days", days);
 }
 

@@ -19,8 +19,8 @@ AnswerLine warning_line(std::string text, AnswerLine::Rank rank = AnswerLine::Ra
 
 /// Names a lease outside the user's list, if one is clearly better.
 std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& conclusions);
-/// Returns a table of the recommended setting, its two nearest alternatives and today's setting,
-/// and then the break-even.
+/// Returns a table of the recommended setting, its two nearest alternatives and today's setting.
+/// A sentence follows that says at which cost of a lost lease another setting would win.
 std::vector<AnswerLine> comparison_lines(const SettingResult& recommended, const Sweep& sweep,
                                          const Conclusions& conclusions);
 /// Says how much time the setting loses in a month, and by what.

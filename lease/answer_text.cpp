@@ -197,7 +197,8 @@ private:
                                                         : "Use ";
         // One setting without targets is described, not chosen.
         if (sweep_.results.size() == 1 && !sweep_.now && conclusions_.wants.empty()) verb = "";
-        return fmt::format("{}{}: {}.", verb, label(of), losses_text(of.figures));
+        return fmt::format("{}{} (lease/deadline/renewal): {}.", verb, label(of),
+                           losses_text(of.figures));
     }
 
     void tell_recommended(const SettingResult& of) {
@@ -207,10 +208,12 @@ private:
         add(unlisted_lines(sweep_, conclusions_));
         for (const Want& want : conclusions_.wants)
             line(verdict(want, judge(want, f, sweep_.observed)), Kind::Want);
-        ranked(Rank::Detail,
-               fmt::format("Crash takeover p99 {}; graceful {}. Survives outages of {}{}.",
-                           seconds_text(f.crash_p99), seconds_text(f.release_p99), borne_text(f),
-                           longest_outage()));
+        ranked(
+            Rank::Detail,
+            fmt::format(
+                "Takeover (p99): {} after a crash, {} after a release. Survives outages of {}{}.",
+                seconds_text(f.crash_p99), seconds_text(f.release_p99), borne_text(f),
+                longest_outage()));
         if (auto comparison = comparison_lines(of, sweep_, conclusions_); !comparison.empty()) {
             space();
             add(std::move(comparison));

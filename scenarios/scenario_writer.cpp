@@ -76,7 +76,7 @@ std::string as_tables(const std::vector<Field>& all) {
     return out;
 }
 
-/// Writes each table in one line.
+/// Writes each TOML table on one line: `lease = { ttl = "10s", margin = "50ms" }`.
 std::string as_inline_tables(const std::vector<Field>& all) {
     std::string out;
     for (std::size_t i = 0; i < all.size(); ++i) {

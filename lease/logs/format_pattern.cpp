@@ -142,7 +142,7 @@ private:
         return found;
     }
 
-    /// Without names, the shape of a text shows whether it is the time, the length or its unit.
+    /// Guesses from its text whether an unnamed group has captured a time, a length or a unit.
     GroupRole guessed_role(const std::string& value, const Captured& found, bool named_length,
                            bool named_time) {
         if (table::unit_of_word(table::folded(value)) != 0) return GroupRole::Unit;

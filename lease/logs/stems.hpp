@@ -7,8 +7,8 @@
 
 namespace lockstep::data {
 
-/// Searches a line for many parts of words in one pass, in upper or lower case. Every line of a log
-/// is searched, so only the few lines that pass this filter are examined word by word.
+/// A fast filter: tells in one pass whether a line contains any of many parts of words, in upper or
+/// lower case. Parsing a line word by word is slow, so readers parse only the lines that match.
 class Stems {
 public:
     /// Each stem has four characters, in lower case.

@@ -28,7 +28,7 @@ Body::Body(const Layout& layout, Columns columns, Selection selection, const Rea
     for (const Row& row : layout.rows)
         if (!is_text(row)) padded_width_ = std::min(padded_width_, row.fields.size());
     for (const std::size_t column : columns_.lengths) {
-        // In a table of several metrics, the selected one may name the unit of the column "value".
+        // With --where metric=pause_ms, the numbers in a column such as "value" are milliseconds.
         std::string name(header_[column]);
         const std::string metric = selection_.only_value();
         if (understand_name(name).unit == 0 && understand_name(metric).unit != 0) name = metric;

@@ -8,8 +8,8 @@
 
 namespace lockstep::audit {
 
-/// Checks what a client promises to its application: each call gets one result, as soon as the
-/// service has answered, and the notices tell exactly which session and locks it has.
+/// Checks two promises of a client to its application. Each call gets one result, as soon as the
+/// service has answered. And the application is always told which session and locks it has.
 class CallAudit {
 public:
     explicit CallAudit(const client::Client& client) : client_(client) {}

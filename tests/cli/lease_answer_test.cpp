@@ -47,7 +47,7 @@ TEST_CASE("lease-answer: a daily pause of 14 s needs more than 15 s, unless loss
     const Answer answer =
         on_one_screen(folder, std::string(daily_pause) + "--lease 5s,15s,60s --json all.json");
     INFO(answer.out);
-    CHECK(answer.out.starts_with("Use 60/59.94/20 s: 0 losses a month"));
+    CHECK(answer.out.starts_with("Use 60/59.94/20 s (lease/deadline/renewal): 0 losses a month"));
     // 4.29 crashes wait 37.8 s longer each, to save 21.7 losses.
     for (const char* words :
          {"60 s wins if a lost lease costs more than 7.49 s. Just below that, 15 s wins.",

@@ -34,7 +34,7 @@ TEST_CASE("gate: the summary counts the planned runs, and the progress names eac
     CHECK(last_line(gate.out).ends_with(" was enough\n"));
     CHECK(says(gate, "  fresh seeds   4 of 4 runs\n  swarm seeds   3 of 3 runs\n"));
     for (const std::string stage : {"corpus", "fresh seeds", "swarm seeds"})
-        CHECK(says(gate, "\ngate: running " + stage + "; all stages: "));
+        CHECK(says(gate, "\ngate: running " + stage + "; in total: "));
     CHECK(says(gate, "\ngate: second runs: "));
     const auto summary = nlohmann::json::parse(folder.read("g.json"))["summary"];
     CHECK(summary["runs"] == 9);
