@@ -19,6 +19,8 @@ namespace lockstep {
 /// once, when it is first needed.
 class Blob {
 public:
+    class Builder;
+
     Blob() = default;
     static Blob copy_of(std::span<const std::byte> bytes);
     Blob(const Blob& o) : rep_(o.rep_) {
@@ -58,6 +60,27 @@ private:
     std::uint64_t first_hash() const;
     static void destroy(Rep* rep);
     Rep* rep_ = nullptr;
+};
+
+/// Collects the bytes of a large Blob, and never copies them as long as they fit the room. Room
+/// that is not used costs only addresses.
+class Blob::Builder {
+public:
+    Builder() = default;
+    explicit Builder(std::size_t room) { reserve(room); }
+    Builder(Builder&&) noexcept = default;
+    Builder& operator=(Builder&&) noexcept = default;
+
+    std::size_t size() const { return blob_.size(); }
+    void append(std::span<const std::byte> bytes);
+    /// Leaves the builder empty.
+    Blob finish();
+
+private:
+    void reserve(std::size_t room);
+
+    Blob blob_;
+    std::size_t room_ = 0;  ///< has no meaning while `blob_` has no memory
 };
 
 #pragma GCC diagnostic pop

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <span>
 
 namespace lockstep {
@@ -32,6 +33,9 @@ constexpr std::uint64_t hash_words(std::uint64_t seed, Words... words) {
 
 /// XXH3 hash of the bytes. The result is the same on every platform.
 std::uint64_t hash_bytes(std::span<const std::byte> bytes, std::uint64_t seed = 0);
+/// The same as hash_bytes() of all parts in a row.
+std::uint64_t hash_joined(std::initializer_list<std::span<const std::byte>> parts,
+                          std::uint64_t seed);
 /// Hash of a name, for example the name of a stream of random numbers: `stream("loss")`.
 std::uint64_t hash_name(const char* name);
 

@@ -1,7 +1,11 @@
 #pragma once
 
+#include "core/base/flat_map.hpp"
+
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <type_traits>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -10,46 +14,80 @@ namespace lockstep {
 
 /// A map for numbers that are hashes already. In a large tree, each such key would miss the cache
 /// on many levels. A hash table's order depends on the library, so this class has no iterators.
+///
+/// The highest byte of a key chooses one of several tables. So neither growing nor sorting ever
+/// handles all keys at once. Values keep their addresses.
 template <class Key, class Value>
 class HashMap {
 public:
-    std::size_t size() const { return map_.size(); }
-    bool contains(const Key& key) const { return map_.contains(key); }
+    std::size_t size() const { return size_; }
+    bool contains(const Key& key) const { return find(key) != nullptr; }
 
     /// Returns the value of the key. Inserts a default value if the key is absent.
-    Value& operator[](const Key& key) { return map_[key]; }
-    bool erase(const Key& key) { return map_.erase(key) > 0; }
+    Value& operator[](const Key& key) {
+        const auto [it, is_new] = parts_[part_of(key)].try_emplace(key);
+        size_ += is_new ? 1 : 0;
+        return it->second;
+    }
+    bool erase(const Key& key) {
+        Part* part = parts_.find(part_of(key));
+        if (part == nullptr || part->erase(key) == 0) return false;
+        --size_;
+        if (part->empty() && parts_.size() > 1) parts_.erase(part_of(key));
+        return true;
+    }
 
     Value* find(const Key& key) {
-        const auto it = map_.find(key);
-        return it == map_.end() ? nullptr : &it->second;
+        Part* part = parts_.find(part_of(key));
+        if (part == nullptr) return nullptr;
+        const auto it = part->find(key);
+        return it == part->end() ? nullptr : &it->second;
     }
-    const Value* find(const Key& key) const {
-        const auto it = map_.find(key);
-        return it == map_.end() ? nullptr : &it->second;
-    }
+    const Value* find(const Key& key) const { return const_cast<HashMap*>(this)->find(key); }
 
     /// Calls visitor(Key, const Value&) in the order of the keys, which it sorts first.
     template <class Visitor>
     void for_each(const Visitor& visitor) const {
         using Item = std::pair<Key, const Value*>;
         std::vector<Item> items;
-        items.reserve(map_.size());
-        for (const auto& [key, value] : map_) items.emplace_back(key, &value);
-        std::ranges::sort(items, {}, &Item::first);
-        for (const auto& [key, value] : items) visitor(key, *value);
+        for (const auto& [byte, part] : parts_) {
+            items.clear();
+            for (const auto& [key, value] : part) items.emplace_back(key, &value);
+            std::ranges::sort(items, {}, &Item::first);
+            for (const auto& [key, value] : items) visitor(key, *value);
+        }
+    }
+
+    /// The lowest keys from `first` on, in their order. Empty only if there is no such key.
+    std::vector<Key> some_keys_from(const Key& first) const {
+        std::vector<Key> keys;
+        for (auto it = parts_.begin(); it != parts_.end() && keys.empty(); ++it) {
+            if (it->first < part_of(first)) continue;
+            for (const auto& [key, value] : it->second)
+                if (!(key < first)) keys.push_back(key);
+        }
+        std::ranges::sort(keys);
+        return keys;
     }
 
 private:
+    static auto number_of(const Key& key) {
+        if constexpr (requires { key.value; })
+            return key.value;
+        else
+            return key;
+    }
+    static std::uint8_t part_of(const Key& key) {
+        return static_cast<std::uint8_t>(number_of(key) >> (8 * (sizeof(number_of(key)) - 1)));
+    }
     struct Number {
-        std::size_t operator()(const Key& key) const noexcept {
-            if constexpr (requires { key.value; })
-                return key.value;
-            else
-                return key;
-        }
+        std::size_t operator()(const Key& key) const noexcept { return number_of(key); }
     };
-    std::unordered_map<Key, Value, Number> map_;
+    using Part = std::unordered_map<Key, Value, Number>;
+    static_assert(std::is_nothrow_move_constructible_v<Part>, "a copy would move the values");
+
+    FlatMap<std::uint8_t, Part> parts_;
+    std::size_t size_ = 0;
 };
 
 }  // namespace lockstep

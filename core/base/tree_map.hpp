@@ -2,6 +2,7 @@
 
 #include <map>
 #include <utility>
+#include <vector>
 
 namespace lockstep {
 
@@ -37,6 +38,14 @@ public:
     [[gnu::flatten]] const Value* find(const Key& key) const {
         const auto it = Map::find(key);
         return it == end() ? nullptr : &it->second;
+    }
+
+    /// The lowest keys from `first` on, in their order. Empty only if there is no such key.
+    std::vector<Key> some_keys_from(const Key& first) const {
+        std::vector<Key> keys;
+        for (auto it = Map::lower_bound(first); it != end() && keys.size() < 256; ++it)
+            keys.push_back(it->first);
+        return keys;
     }
 
 private:

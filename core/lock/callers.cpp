@@ -2,6 +2,9 @@
 
 #include "core/base/hash.hpp"
 
+#include <utility>
+#include <vector>
+
 namespace lockstep::lock {
 namespace {
 
@@ -25,6 +28,7 @@ void Callers::add(SessionId session, const Blob& label, bool shared) {
     caller.label = label;
     caller.shared = shared;
     sum_ += hash_of_caller(session, caller);
+    label_bytes_ += label.size();
 }
 
 void Callers::remove(SessionId session) {
@@ -35,6 +39,7 @@ void Callers::remove(SessionId session) {
         keyed_.erase(key);
     }
     sum_ -= hash_of_caller(session, *caller);
+    label_bytes_ -= caller->label.size();
     callers_.erase(session);
 }
 
@@ -54,37 +59,47 @@ void Callers::forget_key(Keyed what) {
     keys.erase(what.lock);
 }
 
+void Callers::encode_one(SessionId session, const Caller& caller, Writer& out) {
+    out.id(session);
+    out.blob(caller.label);
+    out.boolean(caller.shared);
+    out.varint(caller.keys.size());
+    for (const auto& [lock, key] : caller.keys) {
+        out.id(lock);
+        out.u64(key);
+    }
+}
+
 void Callers::encode(Writer& out) const {
     out.varint(callers_.size());
-    for (const auto& [session, caller] : callers_) {
-        out.id(session);
-        out.blob(caller.label);
-        out.boolean(caller.shared);
-        out.varint(caller.keys.size());
-        for (const auto& [lock, key] : caller.keys) {
-            out.id(lock);
-            out.u64(key);
-        }
+    for (const auto& [session, caller] : callers_.items()) encode_one(session, caller, out);
+}
+
+SessionId Callers::decode_one(Reader& in, SessionId last) {
+    const auto session = in.id<SessionId>();
+    const Blob label = in.blob();
+    const bool shared = in.boolean();
+    std::vector<std::pair<LockId, std::uint64_t>> keys(in.count());
+    for (auto& [lock, key] : keys) {
+        lock = in.id<LockId>();
+        key = in.u64();
     }
+    if (in.failed() || session <= last) return {};
+    add(session, label, shared);
+    std::int64_t last_lock = -1;
+    for (const auto& [lock, key] : keys) {
+        if (lock.value <= last_lock || keyed_.contains(key)) return {};
+        last_lock = lock.value;
+        set_key({session, lock}, key);
+    }
+    return session;
 }
 
 bool Callers::decode(Reader& in) {
     SessionId last;
     for (std::size_t left = in.count(); left > 0; --left) {
-        const auto session = in.id<SessionId>();
-        const Blob label = in.blob();
-        const bool shared = in.boolean();
-        if (in.failed() || session <= last) return false;
-        last = session;
-        add(session, label, shared);
-        std::int64_t last_lock = -1;
-        for (std::size_t keys = in.count(); keys > 0; --keys) {
-            const auto lock = in.id<LockId>();
-            const std::uint64_t key = in.u64();
-            if (in.failed() || lock.value <= last_lock || keyed_.contains(key)) return false;
-            last_lock = lock.value;
-            set_key({session, lock}, key);
-        }
+        last = decode_one(in, last);
+        if (!last) return false;
     }
     return !in.failed() && !empty();
 }

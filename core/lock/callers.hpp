@@ -6,7 +6,9 @@
 #include "core/base/hash_map.hpp"
 #include "core/base/strong.hpp"
 #include "core/base/tree_map.hpp"
+#include "core/lock/freezable.hpp"
 
+#include <cstddef>
 #include <cstdint>
 
 namespace lockstep::lock {
@@ -33,6 +35,8 @@ public:
     bool empty() const { return callers_.empty(); }
     /// Zero if empty().
     std::uint64_t hash() const { return sum_; }
+    std::size_t size() const { return callers_.size(); }
+    std::uint64_t label_bytes() const { return label_bytes_; }
 
     void add(SessionId session, const Blob& label, bool shared);
     /// Also forgets the session's keys. Does nothing for an unknown session.
@@ -44,16 +48,31 @@ public:
     void encode(Writer& out) const;
     /// Accepts any bytes. Returns false unless they are what encode() writes for some callers.
     bool decode(Reader& in);
+    /// Reads one caller, whose session must be above `last`, and returns that session. Returns zero
+    /// if it is invalid. If `in` fails, nothing has changed.
+    SessionId decode_one(Reader& in, SessionId last);
+    // See Freezable. These write the callers, but not their number.
+    void freeze() { callers_.freeze(encode_one); }
+    bool write_frozen(Writer& out, std::size_t& budget) {
+        return callers_.write_frozen(out, budget);
+    }
+    /// See Table::discard.
+    bool discard(std::size_t& budget) {
+        return erase_some(callers_.remains(), budget) && erase_some(keyed_, budget);
+    }
     /// Calls visitor(SessionId) for each caller.
     template <class Visitor>
     void for_each(const Visitor& visitor) const {
-        for (const auto& [session, caller] : callers_) visitor(session);
+        for (const auto& [session, caller] : callers_.items()) visitor(session);
     }
 
 private:
-    TreeMap<SessionId, Caller> callers_;
+    static void encode_one(SessionId session, const Caller& caller, Writer& out);
+
+    Freezable<TreeMap, SessionId, Caller> callers_;
     HashMap<std::uint64_t, Keyed> keyed_;  ///< copied from `callers_`
     std::uint64_t sum_ = 0;
+    std::uint64_t label_bytes_ = 0;
 };
 
 }  // namespace lockstep::lock

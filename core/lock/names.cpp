@@ -36,10 +36,12 @@ LockId Table::number_for(const Blob& name, LockId wished) const {
 /// Returns false if another lock has this name.
 bool Table::set_name(LockId id, Lock& lock, const Blob& name) {
     lock.name = name;
+    name_bytes_ += name.size();
     return numbers_.emplace(lock.name.text(), id).second;
 }
 
 void Table::forget_name(const Lock& lock) {
+    name_bytes_ -= lock.name.size();
     numbers_.erase(lock.name.text());
 }
 

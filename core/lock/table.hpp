@@ -7,10 +7,12 @@
 #include "core/events/event.hpp"
 #include "core/lock/callers.hpp"
 #include "core/lock/command.hpp"
+#include "core/lock/freezable.hpp"
 #include "core/lock/order.hpp"
 #include "core/lock/wait_queue.hpp"
 #include "core/wire/messages.hpp"
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -147,6 +149,8 @@ public:
     std::size_t session_count() const { return sessions_.size(); }
     /// The number of sessions, and of locks that are held or delayed.
     std::size_t size() const { return sessions_.size() + locks_.size(); }
+    /// The bytes of all names of locks and labels of callers.
+    std::uint64_t text_bytes() const { return name_bytes_ + callers_.label_bytes(); }
     /// Appends the grants that the session holds, in the order of the locks. Appends nothing if the
     /// session is over.
     void grants(SessionId session, std::vector<wire::HeldGrant>& out) const;
@@ -156,13 +160,14 @@ public:
     /// live session, oldest first.
     template <class Visitor>
     void for_each_session(Visitor&& visitor) const {
-        for (const auto& [id, session] : sessions_) visitor(id, session.ttl, session.checkpoint);
+        for (const auto& [id, session] : sessions_.items())
+            visitor(id, session.ttl, session.checkpoint);
     }
     /// Calls visitor(Hold, Duration delay) for each lock that is held or delayed. For a delayed
     /// lock, `delay` is not zero and the token is that of the previous grant.
     template <class Visitor>
     void for_each_lock(Visitor&& visitor) const {
-        locks_.for_each(
+        locks_.items().for_each(
             [&](LockId id, const Lock& lock) { visitor(Hold{id, lock.token}, lock.delay); });
     }
 
@@ -209,8 +214,17 @@ public:
     /// Accepts any bytes. Returns std::nullopt if they are not an encoded table. If it returns a
     /// table, no later entry can make an assertion of this table fail.
     static std::optional<Table> decode(std::span<const std::byte> bytes, Limits limits = {});
+    /// Begins to write what encode() would write now. The table may change meanwhile.
+    void freeze();
+    /// Writes about `items` more sessions, locks or callers. Returns true when all is written.
+    bool write_frozen(Writer& out, std::size_t items);
+    /// Frees the memory of about `items` sessions, locks or callers, and returns true when little
+    /// is left. After the first call, nothing but this function and the destructor may be called.
+    bool discard(std::size_t items);
 
 private:
+    friend class TableDecoder;
+
     /// The answer kept for a seq. For an acquire it may still change.
     struct Kept {
         events::Operation operation{};  ///< Acquire or Release; an early cancel counts as Acquire
@@ -319,27 +333,26 @@ private:
     static std::uint64_t hash_of(const Limits& limits);
 
     // Snapshots (snapshot.cpp).
-    bool decode_sessions(Reader& in);
-    bool decode_kept(Reader& in, SessionId id, Session& session);
-    bool decode_locks(Reader& in);
-    bool decode_queue(Reader& in, LockId id, Lock& lock);
-    bool decode_ended(Reader& in);
-    bool decode_callers(Reader& in);
-    static bool may_be_kept(const Kept& kept);
-    bool kept_agree() const;
+    void encode_start(Writer& out) const;
+    void encode_ended(Writer& out) const;
+    static void encode_session(SessionId id, const Session& session, Writer& out);
+    static void encode_lock(LockId id, const Lock& lock, Writer& out);
 
     Limits limits_;
     bool configured_ = false;  ///< `limits_` come from the log, and are part of the state
     LogIndex applied_;
     std::uint64_t sum_ = 0;
-    TreeMap<SessionId, Session> sessions_;
-    HashMap<LockId, Lock> locks_;
+    Freezable<TreeMap, SessionId, Session> sessions_;
+    Freezable<HashMap, LockId, Lock> locks_;
     /// Copied from `locks_`. A key points into its lock's name, which copies of the table share.
     std::map<std::string_view, LockId> numbers_;
     TreeMap<NodeId, Client> clients_;
     /// Clients without a session. The key is the index at which the client's last session ended.
     std::map<LogIndex, NodeId> idle_;
     Callers callers_;  ///< only of live sessions
+    std::uint64_t name_bytes_ = 0;
+    /// What a frozen table has yet to write before its sessions, its locks and its callers.
+    std::array<Blob, 3> frozen_{};
 };
 
 }  // namespace lockstep::lock

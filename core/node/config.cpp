@@ -13,6 +13,7 @@ server::Config default_server_config() {
     // No client of a node repeats an Open command, so ended sessions need not be remembered.
     config.limits.ended_nonces = 1;
     config.snapshot_every = 10'000;
+    config.text_bytes = std::uint64_t{64} << 20;
     return config;
 }
 

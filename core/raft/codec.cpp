@@ -164,13 +164,22 @@ void decode_entries(Reader& in, LogIndex prev, std::vector<Entry>& entries) {
         });
 }
 
-void encode_snapshot(const Snapshot& snapshot, Writer& out) {
+void encode_before_state(const Snapshot& snapshot, Writer& out) {
     out.id(snapshot.index);
     out.id(snapshot.term);
     out.u64(snapshot.prefix_hash);
     out.u64(snapshot.state_hash);
-    out.blob(snapshot.state);
+    out.varint(snapshot.state.size());
+}
+
+void encode_after_state(const Snapshot& snapshot, Writer& out) {
     out.blob(snapshot.members);
+}
+
+void encode_snapshot(const Snapshot& snapshot, Writer& out) {
+    encode_before_state(snapshot, out);
+    out.raw(snapshot.state.bytes());
+    encode_after_state(snapshot, out);
 }
 
 Snapshot decode_snapshot(Reader& in) {

@@ -44,6 +44,9 @@ void scan_entries(Reader& in, LogIndex prev, auto&& take) {
     }
 }
 void encode_snapshot(const Snapshot& snapshot, Writer& out);
+/// What encode_snapshot() writes around the bytes of the state.
+void encode_before_state(const Snapshot& snapshot, Writer& out);
+void encode_after_state(const Snapshot& snapshot, Writer& out);
 Snapshot decode_snapshot(Reader& in);
 
 /// False if no leader can have written the members of this entry or snapshot.

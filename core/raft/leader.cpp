@@ -7,6 +7,19 @@
 /// The leader's side: replication, commits, and confirmation of leadership (§3.5, §3.6.2, §6.4,
 /// §10.2.1).
 namespace lockstep::raft {
+namespace {
+
+/// The first entry, and as many further ones as fit.
+std::span<const Entry> within(std::span<const Entry> entries, std::size_t most_bytes) {
+    std::size_t bytes = 0;
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+        bytes += entries[i].command.size();
+        if (bytes > most_bytes && i > 0) return entries.first(i);
+    }
+    return entries;
+}
+
+}  // namespace
 
 /// Returns the peer if its answer belongs to this leader's term, and nullptr otherwise. Records
 /// that the peer is alive, but only if it answers this round for the first time: a copy of an old
@@ -95,7 +108,8 @@ void Replica::send_log(Leader& leader, Peer& peer, Step& s) {
             send_snapshot(leader, peer, s);
             return;
         }
-        const auto entries = log_.entries_from(peer.next(), config_.max_entries_per_append);
+        const auto entries = within(log_.entries_from(peer.next(), config_.max_entries_per_append),
+                                    config_.max_append_bytes);
         send_append(leader, peer, prev, entries, s);
         if (probes)
             peer.sent_probe();

@@ -4,10 +4,13 @@
 #include "core/base/hash.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace lockstep::raft {
 namespace {
+
+constexpr std::size_t freed_at_once = 64;  ///< entries
 
 std::uint64_t prefix_hash(std::uint64_t before, const Entry& entry) {
     return hash_words(before, entry.index.value, entry.term.value, entry.command.hash());
@@ -78,6 +81,9 @@ void Log::append(Entry entry) {
     hashes_.push_back(prefix_hash(prefix_hash_at(last_index()), entry));
     last_ = entry.index;
     stored_.entries.push_back(std::move(entry));
+    if (replaced_.empty()) return;
+    replaced_.resize(replaced_.size() - std::min(replaced_.size(), freed_at_once));
+    if (replaced_.empty()) replaced_.shrink_to_fit();
 }
 
 void Log::truncate(LogIndex from, LogIndex commit) {
@@ -100,9 +106,17 @@ void Log::compact(Snapshot snapshot, LogIndex tail_after) {
     const auto gone = static_cast<std::ptrdiff_t>(snapshot.index.value - base_index().value);
     if (tail_.empty()) tail_.push_back({base_index(), stored_.snapshot.term, Blob()});
     std::erase_if(tail_, [&](const Entry& entry) { return entry.index < tail_after; });
-    for (Entry& entry : std::span(stored_.entries.begin(), stored_.entries.begin() + gone))
-        if (entry.index >= tail_after) tail_.push_back(std::move(entry));
-    stored_.entries.erase(stored_.entries.begin(), stored_.entries.begin() + gone);
+    const auto first_kept = stored_.entries.begin() + gone;
+    std::move(std::ranges::lower_bound(stored_.entries.begin(), first_kept, tail_after, {},
+                                       &Entry::index),
+              first_kept, std::back_inserter(tail_));
+    if (std::cmp_greater(gone, freed_at_once)) {
+        replaced_ = std::exchange(stored_.entries, {});
+        stored_.entries.reserve(replaced_.size());
+        std::move(first_kept, replaced_.end(), std::back_inserter(stored_.entries));
+    } else {
+        stored_.entries.erase(stored_.entries.begin(), first_kept);
+    }
     hashes_.erase(hashes_.begin(), hashes_.begin() + gone);
     stored_.snapshot = std::move(snapshot);
 }
@@ -110,7 +124,7 @@ void Log::compact(Snapshot snapshot, LogIndex tail_after) {
 void Log::reset(Snapshot snapshot) {
     LOCKSTEP_ASSERT(snapshot.term <= stored_.hard.term, "term={} current={}", snapshot.term.value,
                     stored_.hard.term.value);
-    stored_.entries.clear();
+    replaced_ = std::exchange(stored_.entries, {});
     hashes_.clear();
     tail_.clear();
     last_ = snapshot.index;

@@ -64,6 +64,8 @@ private:
     /// Entries up to the base, without a gap. The first may lack its command.
     std::vector<Entry> tail_;
     std::vector<std::uint64_t> hashes_;  ///< the prefix hash at each entry
+    /// Many entries that a snapshot has replaced. Each append frees a few of them.
+    std::vector<Entry> replaced_;
 };
 
 }  // namespace lockstep::raft

@@ -1,7 +1,9 @@
 #include "core/raft/log_file.hpp"
 
+#include "core/base/assert.hpp"
 #include "core/base/hash.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace lockstep::raft {
@@ -69,6 +71,8 @@ void LogFile::on_synced(Sync purpose, bool ok) {
             return disk_.sync_folder(Sync::RewrittenName);
         case Sync::RewrittenName:
             return on_rewritten();
+        case Sync::Piece:
+            return on_piece();
     }
 }
 
@@ -86,28 +90,82 @@ void LogFile::storage_failed(bool full) {
 // replaced.
 void LogFile::write(std::span<const Persist> requests) {
     for (const Persist& persist : requests) {
-        const bool hold = rewriting_ || persist.rewrite || !held_.empty();
-        encoded_.clear();
-        if (persist.rewrite) head_.salt = hash_words(head_.salt, owner_.life());
-        if (persist.rewrite)
-            wal::encode_file(head_, persist.hard, persist.snapshot, persist.entries, encoded_);
-        else  // 0 if held: the new file has no durable bytes yet
-            wal::encode_append(persist, encoded_, hold ? 0 : durable_bytes_, head_.salt);
-        // A rewrite contains everything that still waits. Only the current rewrite must finish.
-        if (persist.rewrite) held_.resize(rewriting_ ? 1 : 0);
-        if (hold) {
-            const auto bytes = encoded_.bytes();
-            held_.push_back(Job{persist.id, persist.rewrite, {bytes.begin(), bytes.end()}});
-            if (bytes.size() > kept_buffer) encoded_ = Writer();
-        } else if (disk_.append(file_, encoded_.bytes())) {
-            written_ = persist.id;
-            written_bytes_ += encoded_.size();
+        if (persist.compacts && persist.piece > 0) {
+            Persist nothing;
+            nothing.id = persist.id;
+            write_one(nothing);
+            // If the file is being replaced already, the next compaction will shorten it.
+            if (!failed_ && !compaction_ && held_.empty()) begin_compaction(persist);
         } else {
-            return storage_failed(true);
+            write_one(persist);
         }
+        if (failed_) return;
     }
-    if (!rewriting_ && !held_.empty()) write_rewrite();
+    if (!rewriting_ && !compaction_ && !held_.empty()) write_rewrite();
     sync();
+}
+
+void LogFile::write_one(const Persist& persist) {
+    const bool hold = rewriting_ || persist.rewrite || !held_.empty();
+    wal::FileParts parts;
+    encoded_.clear();
+    if (persist.rewrite) head_.salt = hash_words(head_.salt, owner_.life());
+    if (persist.piece > 0) {
+        parts = wal::encode_parts(head_, persist);
+        encoded_.raw(parts.before.bytes());
+    } else if (persist.rewrite) {
+        wal::encode_file(head_, persist.hard, persist.snapshot, persist.entries, encoded_);
+    } else {  // 0 if held: the new file has no durable bytes yet
+        wal::encode_append(persist, encoded_, hold ? 0 : durable_bytes_, head_.salt);
+    }
+    // A rewrite contains everything that still waits. Only the current rewrite must finish.
+    if (persist.rewrite) held_.resize(rewriting_ ? 1 : 0);
+    if (hold) {
+        const auto bytes = encoded_.bytes();
+        held_.push_back(Job{persist.id,
+                            persist.rewrite,
+                            {bytes.begin(), bytes.end()},
+                            std::move(parts.state),
+                            std::move(parts.after)});
+        if (bytes.size() > kept_buffer) encoded_ = Writer();
+        return;
+    }
+    if (!disk_.append(file_, encoded_.bytes())) return storage_failed(true);
+    written_ = persist.id;
+    written_bytes_ += encoded_.size();
+    if (compaction_)
+        wal::encode_append(persist, compaction_->parts.after, 0, compaction_->head.salt);
+}
+
+void LogFile::begin_compaction(const Persist& persist) {
+    const wal::Head head{head_.identity, hash_words(head_.salt, owner_.life())};
+    compaction_ = Compaction{head, wal::encode_parts(head, persist), persist.piece};
+    if (!disk_.append(new_file_, compaction_->parts.before.bytes())) return storage_failed(true);
+    write_piece();
+}
+
+// Each piece has a sync of its own. One sync of the whole file would delay those of the records.
+void LogFile::write_piece() {
+    LOCKSTEP_ASSERT(compaction_, "file={}", file_);
+    const auto rest = compaction_->parts.state.bytes().subspan(compaction_->written);
+    const auto piece = rest.first(std::min(rest.size(), compaction_->piece));
+    if (!disk_.append(new_file_, piece)) return storage_failed(true);
+    compaction_->written += piece.size();
+    disk_.sync(new_file_, Sync::Piece);
+}
+
+void LogFile::on_piece() {
+    if (failed_ || !compaction_) return;
+    if (!held_.empty()) {  // a later rewrite makes this one useless
+        disk_.truncate(new_file_, 0);
+    } else if (compaction_->written < compaction_->parts.state.size()) {
+        return write_piece();
+    } else {  // the rest is an ordinary rewrite, and a short one
+        head_ = compaction_->head;
+        held_.push_back(Job{written_, true, {}, {}, std::move(compaction_->parts.after)});
+    }
+    compaction_.reset();
+    write_rewrite();
 }
 
 // Appends the records that were held back before the next rewrite, and begins that rewrite.
@@ -120,7 +178,11 @@ void LogFile::write_rewrite() {
     }
     if (held_.empty()) return;
     rewriting_ = true;
-    if (!disk_.append(new_file_, held_.front().bytes)) return storage_failed(true);
+    const Job& job = held_.front();
+    if ((!job.bytes.empty() && !disk_.append(new_file_, job.bytes)) ||
+        (!job.state.empty() && !disk_.append_shared(new_file_, job.state)) ||
+        (job.after.size() > 0 && !disk_.append(new_file_, job.after.bytes())))
+        return storage_failed(true);
     disk_.sync(new_file_, Sync::Rewritten);
 }
 

@@ -21,10 +21,20 @@ namespace lockstep::raft {
 ///
 /// Records are written in order. Only one sync runs at a time, and it makes all records durable
 /// that were written before it. A rewrite of the file begins at once and holds back later records.
+///
+/// Only the compaction of a large state holds nothing back. Its new file is written piece by piece,
+/// while records still go to the old one. At the end, the new file gets those records too.
 class LogFile {
 public:
     /// What a sync is for. The disk passes this value to on_synced().
-    enum class Sync : std::uint8_t { Recovered, RecoveredName, Appended, Rewritten, RewrittenName };
+    enum class Sync : std::uint8_t {
+        Recovered,
+        RecoveredName,
+        Appended,
+        Rewritten,
+        RewrittenName,
+        Piece
+    };
 
     /// The files of one folder. Each call must see the effects of all earlier calls.
     class Disk {
@@ -44,6 +54,10 @@ public:
         /// Both lead to on_synced(), but never before they have returned.
         virtual void sync(const std::string& file, Sync purpose) = 0;
         virtual void sync_folder(Sync purpose) = 0;
+        /// A disk that writes later can keep these bytes, and need not copy them.
+        virtual bool append_shared(const std::string& file, const Blob& bytes) {
+            return append(file, bytes.bytes());
+        }
     };
 
     class Owner {
@@ -77,6 +91,7 @@ public:
     std::string refusal_of(std::span<const std::byte> content) const;
     const std::string& name() const { return file_; }
     bool rewriting() const { return rewriting_; }
+    bool compacting() const { return compaction_.has_value(); }
     bool failed() const { return failed_; }
 
 private:
@@ -85,9 +100,22 @@ private:
         PersistId id;
         bool rewrite = false;
         std::vector<std::byte> bytes;
+        Blob state{};    ///< of a large rewrite; it follows `bytes`
+        Writer after{};  ///< follows `state`
+    };
+    /// A new file that is being written beside the old one.
+    struct Compaction {
+        wal::Head head;
+        wal::FileParts parts;  ///< `after` also gets each later record
+        std::size_t piece;
+        std::size_t written = 0;  ///< of the state
     };
 
     void begin(Stored stored);
+    void write_one(const Persist& persist);
+    void begin_compaction(const Persist& persist);
+    void write_piece();
+    void on_piece();
     void write_rewrite();
     void sync();
     void on_appended();
@@ -102,6 +130,7 @@ private:
     wal::Head head_;              ///< of the file that later records go to
     Stored recovered_;            ///< until it is durable
     std::deque<Job> held_;        ///< the current rewrite, and everything that must wait for it
+    std::optional<Compaction> compaction_;  ///< while it exists, a Sync::Piece is under way
     Writer encoded_;
     PersistId written_;
     PersistId covered_;  ///< what was written when the current sync began

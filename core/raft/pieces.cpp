@@ -28,13 +28,18 @@ bool Replica::take_piece(NodeId from, SnapshotRequest& request, Step& s) {
     const std::pair source(request.term, index);
     if (source < incoming_.source) return false;
     if (source > incoming_.source) incoming_ = {source, {}};
-    std::vector<std::byte>& bytes = incoming_.bytes;
-    if (request.offset == bytes.size()) {
+    Blob::Builder& bytes = incoming_.bytes;
+    if (request.offset == bytes.size() && request.total <= UINT32_MAX) {
         const auto piece = request.snapshot.state.bytes();
-        bytes.insert(bytes.end(), piece.begin(), piece.end());
+        // The room depends on the piece too, so that one short message cannot take much memory.
+        if (request.offset == 0)
+            bytes = Blob::Builder(std::min<std::size_t>(request.total, 1'024 * piece.size()));
+        bytes.append(piece);
+        const bool readable = !config_.read_piece ||
+                              config_.read_piece(request.snapshot, request.offset, request.total);
         if (bytes.size() == request.total) {
-            request.snapshot.state = Blob::copy_of(std::exchange(bytes, {}));
-            return config_.is_state == nullptr || config_.is_state(request.snapshot);
+            request.snapshot.state = bytes.finish();
+            return readable && (config_.is_state == nullptr || config_.is_state(request.snapshot));
         }
         s.out.events.emplace_back(events::SnapshotPieceTaken{index, bytes.size()});
     }

@@ -100,6 +100,8 @@ void Replica::finish(Step& s) {
     persist.truncate_from = LogIndex();
     persist.snapshot = stored_.snapshot;
     persist.entries = stored_.entries;
+    if (stored_.snapshot.state.size() > config_.max_snapshot_piece)
+        persist.piece = config_.max_snapshot_piece;
 }
 
 void Replica::step(Input&& input, LocalTime now, Effects& effects) {
@@ -172,6 +174,7 @@ void Replica::compact(LogIndex index, std::uint64_t state_hash, Blob state, Loca
                  needed_from(index, now));
     read_members();
     rewrite_file(s);
+    open_record(s).compacts = true;
     s.out.events.emplace_back(events::Compacted{index});
     finish(s);
 }

@@ -221,7 +221,7 @@ private:
     Duration retransmit_after_;
     struct {
         std::pair<Term, LogIndex> source;  ///< the leader's term, and the snapshot's index
-        std::vector<std::byte> bytes;
+        Blob::Builder bytes;
     } incoming_;  ///< the pieces of a snapshot
 };
 

@@ -7,6 +7,7 @@
 #include "core/raft/members.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <variant>
 #include <vector>
 
@@ -139,6 +140,12 @@ struct Persist {
     LogIndex truncate_from;  ///< zero: no truncation
     std::vector<Entry> entries;
     Snapshot snapshot;  ///< with `rewrite` only
+    /// Not zero if the snapshot is so large that copying or writing it at once would hold up the
+    /// server: a good number of bytes for one write.
+    std::size_t piece = 0;
+    /// The rewrite only shortens the log. The driver may confirm it together with the earlier
+    /// requests, and replace the file later or never.
+    bool compacts = false;
 };
 
 /// The answer to Replica::confirm(). `leads` is true if the replica led at some time after the
@@ -192,6 +199,12 @@ struct Config {
     bool (*is_state)(const Snapshot&) = nullptr;
     /// Without pre-votes, a server that was cut off or removed can depose a working leader.
     bool pre_vote = true;
+    /// The bytes of the commands in one append. A larger command travels alone.
+    std::size_t max_append_bytes = std::size_t{32} << 10;
+    /// Gets each piece of a snapshot in order, with its offset and the total size. Offset zero
+    /// begins another snapshot. Like `is_state`, it can refuse the snapshot at the last piece.
+    std::function<bool(const Snapshot& piece, std::uint64_t offset, std::uint64_t total)>
+        read_piece{};
 };
 
 // --- from the driver to the replica ------------------------------------------------------------

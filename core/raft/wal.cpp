@@ -22,9 +22,13 @@ constexpr std::size_t header_size = 4 + 4 + 8 + 1;
 constexpr std::string_view no_first_record =
     "the first record is damaged, or this is not a log file";
 
+std::uint64_t checksum_seed(std::uint64_t length, Type type, std::uint64_t salt) {
+    return hash_words(length, static_cast<std::uint64_t>(type)) ^ salt;
+}
+
 std::uint64_t checksum(std::uint32_t length, Type type, std::span<const std::byte> payload,
                        std::uint64_t salt) {
-    return hash_bytes(payload, hash_words(length, static_cast<std::uint64_t>(type)) ^ salt);
+    return hash_bytes(payload, checksum_seed(length, type, salt));
 }
 
 /// Appends a record. `put_payload` writes the payload directly into `out`, and the header is
@@ -67,15 +71,27 @@ void put_changes(const HardState* hard, LogIndex truncate_from, std::span<const 
     });
 }
 
+void put_head(const Head& head, Writer& out) {
+    put_record(Type::Head, 0, out, [&] {
+        encode(head.identity, out);
+        out.u64(head.salt);
+    });
+}
+
+void put_after_base(const Snapshot& snapshot, std::span<const Entry> entries, std::uint64_t salt,
+                    Writer& out) {
+    if (!entries.empty()) put_changes(nullptr, LogIndex(), entries, 0, salt, out);
+    put_record(Type::Seal, salt, out,
+               [&] { out.id(entries.empty() ? snapshot.index : entries.back().index); });
+}
+
 void put_state(const HardState& hard, const Snapshot& snapshot, std::span<const Entry> entries,
                std::uint64_t salt, Writer& out) {
     put_record(Type::Base, salt, out, [&] {
         put_hard(hard, out);
         encode_snapshot(snapshot, out);
     });
-    if (!entries.empty()) put_changes(nullptr, LogIndex(), entries, 0, salt, out);
-    put_record(Type::Seal, salt, out,
-               [&] { out.id(entries.empty() ? snapshot.index : entries.back().index); });
+    put_after_base(snapshot, entries, salt, out);
 }
 
 struct Record {
@@ -293,11 +309,28 @@ void encode_file(const HardState& hard, const Snapshot& snapshot, std::span<cons
 
 void encode_file(const Head& head, const HardState& hard, const Snapshot& snapshot,
                  std::span<const Entry> entries, Writer& out) {
-    put_record(Type::Head, 0, out, [&] {
-        encode(head.identity, out);
-        out.u64(head.salt);
-    });
+    put_head(head, out);
     put_state(hard, snapshot, entries, head.salt, out);
+}
+
+FileParts encode_parts(const Head& head, const Persist& rewrite) {
+    FileParts parts{{}, rewrite.snapshot.state, {}};
+    put_head(head, parts.before);
+    const std::size_t base = parts.before.size();
+    put_record(Type::Base, head.salt, parts.before, [&] {
+        put_hard(rewrite.hard, parts.before);
+        encode_before_state(rewrite.snapshot, parts.before);
+    });
+    encode_after_state(rewrite.snapshot, parts.after);
+    // The record goes on in the other two parts, so its header needs another length and checksum.
+    const auto start = parts.before.bytes().subspan(base + header_size);
+    const std::size_t length = start.size() + parts.state.size() + parts.after.size();
+    LOCKSTEP_ASSERT(length <= UINT32_MAX, "payload of {} bytes", length);
+    parts.before.u32_at(base + 4, static_cast<std::uint32_t>(length));
+    parts.before.u64_at(base + 8, hash_joined({start, parts.state.bytes(), parts.after.bytes()},
+                                              checksum_seed(length, Type::Base, head.salt)));
+    put_after_base(rewrite.snapshot, rewrite.entries, head.salt, parts.after);
+    return parts;
 }
 
 Recovery recover(std::span<const std::byte> file) {

@@ -65,6 +65,15 @@ void encode_file(const Head& head, const HardState& hard, const Snapshot& snapsh
 void encode_file(const HardState& hard, const Snapshot& snapshot, std::span<const Entry> entries,
                  Writer& out);
 
+/// A whole file in three parts, so that a large state is not copied.
+struct FileParts {
+    Writer before;
+    Blob state;
+    Writer after;
+};
+/// In a row, the parts are what encode_file() writes.
+FileParts encode_parts(const Head& head, const Persist& rewrite);
+
 /// Reads a log file. Accepts any bytes.
 Recovery recover(std::span<const std::byte> file);
 /// The same for a file that was created whole, with encode_file. No crash can empty such a file or

@@ -4,9 +4,15 @@
 
 /// The timers of a leader: leases, holds, delays and lease checkpoints. ADR 7 explains checkpoints.
 namespace lockstep::server {
+namespace {
+
+/// After an election, all leases of one length are due at the same time.
+constexpr std::size_t expiries_at_once = 1'024;
+
+}  // namespace
 
 LocalTime Server::Leadership::next_due() const {
-    return std::min(std::min(leases.next_due(), holds.next_due()),
+    return std::min(std::min(expiring ? LocalTime::never() : leases.next_due(), holds.next_due()),
                     std::min(delays.next_due(), std::min(checkpoint_due, balance_due)));
 }
 
@@ -18,7 +24,9 @@ void Server::become_ready(LocalTime now, Effects& effects) {
     Leadership& lead = *leading_;
     lead.ready = true;
     lead.renewing.clear();  // some of these sessions may have ended meanwhile
+    bool limits_holds = false;
     table_.for_each_session([&](SessionId id, Duration ttl, const auto& checkpoint) {
+        limits_holds = limits_holds || table_.hold_max_of(id).ns > 0;
         if (!checkpoint) {
             lead.leases.start(id, ttl, now);
             return;
@@ -30,7 +38,7 @@ void Server::become_ready(LocalTime now, Effects& effects) {
     table_.for_each_lock([&](const lock::Hold& hold, Duration delay) {
         if (delay.ns > 0)
             lead.delays.start(hold, delay, now);
-        else
+        else if (limits_holds)
             time_hold(hold, now);
     });
     if (config_.checkpoint_every) lead.checkpoint_due = now + *config_.checkpoint_every;
@@ -41,6 +49,7 @@ void Server::become_ready(LocalTime now, Effects& effects) {
 /// everything that it ended.
 void Server::follow_outcome(LocalTime now) {
     Leadership& lead = *leading_;
+    if (table_.applied() == lead.expiring) lead.expiring = LogIndex();
     if (outcome_.opened) lead.leases.start(outcome_.opened, outcome_.ttl, now);
     if (outcome_.ended) {
         lead.leases.end(outcome_.ended);
@@ -76,7 +85,9 @@ void Server::end_due(LocalTime now, Effects& effects) {
 
 void Server::expire_due(LocalTime now, Effects& effects) {
     const Term term = leading_->term;
-    while (const auto session = leading_->leases.take_due(now)) {
+    for (std::size_t count = 1; !leading_->expiring; ++count) {
+        const auto session = leading_->leases.take_due(now);
+        if (!session) return;
         const lock::Expire expire{*session, term, config_.lock_delay};
         const auto index = replica_.propose(lock::encode(expire), now, raft_);
         if (!index) return;
@@ -84,6 +95,7 @@ void Server::expire_due(LocalTime now, Effects& effects) {
         effects.events.insert(effects.events.end(), raft_.events.begin(), raft_.events.end());
         raft_.events.clear();
         effects.events.push_back(events::ExpiryProposed{*session, term, *index});
+        if (count == expiries_at_once) leading_->expiring = *index;
     }
 }
 

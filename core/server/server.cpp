@@ -25,57 +25,22 @@ template <class T>
         move_each(from, to);
 }
 
-[[gnu::noinline]] bool is_table(const raft::Snapshot& snapshot) {
-    const auto table = lock::Table::decode(snapshot.state.bytes());
-    return table && table->applied() == snapshot.index &&
-           table->state_hash() == snapshot.state_hash;
-}
+}  // namespace
 
-lock::Table table_of(const raft::Snapshot& snapshot, const lock::Limits& limits) {
-    if (!snapshot.index) return lock::Table(limits);
-    auto table = lock::Table::decode(snapshot.state.bytes(), limits);
-    LOCKSTEP_ASSERT(table.has_value(), "index={} bytes={}", snapshot.index.value,
-                    snapshot.state.size());
-    LOCKSTEP_ASSERT(table->applied() == snapshot.index, "applied={} index={}",
-                    table->applied().value, snapshot.index.value);
-    LOCKSTEP_ASSERT(table->state_hash() == snapshot.state_hash, "hash={:016x} expected={:016x}",
-                    table->state_hash(), snapshot.state_hash);
-    return *std::move(table);
-}
-
-bool is_last_piece(const raft::Message& message) {
-    const auto* sent = std::get_if<raft::SnapshotRequest>(&message);
-    return sent != nullptr && sent->total > 0 &&
-           sent->offset + sent->snapshot.state.size() == sent->total;
-}
-
-/// Empties the table, and returns it as a snapshot, which needs a tenth of its memory.
-[[gnu::noinline]] raft::Snapshot pack(lock::Table& table) {
-    Writer state;
-    table.encode(state);
-    raft::Snapshot packed;
-    packed.index = table.applied();
-    packed.state_hash = table.state_hash();
-    table = lock::Table(lock::Limits());
-    packed.state = Blob::copy_of(state.bytes());
-    return packed;
-}
-
-raft::Config with_opening(const Config& config) {
-    raft::Config raft = config.raft;
-    raft.opening_command = lock::encode_settings({config.limits});
-    raft.is_state = is_table;
+raft::Config Server::raft_config() {
+    raft::Config raft = config_.raft;
+    raft.opening_command = lock::encode_settings({config_.limits});
+    raft.read_piece = [this](const raft::Snapshot& piece, std::uint64_t offset,
+                             std::uint64_t total) { return read_piece(piece, offset, total); };
     return raft;
 }
-
-}  // namespace
 
 // `table_` must be initialised before `replica_`, which moves from `stored`. The order of the
 // members ensures this.
 Server::Server(Config config, raft::Stored stored, Prng prng, LocalTime now, Effects& effects)
     : config_(std::move(config)),
       table_(table_of(stored.snapshot, config_.limits)),
-      replica_(with_opening(config_), std::move(stored), prng, now, raft_) {
+      replica_(raft_config(), std::move(stored), prng, now, raft_) {
     LOCKSTEP_ASSERT(config_.ttl_min.ns > 0 && config_.ttl_min <= config_.ttl_max, "min={} max={}",
                     config_.ttl_min.ns, config_.ttl_max.ns);
     follow_members(now);
@@ -84,7 +49,10 @@ Server::Server(Config config, raft::Stored stored, Prng prng, LocalTime now, Eff
 
 void Server::step(Input&& input, LocalTime now, Effects& effects) {
     std::visit(Overloaded{
-                   [&](Tick&&) { replica_.step(raft::Tick{}, now, raft_); },
+                   [&](Tick&&) {
+                       replica_.step(raft::Tick{}, now, raft_);
+                       if (chores_due_ <= now) do_chores(now);
+                   },
                    [&](PeerMessage&& m) { step(m.from, std::move(m.message), now, effects); },
                    [&](ClientRequest&& m) { on_request(m.from, m.request, now, effects); },
                    [&](Persisted&& m) { replica_.step(raft::Persisted{m.id}, now, raft_); },
@@ -96,14 +64,8 @@ void Server::step(Input&& input, LocalTime now, Effects& effects) {
 }
 
 void Server::step(NodeId from, raft::Message&& message, LocalTime now, Effects& effects) {
-    if (is_last_piece(message) && !leading_ && table_.size() > config_.large_table) {
-        // The replica has the new table decoded to judge it. Do not keep two large tables at once.
-        const raft::Snapshot packed = pack(table_);
-        replica_.step(from, std::move(message), now, raft_);
-        if (!raft_.install.index) table_ = table_of(packed, config_.limits);
-    } else if (can_apply(message)) {
-        replica_.step(from, std::move(message), now, raft_);
-    }
+    if (can_apply(message)) replica_.step(from, std::move(message), now, raft_);
+    if (!discarded_.empty()) plan_chores(now);
     end_step(now, effects);
 }
 
@@ -116,6 +78,7 @@ void Server::step(NodeId from, raft::Message&& message, LocalTime now, Effects& 
 [[gnu::noinline]] void Server::attend(LocalTime now, Effects& effects) {
     if (replica_.transfers()) return;
     if (std::exchange(leading_->hands_over, false)) {
+        limit_text(now);
         take_held(now, effects);
         settle(now, effects);
         if (!serves()) return;
@@ -150,7 +113,7 @@ std::optional<LogIndex> Server::submit(const lock::Order& order, LocalTime now, 
 }
 
 [[gnu::flatten]] LocalTime Server::wake_at() const {
-    const LocalTime replica = replica_.wake_at();
+    const LocalTime replica = std::min(replica_.wake_at(), chores_due_);
     return serves() && !leading_->hands_over ? std::min(replica, leading_->next_due()) : replica;
 }
 
@@ -194,19 +157,20 @@ std::optional<LogIndex> Server::submit(const lock::Order& order, LocalTime now, 
     // Handle confirmations after the entries: a confirmed answer must reflect everything that was
     // committed before its request.
     for (const raft::Confirmation& c : confirmed_) on_confirmation(c, now, effects);
+    if (serves()) limit_text(now);
     if (serves() && !leading_->held.empty() && !leading_->hands_over) take_held(now, effects);
     if (!committed_.empty()) compact_if_due(now);
     committed_.clear();
     confirmed_.clear();
 }
 
-[[gnu::noinline]] void Server::restore(LocalTime now) {
-    const raft::Snapshot snapshot = std::exchange(raft_.install, {});
-    LOCKSTEP_ASSERT(snapshot.index > table_.applied(), "index={} applied={}", snapshot.index.value,
-                    table_.applied().value);
-    LOCKSTEP_ASSERT(!leading_, "term={}", leading_->term.value);
-    table_ = table_of(snapshot, config_.limits);
-    follow_members(now);
+/// Limits the table's bytes by its limit of sessions, which members of every version apply alike.
+void Server::limit_text(LocalTime now) {
+    const bool full = table_.text_bytes() >= config_.text_bytes;
+    if (full == leading_->full) return;
+    lock::Limits limits = config_.limits;
+    if (full) limits.sessions = 0;
+    if (replica_.propose(lock::encode_settings({limits}), now, raft_)) leading_->full = full;
 }
 
 [[gnu::always_inline]] inline void Server::apply(const raft::Entry& entry, LocalTime now,
@@ -220,6 +184,7 @@ std::optional<LogIndex> Server::submit(const lock::Order& order, LocalTime now, 
     } else {
         apply_other(entry, effects);
     }
+    applied_bytes_ += entry.command.size();
     effects.events.emplace_back(events::Applied{entry.index, entry.term, table_.state_hash()});
     for (const events::Event& event : outcome_.events) effects.events.push_back(event);
     if (!leading_) return;
@@ -246,22 +211,6 @@ std::optional<LogIndex> Server::submit(const lock::Order& order, LocalTime now, 
     LOCKSTEP_ASSERT(settings, "index={} bytes={}", entry.index.value, entry.command.size());
     table_.configure(*settings, entry.index);
     outcome_.clear();
-}
-
-void Server::compact_if_due(LocalTime now) {
-    const LogIndex applied = table_.applied();
-    const LogIndex first = replica_.first_index();
-    if (applied <= first || applied.value - first.value <= config_.snapshot_every) return;
-    // A snapshot costs as much as the table is large. Spread that cost over as many entries.
-    if (table_.size() > config_.large_table && applied.value - first.value <= table_.size()) return;
-    compact(now);
-}
-
-[[gnu::noinline]] void Server::compact(LocalTime now) {
-    Writer state;
-    table_.encode(state);
-    replica_.compact(table_.applied(), table_.state_hash(), Blob::copy_of(state.bytes()), now,
-                     raft_);
 }
 
 }  // namespace lockstep::server

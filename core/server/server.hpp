@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/lock/decoder.hpp"
 #include "core/lock/table.hpp"
 #include "core/raft/replica.hpp"
 #include "core/server/command_cache.hpp"
@@ -40,7 +41,14 @@ struct Config {
     /// Other leaders hand leadership to this server while it keeps up, which spreads the leaders of
     /// several groups. If it is no voter, its id chooses one. Zero: any leader stays.
     NodeId preferred_leader{};
-    std::uint64_t large_table = 4'096;  ///< the snapshot of such a table has about 80 KB
+    /// The snapshot of such a table has about 80 KB. That of a larger one is taken in slices of so
+    /// many sessions, locks and callers, between which the server does its other work.
+    std::uint64_t large_table = 4'096;
+    /// Applied commands with so many bytes make a snapshot due, however few they are.
+    std::uint64_t log_bytes = std::uint64_t{64} << 20;
+    /// While lock::Table::text_bytes() is so high, the table takes no new session, and no order
+    /// adds a lock. Requests that are in the log already can still exceed it.
+    std::uint64_t text_bytes = UINT64_MAX;
 };
 
 /// Returns the log with which each founding member of a group starts. Tokens will be above `first`.
@@ -192,25 +200,50 @@ private:
         std::map<std::pair<SessionId, RequestSeq>, NodeId> routes;
 
         std::set<SessionId> renewing;  ///< sessions with a renewal beyond Config::pending
+        LogIndex expiring;  ///< unless zero, further leases expire only when this entry is applied
+        bool full = false;  ///< its last limits in the log admit no session
 
         std::size_t open() const { return proposals.size() + unconfirmed.size() + held.size(); }
         /// No timer is due before this time.
         LocalTime next_due() const;
     };
+    /// The snapshot of a large table, while it is being taken.
+    struct Taking {
+        LogIndex index;
+        std::uint64_t state_hash;
+        Blob::Builder state;
+        Writer slice{};
+    };
+    /// The leader's snapshot, while its pieces arrive.
+    struct Incoming {
+        LogIndex index;
+        lock::TableDecoder decoder;
+    };
 
     // server.cpp
+    raft::Config raft_config();
     void end_step(LocalTime now, Effects& effects);
     void settle(LocalTime now, Effects& effects);
     void follow_leadership(Effects& effects);
     void change_leadership(Effects& effects);
     void take_decisions(LocalTime now, Effects& effects);
-    void restore(LocalTime now);
     void attend(LocalTime now, Effects& effects);
     void apply(const raft::Entry& entry, LocalTime now, Effects& effects);
     void apply_other(const raft::Entry& entry, Effects& effects);
-    void compact_if_due(LocalTime now);
-    void compact(LocalTime now);
+    void limit_text(LocalTime now);
     bool can_apply(const raft::Message& message);
+
+    // snapshots.cpp
+    static lock::Table table_of(const raft::Snapshot& snapshot, const lock::Limits& limits);
+    static bool is_table(const raft::Snapshot& snapshot);
+    void compact_if_due(LocalTime now);
+    void take_slice(std::size_t items, LocalTime now);
+    void do_chores(LocalTime now);
+    bool read_piece(const raft::Snapshot& piece, std::uint64_t offset, std::uint64_t total);
+    void restore(LocalTime now);
+    void drop_incoming();
+    void discard(lock::Table table);
+    void plan_chores(LocalTime now);
 
     // deadlines.cpp
     void become_ready(LocalTime now, Effects& effects);
@@ -262,7 +295,12 @@ private:
     CommandCache commands_;
     Writer encoded_;  ///< keeps its memory between proposals
     std::uint64_t last_context_ = 0;
-    Blob roster_;  ///< the applied voters, for clients
+    Blob roster_;                      ///< the applied voters, for clients
+    std::uint64_t applied_bytes_ = 0;  ///< of the commands since the last snapshot began
+    std::optional<Taking> taking_;
+    std::optional<Incoming> incoming_;
+    std::deque<lock::Table> discarded_;          ///< tables whose memory is freed in slices
+    LocalTime chores_due_ = LocalTime::never();  ///< for the next slice of either kind
 };
 
 }  // namespace lockstep::server

@@ -9,13 +9,15 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <utility>
+#include <variant>
 #include <vector>
 
 namespace lockstep::server {
 
 /// The timers of one leader for leases, holds or delays, on the leader's own monotonic clock. A
-/// renewal is cheap, because it changes only the timer's due time and not the heap. The heap may
-/// therefore hold a time that is too early. When that time comes, the key moves to its real due
+/// renewal is cheap, because it changes only the timer's due time and not its alarm. The alarm
+/// may therefore be too early. When that time comes, the key moves to its real due
 /// time. A key that has ended must not be started again.
 template <class Key>
 class Timers {
@@ -26,8 +28,8 @@ public:
     void start(const Key& key, Duration span, Duration left, LocalTime now) {
         LOCKSTEP_ASSERT(!running_.contains(key), "running={}", running_.size());
         const LocalTime due = end_of(left, now);
-        running_[key] = {span, due};
-        push({due, key});
+        running_[key] = {span, due, due};
+        alarms_[{due, key}];
     }
     /// Restarts the full span at `from`. Does nothing if a later renewal came before.
     void renew(const Key& key, LocalTime from) {
@@ -35,7 +37,10 @@ public:
         LOCKSTEP_ASSERT(timer != nullptr && !timer->taken, "running={}", running_.size());
         timer->due = std::max(timer->due, end_of(timer->span, from));
     }
-    void end(const Key& key) { running_.erase(key); }
+    void end(const Key& key) {
+        if (const Timer* timer = running_.find(key)) alarms_.erase({timer->alarm, key});
+        running_.erase(key);
+    }
     /// True if take_due() has returned the key. The leader has then proposed its end, and must not
     /// renew it any more.
     bool taken(const Key& key) const {
@@ -46,13 +51,14 @@ public:
     /// Returns a key that is due by `now`, and marks it as taken. Returns the earliest one first,
     /// and std::nullopt if none is due.
     std::optional<Key> take_due(LocalTime now) {
-        while (!heap_.empty() && heap_.front().at <= now) {
-            const Key key = heap_.front().key;
-            pop();
+        while (!alarms_.empty() && next_due() <= now) {
+            const Alarm alarm = alarms_.begin()->first;
+            const Key& key = alarm.second;
+            alarms_.erase(alarm);
             Timer* timer = running_.find(key);
-            if (timer == nullptr) continue;
             if (timer->due > now) {
-                push({timer->due, key});
+                timer->alarm = timer->due;
+                alarms_[{timer->alarm, key}];
                 continue;
             }
             timer->taken = true;
@@ -61,7 +67,9 @@ public:
         return std::nullopt;
     }
     /// No timer is due before this time.
-    LocalTime next_due() const { return heap_.empty() ? LocalTime::never() : heap_.front().at; }
+    LocalTime next_due() const {
+        return alarms_.empty() ? LocalTime::never() : alarms_.begin()->first.first;
+    }
     std::size_t size() const { return running_.size(); }
     /// Calls visitor(Key, LocalTime due) for each timer that is not taken, in the order of the
     /// keys.
@@ -75,36 +83,16 @@ private:
     struct Timer {
         Duration span;
         LocalTime due;
+        LocalTime alarm;
         bool taken = false;
     };
-    struct Alarm {
-        LocalTime at;
-        Key key;
-        /// Reversed: the heap functions put the greatest element in front, and the earliest alarm
-        /// must be there.
-        bool operator<(const Alarm& o) const { return at != o.at ? o.at < at : o.key < key; }
-    };
+    using Alarm = std::pair<LocalTime, Key>;
     static LocalTime end_of(Duration span, LocalTime from) {
         return span.ns > LocalTime::never().ns - from.ns ? LocalTime::never() : from + span;
     }
-    void push(const Alarm& alarm) {
-        // A timer that ends early leaves its alarm in the heap. Remove such alarms when there are
-        // too many.
-        if (heap_.size() > 2 * running_.size()) drop_stale();
-        heap_.push_back(alarm);
-        std::push_heap(heap_.begin(), heap_.end());
-    }
-    void pop() {
-        std::pop_heap(heap_.begin(), heap_.end());
-        heap_.pop_back();
-    }
-    void drop_stale() {
-        std::erase_if(heap_, [&](const Alarm& a) { return !running_.contains(a.key); });
-        std::make_heap(heap_.begin(), heap_.end());
-    }
 
     TreeMap<Key, Timer> running_;
-    std::vector<Alarm> heap_;  ///< of all timers that are not taken, and of some that have ended
+    TreeMap<Alarm, std::monostate> alarms_;  ///< of all timers that are not taken
 };
 
 using LeaseTimers = Timers<SessionId>;

@@ -101,11 +101,17 @@ void ReplicaAudit::check_retired() {
 }
 
 void check_size(const raft::Message& message, const raft::Config& config) {
-    if (const auto* append = std::get_if<raft::AppendRequest>(&message))
+    if (const auto* append = std::get_if<raft::AppendRequest>(&message)) {
+        std::size_t bytes = 0;
+        for (const raft::Entry& entry : append->entries) bytes += entry.command.size();
+        LOCKSTEP_DEMAND(
+            "messages-keep-limits", bytes <= config.max_append_bytes || append->entries.size() == 1,
+            "one message has {} bytes of entries; the limit is {}", bytes, config.max_append_bytes);
         LOCKSTEP_DEMAND("messages-keep-limits",
                         append->entries.size() <= config.max_entries_per_append,
                         "one message has {} entries; the limit is {}", append->entries.size(),
                         config.max_entries_per_append);
+    }
     if (const auto* piece = std::get_if<raft::SnapshotRequest>(&message))
         LOCKSTEP_DEMAND("messages-keep-limits",
                         piece->snapshot.state.size() <= config.max_snapshot_piece,

@@ -88,6 +88,15 @@ bool GroupLog::append(const std::string& file, std::span<const std::byte> bytes)
     return true;
 }
 
+bool GroupLog::append_shared(const std::string& file, const Blob& bytes) {
+    add_job([this, file, offset = size(file), plain = bytes.bytes()] {
+        writer_.write(file, offset, plain);
+    });
+    shared_.push_back(bytes);
+    sizes_[file] += bytes.size();
+    return true;
+}
+
 void GroupLog::end_appends() {
     if (appended_.empty()) return;
     const std::uint64_t offset = size(appended_to_) - appended_.size();
@@ -129,7 +138,7 @@ void GroupLog::submit() {
     if (asked_.empty() || !running_.empty()) return;
     running_.swap(asked_);
     batch_.jobs.swap(jobs_);
-    batch_.quick = batch_.took < milliseconds(5) && !log_.rewriting();
+    batch_.quick = batch_.took < milliseconds(5) && !log_.rewriting() && !log_.compacting();
     crew_.add(batch_);
 }
 
@@ -142,6 +151,7 @@ PersistId GroupLog::collect() {
     }
     metrics_.count_sync(batch_.took);
     batch_.jobs.clear();
+    if (jobs_.empty()) shared_.clear();
     for (const Sync purpose : running_) log_.on_synced(purpose, failure_.empty());
     running_.clear();
     return std::exchange(durable_, {});

@@ -47,6 +47,7 @@ private:
     void install(const std::string& file, std::span<const std::byte> bytes) override;
     std::uint64_t size(const std::string& file) override { return sizes_[file]; }
     bool append(const std::string& file, std::span<const std::byte> bytes) override;
+    bool append_shared(const std::string& file, const Blob& bytes) override;
     void truncate(const std::string& file, std::uint64_t size) override;
     void rename(const std::string& from, const std::string& to) override;
     void remove(const std::string& file) override;
@@ -79,6 +80,7 @@ private:
     std::vector<std::function<void()>> jobs_;  ///< the next batch
     std::vector<Sync> asked_;                  ///< the syncs in `jobs_`
     std::vector<Sync> running_;                ///< the syncs in `batch_`
+    std::vector<Blob> shared_;                 ///< keeps bytes alive for jobs
     Batch batch_;
     std::string failure_;
 

@@ -40,6 +40,7 @@ void mix_settings(server::Config& config, Duration ttl, Prng luck) {
     config.raft.max_tail_entries += luck.below(3);
     config.busy_for = luck.between(milliseconds(1), config.busy_for);
     config.ttl_min = config.ttl_max = ttl;
+    if (luck.below(4) == 0) config.raft.max_append_bytes = 64 << luck.below(4);
 }
 
 }  // namespace lockstep::services
