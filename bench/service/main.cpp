@@ -14,10 +14,12 @@ namespace lockstep::bench {
 namespace {
 
 constexpr const char* usage =
-    "usage: bench_lock_load lockstepd|etcd PORT CLIENTS TURNS pairs|fresh|hold [TURNS_PER_SECOND]\n"
+    "usage: bench_lock_load lockstepd|etcd PORT CLIENTS TURNS pairs|fresh|hold[-long] "
+    "[TURNS_PER_SECOND]\n"
     "  pairs  in each turn, a client acquires its own lock and releases it\n"
     "  fresh  the same, with a new lock in each turn\n"
-    "  hold   in each turn, a client acquires a new lock and keeps it\n";
+    "  hold   in each turn, a client acquires a new lock and keeps it\n"
+    "  -long  each name has 1,024 bytes; only for lockstepd\n";
 
 using Clock = std::chrono::steady_clock;
 using Seconds = std::chrono::duration<double>;
@@ -27,7 +29,8 @@ struct Plan {
     std::size_t turns = 0;
     bool new_names = false;
     bool releases = true;
-    double rate = 0;  ///< turns per second; zero: as fast as the answers come
+    double rate = 0;             ///< turns per second; zero: as fast as the answers come
+    std::size_t name_bytes = 0;  ///< at least
 };
 
 class Load {
@@ -60,6 +63,8 @@ private:
                                           Seconds(static_cast<double>(begun_) / plan_.rate));
         clients_[client] = {prefix_ + std::to_string(plan_.new_names ? begun_ : client),
                             Clock::now(), plan_.releases};
+        std::string& lock = clients_[client].lock;
+        lock.resize(std::max(lock.size(), plan_.name_bytes), 'x');
         ++begun_;
         transport_.acquire(client, clients_[client].lock);
     }
@@ -88,7 +93,8 @@ private:
 void run(const std::vector<std::string>& words) {
     if (words.size() != 5 && words.size() != 6) throw std::invalid_argument("count");
     const std::string& service = words[0];
-    const std::string& mode = words[4];
+    const bool long_names = words[4].ends_with("-long");
+    const std::string mode = words[4].substr(0, long_names ? words[4].rfind('-') : SIZE_MAX);
     const int port = std::stoi(words[1]);
     const int clients = std::stoi(words[2]);
     const int turns = std::stoi(words[3]);
@@ -96,8 +102,12 @@ void run(const std::vector<std::string>& words) {
         (mode != "pairs" && mode != "fresh" && mode != "hold") || port < 1 || port > 65'535 ||
         clients < 1 || turns < 1)
         throw std::invalid_argument("value");
-    const Plan plan{static_cast<std::size_t>(clients), static_cast<std::size_t>(turns),
-                    mode != "pairs", mode != "hold", words.size() == 6 ? std::stod(words[5]) : 0};
+    const Plan plan{static_cast<std::size_t>(clients),
+                    static_cast<std::size_t>(turns),
+                    mode != "pairs",
+                    mode != "hold",
+                    words.size() == 6 ? std::stod(words[5]) : 0,
+                    long_names ? 1'024U : 0U};
     const auto connect = service == "etcd" ? to_etcd : to_lockstepd;
     Load(*connect(static_cast<std::uint16_t>(port), plan.clients), plan).run();
 }

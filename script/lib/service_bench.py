@@ -12,11 +12,12 @@ from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
 
-from real_cluster import Cluster, Etcd, Failure, Lockstepd, call, wait_for
+from real_cluster import Cluster, Etcd, Failure, Json, Lockstepd, Server, call, wait_for
 
 ROOT = Path(__file__).resolve().parents[2]
-PARTS = ("pairs", "held", "waiters", "failover", "soak")
-HELD = 100_000
+PARTS = ("pairs", "held", "memory", "waiters", "failover", "soak")
+HELD = 250_000 - 64  # with the locks of the clients, the default limit
+MOST_MEGABYTES = 1_000  # docs/service.md
 # For each number of clients: the pairs in one round, and the highest share of etcd's processor time.
 LOADS = {1: (1_000, 1 / 4), 8: (4_000, 1 / 4), 64: (12_000, 1 / 3)}
 Figures = dict[str, float]
@@ -69,7 +70,7 @@ class Bench:
             self.compare_rows([{name: median(one[side][name] for one in rounds) for name in rounds[0][side]}
                                for side in (0, 1)], share)
 
-    def compare_rows(self, sides: list[Figures], share: float) -> None:
+    def compare_rows(self, sides: list[Figures], share: float, judge_slowest: bool = False) -> None:
         ours, etcd = sides
 
         def cells(name: str, digits: int) -> list[str]:
@@ -77,7 +78,8 @@ class Bench:
         self.row("  processor ms per pair, all servers", *cells("cpu_ms", 3),
                  self.verdict(ours["cpu_ms"] <= share * etcd["cpu_ms"], f"at most {share:.2f}"))
         self.row("  p99 of a pair, ms", *cells("p99_ms", 2), self.verdict(ours["p99_ms"] < etcd["p99_ms"], "below 1"))
-        self.row("  slowest pair, ms", *cells("max_ms", 1))
+        self.row("  slowest pair, ms", *cells("max_ms", 1),
+                 self.verdict(ours["max_ms"] <= 2 * etcd["max_ms"], "at most 2") if judge_slowest else "")
         self.row("  pairs per second", *cells("turns_per_s", 0))
 
     def pairs(self) -> None:
@@ -90,12 +92,38 @@ class Bench:
             for cluster in clusters:
                 self.load(cluster, 256, HELD, "hold")
             self.compare(clusters, f"{HELD:,} held locks")
-            # So large a table gets a snapshot only every 200,000 entries, which a short round may miss.
-            self.row("the same, long enough for a snapshot")
-            self.compare_rows([self.load(cluster, 64, HELD + 10_000) for cluster in clusters], LOADS[64][1])
+            # So large a table gets a snapshot only every 250,000 pairs, which a short round may miss.
+            self.row("the same, across three snapshots")
+            term = term_of(clusters[0])
+            self.compare_rows([self.load(cluster, 64, 3 * HELD + 10_000) for cluster in clusters], LOADS[64][1], True)
+            self.elections_row(clusters[0], term)
             ours, etcd = (max(server.megabytes("VmHWM") for server in cluster.servers) for cluster in clusters)
-            self.row("  peak memory of a server, MB", f"{ours:.0f}", f"{etcd:.0f}", f"{ours / etcd:.2f}",
-                     self.verdict(ours <= 200, "at most 200 MB"))
+            self.row("  peak memory of a server, MB", f"{ours:.0f}", f"{etcd:.0f}", f"{ours / etcd:.2f}")
+
+    def elections_row(self, cluster: Cluster, term_before: int) -> None:
+        elections = term_of(cluster) - term_before
+        self.row("  changes of the leader", str(elections), "", "", self.verdict(elections == 0, "none"))
+
+    def memory(self) -> None:
+        """Fills the table to both of its limits. A follower that has a full table then gets another one."""
+        cluster, longest = self.ours(), 58_000
+        with cluster:
+            self.load(cluster, 256, HELD - longest, "hold")
+            self.load(cluster, 256, longest, "hold-long")
+            term = term_of(cluster)
+            follower = next(server for server in cluster.servers if server is not cluster.leader())
+            follower.send(signal.SIGSTOP)
+            slowest = self.load(cluster, 64, 70_000, "pairs-long")["max_ms"]
+            follower.send(signal.SIGCONT)
+            slowest = max(slowest, self.load(cluster, 64, 70_000, "pairs-long")["max_ms"])
+            committed = shard_of(cluster.leader())["commitIndex"]
+            wait_for("the follower", lambda: shard_of(follower)["commitIndex"] >= committed)
+            peak = max(server.megabytes("VmHWM") for server in cluster.servers)
+            self.row(f"{HELD:,} held locks, longest names")
+            self.row("  slowest pair, ms", f"{slowest:.1f}")
+            self.elections_row(cluster, term)
+            self.row("  peak memory of a server, MB", f"{peak:.0f}", "", "",
+                     self.verdict(peak <= MOST_MEGABYTES, f"at most {MOST_MEGABYTES:,} MB"))
 
     def waiters(self) -> None:
         cluster = self.ours()
@@ -163,6 +191,17 @@ class Bench:
                            for part in (samples[quarter:2 * quarter], samples[-quarter:]))
             self.row(f"  most {title} of a server, MB", f"{early:.2f}", f"{late:.2f}", f"{late / early:.2f}",
                      self.verdict(late <= 1.1 * early, "at most 1.10"))
+
+
+def shard_of(server: Server) -> Json:
+    status, view = call(server.port, "GET", "/cluster")
+    if status != 200:
+        raise Failure(f"GET /cluster: {status} {view}")
+    return dict(view["groups"][0])
+
+
+def term_of(cluster: Cluster) -> int:
+    return int(shard_of(cluster.leader())["term"])
 
 
 def leave_things_behind(port: int, name: str) -> None:
