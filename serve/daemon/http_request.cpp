@@ -5,12 +5,30 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cctype>
+#include <utility>
 
 namespace lockstep::serve {
 namespace {
 
 namespace beast = boost::beast;
 namespace http = beast::http;
+
+/// True for HOST or HOST:PORT as a URL has them (RFC 3986, 3.2.2). The host may be empty.
+bool is_host_and_port(std::string_view text) {
+    const bool brackets = text.starts_with('[');
+    const std::size_t end = text.find(brackets ? ']' : ':');
+    if (brackets && end == std::string_view::npos) return false;
+    const std::string_view host = brackets ? text.substr(1, end - 1) : text.substr(0, end);
+    const std::string_view port = text.substr(brackets ? end + 1 : host.size());
+    const auto is_allowed = [](char c) {
+        return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+               std::string_view("-._~%!$&'()*+,;=:").find(c) != std::string_view::npos;
+    };
+    return std::ranges::all_of(host, is_allowed) &&
+           (port.empty() || (port.front() == ':' &&
+                             port.find_first_not_of("0123456789", 1) == std::string_view::npos));
+}
 
 /// Beast checks the syntax. This class keeps the parts that lockstepd needs.
 class RequestParser final : public http::basic_parser<true> {
@@ -22,6 +40,8 @@ public:
     }
 
     bool expects_continue() const { return expects_continue_; }
+    /// A proxy of HTTP/1.0 may have seen another end of the request (RFC 9112, 6.1).
+    bool must_close() const { return old_version_ && has_encoding_; }
     const char* objection() const { return objection_; }
 
 private:
@@ -31,6 +51,12 @@ private:
     void object(const char* why, Code& error) {
         objection_ = why;
         error = http::error::bad_value;
+    }
+
+    void check_host(Text value, Code& error) {
+        if (std::exchange(has_host_, true)) object("it has two Host headers", error);
+        if (!is_host_and_port({value.data(), value.size()}))
+            object("its Host header is malformed; expected HOST or HOST:PORT", error);
     }
 
     void on_request_impl(http::verb, Text method, Text target, int version, Code&) override {
@@ -45,6 +71,8 @@ private:
     void on_field_impl(http::field field, Text name, Text value, Code& error) override {
         if (is_header_done()) return;  // a trailer
         if (field == http::field::origin) request_.has_origin = true;
+        if (field == http::field::host) check_host(value, error);
+        if (field == http::field::transfer_encoding) has_encoding_ = true;
         if (field == http::field::upgrade) request_.upgrade.assign(value.data(), value.size());
         if (field == http::field::expect)
             expects_continue_ = !old_version_ && beast::iequals(value, "100-continue");
@@ -55,6 +83,10 @@ private:
         request_.idempotency_key.assign(value.data(), value.size());
     }
 
+    void on_header_impl(Code& error) override {
+        if (!has_host_ && !old_version_) object("it has no Host header", error);
+    }
+
     std::size_t on_body_impl(Text body, Code&) override {
         request_.body.append(body.data(), body.size());
         return body.size();
@@ -63,7 +95,6 @@ private:
         return on_body_impl(body, error);
     }
     void on_response_impl(int, Text, int, Code&) override {}
-    void on_header_impl(Code&) override {}
     void on_body_init_impl(const boost::optional<std::uint64_t>&, Code&) override {}
     void on_chunk_header_impl(std::uint64_t, Text, Code&) override {}
     void on_finish_impl(Code&) override {}
@@ -71,6 +102,8 @@ private:
     HttpRequest& request_;
     const char* objection_ = nullptr;
     bool old_version_ = false;
+    bool has_host_ = false;
+    bool has_encoding_ = false;
     bool expects_continue_ = false;
 };
 
@@ -117,7 +150,7 @@ void parse_request(std::string_view input, HttpRequest& request) {
     if (!error && parser.is_done()) {
         request.state = HttpRequest::State::Complete;
         request.size = skipped + used;
-        request.keep_alive = parser.keep_alive();
+        request.keep_alive = parser.keep_alive() && !parser.must_close();
     } else if (valid && !long_head && input.size() < max_request) {
         request.expects_continue = parser.is_header_done() && parser.expects_continue();
     } else {

@@ -1,5 +1,6 @@
 """How lockstepd treats HTTP connections: odd, malformed, large, slow and too many requests."""
 
+import email.utils
 import http.client
 import json
 import re
@@ -7,6 +8,7 @@ import resource
 import select
 import socket
 import struct
+import time
 import unittest
 
 from cluster import PATIENCE, Cluster, answer_of, call_on, until
@@ -49,7 +51,7 @@ class HttpTest(unittest.TestCase):
 
     def test_all_usual_forms_of_a_request_work(self):
         self.start()
-        chunked = b"POST /locks/chunks/acquire HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" + b"".join(
+        chunked = b"POST /locks/chunks/acquire HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n" + b"".join(
             b"%x\r\n%s\r\n" % (len(part), part) for part in (BODY[:7], BODY[7:], b""))
         for request in (post(b"form", headers=b"Content-Type: application/x-www-form-urlencoded\r\n"), chunked,
                         post(b"old").replace(b"HTTP/1.1", b"HTTP/1.0"), b"\r\n" + post(b"after-empty-line"),
@@ -77,16 +79,43 @@ class HttpTest(unittest.TestCase):
         connection.shutdown(socket.SHUT_WR)
         self.assertEqual(read_answer(connection)[0], 200)
 
+    def test_a_request_needs_one_valid_host(self):
+        self.start()
+        for status, *hosts in ((400,), (400, b"a", b"a"), (400, b"a b"), (400, b"a/b"), (400, b"u@a"), (400, b"a:b"),
+                               (400, b"[::1"), (400, b"[::1]x"), (400, b"::1"), (400, b"\xff"), (200, b""),
+                               (200, b"lock_a-1.example.com:7400"), (200, b"[::1]"), (200, b"[fe80::1%eth0]:1")):
+            headers = b"".join(b"Host: %s\r\n" % host for host in hosts)
+            self.assertEqual(read_answer(self.send(b"GET /health HTTP/1.1\r\n%s\r\n" % headers))[0], status, hosts)
+        self.assertEqual(read_answer(self.send(post(b"job").replace(b"Host: x\r\n", b"")))[0], 400)
+        self.assertFalse(self.server.lock("job")["held"])
+
+    def test_http_1_0_with_a_transfer_encoding_ends_its_connection(self):
+        self.start()
+        head = b"GET /health HTTP/1.0\r\nConnection: keep-alive\r\n"
+        chunked = head + b"Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n"
+        answers = read_all(self.send(head + b"\r\n" + chunked + post(b"job")))
+        self.assertEqual(re.findall(rb"Connection: (\S+)", answers), [b"keep-alive", b"close"])
+        self.assertFalse(self.server.lock("job")["held"])
+
+    def test_each_answer_has_the_date(self):
+        self.start()
+        for request in (b"GET /health HTTP/1.0\r\n\r\n", b"GET /metrics HTTP/1.0\r\n\r\n", b"hello\r\n\r\n"):
+            time.sleep(1)
+            before = int(time.time()) - 1  # the server reads a coarse clock
+            date = re.search(r"\r\nDate: (.*)\r\n", read_all(self.send(request)).decode()).group(1)
+            self.assertIn(date, [email.utils.formatdate(at, usegmt=True) for at in range(before, int(time.time()) + 1)])
+
     def test_pipelined_requests_are_answered_in_order(self):
         self.start()
         padding = b"X-Padding: " + b"x" * 2_000 + b"\r\n"  # more than the server reads at once
         requests = [post(b"job%d" % (number // 2), headers=padding) for number in range(60)]
-        answers = read_all(self.send(b"".join(requests) + b"GET /health HTTP/1.1\r\nConnection: close\r\n\r\n"))
+        requests.append(b"GET /health HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
+        answers = read_all(self.send(b"".join(requests)))
         self.assertEqual(re.findall(rb"HTTP/1.1 (\d+)", answers), [b"200", b"409"] * 30 + [b"200"])
 
     def test_bad_requests_get_a_json_refusal(self):
         self.start()
-        head = b"POST /locks/job/acquire HTTP/1.1\r\n"
+        head = b"POST /locks/job/acquire HTTP/1.1\r\nHost: x\r\n"
         for status, request in (
                 (400, b"\x16\x03\x01\x02\x00\x01"), (400, b"hello\r\n\r\n"), (400, b"GET /health HTTP/2.0\r\n\r\n"),
                 (400, head + b"Content-Length: -1\r\n\r\n"), (400, head + b"no colon\r\n\r\n"),
@@ -95,9 +124,9 @@ class HttpTest(unittest.TestCase):
                 (400, head + b"Transfer-Encoding: gzip\r\n\r\n"),
                 (400, head + b"Transfer-Encoding: chunked\r\n\r\nxyz\r\n"),
                 (400, post(b"job", headers=b"Idempotency-Key: 1\r\nidempotency-key: 2\r\n")),
-                (400, post(b"job", b"{")), (400, b"GET /peer HTTP/1.1\r\n\r\n"),
+                (400, post(b"job", b"{")), (400, b"GET /peer HTTP/1.1\r\nHost: x\r\n\r\n"),
                 (403, post(b"job", headers=b"Origin: http://example.com\r\n")),
-                (405, b"POST /metrics HTTP/1.1\r\n\r\n"), (404, b"GET /nothing HTTP/1.1\r\n\r\n"),
+                (405, b"POST /metrics HTTP/1.1\r\nHost: x\r\n\r\n"), (404, b"GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n"),
                 (413, post(b"job", BODY.ljust(4_097))), (413, post(b"job", BODY.ljust(3_000_000))),
                 (413, head + b"Expect: 100-continue\r\nContent-Length: 99999999999\r\n\r\n"),
                 (413, head + b"Transfer-Encoding: chunked\r\n\r\n" + b"100\r\n%s\r\n" % bytes(256) * 17),
@@ -116,8 +145,9 @@ class HttpTest(unittest.TestCase):
 
     def test_slow_and_silent_callers_are_cut_off(self):
         self.start("--request-timeout", "1s", "--idle-timeout", "1s")
-        silent, idle, cut = self.send(), self.send(b"GET /health HTTP/1.1\r\n\r\n"), self.send(post(b"job")[:-1])
-        dripping = self.send(b"GET /health HTTP/1.1\r\nA: ")
+        silent, cut = self.send(), self.send(post(b"job")[:-1])
+        idle = self.send(b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n")
+        dripping = self.send(b"GET /health HTTP/1.1\r\nHost: x\r\nA: ")
         while not select.select([dripping], [], [], 0.05)[0]:
             dripping.sendall(b"x")
         self.assertEqual(read_answer(dripping)[0], 408)
@@ -166,7 +196,7 @@ class HttpTest(unittest.TestCase):
         self.assertIn("too many connections", body["error"])
         self.assertEqual(call_on(holder, "POST", "/locks/job/renew", renewal)[0], 200)
         self.assertEqual(self.server.call("POST", "/locks/job/renew", renewal)[0], 200)
-        self.assertIn(b" 101 ", self.send(b"GET /peer HTTP/1.1\r\nUpgrade: lockstep-peer\r\n\r\n").recv(100))
+        self.assertIn(b" 101 ", self.send(b"GET /peer HTTP/1.1\r\nHost: x\r\nUpgrade: lockstep-peer\r\n\r\n").recv(100))
         for connection in crowd:
             connection.close()
         self.server.acquire("other")
@@ -190,7 +220,7 @@ class HttpTest(unittest.TestCase):
         for frames, words in ((hello(version=2), "version 2"), (hello(of=cluster ^ 1), "belongs to cluster"),
                               (hello(member=1), "like this server"), (b"\xff\xff\xff\x00", "expected at most 1024"),
                               (hello() + b"\x01\0\0\0x\xff\xff\xff\xff", "lost the connection with member 2")):
-            read_all(self.send(b"GET /peer HTTP/1.1\r\nUpgrade: lockstep-peer\r\n\r\n" + frames))
+            read_all(self.send(b"GET /peer HTTP/1.1\r\nHost: x\r\nUpgrade: lockstep-peer\r\n\r\n" + frames))
             until(lambda: words in self.server.log(), words)
         self.assertIn("refused a message of member 2", self.server.log())
         self.server.acquire("job")
