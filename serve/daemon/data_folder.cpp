@@ -7,6 +7,7 @@
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/identity_file.hpp"
 #include "serve/daemon/log_writer.hpp"
+#include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
@@ -18,6 +19,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <system_error>
+#include <unistd.h>
 #include <vector>
 
 namespace lockstep::serve {
@@ -45,6 +47,20 @@ void create_durably(const File& folder, const std::string& name, std::span<const
     file.sync_data();
 }
 
+/// Returns false, with the reason in errno, if the file system cannot lock the file.
+bool lock_exclusively(const File& file, const std::string& folder) {
+    if (::flock(file.descriptor(), LOCK_EX | LOCK_NB) == 0) return true;
+    if (errno != EWOULDBLOCK) return false;
+    throw Fatal(fmt::format(
+        "{} is in use by another lockstepd; stop that process, or choose another folder", folder));
+}
+
+void refuse_if_filled(const File& folder) {
+    if (folder.has(identity_name))
+        throw Fatal(fmt::format("{0} already has data; to use it, type: lockstepd run --data {0}",
+                                harness::shell_word(folder.path())));
+}
+
 }  // namespace
 
 void refuse_data(const std::string& path, const std::string& why) {
@@ -55,18 +71,29 @@ void refuse_data(const std::string& path, const std::string& why) {
         path, why));
 }
 
+// Version 0.2.0 locks only the folder. But over NFS, only a regular file's lock reaches other
+// machines.
 DataFolder::DataFolder(const std::string& path) : folder_(path, O_RDONLY | O_DIRECTORY) {
-    if (::flock(folder_.descriptor(), LOCK_EX | LOCK_NB) == 0) return;
-    if (errno != EWOULDBLOCK) throw_system_failure("cannot lock " + path);
-    throw Fatal(fmt::format(
-        "{} is in use by another lockstepd; stop that process, or choose another folder", path));
+    if (!lock_exclusively(folder_, path)) throw_system_failure("cannot lock " + path);
+    if (!folder_.has(identity_name)) return;
+    // NFS locks a file only if it is open for writing.
+    const bool writable = ::faccessat(folder_.descriptor(), identity_name, W_OK, 0) == 0;
+    lock_file(identity_name, writable ? O_RDWR : O_RDONLY);
+}
+
+void DataFolder::lock_file(const std::string& name, int flags) {
+    const File& file = locked_.emplace(folder_.open(name, flags));
+    if (lock_exclusively(file, folder_.path())) return;
+    const int error = errno;
+    log_warning(system_failure("cannot lock " + file.path(), error).message +
+                "; make sure that no other machine uses this folder");
 }
 
 DataFolder DataFolder::open(const std::string& path) {
     std::error_code unreadable;
     if (fs::exists(path, unreadable) || unreadable) {
         DataFolder folder(path);
-        if (folder.folder_.has(identity_name)) return folder;
+        if (folder.locked_) return folder;
         const File& files = folder.folder_;
         if ((files.has("log") || files.has("log-0")) && !files.has(unfinished_identity))
             refuse_data(path + "/" + identity_name, "the file is missing");
@@ -81,9 +108,7 @@ DataFolder DataFolder::open_empty(const std::string& path) {
     create_folders(path, 0700);
     DataFolder folder(path);
     const File& files = folder.folder_;
-    if (files.has(identity_name))
-        throw Fatal(fmt::format("{0} already has data; to use it, type: lockstepd run --data {0}",
-                                harness::shell_word(path)));
+    refuse_if_filled(files);
     const bool interrupted = files.has(unfinished_identity);
     std::vector<std::string> left_over;
     for (const fs::directory_entry& entry : fs::directory_iterator(path)) {
@@ -94,6 +119,11 @@ DataFolder DataFolder::open_empty(const std::string& path) {
             throw Fatal(fmt::format("{} is not empty: it has {}; choose a new or empty folder",
                                     path, name));
     }
+    folder.lock_file(unfinished_identity, O_RDWR | O_CREAT);  // the lock follows its renaming
+    // Another machine may have filled the folder before we got the lock.
+    if (files.has(identity_name) && files.has(unfinished_identity))
+        files.remove(unfinished_identity);
+    refuse_if_filled(files);
     for (const std::string& name : left_over) files.remove(name);
     // The folder may be a volume that belongs to another user. The files are private anyway.
     if (::fchmod(files.descriptor(), 0700) != 0 && errno != EPERM)

@@ -5,6 +5,7 @@
 
 #include "serve/daemon/files.hpp"
 
+#include <optional>
 #include <string>
 
 namespace lockstep::serve {
@@ -32,8 +33,10 @@ public:
 
 private:
     explicit DataFolder(const std::string& path);
+    void lock_file(const std::string& name, int flags);
 
     File folder_;
+    std::optional<File> locked_;  ///< the identity file, which must never be replaced
 };
 
 }  // namespace lockstep::serve

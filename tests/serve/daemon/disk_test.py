@@ -1,5 +1,6 @@
 """lockstepd's data folder: restarts, damaged files, a full disk, and syncs that fail or hang."""
 
+import fcntl
 import os
 import resource
 import select
@@ -98,6 +99,23 @@ class DiskTest(unittest.TestCase):
             self.assertEqual(done.returncode, 1)
             self.assertIn("in use by another lockstepd", done.stderr)
         self.assert_held({"job": token})
+
+    def test_the_folder_and_a_regular_file_are_locked(self):
+        """Version 0.2.0 locks only the folder, and another NFS client sees only the lock of the file."""
+        for path in (self.server.data, self.server.data / "identity"):
+            descriptor = os.open(path, os.O_RDONLY)
+            with self.assertRaises(BlockingIOError):
+                fcntl.flock(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            self.server.stop()
+            fcntl.flock(descriptor, fcntl.LOCK_EX)
+            self.assert_refused("in use by another lockstepd")
+            os.close(descriptor)
+            self.server.start()
+        new = self.cluster.folder / "new"
+        new.mkdir()
+        with (new / "identity.new").open("w") as unfinished:
+            fcntl.flock(unfinished, fcntl.LOCK_EX)
+            self.assertIn("in use by another lockstepd", run(LOCKSTEPD, "init", "--data", new).stderr)
 
     def test_damage_is_refused_and_left_as_it_is(self):
         token = self.server.acquire("job")
