@@ -17,6 +17,9 @@ enum class Role : std::uint8_t {
     Stranger,  ///< only /health
     Client,    ///< also locks, sessions and /metrics
     Admin,     ///< also /cluster
+    /// Reads /health, /metrics, the locks and the members, and changes nothing. It has no rank
+    /// among the other roles, so never compare it with `<`.
+    Monitor,
 };
 
 /// The texts must stay valid only during Node::on_request.

@@ -1,10 +1,12 @@
 #include "serve/common/tls.hpp"
 
 #include "serve/common/failure.hpp"
+#include "serve/common/trust.hpp"
 #include <fmt/core.h>
 
 #include <cstddef>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <string_view>
@@ -21,6 +23,15 @@ Error unusable(std::string_view option, const std::string& path, std::string_vie
 /// Keeps OpenSSL from asking for a passphrase on the terminal.
 int no_passphrase(char*, int, int, void*) {
     return -1;
+}
+
+/// If the certificate comes alone, sends its issuers from --tls-ca with it. OpenSSL would send only
+/// the first one, where it stops once partial chains are trusted.
+void complete_chain(SSL_CTX* context) {
+    STACK_OF(X509)* issuers = nullptr;
+    if (SSL_CTX_get0_chain_certs(context, &issuers) != 1 || sk_X509_num(issuers) > 0) return;
+    (void)SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR);
+    ERR_clear_error();
 }
 
 }  // namespace
@@ -45,10 +56,15 @@ Result<TlsContext> TlsContext::load(const TlsFiles& files, bool accepting) {
         return unusable("--tls-key", files.key, "the unencrypted key of " + files.cert);
     if (SSL_CTX_load_verify_locations(context, files.ca.c_str(), nullptr) != 1)
         return unusable("--tls-ca", files.ca, "the certificate of your authority");
-    if (X509_cmp_current_time(X509_get0_notAfter(SSL_CTX_get0_certificate(context))) < 0)
-        return failure(fmt::format("--tls-cert {} has expired; issue a new one", files.cert));
+    if (const std::string complaint = complaint_if_expired(files.cert); !complaint.empty())
+        return failure(complaint);
+    complete_chain(context);
+    // Lets an intermediate authority be trusted without its root.
+    if (X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN) != 1)
+        return failure("cannot set up TLS: " + take_tls_error());
+    result.authorities_ = hash_of_authorities(context);
     SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, refuse_sister_authorities);
     return result;
 }
 
@@ -68,6 +84,17 @@ Result<TlsContext> TlsContext::for_connecting(const TlsFiles& files) {
     return load(files, false);
 }
 
+std::string complaint_if_expired(const std::string& cert) {
+    const std::unique_ptr<BIO, decltype(&BIO_free)> file(BIO_new_file(cert.c_str(), "r"), BIO_free);
+    const std::unique_ptr<X509, decltype(&X509_free)> certificate(
+        file ? PEM_read_bio_X509_AUX(file.get(), nullptr, no_passphrase, nullptr) : nullptr,
+        X509_free);
+    ERR_clear_error();
+    if (!certificate || X509_cmp_current_time(X509_get0_notAfter(certificate.get())) >= 0)
+        return {};
+    return fmt::format("--tls-cert {} has expired; issue a new one", cert);
+}
+
 CertifiedRole role_in(const X509* certificate) {
     if (certificate == nullptr) return CertifiedRole::None;
     const X509_NAME* const subject = X509_get_subject_name(certificate);
@@ -78,6 +105,7 @@ CertifiedRole role_in(const X509* certificate) {
     const std::string_view unit(reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
                                 static_cast<std::size_t>(ASN1_STRING_length(text)));
     if (unit == "client") return CertifiedRole::Client;
+    if (unit == "monitor") return CertifiedRole::Monitor;
     if (unit == "admin") return CertifiedRole::Admin;
     return unit == "server" ? CertifiedRole::Server : CertifiedRole::None;
 }

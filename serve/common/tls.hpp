@@ -20,7 +20,8 @@ struct TlsFiles {
 
 /// Owns an OpenSSL context with a certificate, its key, and the only authorities that it trusts.
 /// It speaks TLS 1.2 or later. Both factories need all three files, and refuse a certificate that
-/// has expired.
+/// has expired. Another context may be assigned to one that is in use: open connections keep the
+/// old OpenSSL context alive.
 class TlsContext {
 public:
     /// A caller with a wrong certificate fails the handshake. A caller without one passes it, and
@@ -30,6 +31,8 @@ public:
     static Result<TlsContext> for_connecting(const TlsFiles& files);
 
     SSL_CTX* get() const { return context_.get(); }
+    /// Equal for two contexts that trust the same authorities.
+    std::uint64_t authorities() const { return authorities_; }
 
 private:
     struct Free {
@@ -38,12 +41,16 @@ private:
     static Result<TlsContext> load(const TlsFiles& files, bool accepting);
 
     std::unique_ptr<SSL_CTX, Free> context_;
+    std::uint64_t authorities_ = 0;
 };
 
-/// The OU of a certificate's subject.
-enum class CertifiedRole : std::uint8_t { None, Client, Admin, Server };
+/// Returns a message if the file has a certificate that has expired, and otherwise an empty text.
+std::string complaint_if_expired(const std::string& cert);
 
-/// Returns None unless the subject has exactly one OU, and that is `client`, `admin` or `server`.
+/// The OU of a certificate's subject.
+enum class CertifiedRole : std::uint8_t { None, Client, Admin, Server, Monitor };
+
+/// Returns None unless the subject has exactly one OU, and that is a role's name in lower case.
 CertifiedRole role_in(const X509* certificate);
 /// The role of the other side, after the handshake. None if it has no verified certificate.
 CertifiedRole role_of_peer(const SSL* connection);

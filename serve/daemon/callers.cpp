@@ -5,6 +5,7 @@
 #include "text/text.hpp"
 #include <fmt/core.h>
 
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -13,6 +14,8 @@ namespace lockstep::serve {
 namespace {
 
 constexpr Duration linger_for = seconds(1);
+/// Each check of a certificate verifies a signature, and thousands at once would stall the server.
+constexpr std::size_t checks_per_sweep = 100;
 
 std::string_view path_of(std::string_view target) {
     return target.substr(0, target.find('?'));
@@ -20,8 +23,9 @@ std::string_view path_of(std::string_view target) {
 
 }  // namespace
 
-Callers::Callers(Owner& owner, Metrics& metrics, const CallerLimits& limits, bool tls)
-    : owner_(owner), metrics_(metrics), limits_(limits), tls_(tls) {}
+Callers::Callers(Owner& owner, Metrics& metrics, const CallerLimits& limits,
+                 const Certificates& certificates)
+    : owner_(owner), metrics_(metrics), limits_(limits), certificates_(certificates) {}
 
 void Callers::add(std::unique_ptr<Stream> stream) {
     const std::uint64_t id = ++last_number_;
@@ -48,9 +52,11 @@ void Callers::answer(node::CallId call, const node::Response& response) {
     const auto open = calls_.extract(call);
     if (!open) return;
     Connection& connection = connections_.at(open.mapped());
-    metrics_.count_call(response, boot_time() - connection.called);
+    const std::optional<node::Response> amended = certificates_.amend(response);
+    const node::Response& sent = amended ? *amended : response;
+    metrics_.count_call(sent, boot_time() - connection.called);
     connection.call = {};
-    respond(connection, response);
+    respond(connection, sent);
     advance(connection);
 }
 
@@ -112,10 +118,19 @@ void Callers::read_request(Connection& connection) {
 }
 
 node::Role Callers::role_of(const Connection& connection) const {
-    if (!tls_) return node::Role::Admin;
-    const CertifiedRole role = connection.stream->role();
-    if (role == CertifiedRole::None) return node::Role::Stranger;
-    return role == CertifiedRole::Client ? node::Role::Client : node::Role::Admin;
+    if (!certificates_.in_use()) return node::Role::Admin;
+    switch (connection.stream->role()) {
+        case CertifiedRole::Monitor:
+            return node::Role::Monitor;
+        case CertifiedRole::Client:
+            return node::Role::Client;
+        case CertifiedRole::Admin:
+        case CertifiedRole::Server:
+            return node::Role::Admin;
+        case CertifiedRole::None:
+            break;
+    }
+    return node::Role::Stranger;
 }
 
 void Callers::take_request(Connection& connection) {
@@ -150,7 +165,7 @@ void Callers::take_request(Connection& connection) {
 }
 
 void Callers::upgrade(Connection& connection) {
-    if (tls_ && connection.stream->role() != CertifiedRole::Server)
+    if (certificates_.in_use() && connection.stream->role() != CertifiedRole::Server)
         return refuse(connection,
                       node::error_response(role_of(connection) == node::Role::Stranger ? 401 : 403,
                                            "/peer needs a certificate with OU=server"));
@@ -221,8 +236,14 @@ void Callers::drop(Connection& connection) {
 
 void Callers::sweep(LocalTime now) {
     std::vector<std::uint64_t> late;
-    for (const auto& [id, connection] : connections_)
-        if (connection.deadline <= now) late.push_back(id);
+    std::vector<std::uint64_t> unchecked;
+    for (const auto& [id, connection] : connections_) {
+        if (connection.deadline <= now)
+            late.push_back(id);
+        else if (unchecked.size() < checks_per_sweep && connection.stream->trust_is_stale())
+            unchecked.push_back(id);
+    }
+    for (const std::uint64_t id : unchecked) attend(id);
     for (const std::uint64_t id : late) {
         Connection& connection = connections_.at(id);
         if (connection.stage != Stage::Reading || connection.stream->input().empty()) {

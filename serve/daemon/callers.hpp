@@ -4,6 +4,7 @@
 #include "core/node/effects.hpp"
 #include "core/node/http.hpp"
 
+#include "serve/daemon/certificates.hpp"
 #include "serve/daemon/http_request.hpp"
 #include "serve/daemon/http_response.hpp"
 #include "serve/daemon/logging.hpp"
@@ -42,12 +43,13 @@ public:
         virtual std::string metrics_text() = 0;
     };
 
-    Callers(Owner& owner, Metrics& metrics, const CallerLimits& limits, bool tls);
+    Callers(Owner& owner, Metrics& metrics, const CallerLimits& limits,
+            const Certificates& certificates);
 
     void add(std::unique_ptr<Stream> stream);
     /// Sends the answer, unless the connection is gone. Then takes the connection's next request.
     void answer(node::CallId call, const node::Response& response);
-    /// Ends the connections whose time is over.
+    /// Ends the connections whose time is over, or whose authority was withdrawn.
     void sweep(LocalTime now);
     /// From now on, each answer ends its connection.
     void stop_keeping_alive() { keeping_alive_ = false; }
@@ -86,7 +88,7 @@ private:
     Owner& owner_;
     Metrics& metrics_;
     const CallerLimits limits_;
-    const bool tls_;
+    const Certificates& certificates_;
     bool keeping_alive_ = true;
     std::uint64_t last_number_ = 0;  ///< of a connection or a call
     std::map<std::uint64_t, Connection> connections_;

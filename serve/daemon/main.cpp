@@ -134,7 +134,8 @@ void add_limits(CLI::App& app, RunOptions& options) {
 }
 
 void add_run(CLI::App& parent, RunOptions& options) {
-    CLI::App& app = *parent.add_subcommand("run", "Serve locks until SIGTERM or Ctrl-C");
+    CLI::App& app = *parent.add_subcommand(
+        "run", "Serve locks until SIGTERM or Ctrl-C; SIGHUP reloads the TLS files");
     add_text(app, "--data", "DIR", options.data, "The folder from init, join or restore")
         ->required();
     add_text(app, "--listen", "HOST:PORT", options.listen,

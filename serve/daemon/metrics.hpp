@@ -5,10 +5,19 @@
 #include "core/node/node.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace lockstep::serve {
+
+struct CertificateState {
+    std::int64_t expiry = 0;  ///< in seconds since 1970, like the next one
+    std::int64_t authority_expiry = 0;
+    bool fits = false;  ///< other servers can accept the certificate
+    bool reload_failed = false;
+};
 
 /// The content of /metrics.
 class Metrics {
@@ -24,6 +33,7 @@ public:
     void count_failed_handshake();
     void count_sync(Duration took);
     void count_leader_change();
+    void set_certificates(const CertificateState& state) { certificates_ = state; }
 
     /// In Prometheus's text format.
     std::string text(const node::Node& node, std::size_t connections, std::size_t peers);
@@ -31,6 +41,7 @@ public:
 private:
     struct Families;
     std::unique_ptr<Families> families_;
+    std::optional<CertificateState> certificates_;  ///< std::nullopt without TLS
 };
 
 }  // namespace lockstep::serve

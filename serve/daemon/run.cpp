@@ -1,4 +1,5 @@
 #include "serve/daemon/address.hpp"
+#include "serve/daemon/certificates.hpp"
 #include "serve/daemon/commands.hpp"
 #include "serve/daemon/daemon.hpp"
 #include "serve/daemon/data_folder.hpp"
@@ -8,10 +9,10 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstddef>
 #include <cstdlib>
 #include <memory>
-#include <openssl/ssl.h>
 #include <utility>
 
 namespace lockstep::serve {
@@ -44,14 +45,10 @@ void load_certificates(const TlsFiles& files, DaemonSettings& settings) {
     if (!files.any()) return;
     if (files.cert.empty() || files.key.empty() || files.ca.empty())
         throw WrongUsage("TLS needs all three of --tls-cert, --tls-key and --tls-ca");
-    settings.accepting =
-        std::make_unique<TlsContext>(value_or_throw(TlsContext::for_accepting(files)));
-    settings.connecting =
-        std::make_unique<TlsContext>(value_or_throw(TlsContext::for_connecting(files)));
-    if (role_in(SSL_CTX_get0_certificate(settings.accepting->get())) != CertifiedRole::Server)
-        throw Fatal(fmt::format(
-            "--tls-cert {} is not a server's certificate; expected OU=server in its subject",
-            files.cert));
+    ServerTls tls = value_or_throw(load_server_tls(files));
+    settings.tls = files;
+    settings.accepting = std::make_unique<TlsContext>(std::move(tls.accepting));
+    settings.connecting = std::make_unique<TlsContext>(std::move(tls.connecting));
 }
 
 void set_timeouts(Duration election, node::Config& config) {
@@ -83,6 +80,8 @@ void share_descriptors(DaemonSettings& settings) {
 }  // namespace
 
 void run_server(const RunOptions& options) {
+    // Until the daemon watches this signal, it would end the process.
+    if (std::signal(SIGHUP, SIG_IGN) == SIG_ERR) throw_system_failure("cannot ignore SIGHUP");
     DaemonSettings settings;
     settings.node = options.node;
     settings.callers = options.callers;

@@ -3,6 +3,7 @@
 #include "core/node/http.hpp"
 
 #include "serve/common/failure.hpp"
+#include "serve/common/trust.hpp"
 #include "serve/daemon/http_response.hpp"
 
 #include <array>
@@ -75,6 +76,8 @@ Result<std::unique_ptr<Stream>> Stream::dial(Loop& loop, const SocketAddress& to
 
 bool Stream::start_tls(const TlsContext& context) {
     shaking_ = true;
+    context_ = &context;
+    authorities_ = context.authorities();
     tls_.reset(SSL_new(context.get()));
     if (!tls_ || SSL_set_fd(tls_.get(), socket_.get()) != 1) {
         problem_ = take_tls_error();
@@ -115,7 +118,7 @@ void Stream::note_tls_result(int result) {
     ERR_clear_error();
 }
 
-/// Returns true if the stream can carry data.
+/// Returns true once the handshake has succeeded.
 bool Stream::shake_hands() {
     if (!problem_.empty()) return false;
     if (!shaking_) return true;
@@ -128,6 +131,22 @@ bool Stream::shake_hands() {
     if (SSL_is_server(tls_.get()) == 0 && role_ != CertifiedRole::Server)
         problem_ = "its certificate does not have OU=server";
     return problem_.empty();
+}
+
+bool Stream::trust_is_stale() const {
+    return context_ != nullptr && !shaking_ && !finished_ &&
+           authorities_ != context_->authorities();
+}
+
+/// Returns true if the stream can carry data.
+bool Stream::is_usable() {
+    if (!shake_hands()) return false;
+    if (!trust_is_stale()) return true;
+    authorities_ = context_->authorities();
+    if (trusts_peer(context_->get(), tls_.get())) return true;
+    problem_ = "TLS: its authority is no longer in --tls-ca";
+    tls_failed_ = true;
+    return false;
 }
 
 std::size_t Stream::read_some(std::span<char> room) {
@@ -145,7 +164,7 @@ std::size_t Stream::read_some(std::span<char> room) {
 bool Stream::receive(std::size_t limit) {
     std::array<char, read_at_once> room;
     const std::size_t before = input_.size();
-    while (!ended_ && input().size() < limit && shake_hands()) {
+    while (!ended_ && input().size() < limit && is_usable()) {
         const std::size_t count = read_some(room);
         if (finished_) break;
         input_.append(room.data(), count);
@@ -179,7 +198,7 @@ std::size_t Stream::write_some(std::string_view bytes) {
 
 void Stream::flush() {
     wants_write_ = false;
-    while (shake_hands() && unsent() > 0 && !wants_write_) {
+    while (is_usable() && unsent() > 0 && !wants_write_) {
         const std::size_t count = write_some(std::string_view(output_).substr(sent_));
         if (count == 0) break;
         sent_ += count;

@@ -52,6 +52,9 @@ public:
     const std::string& problem() const { return problem_; }
     /// True if the problem is one of TLS, such as a wrong certificate.
     bool tls_failed() const { return tls_failed_; }
+    /// True if the context has got other authorities since the other side was checked. The next
+    /// receive() or flush() checks it again, and fails if it is no longer trusted.
+    bool trust_is_stale() const;
     CertifiedRole role() const { return role_; }
     const SocketAddress& remote() const { return remote_; }
 
@@ -62,6 +65,7 @@ private:
 
     bool start_tls(const TlsContext& context);
     bool shake_hands();
+    bool is_usable();
     std::size_t read_some(std::span<char> room);
     std::size_t write_some(std::string_view bytes);
     void note_socket_error();
@@ -70,6 +74,8 @@ private:
     posix::Descriptor socket_;
     SocketAddress remote_;
     std::unique_ptr<SSL, FreeTls> tls_;
+    const TlsContext* context_ = nullptr;
+    std::uint64_t authorities_ = 0;  ///< those that have checked the other side
     std::function<void()> on_ready_;
     Watch readable_;
     Watch writable_;

@@ -36,6 +36,26 @@ class TlsTest(unittest.TestCase):
         for call in (PEER, *ADMINISTRATION):
             self.assertEqual(self.status("client", call), 403, call)
 
+    def test_a_401_names_a_scheme(self):
+        connection = self.server.connect(self.authority.context(None))
+        self.addCleanup(connection.close)
+        connection.request("GET", "/locks")
+        self.assertRegex(connection.getresponse().getheader("WWW-Authenticate"), r'^\w+ realm="\w+"$')
+
+    def test_a_monitor_may_only_look(self):
+        grant = {"clientId": "a", "fencingToken": self.server.acquire("held")}
+        lease = {"clientId": "a", "leaseDurationMs": 600_000}
+        session = self.server.call("POST", "/sessions", lease)[1]["sessionId"]
+        looks = [("GET", path) for path in ("/health", "/metrics", "/cluster", "/locks", "/locks/held")]
+        for call in looks:
+            self.assertEqual(self.status("monitor", call), 200, call)
+        for call in (ACQUIRE, ("POST", "/locks/held/renew", grant), ("DELETE", "/locks/held", grant),
+                     ("DELETE", "/locks/held?force=true"), ("POST", "/sessions", lease),
+                     ("POST", f"/sessions/{session}/renew", lease), ("DELETE", f"/sessions/{session}", lease),
+                     PEER, *ADMINISTRATION):
+            self.assertEqual(self.status("monitor", call), 200 if call in looks else 403, call)
+        self.assertEqual([self.server.lock(key)["held"] for key in ("held", "job")], [True, False])
+
     def test_only_a_server_may_send_raft_messages(self):
         self.assertEqual(self.status("admin", ("GET", "/cluster")), 200)
         self.assertEqual(self.status("admin", PEER), 403)
