@@ -53,6 +53,8 @@ if(TARGET lockstepd)
     DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/lockstep-server ${server})
   install(PROGRAMS examples/service/certificate
     DESTINATION ${CMAKE_INSTALL_DATADIR}/lockstep-server ${server})
+  install(FILES examples/service/alerts.yml
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/lockstep-server ${server})
 endif()
 
 # The component `dev`: headers, libraries and the CMake package.

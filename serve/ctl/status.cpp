@@ -25,18 +25,22 @@ std::uint64_t sum_over_groups(const Json& view, const char* name) {
     return sum;
 }
 
-/// A member counts as a voter only if it votes in every group.
-std::map<std::uint64_t, Json> members_in(const Json& view) {
+/// Gives each member the lists `memberIn` and `voterIn` of its groups. It counts as a `voter` only
+/// if it votes in every group.
+std::map<std::uint64_t, Json> members_in(const Json& groups) {
     std::map<std::uint64_t, Json> members;
-    std::map<std::uint64_t, std::size_t> votes;
-    for (const Json& group : view.at("groups")) {
+    for (const Json& group : groups) {
         for (const Json& member : group.at("members")) {
-            const auto id = member.at("id").get<std::uint64_t>();
-            members.emplace(id, member);
-            votes[id] += member.at("voter") == true ? 1 : 0;
+            const auto [place, is_new] =
+                members.emplace(member.at("id").get<std::uint64_t>(), member);
+            Json& known = place->second;
+            if (is_new) known.update({{"memberIn", Json::array()}, {"voterIn", Json::array()}});
+            known["memberIn"].push_back(group.at("group"));
+            if (member.at("voter") == true) known["voterIn"].push_back(group.at("group"));
         }
     }
-    for (auto& [id, member] : members) member["voter"] = votes[id] == view.at("groups").size();
+    for (auto& [id, member] : members)
+        member["voter"] = member.at("voterIn").size() == groups.size();
     return members;
 }
 
@@ -58,25 +62,28 @@ void ask_member(Service& service, const Json& cluster, Json& member) {
         member["view"] = std::move(reply.body);
 }
 
-/// Asks each member. The first server may be behind, so the newest view decides who is a member.
-Json survey(Service& service, Json newest) {
+/// Asks each member. The first server may be behind, so the newest view of each group decides who
+/// is a member.
+Json survey(Service& service, const Json& first) {
+    Json newest = first.at("groups");
     std::map<std::uint64_t, Json> asked;
     while (true) {
-        const std::uint64_t committed = sum_over_groups(newest, "commitIndex");
         const std::size_t known = asked.size();
         Json members = Json::array();
         for (auto& [id, member] : members_in(newest)) {
             const auto [answer, is_new] = asked.emplace(id, member);
-            if (is_new) ask_member(service, newest.at("cluster"), answer->second);
-            answer->second["voter"] = member.at("voter");
+            if (is_new) ask_member(service, first.at("cluster"), answer->second);
+            for (const char* name : {"voter", "memberIn", "voterIn"})
+                answer->second[name] = member.at(name);
             members.push_back(answer->second);
         }
         if (asked.size() == known) return members;
         for (const Json& member : members) {
-            if (member.contains("view") &&
-                sum_over_groups(member.at("view"), "commitIndex") >
-                    std::max(committed, sum_over_groups(newest, "commitIndex")))
-                newest = member.at("view");
+            if (!member.contains("view")) continue;
+            for (std::size_t i = 0; i < newest.size(); ++i) {
+                const Json& group = member.at("view").at("groups").at(i);
+                if (group.at("commitIndex") > newest.at(i).at("commitIndex")) newest.at(i) = group;
+            }
         }
     }
 }
@@ -130,24 +137,93 @@ std::vector<std::uint64_t> groups_led_by(const Json& member) {
     return led;
 }
 
-/// Returns an empty text if the member is up to date, and each of its groups can grant locks.
-std::string trouble_of(const Json& member) {
+/// Returns an empty text if the member votes in all shards.
+std::string missing_votes_of(const Json& member, std::uint64_t shards) {
+    const std::string id = member.at("id").dump();
+    if (const std::size_t joined = member.at("memberIn").size(); joined < shards)
+        return fmt::format("a member of only {} of {} shards; type: lockstepctl member remove {}",
+                           joined, shards, id);
+    const std::size_t votes = member.at("voterIn").size();
+    if (votes == shards) return "";
+    return fmt::format(
+        "{}; type: lockstepctl member add {}",
+        votes == 0 ? "has no vote" : fmt::format("votes in only {} of {} shards", votes, shards),
+        id);
+}
+
+/// Returns an empty text unless the cluster is quiet after a restore.
+std::string quiet_time_of(const Json& view) {
+    bool quiet = false;
+    auto left = view.value("quietForMs", std::int64_t{0});
+    for (const Json& group : view.at("groups")) {
+        quiet = quiet || group.at("quiet") == true;
+        left = std::max(left, group.value("quietForMs", std::int64_t{0}));
+    }
+    if (!quiet) return "";
+    const std::string text = "restored: grants nothing until old leases have ended";
+    return left == 0 ? text : fmt::format("{}, in {} s", text, (left - 1) / 1'000 + 1);
+}
+
+/// Returns an empty text if the member is up to date, and each of its groups has a leader.
+std::string outage_of(const Json& member) {
     if (member.contains("error")) return "no answer: " + member.at("error").get<std::string>();
     for (const Json& group : member.at("view").at("groups"))
         if (group.at("leader") == 0) return "knows no leader";
     if (member.contains("behind"))
         return "catching up; entries behind: " +
                harness::grouped(member.at("behind").get<std::uint64_t>());
-    for (const Json& group : member.at("view").at("groups"))
-        if (group.at("quiet") == true)
-            return "restored: grants nothing until old leases have ended";
     return "";
+}
+
+/// Returns an empty text if the member is healthy.
+std::string trouble_of(const Json& member, std::uint64_t shards) {
+    std::string trouble = outage_of(member);
+    if (trouble.empty()) trouble = quiet_time_of(member.at("view"));
+    const std::string votes = missing_votes_of(member, shards);
+    return trouble + (trouble.empty() || votes.empty() ? "" : ". Also: ") + votes;
+}
+
+/// How many more voters may fail in the weakest shard. Negative if a shard has no majority.
+std::int64_t spare_voters(const Json& members, std::uint64_t shards) {
+    std::vector<std::int64_t> voters(shards);
+    std::vector<std::int64_t> working(shards);
+    for (const Json& member : members) {
+        for (const Json& group : member.at("voterIn")) {
+            const auto shard = group.get<std::size_t>();
+            ++voters.at(shard);
+            if (member.contains("view") && !member.contains("behind") &&
+                member.at("view").at("groups").at(shard).at("leader") != 0)
+                ++working.at(shard);
+        }
+    }
+    std::int64_t spare = std::ssize(members);
+    for (std::size_t shard = 0; shard < shards; ++shard)
+        spare = std::min(spare, working[shard] - (voters[shard] / 2 + 1));
+    return spare;
+}
+
+/// What needs attention, also if all members work. A single server is taken to be meant so.
+std::vector<std::string> warnings_for(const Json& members, std::int64_t spare) {
+    std::vector<std::string> warnings;
+    if (members.size() > 1 && spare <= 0)
+        warnings.emplace_back(
+            spare < 0 ? "no majority of the voters works"
+                      : "no fault tolerance: the loss of one more voter stops the service");
+    for (const Json& member : members) {
+        if (!member.contains("view")) continue;
+        for (const Json& text : member.at("view").value("warnings", Json::array()))
+            warnings.push_back(
+                fmt::format("member {}: {}", member.at("id").dump(), text.get<std::string>()));
+    }
+    return warnings;
 }
 
 std::string role_of(const Json& member, std::uint64_t shards) {
     const std::size_t led = groups_led_by(member).size();
     if (led > 0) return shards == 1 ? "leader" : fmt::format("leader of {}", led);
-    return member.at("voter") == true ? "voter" : "learner";
+    if (member.at("voter") == true) return "voter";
+    const std::size_t votes = member.at("voterIn").size();
+    return votes == 0 ? "learner" : fmt::format("voter in {}", votes);
 }
 
 std::string status_text(const Json& status) {
@@ -162,7 +238,7 @@ std::string status_text(const Json& status) {
                        ? harness::grouped(sum_over_groups(member.at("view"), name))
                        : "-";
         };
-        const std::string trouble = harness::printable(trouble_of(member));
+        const std::string trouble = harness::printable(trouble_of(member, shards));
         table.row({{member.at("id").dump()},
                    {harness::printable(member.at("address").get<std::string>())},
                    {role_of(member, shards)},
@@ -171,10 +247,13 @@ std::string status_text(const Json& status) {
                    {trouble.empty() ? "ok" : trouble,
                     trouble.empty() ? harness::Tone::Good : harness::Tone::Bad}});
     }
+    std::string warnings;
+    for (const Json& warning : status.at("warnings"))
+        warnings += "warning: " + harness::printable(warning.get<std::string>()) + "\n";
     return fmt::format("cluster {}, {} shard{}\n",
                        harness::printable(status.at("cluster").get<std::string>()), shards,
                        shards == 1 ? "" : "s") +
-           table.text(harness::paint_for(STDOUT_FILENO));
+           table.text(harness::paint_for(STDOUT_FILENO)) + warnings;
 }
 
 }  // namespace
@@ -184,12 +263,16 @@ Exit show_status(const Options& options) {
     const Json first = service.get("/cluster");
     Json members = survey(service, first);
     mark_stragglers(service, first.at("cluster"), members);
-    const bool healthy =
-        !members.empty() && std::all_of(members.begin(), members.end(),
-                                        [](const Json& m) { return trouble_of(m).empty(); });
+    const std::uint64_t shards = first.at("groups").size();
+    const std::int64_t spare = spare_voters(members, shards);
+    const bool healthy = !members.empty() &&
+                         std::all_of(members.begin(), members.end(),
+                                     [&](const Json& m) { return trouble_of(m, shards).empty(); });
     const Json status = {{"cluster", first.at("cluster")},
                          {"shards", first.at("shards")},
                          {"healthy", healthy},
+                         {"spareVoters", spare},
+                         {"warnings", warnings_for(members, spare)},
                          {"members", members}};
     print(options.json ? json_text(status, 2) + "\n" : status_text(status));
     if (members.empty()) note("this server has joined, but has not heard from a leader yet");

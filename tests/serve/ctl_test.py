@@ -72,7 +72,7 @@ class Operating(Case):
         cluster = Cluster(self, size=2, shards=2)
         learner = cluster.join().start().healthy()
         urls = f"{DEAD_URL},{cluster.urls()}"
-        self.expect(0, rf"2 shards\n(.*\n)+ +3 +{learner.address} +learner .* ok\n", ctl(urls, "status"))
+        self.expect(1, rf"2 shards\n(.*\n)+ +3 +{learner.address} +learner .* member add 3\n", ctl(urls, "status"))
         self.expect(1, "is a learner", ctl(urls, "leader", 3))
         self.expect(0, "member 3 is a voter", ctl(urls, "member", "add", 3))
         self.expect(0, "member 3 is the leader", ctl(urls, "leader", 3, "--shard", 1))
@@ -101,6 +101,16 @@ class Operating(Case):
                         ctl(first, "--timeout", "1s", "status"))
         indexes = iter((899, 900))
         self.expect(0, "voter +900 +0 +ok", ctl(urls[0], "status"))
+
+    def test_status_shows_the_end_of_the_quiet_time(self):
+        def view():
+            group = {"group": 0, "leader": 1, "commitIndex": 1, "appliedIndex": 1, "locks": 0, "quiet": True,
+                     "members": [{"id": 1, "address": url, "voter": True}]}
+            return json.dumps({"cluster": "c", "member": 1, "shards": 1, "groups": [group]} | more)
+
+        url = self.impostor(view)
+        for more, end in (({}, ""), ({"quietForMs": 89_001}, ", in 90 s")):
+            self.expect(1, f"until old leases have ended{end}\n", ctl(url, "status"))
 
     def test_locks_are_listed_beyond_one_page(self):
         server = Cluster(self, shards=2)[0]
@@ -176,6 +186,10 @@ class Certificates(Case):
         variables = dict(zip(("LOCKSTEP_TLS_CERT", "LOCKSTEP_TLS_KEY", "LOCKSTEP_TLS_CA"),
                              map(str, self.files("operator")[1::2])), LOCKSTEP_SERVER=address)
         self.expect(0, "leader", run(LOCKSTEPCTL, "status", env=ENVIRONMENT | variables))
+        must_run(CERTIFICATE, self.pki, "monitor", "watcher")
+        for code, text, *command in ((0, "leader", "status"), (0, "lock", "locks"), (77, "only look", "backup", "-"),
+                                     (77, "only look", *job)):
+            self.expect(code, text, ctl(address, *self.files("watcher"), *command))
         self.expect(2, "already has", run(CERTIFICATE, self.pki, "client", "reports"))
 
     def test_a_server_needs_its_role_and_its_address(self):
