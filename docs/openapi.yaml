@@ -298,7 +298,13 @@ paths:
           description: It knows a leader for each shard, and is not stopping.
           content:
             application/json:
-              schema: {type: object, required: [healthy], properties: {healthy: {const: true}}}
+              schema:
+                type: object
+                required: [healthy]
+                properties:
+                  healthy: {const: true}
+                  certificateExpiresAt: &certificateExpiry
+                    {type: string, format: date-time, description: "Only with TLS. Afterwards, /health answers 503."}
         "503": {$ref: "#/components/responses/Unavailable"}
         4XX: {$ref: "#/components/responses/BadHttp"}
 
@@ -330,6 +336,8 @@ paths:
                 type: object
                 required: [cluster, member, shards, groups]
                 properties:
+                  certificateExpiresAt: *certificateExpiry
+                  warnings: {type: array, items: {type: string}, description: "Only with TLS: about the certificates."}
                   cluster: {$ref: "#/components/schemas/ClusterId"}
                   member: {$ref: "#/components/schemas/MemberId"}
                   shards: {$ref: "#/components/schemas/Shards"}
@@ -451,7 +459,9 @@ components:
   securitySchemes:
     certificate:
       type: mutualTLS
-      description: The certificate's OU is the role. A server without TLS takes every caller for an admin.
+      description: |
+        The certificate's OU is the role. A server without TLS takes every caller for an admin.
+        The role monitor may make each GET but the backup, and gets 403 for all other calls.
 
   parameters:
     resourceKey:
@@ -485,7 +495,11 @@ components:
       content: &refusal
         application/json:
           schema: {$ref: "#/components/schemas/Refusal"}
-    NoCertificate: {description: The caller has no certificate with a role., content: *refusal}
+    NoCertificate:
+      description: The caller has no certificate with a role.
+      headers:
+        WWW-Authenticate: {required: true, schema: {type: string}}
+      content: *refusal
     NotAdmin: {description: The caller's role is client., content: *refusal}
     NotFound: {description: There is no such call., content: *refusal}
     WrongMethod:

@@ -278,7 +278,12 @@ std::variant<Intent, Response> parse(const Request& request, const Config& confi
     if (request.role == Role::Stranger && (!known || route->role != Role::Stranger))
         return error_response(401, "this call needs a client certificate of the cluster's CA");
     if (!known) return no_such_call(*target);
-    if (request.role < route->role)
+    constexpr std::array reads{Verb::Show, Verb::List, Verb::Health, Verb::Status};
+    if (request.role == Role::Monitor && std::ranges::count(reads, route->verb) == 0)
+        return refusal(route->verb, 403,
+                       fmt::format("OU=monitor may only look; this call needs OU={}",
+                                   route->role == Role::Admin ? "admin" : "client"));
+    if (request.role != Role::Monitor && request.role < route->role)
         return refusal(route->verb, 403, "this call needs a certificate with OU=admin");
     if (request.body.size() > max_body)
         return refusal(route->verb, 413, fmt::format("the body has over {} bytes", max_body));

@@ -2,6 +2,7 @@
 
 #include "serve/common/failure.hpp"
 #include "serve/common/time.hpp"
+#include "serve/common/trust.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -30,6 +31,7 @@ std::size_t collect(char* data, std::size_t, std::size_t size, void* into) {
 /// The same authority signs the certificates of clients, which must not pass as servers.
 int verify_server_role(int verified, X509_STORE_CTX* chain) {
     if (verified != 1 || X509_STORE_CTX_get_error_depth(chain) != 0) return verified;
+    if (refuse_sister_authorities(verified, chain) != 1) return 0;
     if (role_in(X509_STORE_CTX_get_current_cert(chain)) == CertifiedRole::Server) return 1;
     X509_STORE_CTX_set_error(chain, X509_V_ERR_INVALID_PURPOSE);
     return 0;

@@ -40,6 +40,8 @@ Access access_in(const Options& options) {
     const Duration timeout = valid(serve::parse_duration("--timeout", options.timeout));
     if (timeout < milliseconds(1))
         throw Failure(Exit::Usage, "--timeout is too short; expected a duration such as 10s");
+    if (const auto complaint = serve::complaint_if_expired(options.tls.cert); !complaint.empty())
+        throw Failure(Exit::Credentials, complaint);
     return {valid(serve::parse_servers(options.servers, options.tls)), options.tls, timeout};
 }
 

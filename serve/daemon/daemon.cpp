@@ -37,7 +37,9 @@ Daemon::Daemon(const DataFolder& folder, DaemonSettings settings)
       settings_(std::move(settings)),
       terminate_(loop_, Watch::For::Signal, SIGTERM, [this] { on_signal(); }),
       interrupt_(loop_, Watch::For::Signal, SIGINT, [this] { on_signal(); }),
-      callers_(*this, metrics_, settings_.callers, settings_.accepting != nullptr),
+      certificates_(loop_, metrics_, settings_.tls, settings_.accepting.get(),
+                    settings_.connecting.get()),
+      callers_(*this, metrics_, settings_.callers, certificates_),
       peers_(*this, loop_, hello_of(settings_.node), settings_.connecting.get(),
              settings_.peer_links),
       crew_(loop_) {
@@ -144,6 +146,8 @@ void Daemon::run_timers() {
     if (now >= node_->wake_at()) step([this](node::Now at) { node_->tick(at, effects_); });
     if (now < sweep_at_) return;
     sweep_at_ = now + sweep_every;
+    const node::Config& config = settings_.node;
+    certificates_.sweep(config.address.empty() ? node_->address_of(config.self) : config.address);
     callers_.sweep(now);
     peers_.sweep(now);
     listener_->resume();

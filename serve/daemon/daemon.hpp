@@ -31,6 +31,7 @@ struct DaemonSettings {
     std::vector<SocketAddress> listen;
     std::unique_ptr<TlsContext> accepting;  ///< null without TLS, like the next one
     std::unique_ptr<TlsContext> connecting;
+    TlsFiles tls;
     CallerLimits callers;
     std::size_t peer_links = 128;
     std::string events;  ///< a path, or empty
@@ -71,6 +72,7 @@ private:
     Watch terminate_;
     Watch interrupt_;
     Metrics metrics_;
+    Certificates certificates_;
     News news_;
     std::optional<EventFile> events_;
     std::vector<std::unique_ptr<GroupLog>> logs_;
