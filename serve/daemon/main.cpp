@@ -131,6 +131,8 @@ void add_limits(CLI::App& app, RunOptions& options) {
                "Acquires that wait for a lock on this server");
     add_number(app, "--max-leases", node.server.limits.sessions, 1, most,
                "In each shard: each session, and each holder or waiter without one");
+    add_number(app, "--max-name-bytes", node.server.text_bytes, 1, std::uint64_t{2} << 30,
+               "In each shard: the bytes of all resource keys and clientIds");
 }
 
 void add_run(CLI::App& parent, RunOptions& options) {

@@ -252,12 +252,12 @@ TEST_CASE("server: a large table waits with a snapshot for one entry for each se
     const server::Server& server = c.at(self);
     std::uint64_t longest = 0;
     for (std::uint32_t i = 1; i <= 9'000; ++i) {
+        const LogIndex base = server.replica().log().base_index();
         c.ask(self, 9, wire::Acquire{s, RequestSeq(i), RequestSeq(i), LockId(1 + i % 4'200), true});
-        longest = std::max(
-            longest, server.table().applied().value - server.replica().log().base_index().value);
-        if (i == 4'095) CHECK(longest == 101);
+        longest = std::max(longest, server.replica().log().base_index().value - base.value);
+        if (i == 4'095) CHECK(longest == 102);
     }
-    CHECK(longest == 4'202);
+    CHECK(longest == 4'203);
 }
 
 TEST_CASE("server: a replaced entry does not keep its decoded command") {
