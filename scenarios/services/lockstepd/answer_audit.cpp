@@ -2,28 +2,16 @@
 #include "core/node/config.hpp"
 #include "scenarios/audit/objection.hpp"
 #include "scenarios/services/lockstepd/http_audit.hpp"
+#include "scenarios/services/lockstepd/rude_settings.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <string>
 #include <vector>
 
 namespace lockstep::services::lockstepd {
 namespace {
-
-/// A sessionId lists the table's session in each group.
-std::vector<SessionId> sessions_in(std::string_view id) {
-    std::vector<SessionId> sessions;
-    for (std::size_t at = 0; at < id.size();) {
-        const char* end =
-            std::from_chars(id.data() + at, id.data() + id.size(), sessions.emplace_back().value)
-                .ptr;
-        at = static_cast<std::size_t>(end - id.data()) + 1;
-    }
-    return sessions;
-}
 
 bool is_live(const Claim* claim) {
     return !claim->over();
@@ -59,10 +47,7 @@ void HttpAudit::check_claim(const Claim& claim) {
                         "the restored cluster granted {} after {} ms", lock,
                         claim.began.ns / million);
     } else if (claim.end == Claim::End::Released) {
-        const bool holder_asked = releases_[{claim.lock, claim.token}].unrefused > 0;
-        LOCKSTEP_DEMAND("only-holder-releases", holder_asked,
-                        "{} (token {}) was released, but by no call of its holder", lock,
-                        claim.token.value);
+        check_released(claim);
     } else if (claim.end == Claim::End::Withdrawn && claim.token) {
         const bool nobody_was_told = !told_.contains({claim.lock, claim.token});
         LOCKSTEP_DEMAND("told-grant-stays", nobody_was_told,
@@ -92,25 +77,17 @@ void HttpAudit::check_lost_place(const Claim& claim) {
     }
 }
 
-void HttpAudit::check_lease(SessionId id, const Claims::Session& session) {
-    const auto promised = promises_.extract(id);
-    if (promised.empty() || !scene_.weather.disks_honest() || !scene_.weather.clocks_sound())
-        return;
-    const Promise& promise = promised.mapped();
-    const bool lease_lasted = session.expired >= promise.until;
-    LOCKSTEP_DEMAND("lease-lasts", lease_lasted,
-                    "a lease expired {} us before the validForMs of call {} was over",
-                    (promise.until - session.expired).ns / 1'000, promise.by.value);
-}
-
 // What answers say
 
 void HttpAudit::check_content(const Record& record, const Answer& answer, Duration took) {
     const Verb verb = record.call.verb;
-    if (Causes* causes = causes_of(record.call)) {
+    const bool refused = !answer.ok() && !answer.unknown() && !record.hung_up;
+    for (Causes* causes : causes_of(record.call)) {
         if (answer.ok()) ++causes->successes;
-        if (!answer.ok() && !answer.unknown() && !record.hung_up) --causes->unrefused;
+        if (refused) --causes->unrefused;
     }
+    if (refused) check_no_effect(record.call);
+    if (verb == Verb::Revoke) check_revocation(record, answer);
     if (verb == Verb::Acquire && !record.hung_up)
         answer.ok() ? check_grant(record, answer) : check_refusal(record, answer, took);
     if (verb == Verb::Release) check_release(record, answer);
@@ -120,24 +97,9 @@ void HttpAudit::check_content(const Record& record, const Answer& answer, Durati
         check_session(record, answer);
     if (verb == Verb::Show) check_shown(record, answer);
     if (verb == Verb::List) check_list(record, answer);
+    if (verb == Verb::Show || verb == Verb::List) check_times(record, answer);
     if (verb == Verb::Backup) check_backup(record, answer);
     if (verb == Verb::Change) check_change(record, answer);
-}
-
-/// A server cannot know how long a call was on its way. So the lease must last from the arrival.
-void HttpAudit::promise(const Record& record, const Answer& answer, SessionId id) {
-    const Claims::Session* session = scene_.claims.session(id);
-    const bool not_ended_before = session != nullptr && session->ended >= record.received;
-    LOCKSTEP_DEMAND("lease-lasts", not_ended_before, "{}, for a lease that was over",
-                    told(record, answer));
-    // A server may keep a margin for itself.
-    const bool full_lease = answer.valid_for * 2 >= scene_.times.lease;
-    LOCKSTEP_DEMAND("lease-lasts", full_lease, "{}, with validForMs {}", told(record, answer),
-                    answer.valid_for.ns / million);
-    const sim::SimTime until =
-        record.received + shrink(answer.valid_for, scene_.settings.drift_bound);
-    if (until > promises_[id].until) promises_[id] = {until, record.id};
-    if (session->expired != sim::SimTime::never()) check_lease(id, *session);
 }
 
 void HttpAudit::check_grant(const Record& record, const Answer& answer) {
@@ -146,16 +108,15 @@ void HttpAudit::check_grant(const Record& record, const Answer& answer) {
     LOCKSTEP_DEMAND("grant-is-true", own_token,
                     "{}, with token {}, which was not granted to this caller", told(record, answer),
                     answer.token.value);
-    const bool grant_lasts = claim->ended >= record.received && claim->end != Claim::End::Withdrawn;
-    LOCKSTEP_DEMAND("grant-is-true", grant_lasts, "{}, with token {}, whose grant had ended",
-                    told(record, answer), answer.token.value);
+    confirms(record, answer, {claim->lock, claim->token});
     promise(record, answer, claim->session);
-    told_.emplace(claim->lock, claim->token);
 }
 
 void HttpAudit::check_refusal(const Record& record, const Answer& answer, Duration took) {
     const Call& call = record.call;
-    const bool has_claim = std::ranges::any_of(scene_.claims[call.ask].claims, is_live);
+    const bool has_claim = std::ranges::any_of(scene_.claims[call.ask].claims, [&](auto* claim) {
+        return !claim->over() && !may_be_revoked(*claim);
+    });
     const bool nothing_left_behind = !has_claim || acquires_[call.ask].unrefused > 0;
     LOCKSTEP_DEMAND("refusal-changes-nothing", nothing_left_behind,
                     "{}, but the acquire holds or waits", told(record, answer));
@@ -180,24 +141,26 @@ const Claim* HttpAudit::own_grant(const Call& call) const {
 void HttpAudit::check_renewal(const Record& record, const Answer& answer) {
     const Claim* claim = own_grant(record.call);
     const bool truthful = answer.ok() ? claim != nullptr && claim->ended >= record.received
-                                      : claim == nullptr || claim->over();
+                                      : claim == nullptr || claim->over() || may_be_revoked(*claim);
     LOCKSTEP_DEMAND("renewal-tells-truth", truthful, "{}, for token {}", told(record, answer),
                     record.call.token.value);
-    if (answer.ok()) promise(record, answer, claim->session);
+    if (!answer.ok()) return;
+    confirms(record, answer, {claim->lock, claim->token});
+    promise(record, answer, claim->session);
 }
 
 void HttpAudit::check_release(const Record& record, const Answer& answer) {
     const Claim* claim = own_grant(record.call);
-    const Causes* causes = causes_of(record.call);
+    const Causes& causes = releases_[{record.call.lock, record.call.token}];
     const bool released = claim != nullptr && claim->end == Claim::End::Released;
     if (answer.ok()) {
         const bool released_by_it =
-            released && claim->ended >= record.received && causes->successes == 1;
+            released && claim->ended >= record.received && causes.successes == 1;
         LOCKSTEP_DEMAND("release-is-true", released_by_it, "{}, but released nothing",
                         told(record, answer));
         return;
     }
-    const bool not_released_by_it = !released || causes->unrefused > 0;
+    const bool not_released_by_it = !released || causes.unrefused > 0 || may_be_revoked(*claim);
     LOCKSTEP_DEMAND("refusal-changes-nothing", not_released_by_it, "{}, but released the lock",
                     told(record, answer));
     const bool was_not_held = answer.status != 409 || claim == nullptr || claim->over();
@@ -227,11 +190,9 @@ void HttpAudit::check_session(const Record& record, const Answer& answer) {
         LOCKSTEP_DEMAND("session-answer-is-true", one_opener,
                         "{}, with the session of another call", told(record, answer));
     }
-    for (const SessionId id :
-         sessions_in(call.verb == Verb::Open ? answer.session : call.session)) {
+    for (const SessionId id : sessions_in(call.verb == Verb::Open ? answer.session : call.session))
         promise(record, answer, id);
-        if (call.verb == Verb::RenewSession) check_listing(record, answer, id);
-    }
+    if (call.verb == Verb::RenewSession) check_listing(record, answer);
 }
 
 /// Each client closes a session only once.
@@ -247,16 +208,6 @@ void HttpAudit::check_close(const Record& record, const Answer& answer) {
     }
     LOCKSTEP_DEMAND("session-answer-is-true", closed_any == answer.ok(), "{}",
                     told(record, answer));
-}
-
-void HttpAudit::check_listing(const Record& record, const Answer& answer, SessionId id) {
-    for (const Claim* claim : scene_.claims.session(id)->claims) {
-        const std::pair grant(scene_.settings.locks[claim->lock.value - 1], claim->token);
-        const bool listed =
-            claim->granted >= record.received || std::ranges::count(answer.locks, grant) == 1;
-        LOCKSTEP_DEMAND("renewal-tells-truth", listed, "{}, without {}", told(record, answer),
-                        grant.first);
-    }
 }
 
 void HttpAudit::check_shown(const Record& record, const Answer& answer) {
@@ -288,7 +239,7 @@ void HttpAudit::check_list(const Record& record, const Answer& answer) {
                           listed.size() <= call.limit && (!answer.more || !listed.empty());
     LOCKSTEP_DEMAND("reads-show-table", one_page, "{}, with a wrong page", told(record, answer));
     LockId id;
-    std::size_t may_follow = 0;
+    std::size_t may_follow = crowds.in(scene_.settings) && call.prefix.empty() ? 1 : 0;
     for (const std::string& name : scene_.settings.locks) {
         const Claims::Lock& lock = scene_.claims[id = id.next()];
         if (!wanted(name)) continue;

@@ -30,6 +30,8 @@ const char* verdict_of(Verb verb) {
             return "acquired";
         case Verb::Release:
             return "released";
+        case Verb::Revoke:
+            return "revoked";
         case Verb::Health:
             return "healthy";
         default:
@@ -56,7 +58,16 @@ std::int64_t unix_ms_in(const Json& value) {
     return (((day * 24 + at(11, 2)) * 60 + at(14, 2)) * 60 + at(17, 2)) * 1'000 + at(20, 3);
 }
 
+void read_times(const Json& lock, Answer& answer) {
+    if (!lock.at("held").get<bool>()) return;
+    const Json& holder = lock.at("holder");
+    answer.shown.push_back({lock.at("resourceKey").get<std::string>(), token_in(holder),
+                            milliseconds(holder.at("heldForMs").get<std::int64_t>()),
+                            milliseconds(holder.at("remainingMs").get<std::int64_t>())});
+}
+
 void read_lock(const Json& body, Answer& answer) {
+    read_times(body, answer);
     answer.held = body.at("held").get<bool>();
     if (answer.held) {
         answer.token = token_in(body.at("holder"));
@@ -84,8 +95,10 @@ void read_success(Verb verb, const Json& body, Answer& answer) {
         answer.flaw = "the body contradicts the status";
     if (verb == Verb::List) {
         answer.more = body.at("more").get<bool>();
-        for (const Json& lock : body.at("locks"))
+        for (const Json& lock : body.at("locks")) {
             answer.listed.push_back(lock.at("resourceKey").get<std::string>());
+            read_times(lock, answer);
+        }
     }
     if (verb == Verb::Open) answer.session = body.at("sessionId").get<std::string>();
     if (verb == Verb::Acquire) answer.token = token_in(body);
@@ -101,6 +114,7 @@ void read_success(Verb verb, const Json& body, Answer& answer) {
 
 Answer read_answer(Verb verb, int status, std::string_view body) {
     Answer answer{status};
+    if (verb == Verb::Crowd) return answer;
     try {
         const Json parsed = Json::parse(body);
         const char* verdict = verdict_of(verb);

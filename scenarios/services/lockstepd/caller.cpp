@@ -41,9 +41,13 @@ Answer Caller::call(const Call& call, Text text, Duration patience) {
 }
 
 Caller::Posted Caller::post(const Call& call) {
+    return post(call, write(call));
+}
+
+Caller::Posted Caller::post(const Call& call, Text text) {
     const sim::ProcessId server = home_ && call.verb != Verb::Acquire ? home_ : any_server();
     const node::CallId id = scene_.audit.sent(process_.id(), call);
-    process_.send_value(server, HttpRequest{id, call.verb, write(call)});
+    process_.send_value(server, HttpRequest{id, call.verb, std::move(text)});
     return {server, id};
 }
 

@@ -26,6 +26,7 @@ public:
     Answer call(const Call& call, Text text, Duration patience);
     /// Does not wait for the answer. An acquire goes to a random server.
     Posted post(const Call& call);
+    Posted post(const Call& call, Text text);
     void hang_up(Posted call);
 
     /// Returns false if the message is for somebody else.

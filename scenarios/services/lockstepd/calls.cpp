@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include <charconv>
 #include <string>
 #include <utility>
 
@@ -66,6 +67,17 @@ Text text_of_change(const Call& call) {
 
 }  // namespace
 
+std::vector<SessionId> sessions_in(std::string_view id) {
+    std::vector<SessionId> sessions;
+    for (std::size_t at = 0; at < id.size();) {
+        const char* end =
+            std::from_chars(id.data() + at, id.data() + id.size(), sessions.emplace_back().value)
+                .ptr;
+        at = static_cast<std::size_t>(end - id.data()) + 1;
+    }
+    return sessions;
+}
+
 Text text_of(const Call& call, std::string_view lock, Prng& prng) {
     const std::string path = lock.empty() ? "/sessions/" + call.session : path_of(lock, prng);
     const std::string token = fmt::format(R"(,"fencingToken":{})", call.token.value);
@@ -84,6 +96,10 @@ Text text_of(const Call& call, std::string_view lock, Prng& prng) {
             if (prng.below(4) != 0) return {"DELETE", path, body_of(call, token, prng)};
             return {"DELETE", fmt::format("{}?fencingToken={}&clientId={}", path, call.token.value,
                                           call.client)};
+        case Verb::Revoke:
+            return {"POST", path + "/revoke",
+                    fmt::format(R"({{"immediately":{}{}}})", call.at_once, token), "",
+                    node::Role::Admin};
         case Verb::Show:
             return {"GET", path};
         case Verb::List:
@@ -107,7 +123,7 @@ std::pair<Text, int> draw_bad_text(std::string_view lock, Prng& prng) {
     const std::string acquire = path + "/acquire";
     const std::string good = R"({"clientId":"bad","leaseDurationMs":1000})";
     const auto post = [&](std::string body) { return Text{"POST", acquire, std::move(body)}; };
-    switch (prng.below(14)) {
+    switch (prng.below(16)) {
         case 0:
             return {post(good.substr(0, prng.below(good.size()))), 400};
         case 1:
@@ -134,6 +150,10 @@ std::pair<Text, int> draw_bad_text(std::string_view lock, Prng& prng) {
             return {{"DELETE", path, R"({"clientId":"bad"})"}, 400};
         case 12:
             return {{"POST", acquire, good, "", node::Role::Stranger}, 401};
+        case 13:
+            return {{"POST", path + "/revoke"}, 403};
+        case 14:
+            return {{"POST", "/locks/%2e./acquire", good}, 400};
         default:
             return {{"DELETE", "/cluster/members/1"}, 403};
     }

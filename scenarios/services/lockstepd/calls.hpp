@@ -35,6 +35,8 @@ enum class Verb : std::uint8_t {
     Backup,
     Change,  ///< of members or of the leader
     Bad,     ///< must be refused
+    Revoke,  ///< an operator's forced release
+    Crowd,   ///< one of many calls about a lock or session that the scenario does not have
 };
 
 /// What a caller means. Servers get only the Text.
@@ -56,6 +58,8 @@ struct Call {
     raft::Change change{};
     std::uint32_t group = 0;  ///< whose leader should change
     bool idle = false;        ///< the change is done already, or can never be done
+    bool at_once = false;     ///< a forced release does not wait for the lease
+    std::string crowd{};      ///< the lock or session that all calls of a crowd concern
 };
 
 struct Text {
@@ -66,12 +70,23 @@ struct Text {
     node::Role role = node::Role::Client;
 };
 
+/// A sessionId lists the table's session in each group.
+std::vector<SessionId> sessions_in(std::string_view id);
+
 /// Writes a call in one of the spellings that must mean the same.
 Text text_of(const Call& call, std::string_view lock, Prng& prng);
 /// Returns a request that must be refused, and the status of the refusal.
 std::pair<Text, int> draw_bad_text(std::string_view lock, Prng& prng);
 
 struct Answer {
+    /// A held lock, as a read shows it.
+    struct Shown {
+        std::string name;
+        FencingToken token;
+        Duration held_for{};
+        Duration left{};
+    };
+
     int status = 0;  ///< zero: the caller has hung up, or its connection broke
     bool held = false;
     FencingToken token{};         ///< of the grant, of the holder, or the highest of a backup
@@ -82,6 +97,7 @@ struct Answer {
     std::vector<std::pair<std::string, FencingToken>> locks{};  ///< that are held
     std::vector<std::string> waiters{};
     std::vector<std::string> listed{};  ///< also locks that are blocked
+    std::vector<Shown> shown{};
     bool more = false;
     NodeId member{};  ///< that has joined
     std::string error{};

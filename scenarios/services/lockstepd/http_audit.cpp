@@ -34,12 +34,6 @@ node::CallId HttpAudit::sent(sim::ProcessId caller, const Call& call) {
     return last_call_;
 }
 
-HttpAudit::Causes* HttpAudit::causes_of(const Call& call) {
-    if (call.verb == Verb::Acquire) return &acquires_[call.ask];
-    if (call.verb != Verb::Release || own_grant(call) == nullptr) return nullptr;
-    return &releases_[{call.lock, call.token}];
-}
-
 /// A server may keep a part of its limits for calls that matter more.
 bool HttpAudit::crowded() const {
     std::uint64_t open = scene_.groups.size();  // a node may have a call of its own for each
@@ -61,8 +55,9 @@ const HttpAudit::Record* HttpAudit::received(const sim::Process& server, const n
     record.has_room = knows_leaders(node) && node.open_calls() <= config.calls_max;
     record.due = record.began + record.call.wait +
                  (record.call.verb == Verb::Change ? config.change_timeout : config.call_timeout);
+    note_crowd(record);
     servers_[server.id()].open.emplace(record.due, id);
-    if (Causes* causes = causes_of(record.call)) ++causes->unrefused;
+    for (Causes* causes : causes_of(record.call)) ++causes->unrefused;
     return &record;
 }
 
@@ -104,6 +99,12 @@ std::vector<node::CallId> HttpAudit::open_calls(sim::ProcessId server, sim::Proc
 }
 
 void HttpAudit::stepped(const sim::Process& server, LocalTime wake_at, bool ticked) {
+    std::uint64_t members = 0;
+    for (std::uint32_t group = 0; group < scene_.groups.size(); ++group)
+        members += scene_.groups[group].known.since.value;
+    if (std::exchange(members_checked_, members) != members && scene_.weather.disks_honest())
+        judge(server.id(), [&] { check_member_causes(); });
+
     const auto& open = servers_[server.id()].open;
     if (open.empty()) return;
     const auto [due, id] = *open.begin();
@@ -128,11 +129,13 @@ std::optional<HttpAudit::Record> HttpAudit::answered(const sim::Process& server,
     });
     if (!one_answer) return std::nullopt;
     Record record = std::move(calls_.extract(found).mapped());
+    record.answered = server.true_now();
     if (crowded()) crowded_at_ = server.true_now();
     servers_[server.id()].open.erase({record.due, record.id});
 
     const Answer answer = read_answer(record.call.verb, given.response.status, given.response.body);
     count_marks(record, answer);
+    if (given.response.body.size() > 10'000) scene_.hit("http-large-answer");
     const Call& call = record.call;
     // AVAIL-1 excuses a call that a limit refuses.
     if (meets_limit(record, answer) && call.lock && call.verb <= Verb::Release)
@@ -144,6 +147,7 @@ std::optional<HttpAudit::Record> HttpAudit::answered(const sim::Process& server,
         check_form(record, answer, server.true_now() == record.received);
         check_report(record, answer, given.response.body, node);
         check_expiry(record, answer, server);
+        if (answer.ok()) check_bytes(record, server, given.response.body.size());
         if (answer.failed()) check_failure(record, answer);
         if (scene_.weather.disks_honest())
             check_content(record, answer, server.now() - record.began);
@@ -164,7 +168,9 @@ std::string HttpAudit::told(const Record& record, const Answer& answer) const {
                                "ask for the status",
                                "make a backup",
                                "change the cluster",
-                               "do nonsense"};
+                               "do nonsense",
+                               "revoke",
+                               "add to a crowd"};
     const Call& call = record.call;
     return fmt::format(
         "it answered {} to call {} (to {}{}{}), which it took at {} ms", answer.status,
@@ -234,7 +240,9 @@ void HttpAudit::check_failure(const Record& record, const Answer& answer) {
         call.verb == Verb::Show || call.verb == Verb::List || call.verb == Verb::Backup;
     LOCKSTEP_DEMAND("answer-is-well-formed", !reads || answer.status != 504,
                     "{}, although it changes nothing", told(record, answer));
-    if (meets_limit(record, answer)) return;
+    const bool limited = meets_limit(record, answer);
+    if (call.verb == Verb::Crowd || (limited && !deserves_service(record))) return;
+    if (answer.unknown() && may_be_partial(record)) return;
     const bool changes = call.verb == Verb::Change;
     // If one datagram overtakes another, an append may have to be repeated.
     const bool overtakes = scene_.settings.server_link.mode == sim::LinkMode::Datagram;
@@ -244,6 +252,9 @@ void HttpAudit::check_failure(const Record& record, const Answer& answer) {
                          scene_.serves_all(record.server) &&
                          scene_.weather.healthy_since(record.received) &&
                          scene_.config.call_timeout >= enough;
+    LOCKSTEP_DEMAND("crowd-spares-others", !healthy || !limited,
+                    "{}, only because of the calls about another lock or session",
+                    told(record, answer));
     LOCKSTEP_DEMAND("healthy-cluster-serves", !healthy, "{}, beside a healthy cluster",
                     told(record, answer));
 }

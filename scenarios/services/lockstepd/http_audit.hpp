@@ -7,6 +7,7 @@
 #include "sim/process.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -31,12 +32,15 @@ public:
         node::CallId id;
         sim::ProcessId server{};  ///< zero until it arrives
         sim::SimTime received{};
+        sim::SimTime answered{};
         LocalTime began{};  ///< on the server's clock, like the next
         LocalTime due{};
         bool hung_up = false;
-        bool too_late = false;  ///< it came when the server was already leaving
-        bool has_room = false;  ///< its server knew its leaders, and was not beyond `calls_max`
-        bool joining = false;   ///< some group had not added the server that it should change
+        bool too_late = false;   ///< it came when the server was already leaving
+        bool has_room = false;   ///< its server knew its leaders, and was not beyond `calls_max`
+        bool joining = false;    ///< some group had not added the server that it should change
+        bool bystander = false;  ///< its server had few calls, apart from one crowd
+        bool crowded = false;    ///< and it had such a crowd
     };
 
     explicit HttpAudit(Scene& scene);
@@ -59,12 +63,14 @@ public:
     std::vector<node::CallId> open_calls(sim::ProcessId server, sim::ProcessId caller);
 
     void on_change(const Claim& claim) override;
+    void on_session(SessionId id, const Claims::Session& session) override;
     void on_expiry(SessionId id, const Claims::Session& session) override;
 
 private:
     struct Server {
         std::set<std::pair<LocalTime, node::CallId>> open;  ///< by the time when they are due
         bool leaving = false;
+        std::deque<std::pair<sim::SimTime, std::size_t>> lists;  ///< its last answers, in bytes
     };
     /// The calls that could have made one change.
     struct Causes {
@@ -84,7 +90,6 @@ private:
     }
 
     // http_audit.cpp: calls and their times
-    Causes* causes_of(const Call& call);
     void end_wait(Record& record, LocalTime now);
     void check_form(const Record& record, const Answer& answer, bool at_once);
     void check_failure(const Record& record, const Answer& answer);
@@ -103,7 +108,6 @@ private:
 
     // answer_audit.cpp: what answers say
     void check_claim(const Claim& claim);
-    void check_lease(SessionId id, const Claims::Session& session);
     void check_content(const Record& record, const Answer& answer, Duration took);
     void check_lost_place(const Claim& claim);
     void check_grant(const Record& record, const Answer& answer);
@@ -112,14 +116,36 @@ private:
     void check_release(const Record& record, const Answer& answer);
     void check_session(const Record& record, const Answer& answer);
     void check_close(const Record& record, const Answer& answer);
-    void check_listing(const Record& record, const Answer& answer, SessionId id);
     void check_shown(const Record& record, const Answer& answer);
     void check_list(const Record& record, const Answer& answer);
     void check_backup(const Record& record, const Answer& answer) const;
     void check_change(const Record& record, const Answer& answer);
-    void promise(const Record& record, const Answer& answer, SessionId id);
     const Claim* own_grant(const Call& call) const;
     bool session_over(const Call& call) const;
+
+    // promise_audit.cpp: every answer that names a grant is a promise
+    void promise(const Record& record, const Answer& answer, SessionId id);
+    void promise_until(const Record& record, sim::SimTime until, SessionId id);
+    void check_lease(SessionId id, const Claims::Session& session);
+    const Claim& names(const Record& record, const Answer& answer, Grant grant, Duration lease);
+    void confirms(const Record& record, const Answer& answer, Grant grant);
+    void check_listing(const Record& record, const Answer& answer);
+    void check_times(const Record& record, const Answer& answer);
+    void check_released(const Claim& claim);
+    void check_revocation(const Record& record, const Answer& answer);
+    bool may_be_revoked(const Claim& claim) const;
+
+    // refusal_audit.cpp: a refusal changes nothing, in any shard
+    std::vector<Causes*> causes_of(const Call& call);
+    void check_no_effect(const Call& call);
+    void check_session_causes(SessionId id, const Claims::Session& session);
+    void check_member_causes();
+    bool may_be_partial(const Record& record);
+
+    // load_audit.cpp: what one client can take from others
+    void note_crowd(Record& record);
+    bool deserves_service(const Record& record) const;
+    void check_bytes(const Record& record, const sim::Process& server, std::size_t bytes);
 
     Scene& scene_;
     world::Recorder& recorder_;
@@ -128,10 +154,18 @@ private:
     node::CallId last_call_;
     sim::ProcessId reporter_;
     std::map<sim::ProcessId, Server> servers_;
-    sim::SimTime crowded_at_{-1};  ///< when a limit of open calls could last have been reached
-    std::map<AskId, Causes> acquires_;
-    std::map<Grant, Causes> releases_;  ///< only calls with the holder's clientId
-    std::set<Grant> told_;
+    sim::SimTime crowded_at_{-1};       ///< when a limit of open calls could last have been reached
+    std::map<AskId, Causes> acquires_;  ///< also of the calls that open a session
+    std::map<AskId, std::vector<SessionId>> opened_;
+    std::map<SessionId, Causes> closes_;
+    std::map<std::pair<events::ChangeKind, NodeId>, Causes> changes_;
+    std::map<std::string, Causes> joins_;               ///< by address
+    std::uint64_t members_checked_ = 0;                 ///< the sum of the groups' indices
+    std::map<std::pair<Grant, bool>, Causes> revokes_;  ///< by Call::at_once
+    std::map<Grant, sim::SimTime> revoked_;             ///< when an operator first got 200
+    std::map<Grant, Causes> releases_;                  ///< only calls with the holder's clientId
+    std::map<Grant, Promise> told_;
+    std::size_t largest_answer_ = 0;
     std::map<SessionId, Promise> promises_;
     std::map<std::string, std::pair<sim::ProcessId, std::string>> openers_;  ///< by sessionId
 };

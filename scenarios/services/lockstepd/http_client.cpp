@@ -27,8 +27,10 @@ HttpClient::HttpClient(sim::Process& process, Scene& scene, world::ClientSlot sl
       name_(fmt::format("{}.{}", process.name(), slot.index)),
       // Clients with different names use the same keys.
       key_prefix_(std::to_string(process.life())) {
+    keyed_ = style_ != Style::NoKeys;
     if (style_ != Style::Drawn) return;
     style_ = static_cast<Style>(1 + process.prng().below(3));
+    keyed_ = style_ == Style::Keys || (style_ == Style::Session && process.prng().below(2) == 0);
     hasty_ = process.prng().below(2) == 0;
     if (process.prng().below(2) == 0) key_prefix_ += std::exchange(name_, "fleet");
 }
@@ -68,7 +70,7 @@ Call HttpClient::new_acquire(LockId lock) {
     const std::optional<Call> last = std::exchange(past.last, std::nullopt);
     if (last && last->session == session_ && hasty_ && process_.prng().below(4) == 0) return *last;
     Call call{Verb::Acquire, lock, name_, {}, session_, scene_.times.lease};
-    if (style_ != Style::NoKeys) call.key = fmt::format("{}-{}", key_prefix_, ++past.keys);
+    if (keyed_) call.key = fmt::format("{}-{}", key_prefix_, ++past.keys);
     call.ask = scene_.claims.new_ask(process_.id(), call);
     return call;
 }
@@ -77,7 +79,8 @@ world::Acquired HttpClient::ask(LockId lock, Duration wait) {
     Call call = new_acquire(lock);
     scene_.claims.begin(call.ask, wait);
     asking_ = lock;
-    const Answer answer = insist(call, process_.now() + wait);
+    Answer answer = insist(call, process_.now() + wait);
+    if (answer.unknown() && call.key.empty()) answer = look_for_grant(call, answer);
     const bool granted = answer.ok() && begin(call, answer);
     const AcquireOutcome outcome = scene_.claims.end(call, answer, granted);
     asking_ = {};
@@ -99,6 +102,27 @@ Answer HttpClient::insist(Call& call, LocalTime until) {
             return answer;
         if (attempt > 1 || answer.status != 0) pause(attempt);
     }
+}
+
+/// Without a key, only a renewal of the session or a read can tell of a grant whose answer was
+/// lost.
+Answer HttpClient::look_for_grant(const Call& call, const Answer& lost) {
+    const Duration patience = scene_.times.patience;
+    Answer found = call.session.empty()
+                       ? caller_.call({Verb::Show, call.lock}, patience)
+                       : caller_.call({Verb::RenewSession, {}, name_, {}, call.session}, patience);
+    for (const auto& [name, token] : found.locks)
+        if (scene_.claims.lock_called(name) == call.lock) found.token = token;
+    // It stands for a client whose clientId is its own, and which has not used this token before.
+    const FencingToken token = found.token;
+    const Claim* claim = scene_.claims.grant(call.lock, token);
+    if (claim == nullptr || claim->ask != call.ask) return lost;
+    if (call.session.empty())
+        found = caller_.call({Verb::Renew, call.lock, name_, token}, patience);
+    if (!found.ok()) return lost;
+    scene_.hit("http-listed-lock-used");
+    found.token = token;
+    return found;
 }
 
 Duration HttpClient::patience_for(const Call& call, bool first) {

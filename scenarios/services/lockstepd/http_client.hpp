@@ -53,6 +53,7 @@ private:
     world::Acquired ask(LockId lock, Duration wait);
     Call new_acquire(LockId lock);
     Answer insist(Call& call, LocalTime until);
+    Answer look_for_grant(const Call& call, const Answer& lost);
     Duration patience_for(const Call& call, bool first);
     bool begin(const Call& call, const Answer& answer);
     void give_back(LockId lock, FencingToken token);
@@ -79,6 +80,7 @@ private:
     const world::ClientSlot slot_;
     Style style_;
     bool hasty_ = false;  ///< it hangs up early, sends calls twice, and uses keys again
+    bool keyed_ = true;   ///< its acquires have an Idempotency-Key
     std::string name_;    ///< its clientId
     std::string key_prefix_;
     bool open_ = false;

@@ -14,6 +14,7 @@ void HttpAudit::count_marks(const Record& record, const Answer& answer) {
     if (answer.status == 503 && !server.leaving && server.open.size() >= scene_.fewest_calls)
         scene_.hit("http-overloaded");
     if (answer.status == 503 && meets_quiet(record)) scene_.hit("http-quiet");
+    if (answer.ok() && record.bystander && record.crowded) scene_.hit("http-bystander-served");
     if (!scene_.weather.disks_honest()) return;
     if (verb == Verb::RenewSession && answer.locks.size() > 1) scene_.hit("http-session-renewed");
     if (verb != Verb::Acquire || record.hung_up) return;

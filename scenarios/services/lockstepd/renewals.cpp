@@ -14,6 +14,7 @@ namespace lockstep::services::lockstepd {
 void HttpClient::open_session() {
     Call call{Verb::Open, {}, name_, {}, {}, scene_.times.lease};
     call.key = fmt::format("{}-{}", key_prefix_, ++openings_);
+    call.ask = scene_.claims.new_ask(process_.id(), call);
     for (int attempt = 0; attempt < 2 && session_.empty(); ++attempt) {
         const Answer answer = caller_.call(call, patience_for(call, attempt == 0));
         if (!answer.ok()) continue;
@@ -79,8 +80,15 @@ void HttpClient::renew_session() {
     renew_session_at_ = answer.sent + scene_.times.pause;
     if (answer.ok()) {
         renew_session_at_ = next_renewal(deadline_of(answer));
-        for (const auto& [lock, held] : before)
-            if (held.session == session) extend(lock, held.token, answer);
+        for (const auto& [lock, held] : before) {
+            const Held* still = held_.find(lock);
+            if (held.session != session || still == nullptr || still->token != held.token) continue;
+            const std::pair grant(scene_.settings.locks[lock.value - 1], held.token);
+            if (std::ranges::count(answer.locks, grant) > 0)
+                extend(lock, held.token, answer);
+            else
+                lose(lock, events::LossReason::SessionOver);
+        }
         follow_listing(answer);
     } else if (answer.status == 409) {
         // The session may still live in other shards.
@@ -92,7 +100,7 @@ void HttpClient::renew_session() {
 }
 
 /// After a lost answer, the session may hold a lock that the client knows nothing of. Renewals
-/// would keep that lock for ever.
+/// would keep that lock for ever. But an open acquire of the lock may yet be answered with it.
 void HttpClient::follow_listing(const Answer& answer) {
     for (const auto& [name, token] : answer.locks) {
         const LockId lock = scene_.claims.lock_called(name);

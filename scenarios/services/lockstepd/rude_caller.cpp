@@ -1,6 +1,7 @@
 #include "scenarios/services/lockstepd/rude_caller.hpp"
 
 #include "scenarios/services/lockstepd/admin_desk.hpp"
+#include "scenarios/services/lockstepd/rude_settings.hpp"
 
 #include <fmt/core.h>
 
@@ -22,6 +23,7 @@ void RudeCaller::start(sim::Process& process) {
             process_.sleep(prng.between(Duration(), scene_.settings.election_max));
         }
     });
+    if (crowds.in(scene_.settings)) process.spawn("crowds", [this] { keep_crowding(); });
 }
 
 /// Long enough for the server's own timeout.
@@ -46,6 +48,7 @@ void RudeCaller::act(LockId lock) {
             return;
         case 4:
         case 5:
+            if (revokes.in(scene_.settings) && process_.prng().below(2) == 0) return revoke(lock);
             return use_wrong_grant(lock);
         case 6:
             return change_nothing();
@@ -105,6 +108,21 @@ void RudeCaller::use_wrong_grant(LockId lock) {
     call({verb, lock, claim->over() ? scene_.claims[claim->ask].client : stranger, claim->token});
 }
 
+/// Takes a lock from its holder, as an operator. The grant may have ended meanwhile.
+void RudeCaller::revoke(LockId lock) {
+    const Claim* claim = scene_.claims.latest_grant(lock, process_.prng().below(8) == 0 ? 1 : 0);
+    if (claim != nullptr && claim->reported_told &&
+        process_.true_now().ns < scene_.settings.faults_for.ns)
+        call({Verb::Revoke, lock, {}, claim->token});
+}
+
+/// Returns an empty text if it gets none.
+std::string RudeCaller::open_session(const std::string& client) {
+    Call open{Verb::Open, {}, client, {}, {}, scene_.times.lease};
+    open.ask = scene_.claims.new_ask(process_.id(), open);
+    return call(open).session;
+}
+
 /// Sends one key again and again: at once, after hanging up, and when the lease is nearly over.
 void RudeCaller::acquire_rudely(LockId lock) {
     Prng& prng = process_.prng();
@@ -131,15 +149,21 @@ void RudeCaller::acquire_rudely(LockId lock) {
     const std::uint64_t ending = token ? prng.below(5) : 0;
     if (ending == 1) hang_up_at_grant(release);
     if (ending == 2) time_out_at_grant(release);
-    if (ending > 2) call(release);
+    // It no longer relies on its grant, so the lease need not be waited for.
+    if (ending == 3 && revokes.in(scene_.settings))
+        call({.verb = Verb::Revoke, .lock = lock, .token = token, .at_once = true});
+    else if (ending > 2)
+        call(release);
 }
 
-/// Waits behind its own grant, releases that, and hangs up while the lock passes on.
+/// Waits behind its own grant, releases that, and hangs up while the lock passes on. Meanwhile
+/// it may ask who has the lock.
 void RudeCaller::hang_up_at_grant(const Call& release) {
     Prng& prng = process_.prng();
     Call ask{Verb::Acquire,      release.lock,      release.client, {}, {},
              scene_.times.lease, scene_.times.lease};
     if (prng.below(3) == 0) ask.key = fmt::format("{}-{:x}", process_.name(), prng.next());
+    if (prng.below(3) == 0) ask.session = open_session(ask.client);
     ask.ask = scene_.claims.new_ask(process_.id(), ask);
     scene_.claims.begin(ask.ask, Duration::max());
     const Caller::Posted waiting = caller_.post(ask);
@@ -148,6 +172,13 @@ void RudeCaller::hang_up_at_grant(const Call& release) {
     process_.sleep(prng.between(Duration(), scene_.times.request / 4));
     caller_.hang_up(waiting);
     scene_.claims.end(ask, {}, false);
+    Call read{prng.below(2) == 0 ? Verb::Show : Verb::List, ask.lock};
+    if (!ask.session.empty()) read = {Verb::RenewSession, {}, ask.client, {}, ask.session};
+    for (std::uint64_t left = prng.below(4); left > 0; --left) {
+        caller_.post(read);
+        process_.sleep(prng.between(Duration(), scene_.times.request / 8));
+    }
+    if (!ask.session.empty()) call({Verb::Close, {}, ask.client, {}, ask.session});
 }
 
 /// Waits behind its own grant with two calls that share a key, and releases that grant just before

@@ -29,10 +29,17 @@ private:
     void use_wrong_grant(LockId lock);
     void acquire_rudely(LockId lock);
     void hang_up_at_grant(const Call& release);
+    void revoke(LockId lock);
+    std::string open_session(const std::string& client);
     void time_out_at_grant(const Call& release);
     void report_end(const Call& ask, const Answer& answer, bool is_new);
     Answer call(const Call& call) { return caller_.call(call, call.wait + patience()); }
     Duration patience() const;
+
+    // crowds.cpp
+    void keep_crowding();
+    void crowd_session();
+    void crowd_lock();
 
     sim::Process& process_;
     Scene& scene_;

@@ -1,0 +1,13 @@
+#pragma once
+
+#include "scenarios/world/guest_settings.hpp"
+
+/// What rude clients do only if a scenario asks for it.
+namespace lockstep::services::lockstepd {
+
+inline constexpr world::Setting<bool> revokes{
+    "revokes", false, "rude clients take locks from their holders, as `release --force` does"};
+inline constexpr world::Setting<bool> crowds{
+    "crowds", false, "rude clients flood a server with calls about one hot lock or large session"};
+
+}  // namespace lockstep::services::lockstepd
