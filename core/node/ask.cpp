@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace lockstep::node {
@@ -29,14 +30,41 @@ void put(const raft::Message& message, Writer& out) {
     raft::encode(message, out);
 }
 
+// Release 0.2.0 refuses a frame with other kinds or more bytes than it knows. But it ignores the
+// address in an ask about locks. So that field carries what is newer, and the other fields say
+// something harmless. Only an ask with that extension gets a reply with one.
+
+constexpr std::uint8_t extended_reply = 0x80;  ///< added to the status
+
+std::string extension_of(const Ask& ask) {
+    std::string text{static_cast<char>(ask.kind), static_cast<char>(ask.order.kind)};
+    for (unsigned shift = 0; shift < 64; shift += 8) text += static_cast<char>(ask.room >> shift);
+    return text;
+}
+
+/// Later releases may append more.
+bool read_extension(Ask& ask) {
+    const std::string text = std::exchange(ask.change.address, {});
+    Reader in(std::as_bytes(std::span(text)));
+    ask.kind = get_enum(Ask::Kind::MayChange, in);
+    ask.order.kind = get_enum(lock::Order::Kind::Release, in);
+    for (unsigned shift = 0; shift < 64; shift += 8) ask.room |= std::uint64_t{in.u8()} << shift;
+    return !in.failed() && !ask.changes_members();
+}
+
 void put(const Ask& ask, Writer& out) {
-    put_enum(ask.kind, out);
+    using OrderKind = lock::Order::Kind;
+    const bool extended = ask.kind > Ask::Kind::Move || (ask.room > 0 && !ask.changes_members());
+    put_enum(ask.kind > Ask::Kind::Move ? Ask::Kind::Position : ask.kind, out);
     out.u64(ask.id);
     out.id(ask.term);
-    lock::encode(ask.order, out);
+    lock::Order order = ask.order;
+    // That release would take a grant back although an answer has named it.
+    if (extended && order.kind == OrderKind::Abandon) order.kind = OrderKind::Withdraw;
+    lock::encode(order, out);
     put_enum(ask.change.kind, out);
     out.id(ask.change.server);
-    out.text(ask.change.address);
+    out.text(extended ? extension_of(ask) : ask.change.address);
     out.id(ask.change.after);
     out.text(ask.after);
     out.u32(ask.limit);
@@ -55,12 +83,16 @@ Ask get_ask(Reader& in) {
     ask.change.after = in.id<LogIndex>();
     ask.after = in.text();
     ask.limit = in.u32();
+    if (!ask.changes_members() && !ask.change.address.empty() && !read_extension(ask)) in.fail();
     return ask;
 }
 
 void put(const Reply& reply, Writer& out) {
     out.u64(reply.id);
-    put_enum(reply.status, out);
+    const bool extended =
+        reply.needs > 0 ||
+        std::ranges::any_of(reply.locks, [](const LockView& lock) { return bool(lock.times); });
+    out.u8(static_cast<std::uint8_t>(reply.status) | (extended ? extended_reply : 0U));
     out.id(reply.session);
     out.id(reply.token);
     out.duration(reply.ttl);
@@ -75,13 +107,23 @@ void put(const Reply& reply, Writer& out) {
         out.varint(lock.waiting);
         out.varint(lock.waiters.size());
         for (const std::string& waiter : lock.waiters) out.text(waiter);
+        if (extended) out.boolean(lock.times.has_value());
+        if (!lock.times) continue;
+        out.duration(lock.times->held_for);
+        out.duration(lock.times->left);
+        out.boolean(lock.times->exact);
+        out.boolean(lock.times->revoked);
     }
+    if (extended) out.varint(reply.needs);
 }
 
 Reply get_reply(Reader& in) {
     Reply reply;
     reply.id = in.u64();
-    reply.status = get_enum(Reply::Status::NoAddress, in);
+    const std::uint8_t status = in.u8();
+    const bool extended = status >= extended_reply;
+    reply.status = static_cast<Reply::Status>(status % extended_reply);
+    if (reply.status > (extended ? Reply::Status::TooLarge : Reply::Status::NoAddress)) in.fail();
     reply.session = in.id<SessionId>();
     reply.token = in.id<FencingToken>();
     reply.ttl = checked_ttl(in.duration(), in);
@@ -96,7 +138,12 @@ Reply get_reply(Reader& in) {
         lock.waiting = in.varint();
         for (std::size_t waiters = in.count(); waiters > 0 && !in.failed(); --waiters)
             lock.waiters.push_back(in.text());
+        if (!extended || !in.boolean()) continue;
+        lock.times = {in.duration(), checked_ttl(in.duration(), in), in.boolean(), in.boolean()};
+        if (lock.times->held_for.ns < 0) in.fail();
     }
+    if (extended) reply.needs = in.varint();
+    if (reply.needs > UINT32_MAX) in.fail();
     return reply;
 }
 

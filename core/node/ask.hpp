@@ -6,6 +6,7 @@
 #include "core/raft/types.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -30,6 +31,12 @@ struct Ask {
         Change,
         Join,  ///< adds a learner at `change.address`, with an id that the leader chooses
         Move,  ///< gives `change.server` a new address
+        // Release 0.2.0 takes the following for Position.
+        Revoke,  ///< the grant of `order.name` and `order.token`
+        // These change nothing. They say whether the group would agree to a call for all groups.
+        MayOpen,
+        MayRenew,
+        MayChange,
     };
 
     Kind kind = Kind::Order;
@@ -41,15 +48,28 @@ struct Ask {
     raft::Change change{};
     std::string after{};
     std::uint32_t limit = 0;
+    /// A reply may have so many bytes of locks. Zero: the sender is of release 0.2.0, and can read
+    /// neither TooLarge nor LockView::Times.
+    std::uint64_t room = 0;
+
+    bool changes_members() const { return kind >= Kind::Change && kind <= Kind::Move; }
 };
 
 struct LockView {
+    struct Times {
+        Duration held_for;  ///< at least, unless `exact`
+        Duration left;
+        bool exact = false;
+        bool revoked = false;
+    };
+
     std::string name;
     std::string holder{};
     FencingToken token{};  ///< zero: nobody holds the lock
     Duration ttl{};
     std::uint64_t waiting = 0;
     std::vector<std::string> waiters{};
+    std::optional<Times> times{};  ///< of the holder, in reads
 };
 
 /// A leader that stops leading drops its open asks without a reply.
@@ -72,6 +92,8 @@ struct Reply {
         Changing,      ///< see `change`
         AddressTaken,  ///< by `member`
         NoAddress,     ///< `member` has none, so a new member could not reach it
+        TooLarge,      ///< the reply `needs` more room; with `session`, the lease was renewed
+        OldLeader,     ///< never sent: the gateway has found that the leader cannot do this
     };
 
     std::uint64_t id = 0;
@@ -82,6 +104,7 @@ struct Reply {
     events::ChangeStatus change{};
     NodeId member{};
     std::vector<LockView> locks{};
+    std::uint64_t needs = 0;
 };
 
 /// The wait of the acquire with this key has ended, with or without a grant.

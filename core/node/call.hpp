@@ -32,6 +32,7 @@ enum class Verb : std::uint8_t {
     Remove,
     Transfer,
     Backup,
+    Revoke,
     Move,  ///< the node's own call, to correct its address
 };
 
@@ -50,6 +51,7 @@ struct Intent {
     NodeId member{};
     std::string address{};
     std::optional<std::uint32_t> group{};
+    bool immediately = false;  ///< a revocation does not wait for the lease
 };
 
 /// How a call ended.
@@ -65,6 +67,8 @@ struct Ending {
     std::vector<Reply> replies{};  ///< one for each group that the call concerns
     Duration lease_age{};          ///< the lease began at most this long ago
     Duration waited{};             ///< from the call's arrival until then, if it was queued
+    /// A group has done its part, or may still do so. Then no reply makes the call a refusal.
+    bool partial = false;
 };
 
 /// Returns the refusal unless the request is valid and its role allows it.

@@ -5,29 +5,27 @@
 #include <algorithm>
 
 namespace lockstep::node {
+namespace {
+
+/// Each call may get so many bytes of locks without asking for room.
+constexpr std::uint64_t usual_room = 2'048;
+/// Calls with larger replies share so many bytes for each call that the node allows.
+constexpr std::uint64_t shared_room = 1'024;
+
+}  // namespace
 
 Gateway::Gateway(const Config& config, Prng prng, std::vector<Letter>& mail)
     : config_(config),
       prng_(prng),
       mail_(mail),
       views_(config.groups),
+      rations_(config.calls_max * shared_room, std::max<std::uint64_t>(config.calls_max / 8, 2)),
       last_ask_(prng_.next() / 2) {}
 
 void Gateway::follow(std::uint32_t group, const View& view, LocalTime now) {
     const View before = std::exchange(views_[group], view);
     if (before.leader != view.leader || (view.leader && before.term != view.term))
         resend(group, now);
-}
-
-std::optional<Ending::Kind> Gateway::refuse(const Intent& intent) const {
-    if (stopping_) return Ending::Kind::Stopping;
-    const Verb verb = intent.verb;
-    const bool can_wait = verb == Verb::Acquire || verb == Verb::OpenSession ||
-                          verb == Verb::Show || verb == Verb::List;
-    const bool full = open() - waiting() >= config_.calls_max * (can_wait ? 1 : 2) ||
-                      (intent.wait.ns > 0 && waiting() >= config_.waiting_max);
-    if (full && verb != Verb::Move) return Ending::Kind::Overloaded;
-    return std::nullopt;
 }
 
 void Gateway::begin(CallId id, Intent intent, LocalTime now) {
@@ -37,33 +35,13 @@ void Gateway::begin(CallId id, Intent intent, LocalTime now) {
     }
     const auto [place, is_new] = calls_.emplace(id, Call{id, std::move(intent), now});
     LOCKSTEP_ASSERT(is_new, "call={}", id.value);
+    join_crowd(place->second);
     plan(place->second, now);
     if (Lane* lane = lane_of(place->second)) {
         lane->deferred.insert(id);
         fill(*lane, now);
     }
     advance(place->second, now);
-}
-
-Gateway::Lane* Gateway::lane_of(const Call& call) {
-    if (call.intent.verb == Verb::Show) return &shows_;
-    return call.intent.verb == Verb::List ? &lists_ : nullptr;
-}
-
-bool Gateway::is_deferred(const Call& call) {
-    const Lane* lane = lane_of(call);
-    return lane != nullptr && lane->deferred.contains(call.id);
-}
-
-void Gateway::fill(Lane& lane, LocalTime now) {
-    const auto width =
-        std::clamp<std::uint64_t>(config_.calls_max / 64, 1, &lane == &lists_ ? 2 : 32);
-    while (lane.asking.size() < width && !lane.deferred.empty()) {
-        Call& call = calls_.at(*lane.deferred.begin());
-        lane.asking.insert(lane.deferred.extract(lane.deferred.begin()));
-        for (Part& part : call.parts) part.due = now;
-        set_alarm(call, now);
-    }
 }
 
 void Gateway::on_reply(Reply reply, LocalTime now) {
@@ -79,9 +57,15 @@ void Gateway::on_reply(Reply reply, LocalTime now) {
 
     if (part.last.status < Reply::Status::Done)
         on_not_now(call, part, now);
+    else if (part.last.status == Reply::Status::TooLarge)
+        on_too_large(call, part, now);
+    else if (call.intent.verb == Verb::Revoke)
+        on_revoke_reply(call, part, now);
+    else if (call.checking)
+        on_check_reply(call, part, now);
     else if (call.intent.verb == Verb::Acquire)
         on_acquire_reply(call, part, sending.term, now);
-    else if (part.ask.kind >= Ask::Kind::Change)
+    else if (part.ask.changes_members())
         on_change_reply(call, part, now);
     else
         on_other_reply(call, part, now);
@@ -156,23 +140,22 @@ void Gateway::tick(LocalTime now) {
 /// Does what is due, and then either finishes the call or sets its alarm to a later time.
 void Gateway::advance(Call& call, LocalTime now) {
     if (call.resting && call.parts.front().due <= now) wake(call, now);
-    for (std::size_t place = 0; place < call.parts.size(); ++place) {
-        if (Part& part = call.parts[place]; !part.done && is_committed(part)) {
-            call.acted = call.acted || !part.unanswered.empty();
-            forget_sendings(part);  // a late reply must not replace this outcome
-            part.last = {.status = Reply::Status::Done};
-            part.done = true;
-        }
-        spread_change(call, now);
+    follow_members(call, now);
+    if (call.checking && !call.end && std::ranges::all_of(call.parts, &Part::done)) {
+        call.checking = false;
+        add_parts(call, now);
+        follow_members(call, now);
     }
+    if (!call.end && std::ranges::any_of(call.parts, &Part::lacks_room)) seek_room(call, now);
     if (call.end) return finish(call, *call.end, now);
     if (std::ranges::all_of(call.parts, &Part::done))
         return finish(call, Ending::Kind::Answered, now);
     if (call.deadline <= now) {
-        const bool overloaded = (is_deferred(call) && views_[call.parts.front().group].leader) ||
-                                std::ranges::any_of(call.parts, [](const Part& part) {
-                                    return part.last.status == Reply::Status::Overloaded;
-                                });
+        const bool overloaded =
+            (is_deferred(call) && views_[call.parts.front().group].leader) ||
+            std::ranges::any_of(call.parts, [](const Part& part) {
+                return part.last.status == Reply::Status::Overloaded || part.room > 0;
+            });
         const auto cause = overloaded ? Ending::Kind::Overloaded : Ending::Kind::NoLeader;
         return finish(call, giving_up(call, cause), now);
     }
@@ -186,6 +169,19 @@ void Gateway::advance(Call& call, LocalTime now) {
     set_alarm(call, alarm);
 }
 
+/// Notices removals that are committed, and takes a change to the other groups when it is time.
+void Gateway::follow_members(Call& call, LocalTime now) {
+    for (std::size_t place = 0; place < call.parts.size(); ++place) {
+        if (Part& part = call.parts[place]; !part.done && is_committed(part)) {
+            call.acted = call.acted || (!call.checking && !part.unanswered.empty());
+            forget_sendings(part);  // a late reply must not replace this outcome
+            part.last = {.status = Reply::Status::Done};
+            part.done = true;
+        }
+        spread_change(call, now);
+    }
+}
+
 void Gateway::set_alarm(Call& call, LocalTime at) {
     if (at == call.alarm) return;
     alarms_.erase({call.alarm, call.id});
@@ -195,7 +191,7 @@ void Gateway::set_alarm(Call& call, LocalTime at) {
 void Gateway::send(Call& call, Part& part, LocalTime now) {
     const View& view = views_[part.group];
     part.due = LocalTime::never();
-    if (!view.leader || is_deferred(call)) return;
+    if (!view.leader || part.lacks_room || is_deferred(call)) return;
     // Only the network loses asks. It may do so without a reset.
     if (view.leader != config_.self) part.due = now + config_.server.raft.election_min;
     // The node's own call never ends without a reply, so its sendings must not pile up.
@@ -204,6 +200,7 @@ void Gateway::send(Call& call, Part& part, LocalTime now) {
     ask.id = ++last_ask_;
     ask.term = view.term;
     ask.order.waits = now < call.wait_until;
+    ask.room = std::max(part.room, usual_room / call.parts.size());
     ask.change.after = view.committed->since;
     part.unanswered.push_back({ask.id, now, view.term});
     asked_[ask.id] = {call.id, static_cast<std::size_t>(&part - call.parts.data())};
@@ -222,7 +219,8 @@ void Gateway::forget_sendings(Part& part) {
 
 Ending::Kind Gateway::giving_up(const Call& call, Ending::Kind unless_acted) const {
     const Verb verb = call.intent.verb;
-    if (verb == Verb::Show || verb == Verb::List || verb == Verb::Backup) return unless_acted;
+    if (verb == Verb::Show || verb == Verb::List || verb == Verb::Backup || call.checking)
+        return unless_acted;
     const bool sent = std::ranges::any_of(
         call.parts, [](const Part& part) { return !part.unanswered.empty() || part.doubt; });
     return sent || call.acted ? Ending::Kind::Unknown : unless_acted;
@@ -236,9 +234,12 @@ void Gateway::finish(Call& call, Ending::Kind kind, LocalTime now) {
         lease_began = std::min(lease_began, part.answered_sending);
         ending.replies.push_back(std::move(part.last));
     }
+    ending.partial = call.acted && call.intent.verb != Verb::Acquire;
     ending.lease_age = now - lease_began;
     if (call.queued) ending.waited = lease_began - call.received;
     const CallId id = call.id;
+    leave_crowd(call);
+    end_ration(call, now);
     alarms_.erase({call.alarm, id});
     waiters_.erase({call.key, id});
     if (Lane* lane = lane_of(call)) {

@@ -3,6 +3,7 @@
 #include "core/base/prng.hpp"
 #include "core/node/ask.hpp"
 #include "core/node/call.hpp"
+#include "core/node/rations.hpp"
 
 #include <cstdint>
 #include <map>
@@ -14,10 +15,10 @@
 namespace lockstep::node {
 
 /// Takes calls to their end: asks the leaders, follows changes of leaders, waits in queues, and
-/// times out. gateway.cpp delivers asks, and steps.cpp decides what to ask.
+/// times out. gateway.cpp delivers asks, steps.cpp decides what to ask, and admission.cpp when.
 ///
 /// A refusal is final only if no other sending of the call can still take effect. Otherwise the
-/// call ends as unknown.
+/// call ends as unknown. So a call for several groups first checks that all of them would agree.
 class Gateway {
 public:
     /// What this node's replica knows about a group.
@@ -71,12 +72,16 @@ private:
         Reply last{};                  ///< the newest reply
         LocalTime answered_sending{};  ///< when the ask of `last` was sent
         bool done = false;
+        std::uint64_t room = 0;   ///< for its reply, if that has proved to be large
+        bool lacks_room = false;  ///< so it asks nothing
 
         bool awaits_later_reply() const {
             return !unanswered.empty() && unanswered.back().id > last.id;
         }
     };
     struct Call {
+        enum class Ration : std::uint8_t { None, Requested, Granted };
+
         CallId id;
         Intent intent;
         LocalTime received;
@@ -90,26 +95,43 @@ private:
         bool resting = false;  ///< it is in the queue, and no ask is under way
         bool woken = false;    ///< a Wake came during the current ask
         bool hung_up = false;
+        bool checking = false;     ///< its asks so far have changed nothing
+        bool no_place = false;     ///< it may not wait, because too many calls do
+        bool grant_stays = false;  ///< the leader would not take the grant back
+        Ration ration = Ration::None;
+        std::optional<std::uint64_t> crowd{};  ///< in which it is counted
         std::optional<Ending::Kind> end{};
 
-        /// True if nobody can learn of its grant. With an Idempotency-Key, a repeat may have. A
+        /// True if no acquire can learn of its grant. With an Idempotency-Key, a repeat may have. A
         /// caller that is not queued may only have closed its sending side.
-        bool is_abandoned() const { return hung_up && queued && intent.idempotency_key.empty(); }
+        bool is_abandoned() const {
+            return hung_up && queued && !grant_stays && intent.idempotency_key.empty();
+        }
     };
-    /// The reply to a read can have a megabyte, and shares its link with renewals and with Raft. So
-    /// only a few reads of one kind ask at a time.
+    /// A read can cost its leader as much as a thousand renewals. So only a few reads of one kind
+    /// ask at a time.
     struct Lane {
         std::set<CallId> asking;
         std::set<CallId> deferred;
     };
 
-    // gateway.cpp
+    // admission.cpp
     std::optional<Ending::Kind> refuse(const Intent& intent) const;
+    void join_crowd(Call& call);
+    void leave_crowd(Call& call);
     Lane* lane_of(const Call& call);
     bool is_deferred(const Call& call);
     void fill(Lane& lane, LocalTime now);
+    void on_too_large(Call& call, Part& part, LocalTime now);
+    void seek_room(Call& call, LocalTime now);
+    void end_ration(Call& call, LocalTime now);
+    void grant_rations(LocalTime now);
+    void use_room(Call& call, LocalTime now);
+
+    // gateway.cpp
     void set_alarm(Call& call, LocalTime at);
     void advance(Call& call, LocalTime now);
+    void follow_members(Call& call, LocalTime now);
     void send(Call& call, Part& part, LocalTime now);
     void forget_sendings(Part& part);
     void resend(std::uint32_t group, LocalTime now);
@@ -119,6 +141,10 @@ private:
 
     // steps.cpp
     void plan(Call& call, LocalTime now);
+    void add_parts(Call& call, LocalTime now);
+    void on_check_reply(Call& call, Part& part, LocalTime now);
+    void on_revoke_reply(Call& call, Part& part, LocalTime now);
+    bool is_final(const Call& call, const Reply& reply, LocalTime now) const;
     Ask first_ask(const Call& call, std::uint32_t group) const;
     void next_ask(Part& part, Ask::Kind kind, LocalTime due);
     void on_not_now(Call& call, Part& part, LocalTime now);
@@ -141,6 +167,8 @@ private:
     std::set<std::pair<std::uint64_t, CallId>> waiters_;  ///< calls that were queued, by their key
     Lane shows_;
     Lane lists_;
+    std::map<std::uint64_t, std::uint64_t> crowds_;  ///< how many calls ask for the same thing
+    Rations rations_;
     std::uint64_t last_ask_;  ///< begins at random, so that no reply to an earlier life matches
     bool stopping_ = false;
 };

@@ -1,5 +1,6 @@
 #include "core/node/leader_side.hpp"
 
+#include "core/node/readiness.hpp"
 #include "core/node/views.hpp"
 
 #include <algorithm>
@@ -38,13 +39,39 @@ NodeId unused_id(const raft::Membership& members) {
     return std::max(members.members.back().id, retired).next();
 }
 
+Duration time_until(LocalTime end, LocalTime now) {
+    return std::min(std::max(end, now) - now, longest_lease);
+}
+
+Reply too_large(const Ask& ask, std::size_t bytes, SessionId renewed = {}) {
+    return {.id = ask.id, .status = Status::TooLarge, .session = renewed, .needs = bytes};
+}
+
 }  // namespace
 
 void LeaderSide::on_ask(NodeId from, Ask ask, LocalTime now) {
     if (!server_.serves() || ask.term != term_) return send(from, {ask.id, Status::Later});
     switch (ask.kind) {
         case Ask::Kind::Order:
+            if (ask.order.kind == lock::Order::Kind::Abandon)
+                return abandon(from, std::move(ask), now);
             return order(from, ask, now);
+        case Ask::Kind::Revoke:
+            ask.order = revocations_.marker_for(ask.order.name, ask.order.token);
+            return order(from, ask, now);
+        case Ask::Kind::RenewSession:
+            if (const std::size_t bytes = bytes_of(table(), table().shared_session(ask.order));
+                ask.room > 0 && bytes > ask.room)
+                return send(from, too_large(ask, bytes));
+            return confirm(from, std::move(ask), now);
+        case Ask::Kind::MayOpen:
+        case Ask::Kind::MayRenew:
+        case Ask::Kind::MayChange:
+            // Only a confirmed leader can say that something does not exist.
+            if (Reply reply = check(ask, now);
+                reply.status != Status::SessionOver && reply.change != ChangeStatus::NotAMember)
+                return send(from, std::move(reply));
+            return confirm(from, std::move(ask), now);
         case Ask::Kind::Change:
             // A deposed leader may have missed the join, and a removal would then count as done.
             if (const raft::Membership& members = server_.replica().members();
@@ -65,9 +92,13 @@ void LeaderSide::follow(LocalTime now) {
     std::size_t decisions = 0;
     std::size_t replies = 0;
     std::size_t seen = 0;
+    std::size_t noted = 0;
+    bool attended = false;
     while (true) {
-        if (decisions < effects_.decisions.size()) {
-            decide(effects_.decisions[decisions++]);
+        if (noted < effects_.events.size()) {
+            note(effects_.events[noted++], now);
+        } else if (decisions < effects_.decisions.size()) {
+            decide(effects_.decisions[decisions++], now);
         } else if (replies < effects_.replies.size()) {
             const wire::Reply reply = std::move(effects_.replies[replies++].reply);
             if (const auto* confirmed = std::get_if<wire::KeepAliveReply>(&reply))
@@ -78,8 +109,12 @@ void LeaderSide::follow(LocalTime now) {
                 wake(granted->session, granted->lock, granted->lock);
             else if (const auto* cancelled = std::get_if<events::Cancelled>(&event))
                 wake(cancelled->session, cancelled->lock, cancelled->lock);
+            else if (const auto* released = std::get_if<events::Released>(&event))
+                wake(released->session, released->lock, released->lock);
             else if (const auto* ended = std::get_if<events::SessionEnded>(&event))
                 on_session_ended(ended->session, now);
+        } else if (!std::exchange(attended, true)) {
+            revocations_.attend(now);
         } else {
             break;
         }
@@ -90,32 +125,79 @@ void LeaderSide::follow(LocalTime now) {
     const Term term = server_.replica().leads() ? server_.replica().term() : Term();
     if (std::exchange(term_, term) == term) return;
     ordered_.clear();
+    taking_ = 0;
     confirming_.clear();
     waiting_.clear();
 }
 
+void LeaderSide::note(const events::Event& event, LocalTime now) {
+    const raft::Replica& replica = server_.replica();
+    tenures_.note(event, table(), replica.leads() ? replica.term() : Term(), now);
+    if (const auto* opened = std::get_if<events::SessionOpened>(&event))
+        revocations_.note(opened->session);
+}
+
+/// The waiters of a hot lock may all leave at once. They do not take the room of acquires.
 void LeaderSide::order(NodeId from, const Ask& ask, LocalTime now) {
     using Kind = lock::Order::Kind;
-    const bool takes = ask.order.kind == Kind::Acquire || ask.order.kind == Kind::Open;
-    if (ordered_.size() >= config_.server.pending * (takes ? 1 : 2))
+    const bool revokes = ask.kind == Ask::Kind::Revoke;
+    const bool takes =
+        !revokes && (ask.order.kind == Kind::Acquire || ask.order.kind == Kind::Open);
+    if (takes ? taking_ >= config_.server.pending : ordered_.size() >= config_.server.pending * 2)
         return send(from, {ask.id, Status::Overloaded});
     if (ask.order.kind == Kind::Acquire && table().number_of(quiet_lock))
         return send(from, {ask.id, Status::Quiet});
-    if (const auto index = server_.submit(ask.order, now, effects_))
-        ordered_.push_back({*index, from, ask.id, ask.order.key});
-    else
-        send(from, {ask.id, Status::Later});
+    const auto index = server_.submit(ask.order, now, effects_);
+    if (!index) return send(from, {ask.id, Status::Later});
+    ordered_.push_back({*index, from, ask.id, ask.order.key, takes, revokes});
+    taking_ += takes ? 1 : 0;
 }
 
-void LeaderSide::decide(const server::Decision& decision) {
+/// A renewal or read may have named the grant, and only its own leader knows whether one has.
+void LeaderSide::abandon(NodeId from, Ask ask, LocalTime now) {
+    const LockId lock = table().number_of(ask.order.name);
+    const SessionId session = table().keyed_session(ask.order);
+    if (!session || session != table().holder(lock)) {
+        ask.order.kind = lock::Order::Kind::Withdraw;  // a late copy of the acquire may get a grant
+        return order(from, ask, now);
+    }
+    Tenures::Tenure& tenure = tenures_.of({lock, table().token_of(lock)});
+    // After Unrenewed, release 0.2.0 would repeat the ask.
+    if (tenure.unnamed_in != term_)
+        return send(from, {ask.id, ask.room > 0 ? Status::Unrenewed : Status::Gone});
+    const std::size_t before = ordered_.size();
+    order(from, ask, now);
+    if (ordered_.size() > before) tenure.abandoned_in = term_;
+}
+
+void LeaderSide::decide(const server::Decision& decision, LocalTime now) {
     if (ordered_.empty() || ordered_.front().index != decision.index) return;
     const Ordered ordered = ordered_.front();
     ordered_.pop_front();
     const wire::RequestReply& answer = decision.answer;
+    taking_ -= ordered.takes ? 1 : 0;
+    if (ordered.revokes && answer.session)
+        return send(ordered.from, {ordered.id, Status::Done, answer.session, FencingToken(),
+                                   time_until(revocations_.end_of(answer.session), now)});
     const Status status = status_of(decision);
     if (status == Status::Queued)
         waiting_[{answer.session, answer.lock, ordered.from}] = ordered.key;
     send(ordered.from, {ordered.id, status, answer.session, answer.token, decision.ttl});
+}
+
+Reply LeaderSide::check(const Ask& ask, LocalTime now) const {
+    if (ask.kind == Ask::Kind::MayRenew)
+        return {ask.id, table().shared_session(ask.order) ? Status::Done : Status::SessionOver};
+    if (ask.kind == Ask::Kind::MayOpen) {
+        const bool fits = table().session_count() < config_.server.limits.sessions ||
+                          table().keyed_session(ask.order);
+        return {ask.id, fits ? Status::Done : Status::LimitReached};
+    }
+    if (server_.replica().members().since < ask.change.after) return {ask.id, Status::Later};
+    return {.id = ask.id,
+            .status = Status::Changing,
+            .change = forecast(server_.replica(), config_.server.raft, ask.change, now),
+            .member = ask.change.server};
 }
 
 /// The server confirms its leadership before it answers any renewal, even one of session zero.
@@ -142,8 +224,10 @@ void LeaderSide::on_confirmed(const wire::KeepAliveReply& confirmed, LocalTime n
     const SessionId needed = session_to_renew(ask);
     if (needed && needed != renewed)
         confirm(from, std::move(ask), now);
+    else if (ask.kind >= Ask::Kind::MayOpen)
+        send(from, check(ask, now));
     else
-        send(from, ask.kind == Ask::Kind::Change ? change(ask, now) : read(from, ask));
+        send(from, ask.kind == Ask::Kind::Change ? change(ask, now) : read(from, ask, now));
 }
 
 /// The server never answers the renewal of a session whose expiry it has proposed. An ended session
@@ -160,15 +244,49 @@ void LeaderSide::on_session_ended(SessionId session, LocalTime now) {
 
 /// A waiting call must not keep a shared session alive: its caller may be dead, and hold others.
 SessionId LeaderSide::session_to_renew(const Ask& ask) const {
-    if (ask.kind == Ask::Kind::RenewGrant) return table().holding_session(ask.order);
+    if (ask.kind == Ask::Kind::RenewGrant)
+        return is_revoked(ask.order.name.text()) ? SessionId() : table().holding_session(ask.order);
     if (ask.kind == Ask::Kind::RenewSession) return table().shared_session(ask.order);
     if (ask.kind != Ask::Kind::Await) return {};
     const SessionId session = table().keyed_session(ask.order);
     const bool holds = table().holder(table().number_of(ask.order.name)) == session;
+    if (holds && is_revoked(ask.order.name.text())) return {};
     return holds || !ask.order.session ? session : SessionId();
 }
 
-Reply LeaderSide::read(NodeId from, const Ask& ask) {
+Reply LeaderSide::read(NodeId from, const Ask& ask, LocalTime now) {
+    Reply reply = look_up(from, ask);
+    if (const std::size_t bytes = bytes_of(reply.locks); ask.room > 0 && bytes > ask.room)
+        return too_large(ask, bytes, reply.session);
+    bool settled =
+        ask.kind != Ask::Kind::RenewGrant || !reply.token || may_name(ask.order.name.text());
+    for (LockView& lock : reply.locks) {
+        if (!lock.token) continue;
+        settled = settled && may_name(lock.name);
+        if (ask.kind != Ask::Kind::RenewSession && ask.room > 0) add_times(lock, now);
+    }
+    return settled ? std::move(reply) : Reply{ask.id, Status::Later};
+}
+
+/// Makes the lock's grant a promise. Returns false if it is too late for that.
+bool LeaderSide::may_name(std::string_view name) {
+    const LockId lock = table().number_of(name);
+    Tenures::Tenure& tenure = tenures_.of({lock, table().token_of(lock)});
+    if (tenure.abandoned_in == term_) return false;
+    tenure.unnamed_in = {};
+    return true;
+}
+
+void LeaderSide::add_times(LockView& view, LocalTime now) {
+    const LockId lock = table().number_of(std::string_view(view.name));
+    const Tenures::Tenure& tenure = tenures_.of({lock, view.token});
+    const auto revoked = revocations_.end_of(view.name);
+    const LocalTime end = server_.serves() ? server_.lease_end(table().holder(lock)) : now;
+    view.times = {now - tenure.since, time_until(std::min(end, revoked.value_or(end)), now),
+                  tenure.exact, revoked.has_value()};
+}
+
+Reply LeaderSide::look_up(NodeId from, const Ask& ask) {
     Reply reply{ask.id, Status::Done};
     if (ask.kind == Ask::Kind::Show) {
         reply.locks.push_back(show_lock(table(), ask.order.name.text()));
@@ -180,16 +298,20 @@ Reply LeaderSide::read(NodeId from, const Ask& ask) {
         reply.session = table().shared_session(ask.order);
         if (!reply.session) reply.status = Status::SessionOver;
         reply.locks = locks_of(table(), reply.session);
+        std::erase_if(reply.locks, [this](const LockView& lock) { return is_revoked(lock.name); });
     } else {
         const bool awaits = ask.kind == Ask::Kind::Await;
         const LockId lock = table().number_of(ask.order.name);
         reply.session =
             awaits ? table().keyed_session(ask.order) : table().holding_session(ask.order);
+        const bool holds = table().holder(lock) == reply.session;
         if (!reply.session) {
             reply.status = Status::Gone;
-        } else if (table().holder(lock) == reply.session) {
+        } else if (holds && !is_revoked(ask.order.name.text())) {
             reply.token = table().token_of(lock);
-        } else {
+        } else if (holds && !ask.order.waits) {
+            reply.status = awaits ? Status::Taken : Status::Gone;
+        } else {  // the repeat of an acquire also waits for the end of its revoked grant
             reply.status = Status::Queued;
             waiting_[{reply.session, lock, from}] = ask.order.key;
         }

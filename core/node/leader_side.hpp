@@ -2,11 +2,14 @@
 
 #include "core/node/ask.hpp"
 #include "core/node/config.hpp"
+#include "core/node/revocations.hpp"
+#include "core/node/tenures.hpp"
 #include "core/server/server.hpp"
 
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <string_view>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -17,13 +20,19 @@ namespace lockstep::node {
 /// the call repeats an ask, and gives it up.
 ///
 /// An order is answered when its entry is applied. All other asks about locks are answered from the
-/// table, after a majority has confirmed that this node still leads.
+/// table, after a majority has confirmed that this node still leads. A grant that such an answer
+/// has named is never taken back for a waiter that has hung up.
 class LeaderSide {
 public:
     /// Steps of `server` put their effects into `effects`. Replies and wakes go to `mail`.
     LeaderSide(const Config& config, std::uint32_t group, server::Server& server,
                server::Effects& effects, std::vector<Letter>& mail)
-        : config_(config), group_(group), server_(server), effects_(effects), mail_(mail) {}
+        : config_(config),
+          group_(group),
+          server_(server),
+          effects_(effects),
+          mail_(mail),
+          revocations_(config.self, server, effects) {}
 
     void on_ask(NodeId from, Ask ask, LocalTime now);
     /// Call this after each step of the server, also after on_ask(). It takes the replies and
@@ -36,19 +45,28 @@ private:
         NodeId from;
         std::uint64_t id;
         std::uint64_t key;
+        bool takes;  ///< it is an acquire, or opens a session
+        bool revokes;
     };
     struct Confirming {
         NodeId from;
         Ask ask;
     };
 
+    void note(const events::Event& event, LocalTime now);
     void order(NodeId from, const Ask& ask, LocalTime now);
-    void decide(const server::Decision& decision);
+    void abandon(NodeId from, Ask ask, LocalTime now);
+    void decide(const server::Decision& decision, LocalTime now);
+    Reply check(const Ask& ask, LocalTime now) const;
     void confirm(NodeId from, Ask ask, LocalTime now);
     void on_confirmed(const wire::KeepAliveReply& confirmed, LocalTime now);
     void on_session_ended(SessionId session, LocalTime now);
     SessionId session_to_renew(const Ask& ask) const;
-    Reply read(NodeId from, const Ask& ask);
+    bool is_revoked(std::string_view name) const { return revocations_.end_of(name).has_value(); }
+    Reply read(NodeId from, const Ask& ask, LocalTime now);
+    Reply look_up(NodeId from, const Ask& ask);
+    bool may_name(std::string_view name);
+    void add_times(LockView& view, LocalTime now);
     Reply change(const Ask& ask, LocalTime now);
     void wake(SessionId session, LockId first, LockId last);
     void send(NodeId to, Reply reply);
@@ -59,9 +77,12 @@ private:
     server::Server& server_;
     server::Effects& effects_;
     std::vector<Letter>& mail_;
+    Tenures tenures_;
+    Revocations revocations_;
 
     Term term_;                    ///< in which this node leads, or zero; then the rest is empty
     std::deque<Ordered> ordered_;  ///< in order of index
+    std::size_t taking_ = 0;       ///< so many of these have `takes`
     /// By the session that is being renewed, which is zero for a mere read.
     std::map<std::pair<SessionId, SendingNo>, Confirming> confirming_;
     /// The nodes that have a caller for a wait, with the key of its acquire.

@@ -27,6 +27,7 @@ struct Route {
 constexpr std::array routes{
     Route{"POST", {"locks", "*", "acquire"}, Verb::Acquire, Role::Client},
     Route{"POST", {"locks", "*", "renew"}, Verb::Renew, Role::Client},
+    Route{"POST", {"locks", "*", "revoke"}, Verb::Revoke, Role::Admin},
     Route{"DELETE", {"locks", "*"}, Verb::Release, Role::Client},
     Route{"GET", {"locks", "*"}, Verb::Show, Role::Client},
     Route{"GET", {"locks"}, Verb::List, Role::Client},
@@ -133,6 +134,19 @@ public:
         return least;
     }
 
+    /// False if it is missing.
+    bool flag(std::string_view name) {
+        const Json* member = in_body(name);
+        const std::string* parameter = in_query(name);
+        if (member == nullptr && parameter == nullptr) return false;
+        std::string value = parameter != nullptr ? *parameter : "";
+        if (member != nullptr) value = member->is_boolean() ? member->dump() : "";
+        if (parameter != nullptr && value != *parameter) disagree(name);
+        if (value != "true" && value != "false")
+            complain(fmt::format("{} is invalid; expected true or false, without quotes", name));
+        return value == "true";
+    }
+
     Duration span(std::string_view name, Duration least, Duration most) {
         const auto low = static_cast<std::uint64_t>((least.ns + million - 1) / million);
         const auto high = static_cast<std::uint64_t>(most.ns / million);
@@ -191,6 +205,11 @@ Duration read_lease(const Config& config, Fields& fields) {
 }
 
 void read_acquire(const Config& config, Fields& fields, Intent& intent) {
+    // Other calls accept these keys, because an earlier release has granted them.
+    if (intent.name.text() == "." || intent.name.text() == "..")
+        fields.complain(
+            "the resource key may not be . or .., because HTTP clients and proxies drop these from "
+            "a path; choose another key");
     if (fields.has("waitMs")) intent.wait = fields.span("waitMs", Duration(), config.wait_max);
     if (!fields.has("sessionId")) {
         intent.ttl = read_lease(config, fields);
@@ -213,7 +232,7 @@ void read_fields(const std::vector<std::string>& path, const Config& config, Fie
     const Verb verb = intent.verb;
     if (path[0] == "locks" && verb != Verb::List)
         intent.name = blob_of(fields.checked("the resource key", &path[1], wire::max_lock_name));
-    if (path[0] == "sessions" || (path[0] == "locks" && verb != Verb::List && verb != Verb::Show))
+    if (path[0] == "sessions" || verb <= Verb::Release)
         intent.caller = blob_of(fields.text("clientId", max_client_id));
     switch (verb) {
         case Verb::Acquire:
@@ -221,6 +240,11 @@ void read_fields(const std::vector<std::string>& path, const Config& config, Fie
         case Verb::Renew:
         case Verb::Release:
             intent.token = FencingToken(fields.number("fencingToken", 0, UINT64_MAX));
+            return;
+        case Verb::Revoke:
+            if (fields.has("fencingToken"))
+                intent.token = FencingToken(fields.number("fencingToken", 1, UINT64_MAX));
+            intent.immediately = fields.flag("immediately");
             return;
         case Verb::List:
             return read_list(fields, intent);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 namespace lockstep::node {
@@ -36,6 +37,7 @@ Naming naming(Verb verb) {
         {"remove_member", "done"},
         {"transfer", "done"},
         {"backup"},
+        {"revoke", "revoked"},
         {"move"},
     }};
     return names[static_cast<std::size_t>(verb)];
@@ -66,37 +68,46 @@ void add_lease(const char* expiry, const Ending& ending, Now now, Body& body) {
     body["validForMs"] = (ending.waited + ttl).ns / million;
 }
 
-Body describe(const LockView& lock) {
+Body describe(const LockView& lock, Now now) {
     Body body{{"resourceKey", lock.name}, {"held", bool(lock.token)}};
     if (lock.token)
         body["holder"] = {{"clientId", lock.holder},
                           {"fencingToken", lock.token.value},
                           {"leaseDurationMs", lock.ttl.ns / million}};
+    if (lock.times) {
+        Body& holder = body["holder"];
+        holder["heldSince"] = timestamp(now.unix_ms - lock.times->held_for.ns / million);
+        holder["heldForMs"] = lock.times->held_for.ns / million;
+        holder["heldForIsExact"] = lock.times->exact;
+        holder["remainingMs"] = lock.times->left.ns / million;
+        holder["revoked"] = lock.times->revoked;
+    }
     body["waiterCount"] = lock.waiting;
     return body;
 }
 
-std::vector<LockView> locks_in(const Ending& ending) {
-    std::vector<LockView> locks;
+std::vector<std::reference_wrapper<const LockView>> locks_in(const Ending& ending) {
+    std::vector<std::reference_wrapper<const LockView>> locks;
     for (const Reply& reply : ending.replies)
         locks.insert(locks.end(), reply.locks.begin(), reply.locks.end());
-    std::ranges::stable_sort(locks, {}, &LockView::name);
+    std::ranges::stable_sort(locks,
+                             [](const LockView& a, const LockView& b) { return a.name < b.name; });
     return locks;
 }
 
-void add_shown(const Ending& ending, Body& body) {
+void add_shown(const Ending& ending, Now now, Body& body) {
     for (const LockView& lock : ending.replies.front().locks) {
-        body = describe(lock);
+        body = describe(lock, now);
         Body& waiters = body["waiters"] = Body::array();
         for (const std::string& waiter : lock.waiters) waiters.push_back({{"clientId", waiter}});
     }
 }
 
-void add_list(const Intent& intent, const Ending& ending, Body& body) {
-    const std::vector<LockView> locks = locks_in(ending);
+void add_list(const Intent& intent, const Ending& ending, Now now, Body& body) {
+    const auto locks = locks_in(ending);
     Body& list = body["locks"] = Body::array();
     for (const LockView& lock : locks)
-        if (list.size() < intent.limit) list.push_back(describe(lock));
+        if (list.size() < intent.limit) list.push_back(describe(lock, now));
     body["more"] = locks.size() > intent.limit;
 }
 
@@ -133,10 +144,15 @@ Response success(const Intent& intent, const Ending& ending, const Config& confi
             if (intent.verb == Verb::RenewSession) add_grants(ending, body);
             break;
         case Verb::Show:
-            add_shown(ending, body);
+            add_shown(ending, now, body);
             break;
         case Verb::List:
-            add_list(intent, ending, body);
+            add_list(intent, ending, now, body);
+            break;
+        case Verb::Revoke:
+            body["clientId"] = intent.caller.text();
+            body["fencingToken"] = intent.token.value;
+            body["remainingMs"] = ending.replies.front().ttl.ns / million;
             break;
         case Verb::Join:
             body = {{"cluster", cluster_name(config)},
@@ -192,6 +208,10 @@ std::pair<int, std::string> why_refused(Verb verb, const Reply& reply) {
                     "the cluster was restored, and grants nothing until the leases of the old "
                     "cluster have ended; try again later"};
         case Reply::Status::LimitReached:
+            if (verb == Verb::Revoke)
+                return {429,
+                        "the wait needs a session, and their limit is reached; try again later, or "
+                        "revoke the lock immediately"};
             return {429,
                     "the limit of held locks and sessions, of this lock's waiters or of this "
                     "session's locks is reached; try again later"};
@@ -207,7 +227,13 @@ std::pair<int, std::string> why_refused(Verb verb, const Reply& reply) {
             return {409, fmt::format("member {} has no address for its peers; restart it with "
                                      "--address HOST:PORT",
                                      reply.member.value)};
+        case Reply::Status::OldLeader:
+            return {409,
+                    "the lock's leader runs an older release, which cannot revoke a lock and wait "
+                    "for its lease; upgrade all members first"};
         default:
+            if (verb == Verb::Revoke)
+                return {409, "nobody holds the lock, or not with the given token"};
             if (verb == Verb::Acquire) return {409, "the lock is held"};
             return {409,
                     "this clientId does not hold the lock with this token; it has expired, "
@@ -261,7 +287,11 @@ Response render(const Intent& intent, const Ending& ending, const Config& config
     });
     if (failed == ending.replies.end()) return success(intent, ending, config, now);
     const auto [status, message] = why_refused(intent.verb, *failed);
-    return refusal(intent.verb, status, message);
+    if (!ending.partial) return refusal(intent.verb, status, message);
+    return refusal(intent.verb, 504,
+                   fmt::format("the call may have taken effect in part, so repeat it; it stopped "
+                               "for this reason: {}",
+                               message));
 }
 
 Response render_health(std::string_view trouble) {

@@ -20,24 +20,46 @@ std::uint64_t hash_of_key(const Intent& intent) {
     return hash_bytes(std::as_bytes(std::span(intent.idempotency_key)), rest);
 }
 
+/// The ask that precedes a call for several groups, if one of them could refuse it.
+std::optional<Ask::Kind> check_for(Verb verb) {
+    if (verb == Verb::OpenSession) return Ask::Kind::MayOpen;
+    if (verb == Verb::RenewSession) return Ask::Kind::MayRenew;
+    if (verb >= Verb::Promote && verb <= Verb::Transfer) return Ask::Kind::MayChange;
+    return std::nullopt;
+}
+
 }  // namespace
 
 void Gateway::plan(Call& call, LocalTime now) {
     const Intent& intent = call.intent;
     const Verb verb = intent.verb;
     call.key = intent.idempotency_key.empty() ? prng_.next() : hash_of_key(intent);
-    call.wait_until = now + intent.wait;
+    // A free lock needs no place in a queue.
+    call.no_place = intent.wait.ns > 0 && waiting() >= config_.waiting_max;
+    call.wait_until = call.no_place ? now : now + intent.wait;
     const bool changes = verb >= Verb::Join && verb <= Verb::Transfer;
     call.deadline = verb == Verb::Move
                         ? LocalTime::never()
                         : now + (changes ? config_.change_timeout : config_.call_timeout);
+    call.checking =
+        verb == Verb::Revoke || (config_.groups > 1 && !intent.group && check_for(verb));
+    add_parts(call, now);
+}
 
-    std::optional<std::uint32_t> only = intent.group;
-    if (verb <= Verb::Show) only = wire::group_of(intent.name.text(), config_.groups);
-    if (verb == Verb::Join || verb == Verb::Remove) only = 0;  // see spread_change()
-    for (std::uint32_t group = 0; group < config_.groups; ++group)
-        if (only.value_or(group) == group)
-            call.parts.push_back({group, first_ask(call, group), now});
+void Gateway::add_parts(Call& call, LocalTime now) {
+    const Verb verb = call.intent.verb;
+    std::optional<std::uint32_t> only = call.intent.group;
+    if (verb <= Verb::Show || verb == Verb::Revoke)
+        only = wire::group_of(call.intent.name.text(), config_.groups);
+    // See spread_change().
+    if (verb == Verb::Join || (verb == Verb::Remove && !call.checking)) only = 0;
+    call.parts.clear();
+    for (std::uint32_t group = 0; group < config_.groups; ++group) {
+        if (only.value_or(group) != group) continue;
+        Ask ask = first_ask(call, group);
+        if (call.checking) ask.kind = check_for(verb).value_or(ask.kind);
+        call.parts.push_back({group, std::move(ask), now});
+    }
 }
 
 Ask Gateway::first_ask(const Call& call, std::uint32_t group) const {
@@ -65,6 +87,7 @@ Ask Gateway::first_ask(const Call& call, std::uint32_t group) const {
         case Verb::Show:
             return about_locks(Ask::Kind::Show);
         case Verb::List:
+        case Verb::Revoke:  // the first lock that begins with the name
             return about_locks(Ask::Kind::List);
         case Verb::OpenSession:
             return about_locks(Ask::Kind::Order, OrderKind::Open);
@@ -112,14 +135,19 @@ void Gateway::on_acquire_reply(Call& call, Part& part, Term term, LocalTime now)
     const bool waits = now < call.wait_until;
     if (status == Status::Done || status == Status::Unrenewed || status == Status::Queued)
         call.acted = true;
+    if (part.ask.order.kind == OrderKind::Abandon && status == Status::Unrenewed)
+        call.grant_stays = true;
     if ((status == Status::Done || status == Status::Unrenewed) && call.is_abandoned()) {
         ask_about_wait(call, Ask::Kind::Order, OrderKind::Abandon, now);
     } else if (status == Status::Done) {
         part.done = true;
     } else if (status == Status::Unrenewed) {
         ask_about_wait(call, Ask::Kind::Await, OrderKind::Acquire, now);
+    } else if (status == Status::Queued && call.no_place) {
+        call.end = Ending::Kind::Unknown;  // another call with its key has the place
     } else if (status == Status::Queued) {
         call.queued = true;
+        leave_crowd(call);
         waiters_.emplace(call.key, call.id);
         // Nothing is asked until a Wake, the end of the wait, or a third of the lease.
         const LocalTime renewal = std::max(part.answered_sending + part.last.ttl / 3, now);
@@ -136,6 +164,8 @@ void Gateway::on_acquire_reply(Call& call, Part& part, Term term, LocalTime now)
             call.end = Ending::Kind::Unknown;
         else if (stopping_ && call.queued)
             call.end = Ending::Kind::Stopping;
+        else if (call.no_place && (status == Status::Taken || status == Status::Gone))
+            call.end = Ending::Kind::Overloaded;
     }  // Otherwise the reply to a later sending decides.
 }
 
@@ -165,19 +195,66 @@ void Gateway::on_other_reply(Call& call, Part& part, LocalTime now) {
         return next_ask(part, Ask::Kind::RenewSession, now);
     }
     if (status == Reply::Status::Done) call.acted = true;
-    // An unanswered copy of this call may have released the lock or closed the session.
-    const bool ends = verb == Verb::Release || verb == Verb::CloseSession;
+    // An unanswered copy of this call may have released the lock, or closed or opened the session.
+    const bool ends =
+        verb == Verb::Release || verb == Verb::CloseSession || verb == Verb::OpenSession;
     if (ends && status != Reply::Status::Done && !part.unanswered.empty())
         call.end = Ending::Kind::Unknown;
     forget_sendings(part);
     part.done = true;
 }
 
-void Gateway::on_change_reply(Call& call, Part& part, LocalTime now) {
+/// A late copy must not hit the next holder. So the call first reads which grant it means.
+void Gateway::on_revoke_reply(Call& call, Part& part, LocalTime now) {
+    using Status = Reply::Status;
+    Intent& intent = call.intent;
+    Reply& reply = part.last;
+    if (!call.checking) {
+        // If the grant has ended meanwhile, the call has what it wants.
+        if (reply.status == Status::Gone) reply.status = Status::Done;
+        if (reply.status == Status::Done && !intent.immediately && !reply.session)
+            reply.status = Status::OldLeader;
+        call.acted = !part.unanswered.empty();
+        part.done = true;
+        return;
+    }
+    const LockView lock = reply.locks.empty() ? LockView() : reply.locks.front();
+    const bool held = lock.name == intent.name.text() && lock.token &&
+                      (!intent.token || intent.token == lock.token);
+    if (!held || (!lock.times && !intent.immediately)) {
+        reply.status = held ? Status::OldLeader : Status::Gone;
+        call.end = Ending::Kind::Answered;
+        return;
+    }
+    call.checking = false;
+    next_ask(part, intent.immediately ? Ask::Kind::Order : Ask::Kind::Revoke, now);
+    part.ask.order.kind = OrderKind::Release;
+    part.ask.order.caller = intent.caller = blob_of(lock.holder);
+    part.ask.order.token = intent.token = lock.token;
+}
+
+/// A leader of release 0.2.0 agrees to everything.
+void Gateway::on_check_reply(Call& call, Part& part, LocalTime now) {
     const Reply& reply = part.last;
+    forget_sendings(part);
+    const bool absent =
+        call.intent.verb == Verb::Remove && reply.change == ChangeStatus::NotAMember;
     const bool changing = reply.status == Reply::Status::Changing;
-    const bool began = changing && reply.change == ChangeStatus::Begun;
-    call.acted = call.acted || began;
+    part.done = reply.status == Reply::Status::Done ||
+                (changing && (reply.change <= ChangeStatus::Begun || absent));
+    if (part.done) return;
+    const bool refused = !changing || is_final(call, reply, now);
+    if (refused) call.end = Ending::Kind::Answered;
+    for (Part& each : call.parts) {
+        if (refused && &each != &part) each.last = reply;
+        // The consent of the others would grow stale.
+        if (std::exchange(each.done, false) || &each == &part) each.due = now + pause();
+    }
+}
+
+/// False if the leader should be asked again for the change.
+bool Gateway::is_final(const Call& call, const Reply& reply, LocalTime now) const {
+    const bool changing = reply.status == Reply::Status::Changing;
     // A new leader has not heard from its peers yet, and a new member is still naming its address.
     const bool settled = now - call.received > config_.server.raft.election_max;
     const bool last_chance = now + config_.server.raft.election_min >= call.deadline;
@@ -187,12 +264,21 @@ void Gateway::on_change_reply(Call& call, Part& part, LocalTime now) {
                           (behind && (call.intent.verb == Verb::Transfer || last_chance));
     const bool decided =
         changing ? events::is_final(reply.change) : reply.status == Reply::Status::AddressTaken;
-    if (!decided && !(hopeless && settled && call.intent.verb != Verb::Move)) {
+    return decided || (hopeless && settled && call.intent.verb != Verb::Move);
+}
+
+void Gateway::on_change_reply(Call& call, Part& part, LocalTime now) {
+    const Reply& reply = part.last;
+    const bool changing = reply.status == Reply::Status::Changing;
+    const bool began = changing && reply.change == ChangeStatus::Begun;
+    const bool agreed = began || (changing && reply.change == ChangeStatus::Done);
+    if (!agreed && part.awaits_later_reply()) return;  // that one decides
+    call.acted = call.acted || began || !part.unanswered.empty();
+    if (!is_final(call, reply, now)) {
         if (began) call.intent.member = part.ask.change.server = reply.member;
         const bool has_id = began && part.ask.kind == Ask::Kind::Join;
         return next_ask(part, has_id ? Ask::Kind::Change : part.ask.kind, now + pause());
     }
-    call.acted = call.acted || !part.unanswered.empty();
     forget_sendings(part);
     part.done = true;
 }
@@ -215,7 +301,8 @@ void Gateway::spread_change(Call& call, LocalTime now) {
 /// A leader that has removed itself hears of no successor whom it could ask.
 bool Gateway::is_committed(const Part& part) const {
     const raft::Change& change = part.ask.change;
-    return part.ask.kind == Ask::Kind::Change && change.kind == ChangeKind::Remove &&
+    return (part.ask.kind == Ask::Kind::Change || part.ask.kind == Ask::Kind::MayChange) &&
+           change.kind == ChangeKind::Remove &&
            std::ranges::binary_search(views_[part.group].committed->retired, change.server);
 }
 

@@ -6,6 +6,8 @@
 namespace lockstep::node {
 namespace {
 
+constexpr std::size_t bytes_beside_names = 64;  ///< of a lock or waiter
+
 std::string label_of(const lock::Table& table, SessionId session) {
     const auto* caller = table.callers().find(session);
     return caller == nullptr ? std::string() : std::string(caller->label.text());
@@ -48,6 +50,24 @@ std::vector<LockView> locks_of(const lock::Table& table, SessionId session) {
     for (const wire::HeldGrant& grant : grants)
         views.push_back({std::string(table.name_of(grant.lock).text()), {}, grant.token});
     return views;
+}
+
+std::size_t bytes_of(const std::vector<LockView>& locks) {
+    std::size_t bytes = 0;
+    for (const LockView& lock : locks) {
+        bytes += bytes_beside_names + lock.name.size() + lock.holder.size();
+        for (const std::string& waiter : lock.waiters) bytes += bytes_beside_names + waiter.size();
+    }
+    return bytes;
+}
+
+std::size_t bytes_of(const lock::Table& table, SessionId session) {
+    std::vector<wire::HeldGrant> grants;
+    table.grants(session, grants);
+    std::size_t bytes = 0;
+    for (const wire::HeldGrant& grant : grants)
+        bytes += bytes_beside_names + table.name_of(grant.lock).size();
+    return bytes;
 }
 
 }  // namespace lockstep::node

@@ -19,4 +19,9 @@ std::vector<LockView> list_locks(const lock::Table& table, std::string_view pref
 /// The names and tokens of the session's grants.
 std::vector<LockView> locks_of(const lock::Table& table, SessionId session);
 
+/// About how much room the locks take in a reply.
+std::size_t bytes_of(const std::vector<LockView>& locks);
+/// The same for locks_of(), without copying the names.
+std::size_t bytes_of(const lock::Table& table, SessionId session);
+
 }  // namespace lockstep::node

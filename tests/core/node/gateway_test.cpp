@@ -2,6 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -15,8 +16,11 @@ TEST_CASE("node: a late reply does not undo a removal that one shard has committ
     const raft::Membership second;
     gateway.follow(0, {NodeId(1), Term(2), &first}, {});
     const bool both_led = GENERATE(true, false);
-    gateway.follow(1, {NodeId(both_led ? 3 : 0), Term(2), &second}, {});
+    gateway.follow(1, {NodeId(3), Term(2), &second}, {});
     gateway.begin(node::CallId(1), {.verb = node::Verb::Remove, .member = NodeId(1)}, {});
+    for (const node::Letter& check : std::exchange(mail, {}))
+        gateway.on_reply({std::get<node::Ask>(check.content).id, node::Reply::Status::Done}, {});
+    if (!both_led) gateway.follow(1, {NodeId(), Term(2), &second}, {});
     REQUIRE(mail.size() == 1);
     const auto id_for = [&](std::size_t group) {
         return std::get<node::Ask>(mail.at(group).content).id;
