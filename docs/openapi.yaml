@@ -110,6 +110,57 @@ paths:
         "504": {$ref: "#/components/responses/Unknown"}
         4XX: {$ref: "#/components/responses/BadHttp"}
 
+  /locks/{resourceKey}/revoke:
+    parameters: [$ref: "#/components/parameters/resourceKey"]
+    post:
+      operationId: revoke
+      tags: [cluster]
+      summary: Take a lock from its holder
+      description: |
+        `lockstepctl release --force` makes this call. The holder's renewals get 409, and those of
+        its session no longer list the lock. The lock passes on when the holder releases it, or when
+        its promised time is over. A change of leader can make that wait longer. While a server of
+        release 0.2.0 leads, the holder can renew again.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                fencingToken:
+                  $ref: "#/components/schemas/Token"
+                  description: Only this grant. Without it, a repeat could hit the next holder.
+                immediately:
+                  type: boolean
+                  default: false
+                  description: Do not wait. The old holder may then work beside the next one.
+      responses:
+        "200":
+          description: This grant is revoked.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [revoked, clientId, fencingToken, remainingMs]
+                properties:
+                  revoked: {const: true}
+                  clientId: {$ref: "#/components/schemas/ClientId"}
+                  fencingToken: {$ref: "#/components/schemas/Token"}
+                  remainingMs: {$ref: "#/components/schemas/Count"}
+        "409":
+          description: Nobody holds the lock with this token, or its leader runs release 0.2.0.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Refusal", required: [revoked]}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/NoCertificate"}
+        "403": {$ref: "#/components/responses/NotAdmin"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/Limit"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/Unknown"}
+        4XX: {$ref: "#/components/responses/BadHttp"}
+
   /locks/{resourceKey}:
     parameters: [$ref: "#/components/parameters/resourceKey"]
     delete:
@@ -232,7 +283,7 @@ paths:
       requestBody: {$ref: "#/components/requestBodies/Owner"}
       responses:
         "200":
-          description: The session holds exactly the listed locks.
+          description: The lease covers exactly the listed locks. Stop using any other.
           content:
             application/json:
               schema:
@@ -494,7 +545,7 @@ components:
         Allow: {required: true, schema: {type: string}}
       content: *refusal
     Unchanged:
-      description: The change is refused, for example because no majority would be left.
+      description: No shard has changed, for example because no majority would be left.
       content: *refusal
     TooLarge: {description: The body has more than 4096 bytes., content: *refusal}
     Limit: {description: "There are too many locks, sessions or waiters.", content: *refusal}
@@ -507,7 +558,7 @@ components:
         Retry-After: {required: true, schema: {type: integer}}
       content: *refusal
     Unknown:
-      description: The call may have taken effect, or may still do so. Repeat it at any server.
+      description: The call may have taken effect, also in some shards only, or may still do so. Repeat it at any server.
       content:
         application/json:
           schema: {type: object, required: [error], properties: {error: {type: string}}}
@@ -517,7 +568,9 @@ components:
       type: string
       minLength: 1
       maxLength: 1024
-      description: At most 1024 bytes of UTF-8, without control characters. In a path, a slash is %2F.
+      description: |
+        At most 1024 bytes of UTF-8, without control characters. In a path, a slash is %2F. An
+        acquire refuses the keys `.` and `..`.
     ClientId:
       type: string
       minLength: 1
@@ -562,11 +615,21 @@ components:
         held: {type: boolean}
         holder:
           type: object
+          description: A leader of release 0.2.0 gives only the required members.
           required: [clientId, fencingToken, leaseDurationMs]
           properties:
             clientId: {$ref: "#/components/schemas/ClientId"}
             fencingToken: {$ref: "#/components/schemas/Token"}
             leaseDurationMs: {$ref: "#/components/schemas/Lease"}
+            heldSince: {type: string, format: date-time, description: On the server's wall clock.}
+            heldForMs: {$ref: "#/components/schemas/Count"}
+            heldForIsExact:
+              type: boolean
+              description: False after a restart or change of leader. It has then been held at least so long.
+            remainingMs:
+              $ref: "#/components/schemas/Count"
+              description: The time left of the lease, counted from when the caller sent the call.
+            revoked: {type: boolean}
         waiterCount: {$ref: "#/components/schemas/Count"}
         waiters:
           type: array
@@ -607,6 +670,7 @@ components:
         acquired: {const: false}
         renewed: {const: false}
         released: {const: false}
+        revoked: {const: false}
         opened: {const: false}
         closed: {const: false}
         healthy: {const: false}

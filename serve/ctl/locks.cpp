@@ -24,14 +24,28 @@ Json all_locks(Service& service, const std::string& prefix) {
     }
 }
 
+/// In whole tenths of a second.
+std::string time_left(const Json& body) {
+    return harness::span_text(milliseconds(body.at("remainingMs").get<std::int64_t>() / 100 * 100));
+}
+
+/// A leader of release 0.2.0 names no times.
+std::string since_text(const Json& holder) {
+    if (!holder.contains("heldSince")) return "-";
+    const auto since = holder.at("heldSince").get<std::string>();
+    return fmt::format("{}since {}Z", holder.at("heldForIsExact") == true ? "" : "at least ",
+                       harness::printable(since.substr(0, since.find('.'))));
+}
+
 std::string locks_text(const Json& locks) {
     if (locks.empty()) return "no lock is held\n";
     using Align = harness::Table::Align;
     const auto text = [](const Json& value) {
         return harness::printable(value.get<std::string>());
     };
-    harness::Table table({Align::Left, Align::Left, Align::Right, Align::Right, Align::Right});
-    table.row({{"lock"}, {"holder"}, {"token"}, {"lease"}, {"waiters"}});
+    harness::Table table({Align::Left, Align::Left, Align::Right, Align::Right, Align::Right,
+                          Align::Right, Align::Left});
+    table.row({{"lock"}, {"holder"}, {"token"}, {"lease"}, {"waiters"}, {"left"}, {"held"}});
     for (const Json& lock : locks) {
         const std::string name = text(lock.at("resourceKey"));
         const std::string waiters = lock.at("waiterCount").dump();
@@ -41,9 +55,12 @@ std::string locks_text(const Json& locks) {
                        {text(holder->at("clientId"))},
                        {holder->at("fencingToken").dump()},
                        {harness::span_text(lease)},
-                       {waiters}});
+                       {waiters},
+                       {holder->contains("remainingMs") ? time_left(*holder) : "-"},
+                       {since_text(*holder)}});
+            if (holder->value("revoked", false)) table.note({"revoked: it cannot be renewed"});
         } else {
-            table.row({{name}, {"(free)"}, {"-"}, {"-"}, {waiters}});
+            table.row({{name}, {"(free)"}, {"-"}, {"-"}, {waiters}, {"-"}, {"-"}});
         }
         for (const Json& waiter : lock.value("waiters", Json::array()))
             table.note({"waiting: " + text(waiter.at("clientId"))});
@@ -60,6 +77,48 @@ void show_locks(const Options& options) {
             ? all_locks(service, options.prefix)
             : Json::array({service.get("/locks/" + serve::percent_encoded(options.name))});
     print(options.json ? json_text({{"locks", locks}}, 2) + "\n" : locks_text(locks));
+}
+
+void release_lock(const Options& options) {
+    if (options.name.empty()) throw Failure(Exit::Usage, "NAME is empty; expected a lock's name");
+    const std::string name = harness::printable(options.name);
+    if (!options.force)
+        throw Failure(Exit::Usage,
+                      "release takes a lock from its holder, so it needs --force; to see the "
+                      "holder, type: lockstepctl locks " +
+                          name);
+    Service service(access_in(options));
+    const std::string path = "/locks/" + serve::percent_encoded(options.name);
+    const Json lock = service.get(path);  // also finds a server that knows the leader
+    if (!lock.contains("holder")) throw Failure(Exit::Refused, "nobody holds the lock " + name);
+    // With the token, a late call cannot hit the next holder.
+    const Json body{{"fencingToken", lock.at("holder").at("fencingToken")},
+                    {"immediately", options.immediately}};
+    const Reply reply =
+        service.attempt({"POST", path + "/revoke", json_text(body), "", seconds(25)});
+    if (reply.status == 404)
+        throw Failure(Exit::Refused, reply.server +
+                                         " runs an older release, which cannot take a "
+                                         "lock by force; upgrade all members first");
+    if (reply.status == 504 || reply.problem == serve::HttpAnswer::Problem::Unknown)
+        throw Failure(Exit::Unavailable,
+                      fmt::format("{}: no clear answer came, and the lock may have been revoked; "
+                                  "check: lockstepctl locks {}",
+                                  reply.server, name));
+    if (reply.status != 200) throw reply.failure();
+
+    const std::string holder = fmt::format(
+        "{} (token {})", harness::printable(reply.body.at("clientId").get<std::string>()),
+        reply.body.at("fencingToken").dump());
+    if (!options.immediately)
+        return print(
+            fmt::format("{} is taken from {}; the next holder waits for the {} that are "
+                        "left of its lease\n",
+                        name, holder, time_left(reply.body)));
+    print(fmt::format("{} is taken from {} at once\n", name, holder));
+    note(
+        "the old holder may work on beside the next one until its lease is over; only a store "
+        "that checks tokens stops it");
 }
 
 }  // namespace lockstep::ctl

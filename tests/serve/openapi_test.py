@@ -18,8 +18,9 @@ from cluster import ROOT, Cluster, answer_of, until
 SPEC = yaml.safe_load((ROOT / "docs/openapi.yaml").read_text())
 OPERATIONS = {operation["operationId"]: (method.upper(), path, operation)
               for path, item in SPEC["paths"].items() for method, operation in item.items() if method != "parameters"}
-# A session would have to end between two steps of the call that opens it.
-CANNOT_BE_PROVOKED = {("openSession", "409")}
+# A session would have to end between two steps of the call that opens it, and a leader between two
+# steps of a revocation.
+CANNOT_BE_PROVOKED = {("openSession", "409"), ("revoke", "504")}
 
 
 def resolved(node):
@@ -111,6 +112,9 @@ class Interface(unittest.TestCase):
         self.call(server, "release", 409, grant)
         owner = {"clientId": "me"}
         self.assertEqual(len(self.call(server, "renewSession", 200, owner, sessionId=session)["locks"]), 1)
+        self.call(server, "revoke", 200, {"immediately": False})
+        self.assertTrue(self.call(server, "showLock", 200)["holder"]["revoked"])
+        self.call(server, "revoke", 409, {"fencingToken": token})
         self.call(server, "closeSession", 200, owner, sessionId=session)
         self.call(server, "closeSession", 409, owner, sessionId=session)
         self.call(server, "renewSession", 409, owner, sessionId=session)
@@ -145,7 +149,7 @@ class Interface(unittest.TestCase):
             if "413" in documented:
                 self.call(server, name, 413, {"padding": "x" * 4096})
             if "429" in documented:
-                self.call(server, name, 429, body)
+                self.call(server, name, 429, body, **({"resourceKey": "the%20only%20lease"} if name == "revoke" else {}))
         for method, path, status, name in (("GET", "/lock", 404, "NotFound"), ("PUT", "/locks/a", 405, "WrongMethod")):
             response = self.send(server, method, path)
             self.assertEqual(response.status, status)
