@@ -38,9 +38,11 @@ void RudeCaller::crowd_session() {
     const Call one{.verb = Verb::Crowd, .crowd = session};
     const std::string body =
         fmt::format(R"({{"clientId":"{}","sessionId":"{}"}})", client, session);
-    for (std::uint64_t left = 4 + prng.below(28); left > 0; --left)
-        caller_.post(one,
-                     {"POST", fmt::format("/locks/{}/acquire", longest_key(prng.next())), body});
+    for (std::uint64_t left = 4 + prng.below(28); left > 0; --left) {
+        const std::string key = longest_key(prng.next());
+        caller_.post({.verb = Verb::Crowd, .crowd = key},
+                     {"POST", fmt::format("/locks/{}/acquire", key), body});
+    }
     process_.sleep(scene_.times.request);
     const Text text = prng.below(4) == 0
                           ? Text{"GET", "/locks?prefix=~"}
