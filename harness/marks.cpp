@@ -123,6 +123,10 @@ constexpr std::array<Text, mark_count> texts{{
     {"http-session-renewed", "one call renewed several locks of a shared session"},
     {"http-bad-request", "a server refused a malformed or forbidden request"},
     {"server-left", "a server handed its work over and stopped, as after SIGTERM"},
+    {"http-listed-lock-used", "a client used a grant of which only a renewal or read had told it"},
+    {"http-lock-revoked", "a server took a lock from its holder at an operator's request"},
+    {"http-large-answer", "a renewal or read listed many long names"},
+    {"http-bystander-served", "a call succeeded while one lock or session crowded its server"},
 }};
 
 }  // namespace

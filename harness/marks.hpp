@@ -105,8 +105,12 @@ enum class Mark : std::uint8_t {
     HttpSessionRenewed,
     HttpBadRequest,
     ServerLeft,
+    HttpListedLockUsed,
+    HttpLockRevoked,
+    HttpLargeAnswer,
+    HttpBystanderServed,
 };
-inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::ServerLeft) + 1;
+inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::HttpBystanderServed) + 1;
 
 /// Returns the mark's name in scenarios and output (`stale-write-refused`), and a one-line
 /// explanation.

@@ -8,6 +8,8 @@ namespace lockstep::properties {
 
 void LeaderReturns::on(const Stamp& stamp, const events::BecameLeader& e) {
     if (e.term >= term_) {
+        // The old leader of an idle group may learn of its successor only after this.
+        gone({stamp.at, leader_, stamp.ordinal});
         term_ = e.term;
         leader_ = stamp.process;
     }

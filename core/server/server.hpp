@@ -146,6 +146,10 @@ public:
     const lock::Table& table() const { return table_; }
     /// True if this server leads and has applied an entry of its own term.
     bool serves() const { return leading_ && leading_->ready; }
+    /// No leader has promised the session a lease beyond this time. This server must serve.
+    LocalTime lease_end(SessionId id) const {
+        return leading_ ? leading_->leases.due(id) : LocalTime::never();
+    }
     /// Asserts that a leader's timers and routes fit its table. Reads the whole table.
     void check_invariants() const;
 

@@ -60,6 +60,11 @@ public:
         }
         return std::nullopt;
     }
+    /// Returns LocalTime{} if the key has no timer.
+    LocalTime due(const Key& key) const {
+        const Timer* timer = running_.find(key);
+        return timer == nullptr ? LocalTime{} : timer->due;
+    }
     /// No timer is due before this time.
     LocalTime next_due() const { return heap_.empty() ? LocalTime::never() : heap_.front().at; }
     std::size_t size() const { return running_.size(); }

@@ -32,6 +32,7 @@ struct Options {
     std::optional<std::uint32_t> group;
     std::string file;
     bool force = false;
+    bool immediately = false;
 };
 
 /// Returns the exit code, which is usually the job's.
@@ -39,6 +40,7 @@ int run_under_lock(const Options& options);
 
 Exit show_status(const Options& options);
 void show_locks(const Options& options);
+void release_lock(const Options& options);
 void add_member(const Options& options);
 void remove_member(const Options& options);
 void transfer_leadership(const Options& options);

@@ -86,6 +86,13 @@ void add_other_commands(CLI::App& app, Options& options) {
     locks.add_option("--prefix", options.prefix, "Only names that begin so")->excludes(name);
     locks.add_flag("--json", options.json, "Print JSON");
 
+    CLI::App& release = *app.add_subcommand("release", "Take a lock from its holder, with --force");
+    release.add_option("NAME", options.name, "The lock")->required();
+    release.add_flag("--force", options.force,
+                     "Refuse the holder's renewals; the next holder waits until its lease is over");
+    release.add_flag("--immediately", options.immediately,
+                     "Do not wait. Risk: the old holder may work on beside the next one");
+
     const auto add_id = [&](CLI::App* command) {
         add_number(*command, "ID", options.member, "The member, as `status` shows it")->required();
         return command;
@@ -108,6 +115,8 @@ int run_command(const CLI::App& app, const Options& options) {
     if (app.got_subcommand("status")) return static_cast<int>(show_status(options));
     if (app.got_subcommand("locks"))
         show_locks(options);
+    else if (app.got_subcommand("release"))
+        release_lock(options);
     else if (app.got_subcommand("leader"))
         transfer_leadership(options);
     else if (app.got_subcommand("backup"))

@@ -161,6 +161,8 @@ void Claims::on(const events::Applied& e) {
 
 void Claims::on(const events::SessionOpened& e) {
     sessions_[e.session] = {};
+    sessions_[e.session].ask = ask_of_key_[source_.entry.key];
+    listener_.on_session(e.session, sessions_[e.session]);
 }
 
 /// An ask has a second claim if its first one ended unnoticed, or if a copy came late.
@@ -264,7 +266,7 @@ void Claims::on(const events::SessionEnded& e) {
     Session& ended = sessions_[e.session];
     ended.ended = source_.now;
     while (!ended.claims.empty()) end_claim(*ended.claims.back(), Claim::End::WithSession);
-    if (e.reason != events::EndReason::Expired) return;
+    if (e.reason != events::EndReason::Expired) return listener_.on_session(e.session, ended);
     ended.expired = ended.proposed.emplace(e.term, source_.now).first->second;
     listener_.on_expiry(e.session, ended);
 }

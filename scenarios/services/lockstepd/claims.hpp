@@ -78,12 +78,15 @@ public:
         std::map<Term, sim::SimTime> proposed;
         sim::SimTime ended = sim::SimTime::never();
         sim::SimTime expired = sim::SimTime::never();  ///< when a leader decided that
+        AskId ask{};                                   ///< that has opened it
     };
     class Listener {
     public:
         virtual ~Listener() = default;
         /// The claim has begun, was granted, or has ended.
         virtual void on_change(const Claim& claim) = 0;
+        /// The session has begun or ended.
+        virtual void on_session(SessionId id, const Session& session) = 0;
         virtual void on_expiry(SessionId id, const Session& session) = 0;
     };
 

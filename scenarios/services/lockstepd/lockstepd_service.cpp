@@ -4,6 +4,7 @@
 #include "scenarios/services/lockstepd/messages.hpp"
 #include "scenarios/services/lockstepd/node_server.hpp"
 #include "scenarios/services/lockstepd/rude_caller.hpp"
+#include "scenarios/services/lockstepd/rude_settings.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 #include "scenarios/services/raft/deployment.hpp"
 #include "scenarios/world/guest_service.hpp"
@@ -85,6 +86,7 @@ world::ServiceFace lockstepd_face() {
     face.messages = lockstepd::message_kinds();
     face.settings = {lockstepd::style,       lockstepd::call_timeout, lockstepd::calls_max,
                      lockstepd::waiting_max, lockstepd::quiet,        lockstepd::leave_every};
+    face.settings.insert(face.settings.end(), {lockstepd::revokes, lockstepd::crowds});
     face.roles.assign(scenario::role_names.begin(), scenario::role_names.end());
     face.reports_leaders = true;
     face.reports_grants = true;
