@@ -1,6 +1,5 @@
 #include "core/node/leader_side.hpp"
 
-#include "core/node/readiness.hpp"
 #include "core/node/views.hpp"
 
 #include <algorithm>
@@ -189,14 +188,18 @@ Reply LeaderSide::check(const Ask& ask, LocalTime now) const {
     if (ask.kind == Ask::Kind::MayRenew)
         return {ask.id, table().shared_session(ask.order) ? Status::Done : Status::SessionOver};
     if (ask.kind == Ask::Kind::MayOpen) {
-        const bool fits = table().session_count() < config_.server.limits.sessions ||
+        const bool fits = (table().session_count() < config_.server.limits.sessions &&
+                           table().text_bytes() < config_.server.text_bytes) ||
                           table().keyed_session(ask.order);
         return {ask.id, fits ? Status::Done : Status::LimitReached};
     }
     if (server_.replica().members().since < ask.change.after) return {ask.id, Status::Later};
+    const raft::Replica& replica = server_.replica();
     return {.id = ask.id,
             .status = Status::Changing,
-            .change = forecast(server_.replica(), config_.server.raft, ask.change, now),
+            .change = ask.change.kind == events::ChangeKind::Transfer
+                          ? replica.may_transfer(ask.change.server, now)
+                          : replica.may_change(ask.change, now),
             .member = ask.change.server};
 }
 

@@ -213,8 +213,8 @@ std::pair<int, std::string> why_refused(Verb verb, const Reply& reply) {
                         "the wait needs a session, and their limit is reached; try again later, or "
                         "revoke the lock immediately"};
             return {429,
-                    "the limit of held locks and sessions, of this lock's waiters or of this "
-                    "session's locks is reached; try again later"};
+                    "the limit of held locks and sessions, of their names' bytes, of this lock's "
+                    "waiters or of this session's locks is reached; try again later"};
         case Reply::Status::SessionOver:
             return {409, "this clientId has no such session, or it has ended; open a new one"};
         case Reply::Status::Changing:

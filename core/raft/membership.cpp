@@ -92,10 +92,9 @@ bool Replica::keeps_up(NodeId id, LocalTime now) const {
     return reaches(id, now) && peer_of(id)->match() >= std::get<Leader>(role_).committed_lately;
 }
 
-ChangeStatus Replica::change(const Change& asked, LocalTime now, Effects& effects) {
+ChangeStatus Replica::may_change(const Change& asked, LocalTime now) const {
     LOCKSTEP_ASSERT(asked.kind != ChangeKind::Transfer, "server={}", asked.server.value);
-    begin(now);
-    auto* leader = std::get_if<Leader>(&role_);
+    const auto* leader = std::get_if<Leader>(&role_);
     if (leader == nullptr || members().since < asked.after) return ChangeStatus::NotLeader;
     // Until then, a change by an earlier leader may still win. The two could have majorities that
     // do not overlap (Ongaro, raft-dev, July 2015).
@@ -111,7 +110,16 @@ ChangeStatus Replica::change(const Change& asked, LocalTime now, Effects& effect
     const auto reached = std::ranges::count_if(
         voters, [&](NodeId id) { return id == config_.self || reaches(id, now); });
     if (std::cmp_less(reached, quorum_of(voters.size()))) return ChangeStatus::NoMajority;
+    return ChangeStatus::Begun;
+}
 
+ChangeStatus Replica::change(const Change& asked, LocalTime now, Effects& effects) {
+    begin(now);
+    if (const ChangeStatus status = may_change(asked, now); status != ChangeStatus::Begun)
+        return status;
+    auto* leader = &std::get<Leader>(role_);
+    Membership next = members();
+    (void)apply(asked, next);
     Step s{now, effects};
     if (commit_ == log_.last_index()) leader->advanced_at = now;
     next.since = log_.last_index().next();

@@ -50,6 +50,8 @@ public:
     /// leads, until the status is final. A leader that has removed itself steps down after the
     /// commit, unless it is asked to transfer leadership first.
     events::ChangeStatus change(const Change& asked, LocalTime now, Effects& effects);
+    /// Returns what change() would, and changes nothing.
+    events::ChangeStatus may_change(const Change& asked, LocalTime now) const;
 
     /// Begins to hand leadership to a voter. Gives up after an election timeout.
     events::ChangeStatus transfer(NodeId successor, LocalTime now, Effects& effects);

@@ -16,6 +16,8 @@ namespace {
 constexpr Duration linger_for = seconds(1);
 /// Each check of a certificate verifies a signature, and thousands at once would stall the server.
 constexpr std::size_t checks_per_sweep = 100;
+/// Answers that their callers do not read share so many bytes for each allowed connection.
+constexpr std::size_t unread_room = 4'096;
 
 std::string_view path_of(std::string_view target) {
     return target.substr(0, target.find('?'));
@@ -58,6 +60,9 @@ void Callers::answer(node::CallId call, const node::Response& response) {
     connection.call = {};
     respond(connection, sent);
     advance(connection);
+    // The oldest goes first, so a caller that reads its answers keeps its connection.
+    while (unread_.size() > 1 && unread_bytes_ > limits_.connections * unread_room)
+        drop(connections_.at(unread_.begin()->second));
 }
 
 /// Goes through the stages until the connection must wait. May destroy it.
@@ -202,9 +207,18 @@ void Callers::respond(Connection& connection, const node::Response& response) {
     stream.flush();
     connection.stage = Stage::Sending;
     connection.deadline = boot_time() + limits_.request_timeout;
+    if (stream.unsent() == 0) return;
+    unread_bytes_ += connection.unread = stream.output().size();
+    unread_.emplace(connection.deadline, connection.id);
+}
+
+void Callers::forget_unread(Connection& connection) {
+    if (connection.unread > 0) unread_.erase({connection.deadline, connection.id});
+    unread_bytes_ -= std::exchange(connection.unread, 0);
 }
 
 void Callers::after_sending(Connection& connection) {
+    forget_unread(connection);
     if (!connection.framing.keep_alive) return linger(connection);
     connection.stage = Stage::Idle;
     connection.deadline = boot_time() + limits_.idle_timeout;
@@ -213,6 +227,7 @@ void Callers::after_sending(Connection& connection) {
 }
 
 void Callers::linger(Connection& connection) {
+    forget_unread(connection);
     hang_up(connection);
     calls_.erase(std::exchange(connection.call, {}));
     connection.stream->finish();
@@ -227,6 +242,7 @@ void Callers::hang_up(Connection& connection) {
 }
 
 void Callers::drop(Connection& connection) {
+    forget_unread(connection);
     hang_up(connection);
     const std::uint64_t id = connection.id;
     calls_.erase(connection.call);

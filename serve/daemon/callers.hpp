@@ -17,6 +17,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 namespace lockstep::serve {
 
@@ -68,6 +69,7 @@ private:
         Framing framing;
         bool continued = false;  ///< "100 Continue" was sent for this request
         bool hung_up = false;
+        std::size_t unread = 0;  ///< the bytes of its answer, if the socket has not taken all
     };
 
     void attend(std::uint64_t id);
@@ -83,6 +85,7 @@ private:
     void linger(Connection& connection);
     void hang_up(Connection& connection);
     void drop(Connection& connection);
+    void forget_unread(Connection& connection);
     node::Role role_of(const Connection& connection) const;
 
     Owner& owner_;
@@ -92,9 +95,11 @@ private:
     bool keeping_alive_ = true;
     std::uint64_t last_number_ = 0;  ///< of a connection or a call
     std::map<std::uint64_t, Connection> connections_;
-    std::set<std::uint64_t> spare_;                ///< the connections beyond the limit
-    std::map<node::CallId, std::uint64_t> calls_;  ///< the connection of each open call
-    HttpRequest request_;                          ///< the last one that was parsed
+    std::set<std::uint64_t> spare_;                         ///< the connections beyond the limit
+    std::map<node::CallId, std::uint64_t> calls_;           ///< the connection of each open call
+    std::set<std::pair<LocalTime, std::uint64_t>> unread_;  ///< such connections, by deadline
+    std::size_t unread_bytes_ = 0;
+    HttpRequest request_;  ///< the last one that was parsed
     RareWarnings refusals_;
 };
 

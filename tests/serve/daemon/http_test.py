@@ -39,6 +39,35 @@ class HttpTest(unittest.TestCase):
             self.server.start(*options, **popen).healthy()
         return self.server
 
+    def test_answers_that_nobody_reads_share_a_limit(self):
+        server = self.start("--max-connections", 64, "--request-timeout", "10m")
+        for number in range(400):
+            server.acquire(f"{number:01024}")
+        deaf = [self.enterContext(socket.socket()) for _ in range(4)]
+        for connection in deaf:
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            connection.connect(("127.0.0.1", server.port))
+            connection.sendall(b"GET /locks HTTP/1.1\r\nHost: x\r\n\r\n" * 40)
+        time.sleep(0.1)
+        until(lambda: re.search(r"^lockstep_connections [12]$", self.metrics_text(), re.M), "fewer connections")
+        self.assertEqual(len(server.call("GET", "/locks").body["locks"]), 400)
+
+    def metrics_text(self):
+        connection = self.server.connect()
+        self.addCleanup(connection.close)
+        connection.request("GET", "/metrics", headers={"Connection": "close"})
+        return connection.getresponse().read().decode()
+
+    def test_names_have_a_limit_in_bytes(self):
+        server = self.start("--max-name-bytes", 2000)
+        token = server.acquire("a" * 1000)
+        server.acquire("b" * 1000)
+        body = {"clientId": "a", "leaseDurationMs": 1000}
+        self.assertEqual(server.call("POST", "/locks/c/acquire", body).status, 429)
+        self.assertEqual(server.call("POST", "/sessions", body).status, 429)
+        server.call("DELETE", "/locks/" + "a" * 1000, {"clientId": "a", "fencingToken": token})
+        server.acquire("c")
+
     def send(self, data=b""):
         connection = self.enterContext(socket.create_connection(("127.0.0.1", self.server.port), PATIENCE))
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
