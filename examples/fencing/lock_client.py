@@ -13,6 +13,7 @@ from typing import Any, Self
 
 DRIFT = 0.01  # how much the rates of our clock and a server's clock may differ
 ANSWER_TIME = 5.0  # a server gives up on its leader after 4 s
+HEALTH_TIME = 2.0  # a server answers /health by itself
 PAUSE = 0.05  # between attempts
 
 
@@ -64,27 +65,34 @@ class Lock:
         self._deadline = 0
         # If no server answers, the lease ends by itself.
         for _ in range(len(self._servers)):
-            if self._call("DELETE", "", {"fencingToken": self.token}, ANSWER_TIME)[0] in (200, 409):
+            if self._call("DELETE", self._path, {"fencingToken": self.token}, ANSWER_TIME)[0] in (200, 409):
                 break
 
     def _acquire(self) -> None:
         # With one key for all attempts, a lost answer does not make us wait for our own grant.
         key = uuid.uuid4().hex
         end = now() + self._wait
+        failures = 0  # in a row
         while True:
+            # A waiting call cannot tell a held lock from a server that hangs. And such a server would take the
+            # lock for us when it wakes up. So we ask only a server that has just answered.
+            status, answer = self._call("GET", "/health", None, HEALTH_TIME)
             sent = now()
-            # A server that hangs costs at most one such wait. After it, we lose our place in the queue.
-            wait = min(max(end - sent, 0), 60)
-            body = {"leaseDurationMs": round(self._lease * 1000), "waitMs": round(wait * 1000)}
-            status, answer = self._call("POST", "/acquire", body, wait + ANSWER_TIME, key)
+            if status == 200:
+                # If it hangs now, that costs at most one such wait. After it, we lose our place in the queue.
+                wait = min(max(end - sent, 0), 60)
+                body = {"leaseDurationMs": round(self._lease * 1000), "waitMs": round(wait * 1000)}
+                status, answer = self._call("POST", self._path + "/acquire", body, wait + ANSWER_TIME, key)
             if status == 200:
                 self.token = answer["fencingToken"]
                 self._extend(sent, answer)
                 if self._deadline - now() > self._lease / 2:
                     return
                 answer = {"error": "the grant came too late"}  # the same key gets a full lease again
+            failures = 0 if status == 409 else failures + 1
             is_final = 400 <= status < 500 and status not in (409, 429)
-            if is_final or now() >= end + (0 if status == 409 else ANSWER_TIME):
+            has_tried_all = failures >= len(self._servers) and now() >= end + ANSWER_TIME
+            if is_final or has_tried_all or (status == 409 and now() >= end):
                 self._deadline = 0
                 raise LockError(answer["error"])
             time.sleep(PAUSE)
@@ -92,7 +100,7 @@ class Lock:
     def _keep_renewing(self) -> None:
         while not self._done.wait(max(self._deadline - self._lease * 2 / 3 - now(), PAUSE)) and self.is_held():
             sent = now()
-            status, answer = self._call("POST", "/renew", {"fencingToken": self.token}, self._lease / 4)
+            status, answer = self._call("POST", self._path + "/renew", {"fencingToken": self.token}, self._lease / 4)
             if status == 200:
                 self._extend(sent, answer)
             elif status == 409:
@@ -102,12 +110,12 @@ class Lock:
         """The lease counts from our sending. `expiresAt` is on another clock, and only for people."""
         self._deadline = sent + answer["validForMs"] / 1000 * (1 - DRIFT)
 
-    def _call(self, method: str, action: str, body: dict[str, Any], timeout: float,
+    def _call(self, method: str, path: str, body: dict[str, Any] | None, timeout: float,
               key: str = "") -> tuple[int, dict[str, Any]]:
         """Returns status 0 if no answer came. After a failure, the next call goes to the next server."""
         headers = {"Content-Type": "application/json"} | ({"Idempotency-Key": key} if key else {})
-        data = json.dumps({"clientId": self._client_id} | body).encode()
-        request = urllib.request.Request(self._servers[0] + self._path + action, data, headers, method=method)
+        data = None if body is None else json.dumps({"clientId": self._client_id} | body).encode()
+        request = urllib.request.Request(self._servers[0] + path, data, headers, method=method)
         try:
             with self._opener.open(request, timeout=timeout) as response:
                 status, answer = response.status, json.load(response)

@@ -58,9 +58,23 @@ class Client(unittest.TestCase):
 
     def test_it_survives_a_lost_answer_and_reports_a_held_lock(self):
         with Relay(SERVER.port) as relay:
-            relay.answers_to_lose = 1
+            relay.answers_to_lose, relay.only_to = 1, b"/acquire"
             with Lock([relay.url], "retry", "me", lease=600, wait=0), self.assertRaisesRegex(LockError, "held"):
                 Lock([SERVER.url], "retry", "me", wait=0).__enter__()
+            self.assertEqual(b"".join(relay.requests).count(b"/acquire"), 2)
+
+    def test_it_sends_no_acquire_to_a_server_that_hangs(self):
+        with Relay(SERVER.port) as hung:
+            hung.flowing.clear()
+            with Lock([hung.url, SERVER.url], "first-hangs", "me") as lock:
+                self.assertTrue(lock.is_held())
+            self.assertNotIn(b"/acquire", b"".join(hung.requests))
+
+    def test_it_tries_the_next_server_even_when_its_wait_is_over(self):
+        with Relay(SERVER.port) as hung:
+            hung.hang_at = b"/acquire"
+            with Lock([hung.url, SERVER.url], "hangs-later", "me", wait=0) as lock:
+                self.assertTrue(lock.is_held())
 
 
 if __name__ == "__main__":

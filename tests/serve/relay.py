@@ -9,6 +9,8 @@ class Relay:
     def __init__(self, port):
         self.requests = []  # what callers have sent, in pieces
         self.answers_to_lose = 0  # each is lost with its connection
+        self.only_to = b""  # answers are lost only on a connection that has carried these bytes
+        self.hang_at = None  # a request with these bytes clears `flowing`, once
         self.flowing = threading.Event()  # while it is clear, no byte passes
         self.flowing.set()
         self._port = port
@@ -33,15 +35,20 @@ class Relay:
                 self._sockets.append(caller)
                 server = socket.create_connection(("127.0.0.1", self._port))
                 self._sockets.append(server)
-                threading.Thread(target=self._copy, args=(caller, server, True), daemon=True).start()
-                threading.Thread(target=self._copy, args=(server, caller, False), daemon=True).start()
+                sent = bytearray()
+                threading.Thread(target=self._copy, args=(caller, server, True, sent), daemon=True).start()
+                threading.Thread(target=self._copy, args=(server, caller, False, sent), daemon=True).start()
 
-    def _copy(self, source, target, is_request):
+    def _copy(self, source, target, is_request, sent):
         with contextlib.suppress(OSError):
             while data := source.recv(65536):
                 if is_request:
+                    if self.hang_at and self.hang_at in data:
+                        self.hang_at = None
+                        self.flowing.clear()
                     self.requests.append(data)
-                elif self.answers_to_lose > 0:
+                    sent += data
+                elif self.answers_to_lose > 0 and self.only_to in sent:
                     self.answers_to_lose -= 1
                     break
                 self.flowing.wait()
