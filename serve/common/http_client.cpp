@@ -1,6 +1,7 @@
 #include "serve/common/http_client.hpp"
 
 #include "serve/common/failure.hpp"
+#include "serve/common/name_cache.hpp"
 #include "serve/common/time.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
@@ -9,6 +10,7 @@
 #include <array>
 #include <cstddef>
 #include <curl/curl.h>
+#include <map>
 #include <openssl/ssl.h>
 #include <optional>
 #include <system_error>
@@ -44,17 +46,75 @@ long whole_milliseconds(Duration d) {
     return std::max<long>(1, d.ns / million);  // for libcurl, 0 is no limit
 }
 
-/// One call. It belongs to the multi handle for as long as it lives.
+/// `server` has the form scheme://host:port.
+std::string_view host_and_port(std::string_view server) {
+    return server.substr(server.find("://") + 3);
+}
+
+std::string host_of(std::string_view server) {
+    const std::string_view both = host_and_port(server);
+    return std::string(both.substr(0, both.rfind(':')));
+}
+
+}  // namespace
+
+/// One call. It belongs to the multi handle from its start, and for as long as it lives.
 class Transfer {
 public:
-    explicit Transfer(CURLM* connections) : connections_(connections), easy_(curl_easy_init()) {}
+    Transfer(CURLM* connections, std::string server, HttpCall call)
+        : connections_(connections),
+          server_(std::move(server)),
+          call_(std::move(call)),
+          end_(boot_time() + call_.timeout) {}
     ~Transfer() {
         if (easy_ != nullptr) curl_multi_remove_handle(connections_, easy_);
         curl_easy_cleanup(easy_);
         curl_slist_free_all(headers_);
+        curl_slist_free_all(addresses_);
     }
     Transfer(const Transfer&) = delete;
     Transfer& operator=(const Transfer&) = delete;
+
+    std::string host() const { return host_of(server_); }
+    /// libcurl's own limit does not count the time in which the machine is suspended.
+    LocalTime limit() const { return easy_ == nullptr ? end_ : end_ + milliseconds(100); }
+
+    /// Starts the call as soon as its server's addresses are known.
+    void start_if_ready(const NameCache& names, const TlsFiles& tls) {
+        if (easy_ != nullptr || answer_) return;
+        if (NameCache::needs_lookup(host())) {
+            const NameCache::Known known = names.find(host());
+            if (!known.ready && boot_time() < end_) return;
+            if (known.addresses.empty())
+                return not_sent(known.ready ? "Could not resolve host: " + host()
+                                            : "the name servers did not answer in time");
+            const std::string line = fmt::format("{}:{}", host_and_port(server_), known.addresses);
+            addresses_ = curl_slist_append(nullptr, line.c_str());
+        }
+        easy_ = curl_easy_init();
+        if (!start(server_, call_, tls)) not_sent("libcurl refused an option");
+    }
+
+    void take(const CURLMsg& message) {
+        if (message.easy_handle != easy_) return;
+        const CURLcode code = message.data.result;
+        long status = 0;
+        if (code == CURLE_OK && curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status) == 0)
+            answer_ = {HttpAnswer::Problem::None, static_cast<int>(status), std::move(body_)};
+        else
+            answer_ = {problem(code), 0, description(code)};
+    }
+
+    /// Empty until the call has ended.
+    std::optional<HttpAnswer> answer() const {
+        if (answer_ || easy_ == nullptr || boot_time() < limit()) return answer_;
+        return HttpAnswer{HttpAnswer::Problem::Unknown, 0, "the call timed out"};
+    }
+
+private:
+    void not_sent(std::string reason) {
+        answer_ = {HttpAnswer::Problem::NotSent, 0, std::move(reason)};
+    }
 
     bool start(const std::string& server, const HttpCall& call, const TlsFiles& tls) {
         return easy_ != nullptr && header("Content-Type: application/json") && header("Expect:") &&
@@ -67,28 +127,14 @@ public:
                set(CURLOPT_HTTPHEADER, headers_) && set(CURLOPT_ERRORBUFFER, reason_.data()) &&
                (call.method == "GET" || set(CURLOPT_POSTFIELDS, call.body.c_str())) &&
                set(CURLOPT_CUSTOMREQUEST, call.method.c_str()) &&
-               set(CURLOPT_TIMEOUT_MS, whole_milliseconds(call.timeout)) &&
+               set(CURLOPT_TIMEOUT_MS, whole_milliseconds(end_ - boot_time())) &&
+               set(CURLOPT_RESOLVE, addresses_) &&
                set(CURLOPT_CONNECTTIMEOUT_MS, whole_milliseconds(max_connecting)) &&
                set(CURLOPT_WRITEFUNCTION, collect) && set(CURLOPT_WRITEDATA, &body_) &&
                (!tls.any() || secure(tls)) &&
                curl_multi_add_handle(connections_, easy_) == CURLM_OK;
     }
 
-    /// Does what can be done without waiting. Returns the answer once the call has ended.
-    std::optional<HttpAnswer> advance() {
-        int count = 0;
-        if (const CURLMcode code = curl_multi_perform(connections_, &count); code != CURLM_OK)
-            return HttpAnswer{HttpAnswer::Problem::Unknown, 0, curl_multi_strerror(code)};
-        const CURLMsg* const message = curl_multi_info_read(connections_, &count);
-        if (message == nullptr) return std::nullopt;
-        const CURLcode code = message->data.result;
-        long status = 0;
-        if (code == CURLE_OK && curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status) == 0)
-            return HttpAnswer{HttpAnswer::Problem::None, static_cast<int>(status), body_};
-        return HttpAnswer{problem(code), 0, description(code)};
-    }
-
-private:
     template <class Value>
     bool set(CURLoption option, Value value) {
         return curl_easy_setopt(easy_, option, value) == CURLE_OK;
@@ -148,11 +194,18 @@ private:
     }
 
     CURLM* connections_;
-    CURL* easy_;
+    const std::string server_;
+    const HttpCall call_;
+    const LocalTime end_;
+    CURL* easy_ = nullptr;  ///< until the start
+    curl_slist* addresses_ = nullptr;
+    std::optional<HttpAnswer> answer_;
     curl_slist* headers_ = nullptr;
     std::string body_;
     std::array<char, CURL_ERROR_SIZE> reason_{};
 };
+
+namespace {
 
 /// Returns an empty text if the URL does not have this part.
 std::string url_part(CURLU* url, CURLUPart which) {
@@ -216,8 +269,18 @@ std::string percent_encoded(std::string_view text) {
     return encoded;
 }
 
-void HttpClient::Free::operator()(void* connections) const {
-    curl_multi_cleanup(connections);
+struct HttpClient::State {
+    TlsFiles tls;
+    CURLM* connections = nullptr;
+    NameCache names;
+    Duration lookup_patience = seconds(15);  ///< glibc gives each of three name servers 5 s
+    std::map<std::uint64_t, Transfer> transfers;
+};
+
+void HttpClient::Free::operator()(State* state) const {
+    state->transfers.clear();
+    curl_multi_cleanup(state->connections);
+    delete state;
 }
 
 Result<HttpClient> HttpClient::open(const TlsFiles& tls) {
@@ -225,34 +288,75 @@ Result<HttpClient> HttpClient::open(const TlsFiles& tls) {
         if (const auto context = TlsContext::for_connecting(tls); !context) return context.error();
     }
     HttpClient client;
-    client.tls_ = tls;
+    client.state_.reset(new State);
+    client.state_->tls = tls;
     if (curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK)
-        client.connections_.reset(curl_multi_init());
-    if (!client.connections_) return failure("cannot set up libcurl");
+        client.state_->connections = curl_multi_init();
+    if (client.state_->connections == nullptr) return failure("cannot set up libcurl");
     return client;
 }
 
-HttpAnswer HttpClient::call(const std::string& server, const HttpCall& call) {
-    return this->call(server, call, Interruption{});
+void HttpClient::prepare(const std::vector<std::string>& servers, Duration patience) {
+    state_->lookup_patience = patience;
+    for (const std::string& server : servers)
+        if (NameCache::needs_lookup(host_of(server))) state_->names.want(host_of(server));
 }
 
-HttpAnswer HttpClient::call(const std::string& server, const HttpCall& call,
-                            const Interruption& interruption) {
-    // libcurl's own limit does not count the time in which the machine is suspended.
-    const LocalTime limit = boot_time() + call.timeout + milliseconds(100);
-    Transfer transfer(connections_.get());
-    if (!transfer.start(server, call, tls_))
-        return {HttpAnswer::Problem::NotSent, 0, "libcurl refused an option"};
-    while (true) {
-        if (const std::optional<HttpAnswer> answer = transfer.advance()) return *answer;
-        if (interruption.give_up && interruption.give_up())
-            return {HttpAnswer::Problem::Unknown, 0, "the call was abandoned"};
-        if (boot_time() > limit) return {HttpAnswer::Problem::Unknown, 0, "the call timed out"};
-        curl_waitfd other{interruption.descriptor, CURL_WAIT_POLLIN, 0};
-        const CURLMcode code =
-            curl_multi_poll(connections_.get(), &other, other.fd >= 0 ? 1 : 0, 1'000, nullptr);
-        if (code != CURLM_OK) return {HttpAnswer::Problem::Unknown, 0, curl_multi_strerror(code)};
+HttpAnswer HttpClient::call(const std::string& server, const HttpCall& call) {
+    HttpCall timed = call;
+    if (const std::string host = host_of(server); NameCache::needs_lookup(host)) {
+        NameCache& names = state_->names;
+        const LocalTime end = boot_time() + state_->lookup_patience;
+        for (names.want(host); !names.find(host).ready && boot_time() < end;) wait(end);
+        if (!names.find(host).ready) timed.timeout = {};
     }
+    state_->transfers.try_emplace(0, state_->connections, server, timed);
+    while (true) {
+        if (auto ended = next_answer()) return std::move(ended->second);
+        wait(LocalTime::never());
+    }
+}
+
+void HttpClient::start(std::uint64_t id, const std::string& server, const HttpCall& call) {
+    if (NameCache::needs_lookup(host_of(server))) state_->names.want(host_of(server));
+    state_->transfers.try_emplace(id, state_->connections, server, call);
+}
+
+void HttpClient::hang_up(std::uint64_t id) {
+    state_->transfers.erase(id);
+}
+
+std::optional<std::pair<std::uint64_t, HttpAnswer>> HttpClient::next_answer() {
+    auto& transfers = state_->transfers;
+    for (auto& [id, transfer] : transfers) transfer.start_if_ready(state_->names, state_->tls);
+    int count = 0;
+    // If this fails, the calls time out.
+    static_cast<void>(curl_multi_perform(state_->connections, &count));
+    while (const CURLMsg* const message = curl_multi_info_read(state_->connections, &count))
+        for (auto& [id, transfer] : transfers) transfer.take(*message);
+    for (const auto& [id, transfer] : transfers) {
+        std::optional<HttpAnswer> answer = transfer.answer();
+        if (!answer) continue;
+        if (answer->status == 0 && NameCache::needs_lookup(transfer.host()))
+            state_->names.doubt(transfer.host());
+        std::pair ended(id, std::move(*answer));
+        transfers.erase(ended.first);
+        return ended;
+    }
+    return std::nullopt;
+}
+
+void HttpClient::wait(LocalTime until, int other) {
+    // The timeout of poll() does not count a suspension either, so it is kept short.
+    const LocalTime now = boot_time();
+    until = std::min(until, now + seconds(1));
+    for (const auto& [id, transfer] : state_->transfers) until = std::min(until, transfer.limit());
+    const auto timeout = static_cast<int>((std::max(until, now) - now).ns / million + 1);
+    std::array<curl_waitfd, 2> sources{
+        {{state_->names.descriptor(), CURL_WAIT_POLLIN, 0}, {other, CURL_WAIT_POLLIN, 0}}};
+    static_cast<void>(
+        curl_multi_poll(state_->connections, sources.data(), other >= 0 ? 2 : 1, timeout, nullptr));
+    state_->names.acknowledge();
 }
 
 }  // namespace lockstep::serve

@@ -6,10 +6,11 @@
 #include "serve/common/tls.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace lockstep::serve {
@@ -41,30 +42,37 @@ Result<std::vector<std::string>> parse_servers(std::string_view list, const TlsF
 /// Encodes a path segment or the value of a query parameter.
 std::string percent_encoded(std::string_view text);
 
-/// A blocking client that keeps its connections open. It ignores proxy variables and redirects.
-/// With TLS, it accepts only a certificate with the role `server` and the host of the URL.
+/// A client that keeps its connections open. It ignores proxy variables and redirects. With TLS, it
+/// accepts only a certificate with the role `server` and the host of the URL. Each `server` comes
+/// from parse_servers().
 class HttpClient {
 public:
     static Result<HttpClient> open(const TlsFiles& tls);
 
-    /// Lets the caller attend to other events during a call.
-    struct Interruption {
-        int descriptor = -1;            ///< wakes the client up when it is readable
-        std::function<bool()> give_up;  ///< called after each wake-up; true abandons the call
-    };
+    /// Begins to look up the names of these servers, so that a later change of servers is quick.
+    /// From now on, call() waits for a lookup at most for `patience`.
+    void prepare(const std::vector<std::string>& servers, Duration patience);
 
-    /// `server` comes from parse_servers().
+    /// Blocks. The call's timeout begins when the server's name has been looked up. Do not use it
+    /// while calls of start() are open.
     HttpAnswer call(const std::string& server, const HttpCall& call);
-    HttpAnswer call(const std::string& server, const HttpCall& call,
-                    const Interruption& interruption);
+
+    /// Does not block. The call's timeout includes a lookup, which goes on after that time.
+    void start(std::uint64_t id, const std::string& server, const HttpCall& call);
+    /// Closes the call's connection. It gets no answer.
+    void hang_up(std::uint64_t id);
+    /// Does what can be done without waiting. Returns a call that has ended, if any.
+    std::optional<std::pair<std::uint64_t, HttpAnswer>> next_answer();
+    /// Returns when next_answer() may have work, when `other` is readable, or at `until`.
+    void wait(LocalTime until, int other = -1);
 
 private:
+    struct State;
     struct Free {
-        void operator()(void* connections) const;
+        void operator()(State* state) const;
     };
 
-    TlsFiles tls_;
-    std::unique_ptr<void, Free> connections_;  ///< libcurl's multi handle
+    std::unique_ptr<State, Free> state_;
 };
 
 }  // namespace lockstep::serve

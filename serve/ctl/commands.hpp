@@ -23,6 +23,8 @@ struct Options {
     std::string lease = "10s";
     std::optional<std::string> wait;
     std::optional<std::string> grace;
+    std::optional<std::string> at_least;
+    bool skip_if_held = false;
     std::optional<std::string> client_id;
     std::vector<std::string> command;
     std::span<char*> arguments;  ///< of main()

@@ -19,7 +19,7 @@ namespace lockstep::ctl {
 
 Guardian::Guardian(const Job& job, const Waker& waker) : waker_(waker) {
     adopt_orphans();
-    spared_ = signal_descendants(0);
+    spared_ = signal_descendants(0).found;
     std::array<int, 2> ends{};
     checked(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()), "socketpair");
     socket_ = posix::Descriptor(ends[0]);
@@ -67,12 +67,14 @@ void Guardian::kill_all() {
     const LocalTime began = serve::boot_time();
     bool has_warned = false;
     while (!outcome_) {
-        const std::set<pid_t> left = signal_descendants(SIGKILL, spared_);
-        if (left.empty()) return;
+        const Descendants left = signal_descendants(SIGKILL, spared_, process_);
+        out_of_reach_ = out_of_reach_ || left.out_of_reach;
+        // Each descendant is below one of our children, and the kernel knows whether we have any.
+        if (left.found.empty() && (!spared_.empty() || !has_children())) return;
         const LocalTime now = serve::boot_time();
-        if (now - began > seconds(5) && !std::exchange(has_warned, true))
+        if (now - began > seconds(5) && !left.found.empty() && !std::exchange(has_warned, true))
             note(fmt::format("cannot kill process {} of the job; it may run without the lock",
-                             *left.begin()));
+                             *left.found.begin()));
         waker_.sleep_until(now + std::clamp(now - began, milliseconds(5), seconds(1)));
         while (waker_.next_signal()) {
         }

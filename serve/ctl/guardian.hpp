@@ -28,6 +28,8 @@ public:
     const std::optional<Outcome>& outcome() const { return outcome_; }
     /// Kills the guardian, the job and its descendants, and waits until they are gone.
     void kill_all();
+    /// True if a process of the job had to be killed, and we were not allowed to.
+    bool was_out_of_reach() const { return out_of_reach_ || (outcome_ && outcome_->out_of_reach); }
 
 private:
     const Waker& waker_;
@@ -35,6 +37,7 @@ private:
     posix::Descriptor socket_;
     pid_t process_ = 0;  ///< 0 once it has ended
     std::optional<Outcome> outcome_;
+    bool out_of_reach_ = false;
 };
 
 }  // namespace lockstep::ctl

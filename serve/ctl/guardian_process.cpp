@@ -5,12 +5,13 @@
 #include "serve/ctl/failure.hpp"
 #include "serve/ctl/guardian_protocol.hpp"
 #include "serve/ctl/output.hpp"
+#include "serve/ctl/own_process.hpp"
+#include "serve/ctl/witness.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <exception>
 #include <fcntl.h>
 #include <optional>
@@ -25,16 +26,6 @@ namespace {
 
 constexpr Duration between_kills = milliseconds(5);
 constexpr Duration time_for_leftovers = seconds(1);
-
-/// Takes another name and command line, so that a `pkill` or `pkill -f` of the wrapper or of the
-/// job spares the guardian.
-void rename_guardian(std::span<char*> arguments) {
-    constexpr const char* name = "lock-guardian";
-    checked(prctl(PR_SET_NAME, name), "prctl");
-    const std::size_t room = std::strlen(arguments.front());
-    for (char* const word : arguments) std::memset(word, 0, std::strlen(word));
-    std::memcpy(arguments.front(), name, std::min(room, std::strlen(name)));
-}
 
 [[noreturn]] void become_job(const Job& job, const Order& start, int gate) {
     std::vector<std::string> words = job.command;
@@ -56,7 +47,7 @@ void rename_guardian(std::span<char*> arguments) {
 
 /// The job stays in the wrapper's process group, and so keeps the terminal. The guardian leaves
 /// that group and its session before the job runs, so a signal to either spares it.
-pid_t start_job(const Job& job, const Order& start) {
+pid_t start_job(const Job& job, const Order& start, Witness& witness) {
     std::array<int, 2> ends{};
     checked(pipe2(ends.data(), O_CLOEXEC), "pipe");
     const posix::Descriptor gate(ends[0]);
@@ -66,6 +57,7 @@ pid_t start_job(const Job& job, const Order& start) {
         opener.close();
         become_job(job, start, gate.get());
     }
+    witness.start(job.arguments);
     checked(setsid(), "setsid");
     checked(write(opener.get(), "!", 1), "write");
     return child;
@@ -79,15 +71,16 @@ public:
           grace_(job.grace),
           schedule_(start.schedule),
           group_(getpgrp()),
-          job_(start_job(job, start)) {}
+          job_(start_job(job, start, witness_)) {}
 
     Outcome until_all_are_gone() {
         while (true) {
             while (waker_.next_signal()) {
             }
             take_orders();
+            while (const std::optional<Signal> signal = witness_.next_unseen()) pass_on(*signal);
             if (!reap()) return outcome_;
-            waker_.sleep_until(enforce(), wrapper_.get());
+            waker_.sleep_until(enforce(), wrapper_.get(), witness_.descriptor());
         }
     }
 
@@ -102,10 +95,17 @@ private:
                 stop_at_ = serve::boot_time();
             } else if (order.kind == Order::Kind::Extend) {
                 schedule_ = order.schedule;
-            } else if (job_ != 0 && !(order.signal.from_terminal && getpgid(job_) == group_)) {
-                static_cast<void>(kill(job_, order.signal.number));  // fails for another user's job
+            } else if (job_ != 0) {
+                const bool may_have_it = getpgid(job_) == group_;
+                if (!may_have_it || (!order.signal.from_terminal && !witness_.ask(order.signal)))
+                    pass_on(order.signal);
             }
         }
+    }
+
+    void pass_on(const Signal& signal) const {
+        if (job_ != 0)
+            static_cast<void>(kill(job_, signal.number));  // fails for another user's job
     }
 
     /// Returns false if no descendant is left.
@@ -113,7 +113,9 @@ private:
         int status = 0;
         pid_t child = 0;
         while ((child = waitpid(-1, &status, WNOHANG | __WALL)) > 0) {
+            witness_.on_reaped(child);
             if (child != job_) continue;
+            witness_.dismiss();
             job_ = 0;
             outcome_.exit_code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
             const LocalTime now = serve::boot_time();
@@ -134,12 +136,12 @@ private:
             (job_ != 0 ? outcome_.ran_out : outcome_.left_processes) = true;
             kill_at_ = std::min(now + grace_, schedule_.kill);
             if (now < *kill_at_) {
-                signal_descendants(SIGTERM);
-                signal_descendants(SIGCONT);  // a stopped process cannot handle SIGTERM
+                signal_descendants(SIGTERM, {}, job_);
+                signal_descendants(SIGCONT, {}, job_);  // a stopped process cannot handle SIGTERM
             }
         }
         if (now < *kill_at_) return *kill_at_;
-        signal_descendants(SIGKILL);
+        if (signal_descendants(SIGKILL, {}, job_).out_of_reach) outcome_.out_of_reach = true;
         // A process that cannot be killed must not keep the guardian busy.
         return now + std::clamp(now - *kill_at_, between_kills, seconds(1));
     }
@@ -147,7 +149,8 @@ private:
     posix::Descriptor& wrapper_;
     const Waker& waker_;
     Duration grace_;
-    Schedule schedule_;
+    holder::Schedule schedule_;
+    Witness witness_;
     pid_t group_;                             ///< of the wrapper
     pid_t job_;                               ///< 0 once it has ended
     LocalTime stop_at_ = LocalTime::never();  ///< for reasons other than the lease
@@ -159,7 +162,8 @@ void guard(const Job& job, posix::Descriptor& wrapper) {
     sigset_t all;
     sigfillset(&all);
     const Waker waker(all);
-    rename_guardian(job.arguments);
+    // A `pkill` or `pkill -f` of the wrapper or of the job must spare the guardian.
+    rename_process("lock-guardian", job.arguments);
     adopt_orphans();
     Order start;
     if (recv(wrapper.get(), &start, sizeof start, 0) != sizeof start) return;

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/base/time.hpp"
+#include "core/holder/schedule.hpp"
 
 #include "posix/descriptor.hpp"
-#include "serve/ctl/schedule.hpp"
 #include "serve/ctl/waker.hpp"
 
 #include <csignal>
@@ -27,9 +27,9 @@ struct Job {
 struct Order {
     enum class Kind : std::uint8_t { Start, Extend, Forward };
     Kind kind = Kind::Start;
-    Schedule schedule{};      ///< Start and Extend
-    std::uint64_t token = 0;  ///< Start
-    Signal signal{};          ///< Forward
+    holder::Schedule schedule{};  ///< Start and Extend
+    std::uint64_t token = 0;      ///< Start
+    Signal signal{};              ///< Forward
 };
 
 /// The guardian's only message. It comes when the job and all its descendants are gone.
@@ -37,6 +37,7 @@ struct Outcome {
     int exit_code = 0;     ///< as a shell reports it
     bool ran_out = false;  ///< the job was stopped, or ended when the lease may have been over
     bool left_processes = false;  ///< some outlived the job, and were stopped
+    bool out_of_reach = false;    ///< we were not allowed to kill one of them
 };
 
 /// The guardian's whole life. Call it right after fork().

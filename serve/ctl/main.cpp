@@ -71,6 +71,13 @@ void add_lock_command(CLI::App& app, Options& options) {
     add_text(lock, "--grace", options.grace,
              "From SIGTERM to SIGKILL (default: a tenth of the lease, at most 5s)")
         ->type_name("TIME");
+    add_text(lock, "--at-least", options.at_least,
+             "Keep the lock so long after the grant, even if the job ends or fails; makes 0 the "
+             "default of --wait")
+        ->type_name("TIME");
+    lock.add_flag(
+        "--skip-if-held", options.skip_if_held,
+        "Exit with 0 and print nothing if the lock is held; makes 0 the default of --wait");
     add_text(lock, "--client-id", options.client_id, "The holder's label (default HOST:PID)");
     lock.footer(std::string("The job gets LOCKSTEP_FENCING_TOKEN and LOCKSTEP_LOCK. It is stopped "
                             "with all its children\nbefore the lease can end. For --server and "

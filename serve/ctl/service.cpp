@@ -57,12 +57,13 @@ Failure Reply::failure() const {
     return {is_usage ? Exit::Usage : Exit::Refused, in_our_words(text)};
 }
 
-Service::Service(Access access)
-    : access_(std::move(access)), client_(valid(serve::HttpClient::open(access_.tls))) {}
+serve::HttpClient client_for(const Access& access) {
+    serve::HttpClient client = valid(serve::HttpClient::open(access.tls));
+    client.prepare(access.servers, access.timeout);
+    return client;
+}
 
-Reply Service::attempt_at(const std::string& server, const serve::HttpCall& call,
-                          const serve::HttpClient::Interruption& interruption) {
-    const serve::HttpAnswer answer = client_.call(server, call, interruption);
+Reply reply_of(const std::string& server, const serve::HttpAnswer& answer) {
     Reply reply{server, answer.problem};
     if (answer.problem != Problem::None) {
         reply.reason = answer.body;
@@ -83,9 +84,14 @@ Reply Service::attempt_at(const std::string& server, const serve::HttpCall& call
     return reply;
 }
 
-Reply Service::attempt(const serve::HttpCall& call,
-                       const serve::HttpClient::Interruption& interruption) {
-    Reply reply = attempt_at(server(), call, interruption);
+Service::Service(Access access) : access_(std::move(access)), client_(client_for(access_)) {}
+
+Reply Service::attempt_at(const std::string& server, const serve::HttpCall& call) {
+    return reply_of(server, client_.call(server, call));
+}
+
+Reply Service::attempt(const serve::HttpCall& call) {
+    Reply reply = attempt_at(server(), call);
     if (reply.is_transient()) current_ = (current_ + 1) % access_.servers.size();
     return reply;
 }

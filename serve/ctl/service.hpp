@@ -38,6 +38,10 @@ struct Reply {
     Failure failure() const;
 };
 
+Reply reply_of(const std::string& server, const serve::HttpAnswer& answer);
+/// Opens a client, which begins to look up the servers' names in other threads.
+serve::HttpClient client_for(const Access& access);
+
 /// The servers of one cluster. Calls go to one server until it fails, and then to the next.
 class Service {
 public:
@@ -47,10 +51,8 @@ public:
     const std::string& server() const { return access_.servers[current_]; }
 
     /// Calls the current server once. Moves on to the next one if the reply is transient.
-    Reply attempt(const serve::HttpCall& call,
-                  const serve::HttpClient::Interruption& interruption = {});
-    Reply attempt_at(const std::string& server, const serve::HttpCall& call,
-                     const serve::HttpClient::Interruption& interruption = {});
+    Reply attempt(const serve::HttpCall& call);
+    Reply attempt_at(const std::string& server, const serve::HttpCall& call);
     /// Tries all servers until the timeout, and returns the body of a 200. Throws otherwise.
     Json get(const std::string& target);
 

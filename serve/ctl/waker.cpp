@@ -19,14 +19,16 @@ Waker::Waker(const sigset_t& signals)
     checked(sigprocmask(SIG_BLOCK, &signals, nullptr), "sigprocmask");
 }
 
-void Waker::sleep_until(LocalTime time, int other) const {
+void Waker::sleep_until(LocalTime time, int other, int another) const {
     // The timeout of poll() would not count the time in which the machine is suspended.
     const std::int64_t ns = std::max<std::int64_t>(time.ns, 1);  // 0 would disarm the timer
     itimerspec setting{};
     setting.it_value = {ns / seconds(1).ns, ns % seconds(1).ns};
     checked(timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &setting, nullptr), "timerfd_settime");
-    std::array<pollfd, 3> sources{
-        {{signals_.get(), POLLIN, 0}, {timer_.get(), POLLIN, 0}, {other, POLLIN, 0}}};
+    std::array<pollfd, 4> sources{{{signals_.get(), POLLIN, 0},
+                                   {timer_.get(), POLLIN, 0},
+                                   {other, POLLIN, 0},
+                                   {another, POLLIN, 0}}};
     if (poll(sources.data(), sources.size(), -1) < 0 && errno != EINTR) checked(-1, "poll");
 }
 
@@ -38,7 +40,8 @@ std::optional<Signal> Waker::next_signal() const {
     }
     const int number = static_cast<int>(info.ssi_signo);
     // The kernel sends the SIGHUP of a closed terminal to the session's leader alone.
-    return Signal{number, info.ssi_code == SI_KERNEL && number != SIGHUP};
+    return Signal{number, info.ssi_code == SI_KERNEL && number != SIGHUP,
+                  static_cast<pid_t>(info.ssi_pid)};
 }
 
 }  // namespace lockstep::ctl

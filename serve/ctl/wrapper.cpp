@@ -1,22 +1,33 @@
 // `lockstepctl lock`. The wrapper talks to the servers, and its guardian runs the job. Each stops
-// the job if the other fails.
+// the job if the other fails. core/holder decides what to ask, and when to give up.
+#include "core/holder/holder.hpp"
+
 #include "serve/common/time.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/guardian.hpp"
 #include "serve/ctl/lease.hpp"
 #include "serve/ctl/output.hpp"
+#include "serve/ctl/own_process.hpp"
 #include "text/text.hpp"
 #include <climits>
 #include <fmt/core.h>
 
 #include <array>
 #include <csignal>
+#include <cstdint>
+#include <exception>
 #include <optional>
 #include <string>
+#include <sys/random.h>
 #include <unistd.h>
+#include <utility>
 
 namespace lockstep::ctl {
 namespace {
+
+using holder::Notice;
+using holder::Setback;
+using Phase = holder::Holder::Phase;
 
 std::string default_client_id() {
     std::array<char, HOST_NAME_MAX + 1> host{};
@@ -24,18 +35,27 @@ std::string default_client_id() {
     return fmt::format("{}:{}", host.data(), getpid());
 }
 
-LeaseTerms terms_in(const Options& options) {
+std::string random_key() {
+    std::array<std::uint64_t, 2> bits{};
+    checked(getrandom(bits.data(), sizeof bits, 0), "getrandom");
+    return fmt::format("{:016x}{:016x}", bits[0], bits[1]);
+}
+
+holder::Terms terms_in(const Options& options) {
     if (options.name.empty() || options.command.empty())
         throw Failure(Exit::Usage,
                       fmt::format("{}; expected: lockstepctl lock NAME -- COMMAND...",
                                   options.name.empty() ? "NAME is empty" : "COMMAND is missing"));
-    LeaseTerms terms;
-    terms.lock = options.name;
-    terms.client_id = options.client_id.value_or(default_client_id());
+    holder::Terms terms;
+    terms.key = random_key();
     terms.lease = valid(serve::parse_duration("--lease", options.lease));
+    if (options.at_least)
+        terms.at_least = valid(serve::parse_duration("--at-least", *options.at_least));
+    // Machines that waited would run the job one after the other.
+    if (options.at_least || options.skip_if_held) terms.wait = Duration{};
     if (options.wait) terms.wait = valid(serve::parse_duration("--wait", *options.wait));
     terms.grace = options.grace ? valid(serve::parse_duration("--grace", *options.grace))
-                                : margin_of(terms.lease);
+                                : holder::margin_of(terms.lease);
     if (terms.grace > terms.lease / 3)
         throw Failure(Exit::Usage,
                       fmt::format("--grace leaves no time to renew; expected at most a third of "
@@ -59,67 +79,48 @@ sigset_t watched_signals() {
     return signals;
 }
 
-Job job_in(const Options& options, const LeaseTerms& terms) {
-    Job job{options.command, terms.lock, terms.grace, {}, options.arguments};
+Job job_in(const Options& options, const holder::Terms& terms) {
+    Job job{options.command, options.name, terms.grace, {}, options.arguments};
     checked(sigprocmask(SIG_BLOCK, nullptr, &job.blocked_signals), "sigprocmask");
     return job;
 }
 
 class Wrapper {
 public:
-    Wrapper(const Access& access, const LeaseTerms& terms, const Job& job)
-        : lock_(terms.lock),
+    Wrapper(const Options& options, const Access& access, const holder::Terms& terms,
+            const Job& job)
+        : options_(options),
+          access_(access),
+          names_{options.name, options.client_id.value_or(default_client_id())},
           waker_(watched_signals()),
           guardian_(job, waker_),
-          lease_(access, terms, waker_, [this] { return take_signals(); }) {}
+          lease_(access, names_),
+          holder_(terms, serve::boot_time()) {}
 
     int run() {
-        if (!acquire()) {
-            lease_.release();
-            if (fatal_signal_ != 0) return 128 + fatal_signal_;
-            throw Failure(Exit::System, "the process lock-guardian died; the job was not started");
+        while (holder_.phase() <= Phase::Stopping) {
+            lease_.advance(holder_, effects_, waker_);
+            take_signals();
+            const bool must_end = guardian_.has_ended() || fatal_signal_ != 0;
+            if (must_end && !has_started_)
+                holder_.on_interrupt(serve::boot_time(), effects_);
+            else if (follow_notices() || must_end)
+                end_job();
         }
-        has_started_ = true;
-        guardian_.send({Order::Kind::Start, lease_.schedule(), lease_.token()});
-        const Lease::Renewal last = renew_while_job_runs();
-        // Nothing is printed before this, because a write to a terminal or pipe can block.
-        guardian_.kill_all();
-        const std::string trouble = lease_.trouble();
-        const bool released = lease_.release();
-        const std::optional<Outcome>& outcome = guardian_.outcome();
-        if (!outcome && last == Lease::Renewal::Interrupted)
-            throw Failure(Exit::System, "the process lock-guardian died, so the job was killed");
-        if (!outcome || outcome->ran_out || last == Lease::Renewal::Refused)
-            throw Failure(Exit::Lost, fmt::format("lost the lock {}, and stopped the job: {}",
-                                                  harness::shell_word(lock_), trouble));
-        if (outcome->left_processes) note("stopped the processes that the job had left running");
-        if (!released) note("the lock stays taken until its lease ends: " + lease_.trouble());
-        return outcome->exit_code;
+        // Nothing is printed before the job is gone, because a write to a terminal or pipe can
+        // block.
+        const Reply cause = lease_.trouble;
+        while (holder_.phase() == Phase::Closing) {
+            while (waker_.next_signal()) {
+            }
+            lease_.advance(holder_, effects_, waker_);
+        }
+        if (holder_.phase() == Phase::Keeping) release_later();
+        return has_started_ ? result_of_job(cause) : result_without_job(cause);
     }
 
 private:
-    bool acquire() {
-        try {
-            return lease_.acquire();
-        } catch (const Failure&) {
-            lease_.release();  // a grant that came too late to be used
-            throw;
-        }
-    }
-
-    Lease::Renewal renew_while_job_runs() {
-        Lease::Renewal last = lease_.renew();
-        for (; last == Lease::Renewal::Renewed; last = lease_.renew())
-            guardian_.send({Order::Kind::Extend, lease_.schedule()});
-        // After a refusal, another client may already hold the lock, so the job gets no grace.
-        if (last != Lease::Renewal::TimedOut) return last;
-        while (!take_signals() && serve::boot_time() < lease_.schedule().kill)
-            waker_.sleep_until(lease_.schedule().kill);
-        return last;
-    }
-
-    /// Returns true if the wrapper should stop waiting and renewing.
-    bool take_signals() {
+    void take_signals() {
         while (const std::optional<Signal> signal = waker_.next_signal()) {
             if (signal->number == SIGCHLD || signal->number == SIGPIPE) continue;
             if (has_started_)
@@ -127,13 +128,143 @@ private:
             else
                 fatal_signal_ = signal->number;
         }
-        return guardian_.has_ended() || fatal_signal_ != 0;
     }
 
-    std::string lock_;
+    /// Returns true if the job must be killed.
+    bool follow_notices() {
+        for (const Notice notice : std::exchange(effects_.notices, {})) {
+            switch (notice) {
+                case Notice::StartJob:
+                    has_started_ = true;
+                    lease_.trouble = {};
+                    guardian_.send({Order::Kind::Start, holder_.schedule(), holder_.token().value});
+                    break;
+                case Notice::Extended:
+                    guardian_.send({Order::Kind::Extend, holder_.schedule()});
+                    break;
+                case Notice::KillJob:
+                    return true;
+                case Notice::Queued:
+                    // A person would think that we hang. Cron would mail the line for each run.
+                    if (isatty(STDERR_FILENO) == 1 && !options_.skip_if_held)
+                        note("waiting for the lock; " + how_to_see_holder());
+                    break;
+                case Notice::ServerHangs:
+                    lease_.trouble.reason = "the server hangs, or has no leader";
+                    break;
+                case Notice::StillTrying:
+                    note(told(lease_.trouble) + "; still trying");
+                    break;
+            }
+        }
+        return false;
+    }
+
+    void end_job() {
+        guardian_.kill_all();
+        holder_.on_job_end(serve::boot_time(), effects_);
+    }
+
+    /// Leaves a process behind that gives the lock back when --at-least is over. If it cannot, or
+    /// is killed, the lock stays taken until its lease ends, which is never earlier.
+    void release_later() {
+        if (fork() != 0) return;
+        try {
+            checked(setsid(), "setsid");
+            rename_process("lock-keeper", options_.arguments);
+            drop_descriptors();
+            sigset_t none;
+            sigemptyset(&none);
+            checked(std::signal(SIGPIPE, SIG_IGN) == SIG_ERR ? -1 : 0, "signal");
+            checked(sigprocmask(SIG_SETMASK, &none, nullptr), "sigprocmask");
+            const Waker waker(none);
+            Lease lease(access_, names_);
+            while (holder_.phase() != Phase::Done) lease.advance(holder_, effects_, waker);
+            _exit(0);
+        } catch (const std::exception&) {
+            _exit(static_cast<int>(Exit::System));
+        }
+    }
+
+    int result_of_job(const Reply& cause) const {
+        const std::optional<Outcome>& outcome = guardian_.outcome();
+        const bool stopped = !guardian_.was_out_of_reach();
+        constexpr const char* unstopped =
+            "was not allowed to kill all processes of the job, so they may have run without it";
+        if (!outcome && holder_.setback() == Setback::None)
+            throw Failure(
+                Exit::System,
+                stopped ? "the process lock-guardian died, so the job was killed"
+                        : fmt::format("the process lock-guardian died; gave up the lock, but {}",
+                                      unstopped));
+        if (!outcome || outcome->ran_out || holder_.setback() == Setback::RenewalRefused)
+            throw Failure(
+                Exit::Lost,
+                fmt::format("lost the lock {}, and {}: {}", harness::shell_word(names_.lock),
+                            stopped ? "stopped the job" : unstopped, told(cause)));
+        if (outcome->left_processes)
+            note(stopped ? "stopped the processes that the job had left running"
+                         : "waited for processes that the job had left running, and that we were "
+                           "not allowed to kill");
+        if (holder_.may_leave_lock())
+            note("the lock stays taken until its lease ends: " + told(lease_.trouble));
+        return outcome->exit_code;
+    }
+
+    int result_without_job(const Reply& cause) const {
+        if (holder_.may_leave_lock())
+            note("could not withdraw the request, so the lock may be taken for one lease: " +
+                 told(lease_.trouble));
+        switch (holder_.setback()) {
+            case Setback::Busy:
+                if (options_.skip_if_held) return 0;
+                throw Failure(Exit::Busy, "the lock is held; " + how_to_see_holder());
+            case Setback::Unavailable:
+                throw Failure(Exit::Unavailable, cause.failure().what());
+            case Setback::Rejected:
+                throw rejection(cause);
+            case Setback::TooSlow:
+                throw Failure(
+                    Exit::Unavailable,
+                    fmt::format("the servers answer too slowly for a lease of {}; raise --lease",
+                                harness::span_text(holder_.terms().lease)));
+            default:
+                if (fatal_signal_ != 0) return 128 + fatal_signal_;
+                throw Failure(Exit::System,
+                              "the process lock-guardian died; the job was not started");
+        }
+    }
+
+    Failure rejection(const Reply& cause) const {
+        const holder::Terms& terms = holder_.terms();
+        const std::size_t range = cause.reason.find(" from ");
+        if (terms.at_least <= terms.lease || !cause.reason.starts_with("leaseDurationMs") ||
+            range == std::string::npos)
+            return cause.failure();
+        return {
+            Exit::Usage,
+            fmt::format("{}: the server refuses --at-least {}; expected milliseconds{}; choose "
+                        "a shorter time, or raise --lease-max of `lockstepd run`",
+                        cause.server, options_.at_least.value_or(""), cause.reason.substr(range))};
+    }
+
+    static std::string told(const Reply& reply) {
+        return reply.server.empty() ? "this process did not run in time"
+                                    : reply.server + ": " + reply.reason;
+    }
+
+    std::string how_to_see_holder() const {
+        return "to see its holder, type: lockstepctl locks " + harness::shell_word(names_.lock);
+    }
+
+    const Options& options_;
+    Access access_;
+    LockNames names_;
     Waker waker_;
     Guardian guardian_;
     Lease lease_;
+    holder::Holder holder_;
+    holder::Effects effects_;
     bool has_started_ = false;
     int fatal_signal_ = 0;  ///< came before the job had started
 };
@@ -141,8 +272,11 @@ private:
 }  // namespace
 
 int run_under_lock(const Options& options) {
-    const LeaseTerms terms = terms_in(options);
-    return Wrapper(access_in(options), terms, job_in(options, terms)).run();
+    holder::Terms terms = terms_in(options);
+    const Access access = access_in(options);
+    terms.servers = access.servers.size();
+    terms.timeout = access.timeout;
+    return Wrapper(options, access, terms, job_in(options, terms)).run();
 }
 
 }  // namespace lockstep::ctl

@@ -171,7 +171,7 @@ class Results(unittest.TestCase):
 
     def test_a_lost_grant_is_fetched_again_with_the_same_key(self):
         with Relay(SERVER.port) as relay:
-            relay.answers_to_lose = 1
+            relay.answers_to_lose, relay.only_to = 1, b"/acquire"
             done = ctl(relay.url, "lock", "--lease", "10m", "--wait", "0", "retry", "--", "true")
             self.assertEqual((done.returncode, done.stderr), (0, ""))
             self.assertEqual(b"".join(relay.requests).count(b"/acquire"), 2)
@@ -309,7 +309,8 @@ class Faults(unittest.TestCase):
     def case_children_outlive_the_job(self, name):
         with self.stubborn_job(name) as wrapper:
             guardian = wrapper.guardian()
-            (job,) = [child for child in children_of(guardian) if os.getpgid(child) == wrapper.process.pid]
+            (job,) = [child for child in children_of(guardian) if os.getpgid(child) == wrapper.process.pid
+                      and pathlib.Path(f"/proc/{child}/comm").read_text() == "sh\n"]
             os.kill(job, signal.SIGUSR1)
         self.assertEqual(wrapper.process.returncode, 128 + signal.SIGUSR1)
         self.assertIn("left running", wrapper.errors)

@@ -4,12 +4,9 @@
 
 #include <algorithm>
 
-namespace lockstep::ctl {
+namespace lockstep::holder {
 
-/// How much the rates of our clock and a server's clock may differ.
-inline constexpr Ppm drift_bound{10'000};
-
-/// What happens when, unless a renewal succeeds before. All times are on the boot clock.
+/// What happens when, unless a renewal succeeds before.
 struct Schedule {
     LocalTime renew;
     LocalTime terminate;  ///< SIGTERM
@@ -23,11 +20,9 @@ constexpr Duration margin_of(Duration lease) {
     return std::min(lease / 10, seconds(5));
 }
 
-/// `valid_for` is the server's promise, which counts from `sent`.
-constexpr Schedule schedule_of(LocalTime sent, Duration valid_for, Duration lease, Duration grace) {
-    const LocalTime end = sent + shrink(valid_for, drift_bound);
+constexpr Schedule schedule_until(LocalTime end, Duration lease, Duration grace) {
     const LocalTime kill = end - margin_of(lease);
     return {end - lease * 2 / 3, kill - grace, kill, end};
 }
 
-}  // namespace lockstep::ctl
+}  // namespace lockstep::holder

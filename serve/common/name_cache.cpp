@@ -1,0 +1,110 @@
+#include "serve/common/name_cache.hpp"
+
+#include "posix/descriptor.hpp"
+#include "serve/common/time.hpp"
+
+#include <algorithm>
+#include <arpa/inet.h>
+#include <array>
+#include <map>
+#include <mutex>
+#include <netdb.h>
+#include <sys/eventfd.h>
+#include <system_error>
+#include <thread>
+
+namespace lockstep::serve {
+namespace {
+
+std::string addresses_of(const std::string& host) {
+    addrinfo hints{};
+    hints.ai_socktype = SOCK_STREAM;
+    addrinfo* found = nullptr;
+    if (getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return "";
+    std::string list;
+    for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+        std::array<char, NI_MAXHOST> text{};
+        if (getnameinfo(each->ai_addr, each->ai_addrlen, text.data(), text.size(), nullptr, 0,
+                        NI_NUMERICHOST) != 0)
+            continue;
+        const std::string address = text.data();
+        if (address.find('%') != std::string::npos) continue;  // libcurl takes no zone here
+        list += list.empty() ? "" : ",";
+        list += each->ai_family == AF_INET6 ? "[" + address + "]" : address;
+    }
+    freeaddrinfo(found);
+    return list;
+}
+
+}  // namespace
+
+struct NameCache::Entry {
+    std::string addresses;
+    LocalTime asked;
+    bool running = false;
+};
+
+struct NameCache::Shared {
+    std::mutex mutex;
+    std::map<std::string, Entry> entries;
+    posix::Descriptor ended{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+};
+
+NameCache::NameCache() : shared_(std::make_shared<Shared>()) {}
+
+bool NameCache::needs_lookup(const std::string& host) {
+    in_addr address{};
+    // Only libcurl knows how to spell an international name for the resolver.
+    const bool ascii = std::ranges::all_of(host, [](unsigned char c) { return c < 0x80; });
+    return ascii && !host.empty() && !host.starts_with('[') &&
+           !("." + host).ends_with(".localhost") && inet_pton(AF_INET, host.c_str(), &address) != 1;
+}
+
+void NameCache::want(const std::string& host) {
+    const std::scoped_lock lock(shared_->mutex);
+    if (Entry& entry = shared_->entries[host]; entry.addresses.empty()) look_up(host, entry);
+    for (auto& [name, entry] : shared_->entries)
+        if (boot_time() - entry.asked >= seconds(60)) look_up(name, entry);
+}
+
+void NameCache::doubt(const std::string& host) {
+    const std::scoped_lock lock(shared_->mutex);
+    Entry& entry = shared_->entries[host];
+    if (boot_time() - entry.asked >= milliseconds(200)) look_up(host, entry);
+}
+
+NameCache::Known NameCache::find(const std::string& host) const {
+    const std::scoped_lock lock(shared_->mutex);
+    const Entry& entry = shared_->entries[host];
+    return {!entry.running || !entry.addresses.empty(), entry.addresses};
+}
+
+/// The caller holds the mutex.
+void NameCache::look_up(const std::string& host, Entry& entry) {
+    if (entry.running) return;
+    entry.asked = boot_time();
+    try {
+        std::thread([shared = shared_, host] {
+            const std::string addresses = addresses_of(host);
+            const std::scoped_lock lock(shared->mutex);
+            Entry& mine = shared->entries[host];
+            mine.running = false;
+            if (!addresses.empty()) mine.addresses = addresses;
+            eventfd_write(shared->ended.get(), 1);
+        }).detach();
+        entry.running = true;
+    } catch (const std::system_error&) {
+        entry.running = false;  // without a thread, the lookup has failed
+    }
+}
+
+int NameCache::descriptor() const {
+    return shared_->ended.get();
+}
+
+void NameCache::acknowledge() const {
+    eventfd_t count = 0;
+    eventfd_read(descriptor(), &count);
+}
+
+}  // namespace lockstep::serve
