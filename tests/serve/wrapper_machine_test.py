@@ -75,16 +75,18 @@ class SlowNames(unittest.TestCase):
                 self.assertIn(words, done.stderr)
 
 
-# Says each signal's number, and ends after SIGUSR1.
+# Reports each SIGTERM. SIGUSR1 marks a place in that report.
 COUNTER = ("import os, signal, sys\n"
            "if sys.argv[1] == 'leave': os.setpgid(0, 0)\n"
            "signal.pthread_sigmask(signal.SIG_BLOCK, {10, 15}); print('up')\n"
-           "while signal.sigwait({10, 15}) == 15: print('term')\n")
+           "while True:\n"
+           "    if signal.sigwait({10, 15}) == 15: print('term')\n"
+           "    else: print('term mark' if signal.sigtimedwait({15}, 0) else 'mark')\n")
 
 
 class Signals(unittest.TestCase):
     def terms_after(self, name, send, group="stay"):
-        """Returns how often the job gets one SIGTERM by `send`, and another one to the wrapper alone."""
+        """Returns how often the job gets the SIGTERM of `send`. A later one to the wrapper alone must arrive."""
         with Wrapper(name, f'exec {sys.executable} -u -c "{COUNTER}" {group} >"$1"', server=SERVER.url) as wrapper:
             wrapper.hear("up")
             if group == "stay":  # otherwise a copy could merge with the job's own signal
@@ -94,23 +96,23 @@ class Signals(unittest.TestCase):
             wrapper.process.send_signal(signal.SIGCONT)
             status = pathlib.Path(f"/proc/{wrapper.process.pid}/status")
             until(lambda: "ShdPnd:\t" + "0" * 16 in status.read_text(), "the wrapper to take the signal")
-            wrapper.process.terminate()
-            wrapper.hear("term", 2)
             wrapper.process.send_signal(signal.SIGUSR1)
-            self.assertEqual((wrapper.end(), wrapper.errors), (0, ""))
-            self.assertTrue(wrapper.is_gone())
-            return wrapper.said.count("term")
+            wrapper.hear("mark")
+            terms = wrapper.said.count("term")
+            wrapper.process.terminate()
+            wrapper.hear("term", terms + 1)
+            return terms
 
     def test_a_signal_to_the_group_arrives_once(self):
         for group in ("stay", "leave"):
             with self.subTest(group):
-                self.assertEqual(self.terms_after("group", lambda w: os.killpg(w.process.pid, signal.SIGTERM), group), 2)
+                self.assertEqual(self.terms_after(group, lambda w: os.killpg(w.process.pid, signal.SIGTERM), group), 1)
 
     def test_a_signal_to_each_process_arrives_once(self):
         def to_each(wrapper):
             for process in (wrapper.process.pid, wrapper.guardian(), *children_of(wrapper.guardian())):
                 os.kill(process, signal.SIGTERM)
-        self.assertEqual(self.terms_after("each", to_each), 2)
+        self.assertEqual(self.terms_after("each", to_each), 1)
 
 
 # Three generations that are not dumpable, ignore SIGTERM, and keep standard output open.

@@ -1,0 +1,137 @@
+// Rare answers, and the times that docs/service.md names. The scenario lockstepd-wrapper runs the
+// holder against servers.
+#include "core/holder/holder.hpp"
+
+#include "tests/support/catch.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+namespace lockstep::test::lock_holder {
+namespace {
+
+using holder::Notice;
+using holder::Setback;
+using Kind = holder::Answer::Kind;
+using Phase = holder::Holder::Phase;
+using Verb = holder::Call::Verb;
+
+struct Bench {
+    explicit Bench(holder::Terms terms) : holder(std::move(terms), now) {
+        holder.tick(now, effects);
+    }
+
+    const holder::Call& last() const { return effects.calls.back(); }
+    bool noticed(Notice notice) const { return std::ranges::count(effects.notices, notice) > 0; }
+    void answer(Verb verb, Kind kind, FencingToken token = {}) {
+        REQUIRE(last().verb == verb);
+        holder.on_answer(last().id, {kind, "7", token, holder.terms().session_lease()}, now,
+                         effects);
+    }
+    /// Goes to the holder's next step, and returns its time in milliseconds.
+    std::int64_t wake() {
+        now = std::max(now, holder.wake_at());
+        holder.tick(now, effects);
+        return now.ns / million;
+    }
+    void grant() {
+        answer(Verb::OpenSession, Kind::Yes);
+        answer(Verb::Acquire, Kind::Yes, FencingToken(9));
+        REQUIRE(noticed(Notice::StartJob));
+    }
+
+    LocalTime now;
+    holder::Effects effects;
+    holder::Holder holder;
+};
+
+}  // namespace
+
+TEST_CASE("holder: without renewals, the job is stopped at the documented times") {
+    Bench bench({});
+    bench.grant();
+    bench.wake();
+    CHECK(bench.last().verb == Verb::Renew);
+    CHECK(bench.wake() == 7'900);
+    CHECK(bench.holder.setback() == Setback::RenewalTimedOut);
+    CHECK(!bench.noticed(Notice::KillJob));
+    CHECK(bench.wake() == 8'900);
+    CHECK(bench.noticed(Notice::KillJob));
+}
+
+TEST_CASE("holder: a refusal because the session is over does not count as a held lock") {
+    Bench bench({.wait = Duration()});
+    bench.answer(Verb::OpenSession, Kind::Yes);
+    const std::string first_key = bench.last().key;
+    bench.answer(Verb::Acquire, Kind::No);
+    bench.answer(Verb::RenewSession, Kind::No);
+    bench.answer(Verb::CloseSession, Kind::No);
+    bench.answer(Verb::OpenSession, Kind::Yes);
+    CHECK(bench.holder.setback() == Setback::None);
+    CHECK(bench.last().key != first_key);
+    bench.answer(Verb::Acquire, Kind::No);
+    bench.answer(Verb::RenewSession, Kind::Yes);
+    CHECK(bench.holder.setback() == Setback::Busy);
+    CHECK(bench.last().verb == Verb::CloseSession);
+}
+
+TEST_CASE("holder: a waiter whose answer is lost learns of its grant from its renewals") {
+    Bench bench({});
+    bench.answer(Verb::OpenSession, Kind::Yes);
+    const holder::CallId acquire = bench.last().id;
+    bench.wake();
+    bench.answer(Verb::RenewSession, Kind::Yes, FencingToken(9));
+    bench.answer(Verb::RenewSession, Kind::Yes, FencingToken(9));
+    CHECK(bench.noticed(Notice::StartJob));
+    CHECK(bench.holder.token() == FencingToken(9));
+    CHECK(std::ranges::count(bench.effects.hang_ups, acquire) == 1);
+}
+
+TEST_CASE("holder: grants that come too late start no job, and are given back") {
+    Bench bench({});
+    bench.answer(Verb::OpenSession, Kind::Yes);
+    for (int round = 0; round < 100 && bench.holder.phase() == Phase::Asking; ++round) {
+        const auto acquire =
+            std::ranges::find(bench.effects.calls.rbegin(), bench.effects.calls.rend(),
+                              Verb::Acquire, &holder::Call::verb);
+        bench.now = bench.now + seconds(9);
+        bench.holder.on_answer(acquire->id, {Kind::Yes, "", FencingToken(9), seconds(10)},
+                               bench.now, bench.effects);
+    }
+    CHECK(!bench.noticed(Notice::StartJob));
+    CHECK(bench.holder.setback() == Setback::TooSlow);
+    CHECK(bench.last().verb == Verb::CloseSession);
+}
+
+TEST_CASE("holder: a wait above the server's limit is cut into shorter ones") {
+    Bench bench({});
+    bench.answer(Verb::OpenSession, Kind::Yes);
+    const Duration first = bench.last().wait;
+    bench.answer(Verb::Acquire, Kind::WaitTooLong);
+    CHECK(bench.last().verb == Verb::Acquire);
+    CHECK(bench.last().wait < first);
+    CHECK(bench.last().wait > Duration());
+}
+
+TEST_CASE("holder: at_least needs a later release only if the lease has begun again") {
+    Bench bench({.at_least = seconds(300)});
+    CHECK(bench.last().lease == seconds(300));
+    bench.grant();
+    SECTION("a short job") {
+        bench.holder.on_job_end(bench.now + seconds(1), bench.effects);
+        CHECK(bench.holder.phase() == Phase::Done);
+        CHECK(bench.last().verb == Verb::Acquire);
+    }
+    SECTION("a job that ends just after the first renewal") {
+        CHECK(bench.wake() > 280'000);
+        bench.answer(Verb::Renew, Kind::Yes);
+        bench.holder.on_job_end(bench.now, bench.effects);
+        CHECK(bench.holder.phase() == Phase::Keeping);
+        CHECK(bench.wake() == 300'000);
+        CHECK(bench.last().verb == Verb::CloseSession);
+    }
+}
+
+}  // namespace lockstep::test::lock_holder
