@@ -53,6 +53,7 @@ lockstep_library(resource core/resource lockstep::wire)
 lockstep_library(server core/server lockstep::raft lockstep::lock)
 lockstep_library(node core/node lockstep::server)
 target_link_libraries(lockstep_node PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+lockstep_library(holder core/holder lockstep::base)
 lockstep_library(sim sim lockstep::base Boost::context)
 lockstep_library(properties properties lockstep::events lockstep::sim)
 lockstep_library(text text lockstep::base)
@@ -82,7 +83,8 @@ lockstep_library(services_kubernetes scenarios/services/kubernetes lockstep::ser
 lockstep_library(services_dynamodb scenarios/services/dynamodb lockstep::services_kv)
 lockstep_library(services_postgres scenarios/services/postgres lockstep::services_kv)
 # Only `cli` links this service, so that the first story of script/run need not wait for it.
-lockstep_library(services_lockstepd scenarios/services/lockstepd lockstep::services_raft lockstep::node)
+lockstep_library(services_lockstepd scenarios/services/lockstepd lockstep::services_raft lockstep::node
+  lockstep::holder)
 target_link_libraries(lockstep_services_lockstepd PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(workloads scenarios/workloads lockstep::world)
 lockstep_library(harness harness lockstep::text lockstep::properties lockstep::services_raft
@@ -145,7 +147,7 @@ lockstep_embed_text(lockstep_cli docs/properties.md cli/commands.hpp cli::proper
 
 # Lets an exploration notice when the core reads an empty optional, or past the end of a vector.
 if(NOT LOCKSTEP_LTO)
-  foreach(name IN ITEMS raft lock client resource server node)
+  foreach(name IN ITEMS raft lock client resource server node holder)
     target_compile_definitions(lockstep_${name} PRIVATE _GLIBCXX_ASSERTIONS)
   endforeach()
 endif()
@@ -188,7 +190,7 @@ endif()
 
 # The libraries are installed under these names (cmake/install.cmake).
 lockstep_umbrella(core lockstep::base lockstep::events lockstep::wire lockstep::raft lockstep::lock
-  lockstep::client lockstep::resource lockstep::server lockstep::node)
+  lockstep::client lockstep::resource lockstep::server lockstep::node lockstep::holder)
 lockstep_umbrella(scenarios lockstep::scenario lockstep::world lockstep::services_raft
   lockstep::services_kv lockstep::services_redis lockstep::services_redlock
   lockstep::services_zookeeper lockstep::services_etcd lockstep::services_consul

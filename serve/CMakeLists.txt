@@ -38,10 +38,11 @@ function(serve_program name folder)
 endfunction()
 
 add_compile_definitions(LOCKSTEP_VERSION="${PROJECT_VERSION}")
-serve_library(common lockstep::text nlohmann_json::nlohmann_json OpenSSL::SSL CURL::libcurl)
+serve_library(common lockstep::text nlohmann_json::nlohmann_json OpenSSL::SSL CURL::libcurl
+  Threads::Threads)
 serve_library(daemon serve_common lockstep::node ${LOCKSTEP_EVENT} ${LOCKSTEP_PROMETHEUS}
   spdlog::spdlog Boost::headers Threads::Threads)
-serve_library(ctl serve_common Threads::Threads)
+serve_library(ctl serve_common lockstep::holder Threads::Threads)
 target_compile_options(serve_ctl PRIVATE ${lockstep_rarely_run})
 serve_program(lockstepd daemon)
 serve_program(lockstepctl ctl)

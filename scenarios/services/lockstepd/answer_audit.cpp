@@ -234,7 +234,6 @@ void HttpAudit::check_session(const Record& record, const Answer& answer) {
     }
 }
 
-/// Each client closes a session only once.
 void HttpAudit::check_close(const Record& record, const Answer& answer) {
     bool closed_any = false;
     for (const SessionId id : sessions_in(record.call.session)) {
@@ -245,8 +244,9 @@ void HttpAudit::check_close(const Record& record, const Answer& answer) {
                         told(record, answer));
         closed_any = closed_any || session->expired == sim::SimTime::never();
     }
-    LOCKSTEP_DEMAND("session-answer-is-true", closed_any == answer.ok(), "{}",
-                    told(record, answer));
+    const bool another_call_may_have = !answer.ok() && close_calls_[record.call.session] > 1;
+    LOCKSTEP_DEMAND("session-answer-is-true", closed_any == answer.ok() || another_call_may_have,
+                    "{}", told(record, answer));
 }
 
 void HttpAudit::check_listing(const Record& record, const Answer& answer, SessionId id) {

@@ -29,6 +29,7 @@ HttpAudit::HttpAudit(Scene& scene)
     : scene_(scene), recorder_(scene.recorder), judges_(scene.settings.audits) {}
 
 node::CallId HttpAudit::sent(sim::ProcessId caller, const Call& call) {
+    if (call.verb == Verb::Close) ++close_calls_[call.session];
     last_call_ = last_call_.next();
     calls_.emplace(last_call_, Record{call, caller, last_call_});
     return last_call_;

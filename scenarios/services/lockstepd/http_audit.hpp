@@ -129,6 +129,7 @@ private:
     sim::ProcessId reporter_;
     std::map<sim::ProcessId, Server> servers_;
     sim::SimTime crowded_at_{-1};  ///< when a limit of open calls could last have been reached
+    std::map<std::string, std::uint64_t> close_calls_;  ///< calls that were sent, by sessionId
     std::map<AskId, Causes> acquires_;
     std::map<Grant, Causes> releases_;  ///< only calls with the holder's clientId
     std::set<Grant> told_;

@@ -5,6 +5,7 @@
 #include "scenarios/services/lockstepd/node_server.hpp"
 #include "scenarios/services/lockstepd/rude_caller.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
+#include "scenarios/services/lockstepd/wrapper_client.hpp"
 #include "scenarios/services/raft/deployment.hpp"
 #include "scenarios/world/guest_service.hpp"
 
@@ -26,6 +27,8 @@ public:
     }
     std::unique_ptr<world::LockClient> make_client(sim::Process& process,
                                                    world::ClientSlot slot) override {
+        if (style.in(scene_->settings) == Style::Wrapper)
+            return std::make_unique<WrapperClient>(process, *scene_, slot);
         return std::make_unique<HttpClient>(process, *scene_, slot);
     }
     std::unique_ptr<sim::Program> make_rude_client(sim::Process& process,

@@ -14,13 +14,15 @@ enum class Style : std::uint8_t {
     Keys,     ///< retries carry an Idempotency-Key
     NoKeys,   ///< a retry looks like a new call
     Session,  ///< with keys, and one session for all locks
+    Wrapper,  ///< each acquire is a run of `lockstepctl lock`
 };
 
-inline constexpr world::Choice<Style, 4> style{
+inline constexpr world::Choice<Style, 5> style{
     "client",
     Style::Drawn,
-    "whether clients send an Idempotency-Key or share a session (drawn, keys, no-keys, session)",
-    {"drawn", "keys", "no-keys", "session"}};
+    "whether clients send an Idempotency-Key or share a session (drawn, keys, no-keys, session), "
+    "or run the logic of `lockstepctl lock` (wrapper)",
+    {"drawn", "keys", "no-keys", "session", "wrapper"}};
 inline constexpr world::Setting<Duration> call_timeout{
     "call_timeout", seconds(4), "how long a server waits for the leader's answer", milliseconds(10),
     seconds(3'600)};
