@@ -166,6 +166,7 @@ private:
     std::map<Grant, Causes> releases_;                  ///< only calls with the holder's clientId
     std::map<Grant, Promise> told_;
     std::size_t largest_answer_ = 0;
+    std::map<std::string, std::uint64_t> close_calls_;  ///< calls that were sent, by sessionId
     std::map<SessionId, Promise> promises_;
     std::map<std::string, std::pair<sim::ProcessId, std::string>> openers_;  ///< by sessionId
 };
