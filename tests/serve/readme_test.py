@@ -17,3 +17,7 @@ class Readme(unittest.TestCase):
         answers = [json.loads(line) for line in done.stdout.splitlines()]
         self.assertEqual([next(iter(answer.items())) for answer in answers],
                          [("acquired", True), ("renewed", True), ("released", True)])
+
+
+if __name__ == "__main__":
+    unittest.main()
