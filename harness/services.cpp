@@ -3,6 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/joined.hpp"
 #include "harness/built_in.hpp"
+#include "harness/node_properties.hpp"
 #include "harness/server_names.hpp"
 #include "scenarios/known_systems.hpp"
 #include "scenarios/operations.hpp"
@@ -352,15 +353,6 @@ private:
     std::optional<scenario::Objection> objection_;
 };
 
-/// The events of `lockstepd` have a session for each acquire, as those of other services. So they
-/// show nothing of the leader's sessions, nor of the timers of core/client.
-bool has_evidence_of_node(properties::PropertyId id) {
-    using enum properties::PropertyId;
-    constexpr std::array without{Lock6, Grant2, Keep1, Quorum1, Time1, Time3, Time4,
-                                 Time5, Time6,  Time7, Cost2,   Cost3, Cost4, Cost5};
-    return std::ranges::find(without, id) == without.end();
-}
-
 /// If the scenario does not say how often to renew, a model does so as often as its library.
 void use_renewal_of_library(scenario::Resolved& resolved, const scenario::Scenario& scenario,
                             const ServiceEntry& service) {
@@ -472,7 +464,7 @@ bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
     using properties::PropertyId;
     if (id == PropertyId::Own1) return service.built_in_as.empty() && service.name != "raft";
     if (service.name == "raft") return id != PropertyId::Http1;
-    if (is_lockstepd(service)) return has_evidence_of_node(id);
+    if (is_lockstepd(service)) return why_not_for_node(id).empty();
     switch (id) {
         case PropertyId::Fence1:
             return service.face.gives_tokens;

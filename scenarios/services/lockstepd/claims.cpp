@@ -27,10 +27,11 @@ events::AcquireOutcome outcome_without_grant(const Call& call, const Answer& ans
 }  // namespace
 
 Claims::Claims(const scenario::Resolved& settings, world::Recorder& recorder, const Groups& groups,
-               Listener& listener)
+               Listener& listener, Evidence& evidence)
     : recorder_(recorder),
       groups_(groups),
       listener_(listener),
+      evidence_(evidence),
       appliers_(groups.size(), FirstApplier(settings.snapshot_every)),
       asks_(1),
       locks_(settings.locks.size() + 1),
@@ -103,8 +104,8 @@ void Claims::take(const node::Effects::Write& write) {
         const std::pair place(entry.index, entry.term);
         if (entry.kind != raft::EntryKind::Command || entries_.contains(place)) continue;
         const auto order = lock::decode_order(entry.command.bytes());
-        entries_.emplace(place,
-                         order ? Entry{order->key, lock_called(order->name.text())} : Entry());
+        entries_.emplace(
+            place, order ? Entry{order->key, lock_called(order->name.text()), true} : Entry());
     }
 }
 
@@ -151,11 +152,15 @@ void Claims::take(const sim::Process& server, const node::Effects::Report& repor
         }
     };
     std::visit(translate, report.event);
+    const auto named = ask_of_key_.find(source_.entry.key);
+    evidence_.on_report(server.id(), report,
+                        {source_.first, source_.entry.is_order,
+                         named == ask_of_key_.end() ? AskId() : named->second});
 }
 
 void Claims::on(const events::Applied& e) {
     source_.first = appliers_[source_.group].first(e);
-    if (source_.first) source_.entry = entries_[{e.index, e.term}];
+    source_.entry = entries_[{e.index, e.term}];
     pass(e);
 }
 
@@ -188,6 +193,7 @@ Claim& Claims::add_claim(SessionId session, LockId number) {
     asks_[ask.value].claims.push_back(&claims_.back());
     for (Ask::Number& own : asks_[ask.value].numbers)
         if (own.session == claims_.back().number) own.claim = &claims_.back();
+    evidence_.on_claim(claims_.back());
     return claims_.back();
 }
 

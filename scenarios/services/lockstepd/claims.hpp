@@ -4,6 +4,7 @@
 #include "core/node/effects.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/services/lockstepd/calls.hpp"
+#include "scenarios/services/lockstepd/evidence.hpp"
 #include "scenarios/services/raft/groups.hpp"
 #include "scenarios/services/raft/raft_service.hpp"
 #include "scenarios/world/recorder.hpp"
@@ -88,7 +89,7 @@ public:
     };
 
     Claims(const scenario::Resolved& settings, world::Recorder& recorder, const Groups& groups,
-           Listener& listener);
+           Listener& listener, Evidence& evidence);
 
     // For clients.
     AskId new_ask(sim::ProcessId caller, const Call& call);
@@ -125,6 +126,7 @@ private:
     struct Entry {
         std::uint64_t key = 0;
         LockId lock;
+        bool is_order = false;
     };
     /// The report that is being translated.
     struct Source {
@@ -161,6 +163,7 @@ private:
     world::Recorder& recorder_;
     const Groups& groups_;
     Listener& listener_;
+    Evidence& evidence_;
     std::map<std::string, LockId, std::less<>> lock_ids_;
     std::vector<FirstApplier> appliers_;  ///< by group
     Source source_;

@@ -15,7 +15,7 @@ namespace lockstep::services {
 namespace lockstepd {
 namespace {
 
-class NodeService final : public world::GuestService, public Deployment {
+class NodeService final : public world::GuestService, public Deployment, public EvidenceSource {
 public:
     NodeService(const scenario::Resolved& settings, world::Recorder& recorder)
         : GuestService(settings, recorder), scene_(std::make_unique<Scene>(settings, recorder)) {}
@@ -44,6 +44,7 @@ public:
     }
     void on_event(const world::Stamp& stamp, const events::Event& event) override {
         GuestService::on_event(stamp, event);
+        scene_->evidence.on_event(stamp, event);
         scene_->weather.on(stamp, event);
     }
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override {
@@ -52,6 +53,7 @@ public:
     }
     bool ignores_kind(std::size_t kind) const override { return world::is_replication(kind); }
 
+    void give_evidence_to(EvidenceSink& sink) override { scene_->evidence.give_to(sink); }
     Groups* groups() const override { return &scene_->groups; }
     sim::ProcessId leader_of(std::uint32_t group) const override {
         return scene_->weather.leader_of(group);

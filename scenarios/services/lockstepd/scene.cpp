@@ -33,7 +33,7 @@ Scene::Scene(const scenario::Resolved& resolved, world::Recorder& events)
       fewest_calls(std::min({config.calls_max, config.waiting_max, config.server.pending})),
       weather(resolved),
       audit(*this),
-      claims(resolved, events, groups, audit) {}
+      claims(resolved, events, groups, audit, evidence) {}
 
 bool Scene::serves_all(sim::ProcessId server) const {
     for (std::uint32_t group = 0; group < groups.size(); ++group)

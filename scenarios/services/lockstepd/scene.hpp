@@ -47,6 +47,7 @@ struct Scene {
     const std::uint64_t fewest_calls;  ///< the lowest limit of open calls
     Weather weather;
     HttpAudit audit;
+    Evidence evidence{*this};
     Claims claims;
     std::set<std::pair<NodeId, std::string>> addresses;  ///< that any log has named
     std::vector<bool> arrived;                           ///< by PeerFrame::number

@@ -1,0 +1,51 @@
+#pragma once
+
+#include "harness/group_properties.hpp"
+#include "properties/ledger.hpp"
+#include "scenarios/services/lockstepd/evidence_sink.hpp"
+#include "sim/world.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace lockstep::harness {
+
+/// Returns why `lockstepd` makes no such promise, or "" if it does.
+std::string_view why_not_for_node(properties::PropertyId id);
+
+/// Judges the properties of `lockstepd` for which the events of a run are no evidence. It has the
+/// usual checkers, but gives them the servers' own events.
+class NodeProperties final : public world::Observer, public services::lockstepd::EvidenceSink {
+public:
+    NodeProperties(const properties::Setup& setup, const scenario::Resolved& settings,
+                   const sim::World& world, const world::Recorder& recorder)
+        : of_servers_(setup, settings), world_(world), recorder_(recorder) {}
+
+    bool ignores_kind(std::size_t /*kind*/) const override { return true; }
+    void on_event(const world::Stamp& /*stamp*/, const events::Event& /*event*/) override {}
+    void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
+
+    sim::SimTime now() const override { return world_.now(); }
+    void on_server_event(sim::ProcessId server, std::uint32_t group,
+                         const events::Event& event) override {
+        of_servers_.on_event({now(), server, recorder_.events(), group}, event);
+    }
+    void checked(properties::PropertyId id) override { of_callers_.checked(id); }
+    void object(properties::PropertyId id, const char* kind, sim::ProcessId client,
+                const std::string& evidence) override;
+
+    void finish() { of_servers_.finish(now()); }
+    /// Replaces the reports of the properties that this class judges.
+    void report(std::vector<properties::Report>& reports) const;
+
+private:
+    GroupProperties of_servers_;
+    properties::Ledger of_callers_;
+    const sim::World& world_;
+    const world::Recorder& recorder_;
+};
+
+}  // namespace lockstep::harness

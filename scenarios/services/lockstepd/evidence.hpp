@@ -1,0 +1,83 @@
+#pragma once
+
+#include "core/node/effects.hpp"
+#include "scenarios/services/lockstepd/calls.hpp"
+#include "scenarios/services/lockstepd/evidence_sink.hpp"
+#include "scenarios/world/recorder.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+namespace lockstep::services::lockstepd {
+
+struct Claim;
+struct Scene;
+
+/// The events of a run give each acquire a session of its own (see Claims). So they show neither
+/// the leases that the leader times, nor what a refusal meant. This class closes both gaps. It
+/// passes on the servers' own events, and compares what callers hear with the replicated table.
+///
+/// HttpAudit judges an answer when a server gives it. This class judges it when the caller gets
+/// it, also without run.audits.
+class Evidence {
+public:
+    /// What Claims knows of the log entry that a report belongs to.
+    struct Entry {
+        bool first = false;  ///< no other replica has applied it before
+        bool is_order = false;
+        AskId ask;  ///< zero unless the order has the key of an acquire
+    };
+
+    explicit Evidence(Scene& scene) : scene_(scene) {}
+    void give_to(EvidenceSink& sink) { sink_ = &sink; }
+
+    /// Call this after Claims has followed the report.
+    void on_report(sim::ProcessId server, const node::Effects::Report& report, const Entry& entry);
+    void on_claim(const Claim& claim);
+
+    /// A caller has the answer to a call that it sent at `sent`.
+    void on_answer(sim::ProcessId caller, const Call& call, const Answer& answer,
+                   sim::SimTime sent);
+    /// Takes the events of the run, for those of callers.
+    void on_event(const world::Stamp& stamp, const events::Event& event);
+
+private:
+    struct Exchange {
+        sim::ProcessId caller;
+        const Call& call;
+        const Answer& answer;
+        sim::SimTime sent;
+    };
+    /// A grant of which its caller knows.
+    struct Hold {
+        SessionId session;  ///< in the table
+        /// When the caller sent its oldest renewal that has not moved its deadline.
+        sim::SimTime renewing_since = sim::SimTime::never();
+    };
+    struct Lease {
+        sim::SimTime confirmed;  ///< when a leader last answered a renewal
+        Term renewing_in;        ///< the leader of this term has still to answer a renewal
+    };
+
+    void on_renewal(sim::ProcessId server, std::uint32_t group, const events::RenewalReceived& e);
+    void on_applied(sim::ProcessId server, std::uint32_t group, const events::Applied& e,
+                    const Entry& entry);
+    void check_repeated_acquire(const Exchange& exchange);
+    void check_refusal(const Exchange& exchange);
+    void check_wait(const Exchange& exchange);
+    void check_own_grant(const Exchange& exchange);
+    void check_session(const Exchange& exchange);
+    void check_renewal(sim::ProcessId caller, Hold& hold);
+    bool has_ended(const std::string& shared_session) const;
+    const std::string& name_of(LockId lock) const;
+
+    Scene& scene_;
+    EvidenceSink* sink_ = nullptr;
+    std::map<SessionId, Hold> holds_;    ///< by the session that stands for the grant in events
+    std::map<SessionId, Lease> leases_;  ///< by the session in the table
+    std::map<std::pair<sim::ProcessId, std::uint32_t>, Term> leads_;  ///< by server and group
+};
+
+}  // namespace lockstep::services::lockstepd
