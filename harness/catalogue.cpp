@@ -4,6 +4,7 @@
 #include "harness/marks.hpp"
 #include "harness/missing_setting.hpp"
 #include "harness/services.hpp"
+#include "harness/variants.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_toml.hpp"
 
@@ -12,6 +13,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <map>
 #include <system_error>
 #include <utility>
 
@@ -24,8 +26,16 @@ bool is_path(const std::string& text) {
     return text.find('/') != std::string::npos || text.ends_with(".toml");
 }
 
+std::string place_in_sources(const CatalogueFile& file) {
+    return fmt::format("scenarios/{}/{}.toml", file.folder, file.name);
+}
+
+const CatalogueFile* find_file(std::string_view name) {
+    const auto file = std::ranges::find(embedded_files(), name, &CatalogueFile::name);
+    return file == embedded_files().end() ? nullptr : &*file;
+}
+
 Result<scenario::Scenario> parse(const CatalogueFile& file, const Surroundings& around) {
-    const std::string path = fmt::format("scenarios/{}/{}.toml", file.folder, file.name);
     // A file that names a service means Lockstep's model, even if an added service has its name.
     std::string text(file.text);
     constexpr std::string_view key = "\nservice = \"";
@@ -34,16 +44,15 @@ Result<scenario::Scenario> parse(const CatalogueFile& file, const Surroundings& 
         const std::size_t length = text.find('"', begin) - begin;
         text.replace(begin, length, name_of_built_in(text.substr(begin, length)));
     }
-    return scenario::parse_scenario(text, path, around);
+    return scenario::parse_scenario(text, place_in_sources(file), around);
 }
 
 Result<scenario::Scenario> from_catalogue(const std::string& name, const Surroundings& around) {
-    const auto& files = embedded_files();
-    const auto file = std::find_if(files.begin(), files.end(),
-                                   [&](const CatalogueFile& f) { return f.name == name; });
-    if (file != files.end()) return parse(*file, around);
+    if (const CatalogueFile* file = find_file(name)) return parse(*file, around);
     std::vector<std::string> names;
-    for (const auto& f : files) names.emplace_back(f.name);
+    for (const auto& f : embedded_files()) names.emplace_back(f.name);
+    if (name.find("-on-") != std::string::npos)
+        for (const auto& f : catalogue_files()) names.emplace_back(f.name);
     std::error_code unreadable;
     const std::string file_of_that_name = name + ".toml";
     std::string next = scenario::did_you_mean(name, names);
@@ -58,6 +67,56 @@ Result<scenario::Scenario> from_catalogue(const std::string& name, const Surroun
 Result<scenario::Scenario> load(const std::string& name_or_path, const Surroundings& around) {
     return is_path(name_or_path) ? scenario::load_scenario(name_or_path, around)
                                  : from_catalogue(name_or_path, around);
+}
+
+/// Not every program of `harness` has this service.
+bool is_node(const std::string& service) {
+    const ServiceEntry* entry = find_service(service);
+    return entry != nullptr && entry->built_in_as == "lockstepd";
+}
+
+bool is_written_for_raft(const CatalogueFile& file) {
+    const auto scenario = parse(file, {"raft", nullptr});
+    return scenario && scenario.value().service == "raft";
+}
+
+/// Returns the scenario of which `name_or_path` is the variant, or else `name_or_path` itself.
+std::string source_of(const std::string& name_or_path) {
+    if (!name_or_path.ends_with(variant_suffix) || find_file(name_or_path) != nullptr)
+        return name_or_path;
+    const CatalogueFile* file =
+        find_file(name_or_path.substr(0, name_or_path.size() - variant_suffix.size()));
+    const bool has_variant =
+        file != nullptr && file->folder == "catalogue" && is_written_for_raft(*file);
+    return has_variant ? std::string(file->name) : name_or_path;
+}
+
+/// A CatalogueFile does not own its name.
+std::string_view name_of_variant(const CatalogueFile& file) {
+    static const auto names = [] {
+        std::map<std::string_view, std::string> all;
+        for (const CatalogueFile& each : embedded_files())
+            all[each.name] = fmt::format("{}{}", each.name, variant_suffix);
+        return all;
+    }();
+    return names.at(file.name);
+}
+
+bool switches_to_node(const scenario::Scenario& scenario, const std::vector<std::string>& sets) {
+    constexpr std::string_view key = "service=";
+    std::string service = scenario.service;
+    for (const std::string& set : sets)
+        if (set.starts_with(key)) service = set.substr(key.size());
+    return service != scenario.service && is_node(service);
+}
+
+std::optional<Error> use_variant(scenario::Scenario& scenario, const std::string& source) {
+    if (!is_path(source)) {
+        const CatalogueFile& file = *find_file(source);
+        return move_to_node(scenario, variant_of(file.text), place_in_sources(file));
+    }
+    const auto keys = scenario::load_settings(source);
+    return keys ? move_to_node(scenario, variant_of(keys.value()), source) : keys.error();
 }
 
 /// Checks the names that only this program knows: its services, properties and marks.
@@ -126,10 +185,14 @@ std::string_view always_missing(Wanted what, scenario::Scenario scenario) {
 
 /// Removes required marks and shares that `--set` has made impossible, and notes the reason for the
 /// output. Those for which the file itself lacks a setting stay, so that the file's author sees the
-/// error. A property that does not apply to the service or to shards is never required.
+/// error. What does not apply to the service or to shards is never required.
 void drop_impossible(scenario::Scenario& scenario, const scenario::Scenario& as_written) {
     const bool changed = scenario != as_written;
     const auto impossible = [&](auto what, const std::string& name) {
+        if (const std::string why = why_inapplicable(what, scenario); !why.empty()) {
+            scenario.not_required.push_back(name + " is not required, because " + why);
+            return true;
+        }
         if (!changed || missing_setting(what, scenario).empty()) return false;
         const std::string_view missing = always_missing(what, scenario);
         if (missing.empty() || !always_missing(what, as_written).empty()) return false;
@@ -141,12 +204,8 @@ void drop_impossible(scenario::Scenario& scenario, const scenario::Scenario& as_
         return impossible(*mark_of(mark), fmt::format("mark '{}'", mark));
     });
     std::erase_if(scenario.minimum_share, [&](const auto& share) {
-        const properties::PropertyId id = *properties::property_of(share.first);
-        const std::string name = fmt::format("a share of runs that judge {}", share.first);
-        const std::string why = why_inapplicable(id, scenario);
-        if (!why.empty())
-            scenario.not_required.push_back(name + " is not required, because " + why);
-        return !why.empty() || impossible(id, name);
+        return impossible(*properties::property_of(share.first),
+                          fmt::format("a share of runs that judge {}", share.first));
     });
 }
 
@@ -155,8 +214,7 @@ void drop_impossible(scenario::Scenario& scenario, const scenario::Scenario& as_
 void audit_lockstepd(scenario::Scenario& scenario, const std::string& name_or_path,
                      const std::vector<std::string>& sets) {
     constexpr std::string_view key = "run.audits";
-    const ServiceEntry* service = find_service(scenario.service);
-    if (service == nullptr || service->built_in_as != "lockstepd") return;
+    if (!is_node(scenario.service)) return;
     if (std::ranges::any_of(sets, [&](const std::string& set) { return set.starts_with(key); }))
         return;
     if (is_path(name_or_path) && !(scenario.repro && scenario.repro->version == "0.2.0"))
@@ -220,26 +278,34 @@ std::vector<CatalogueFile> catalogue_files() {
             continue;
         // Keep a file that cannot be parsed, so that its error is reported.
         if (!scenario || !check_service(scenario.value())) fitting.push_back(file);
+        if (scenario && scenario.value().service == "raft" &&
+            is_node(name_of_built_in("lockstepd")) && variant_of(file.text).cannot.empty())
+            fitting.push_back({file.folder, name_of_variant(file), file.text});
     }
     return fitting;
 }
 
 Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
                                          const std::vector<std::string>& sets) {
-    auto loaded = load(name_or_path, {default_service(), nullptr});
+    const std::string source = source_of(name_or_path);
+    auto loaded = load(source, {default_service(), nullptr});
     if (!loaded) return loaded;
     scenario::Scenario& scenario = loaded.value();
     keep_former_core(scenario);
+    if (source != name_or_path || switches_to_node(scenario, sets))
+        if (auto error = use_variant(scenario, source)) return *std::move(error);
+    if (source != name_or_path) scenario.name = name_or_path;
     const scenario::Scenario as_written = scenario;
     if (auto error = scenario::apply_sets(scenario, sets)) return *std::move(error);
     keep_former_defaults(scenario);
-    audit_lockstepd(scenario, name_or_path, sets);
-    if (auto error = objection_to(scenario, name_or_path, sets)) return *std::move(error);
-    if (auto error = refuse_fencing(scenario, name_or_path, sets)) return *std::move(error);
+    audit_lockstepd(scenario, source, sets);
+    if (auto error = objection_to(scenario, source, sets)) return *std::move(error);
+    if (auto error = refuse_fencing(scenario, source, sets)) return *std::move(error);
     // The catalogue demands marks and shares only of the service for which a scenario was written.
-    if (!is_path(name_or_path)) {
-        const auto original = load(name_or_path, {"raft", nullptr});
-        if (original && scenario.service != original.value().service) {
+    if (!is_path(source)) {
+        const auto original = load(source, {"raft", nullptr});
+        if (original && scenario.service != original.value().service &&
+            !(original.value().service == "raft" && is_node(scenario.service))) {
             scenario.required_marks.clear();
             scenario.minimum_share.clear();
         }

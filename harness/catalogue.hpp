@@ -29,14 +29,15 @@ const std::vector<CatalogueFile>& embedded_files();
 std::vector<CatalogueFile> embedded_files(std::string_view folder);
 /// Returns the files of the catalogue that this program's own service (default_service) can run.
 /// For example, a scenario whose faults wait for an append needs a service that reports appends.
+/// A file that tests `raft` is followed by its variant NAME-on-lockstepd, which has the same text.
 std::vector<CatalogueFile> catalogue_files();
 
-/// Loads a scenario and applies `sets` (KEY=VALUE). `name_or_path` is the name of an embedded file,
-/// or a path that ends in ".toml" or contains a slash. If the scenario names no service, this
-/// program's own service is used.
+/// Loads a scenario and applies `sets` (KEY=VALUE). `name_or_path` is the name of an embedded file
+/// or of its variant, or a path that ends in ".toml" or contains a slash. If the scenario names no
+/// service, this program's own service is used.
 ///
-/// The marks and shares that the catalogue demands are meant for `raft`. With another service, a
-/// scenario of the catalogue is loaded without them.
+/// The marks and shares that the catalogue demands are meant for `raft` and `lockstepd`. With
+/// another service, a scenario of the catalogue is loaded without them.
 Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
                                          const std::vector<std::string>& sets);
 

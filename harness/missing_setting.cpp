@@ -1,5 +1,6 @@
 #include "harness/missing_setting.hpp"
 
+#include "harness/node_properties.hpp"
 #include "harness/services.hpp"
 
 #include <algorithm>
@@ -26,6 +27,10 @@ std::string_view without_operations(const Scenario& s) {
 }
 std::string_view never_heals(const Scenario& s) {
     return unless(s.run.budget == scenario::Budget::Recoverable, "run.budget=recoverable");
+}
+bool tests_node(const Scenario& s) {
+    const ServiceEntry* service = find_service(s.service);
+    return service != nullptr && service->built_in_as == "lockstepd";
 }
 
 }  // namespace
@@ -152,6 +157,7 @@ std::string_view missing_setting(properties::PropertyId id, const Scenario& s) {
 }
 
 std::string why_inapplicable(properties::PropertyId id, const Scenario& s) {
+    if (tests_node(s) && !why_not_for_node(id).empty()) return std::string(why_not_for_node(id));
     const ServiceEntry* service = find_service(s.service);
     if (service != nullptr && !has_evidence(*service, id))
         return "service " + s.service + " gives no evidence for it";
@@ -162,6 +168,24 @@ std::string why_inapplicable(properties::PropertyId id, const Scenario& s) {
             ? s.cluster.shards > 1
             : std::ranges::any_of(drawn->values, [](const auto& n) { return n != "1"; });
     return shards ? "it is not judged with shards" : "";
+}
+
+std::string why_inapplicable(Mark mark, const Scenario& s) {
+    if (!tests_node(s)) return {};
+    switch (mark) {
+        case Mark::HoldEnded:
+            return std::string(why_not_for_node(properties::PropertyId::Time3));
+        case Mark::CancelOvertook:
+            return "callers of lockstepd hang up, and send no cancel";
+        case Mark::SessionReopened:
+            return "callers of lockstepd report their grants, and not their sessions";
+        case Mark::ServersLearned:
+            return "callers of lockstepd get the addresses of servers from their operator";
+        case Mark::ChangeRefused:
+            return "the operator of lockstepd reads the status of a refusal, and not its reason";
+        default:
+            return {};
+    }
 }
 
 }  // namespace lockstep::harness

@@ -17,5 +17,7 @@ std::string_view missing_setting(Mark mark, const scenario::Scenario& scenario);
 std::string_view missing_setting(properties::PropertyId id, const scenario::Scenario& scenario);
 /// Returns why the property does not apply to the scenario's service or shards, or "".
 std::string why_inapplicable(properties::PropertyId id, const scenario::Scenario& scenario);
+/// Returns why no run of the scenario's service can reach the mark, or "".
+std::string why_inapplicable(Mark mark, const scenario::Scenario& scenario);
 
 }  // namespace lockstep::harness

@@ -1,0 +1,34 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "scenarios/scenario.hpp"
+#include "scenarios/scenario_toml.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// Each scenario of the catalogue that tests `raft` has a variant that tests `lockstepd`. The
+/// variant has no file of its own.
+namespace lockstep::harness {
+
+/// `chaos-on-lockstepd` is `chaos` with `--set service=lockstepd`.
+inline constexpr std::string_view variant_suffix = "-on-lockstepd";
+
+/// The table [lockstepd] of a scenario's file. Most files need none.
+struct Variant {
+    std::vector<std::string> sets;  ///< KEY=VALUE; they apply before those of the command line
+    std::string cannot;             ///< why the scenario does not apply; empty if it does
+    int line = 0;                   ///< of the table's last key
+};
+
+Variant variant_of(const std::vector<scenario::Setting>& keys);
+/// Returns an empty variant if the text is not TOML.
+Variant variant_of(std::string_view text);
+
+/// Makes `lockstepd` the scenario's service. An error names `file`.
+std::optional<Error> move_to_node(scenario::Scenario& scenario, const Variant& variant,
+                                  const std::string& file);
+
+}  // namespace lockstep::harness
