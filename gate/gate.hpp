@@ -98,6 +98,12 @@ struct Differing {
     std::uint64_t second = 0;
 };
 
+/// The processor time that the runs of one service took.
+struct ServiceTime {
+    std::string service;
+    std::chrono::microseconds time{0};
+};
+
 struct GateReport {
     std::string base;  ///< the text from which the fresh seeds are computed
     std::uint64_t fresh_from = 0;
@@ -131,6 +137,7 @@ struct GateReport {
     std::uint64_t swarm_failed = 0;  ///< runs of `swarm` that were not as expected
     /// Crashes among the second runs that did not repeat. The tallies have those of the first.
     std::vector<StrayCrash> stray_crashes = {};
+    std::vector<ServiceTime> service_times = {};  ///< the longest first
 };
 
 /// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are

@@ -83,6 +83,9 @@ Json summary_json(const GateReport& report) {
                             {"scenarios", distinct.scenarios},
                             {"again", one.again}});
     }
+    Json services = Json::array();
+    for (const ServiceTime& one : report.service_times)
+        services.push_back({{"service", one.service}, {"processor_ms", one.time.count() / 1'000}});
     const StageCount all = all_stages(report);
     return {{"runs", all.runs},
             {"planned", all.planned},
@@ -90,6 +93,7 @@ Json summary_json(const GateReport& report) {
             {"budget_ms", report.budget.count()},
             {"ended", why_it_ended(report)},
             {"stages", stages},
+            {"services", services},
             {"failures", failures}};
 }
 

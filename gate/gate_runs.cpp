@@ -1,6 +1,7 @@
 #include "gate/gate_runs.hpp"
 
 #include "core/base/hash.hpp"
+#include "harness/built_in.hpp"
 #include "harness/determinism.hpp"
 #include "harness/failure_kinds.hpp"
 #include "harness/services.hpp"
@@ -8,6 +9,8 @@
 #include "gate/seed_order.hpp"
 
 #include <algorithm>
+#include <ctime>
+#include <functional>
 #include <iterator>
 #include <numeric>
 #include <optional>
@@ -30,9 +33,21 @@ constexpr int swarm_share = 80;
 /// Finding the cause of a failure takes at most about as long as this many runs.
 constexpr std::uint64_t runs_for_a_cause = 20;
 
-/// `lockstepd` is the same core as `raft`, behind its HTTP interface.
+constexpr std::uint64_t most_swarm_seeds = 5'000;
+constexpr std::uint64_t catalogue_swarm_runs = 20'000;
+
+/// A user's program tests the service that it adds. Lockstep tests all but its models.
 bool is_own(const std::string& service) {
-    return service == default_service() || (service == "lockstepd" && default_service() == "raft");
+    if (default_service() != "raft") return service == default_service();
+    return std::ranges::count(models(), service, &ServiceEntry::name) == 0;
+}
+
+/// Puts the microseconds of processor time that the run took into Outcome::measured.
+Outcome timed_run(const scenario::Scenario& scenario, std::uint64_t seed) {
+    const std::clock_t before = std::clock();
+    Outcome outcome = run(scenario, seed);
+    outcome.measured = {std::int64_t{std::clock() - before} * 1'000'000 / CLOCKS_PER_SEC};
+    return outcome;
 }
 
 /// Returns the scenarios with a swarm. If some of them test this program's own service, returns
@@ -120,6 +135,7 @@ public:
         else
             explore_swarms_first(all, swarms);
         if (!report_.interrupted) run_twice();
+        std::ranges::stable_sort(report_.service_times, std::greater(), &ServiceTime::time);
         report_.elapsed = elapsed();
         return std::move(report_);
     }
@@ -182,6 +198,15 @@ private:
         explore_stage({"fresh seeds", rest}, report_.fresh);
     }
 
+    void count_time(std::size_t subject, const Outcome& outcome) {
+        if (outcome.measured.empty()) return;  // the worker died
+        const std::string& service = plan_.scenarios[subject].service;
+        std::vector<ServiceTime>& times = report_.service_times;
+        auto own = std::ranges::find(times, service, &ServiceTime::service);
+        if (own == times.end()) own = times.insert(own, {service});
+        own->time += std::chrono::microseconds(outcome.measured.front());
+    }
+
     bool is_decided() const { return failed_ && ends_at_failure_; }
 
     bool must_turn_to_failures(const Stage& stage) const {
@@ -227,7 +252,8 @@ private:
         Exploration ran = explore(
             plan,
             [&](std::size_t, std::uint64_t place) {
-                Outcome outcome = run(plan_.scenarios[order[place].subject], order[place].seed);
+                Outcome outcome =
+                    timed_run(plan_.scenarios[order[place].subject], order[place].seed);
                 outcome.seed = place;
                 return outcome;
             },
@@ -237,6 +263,7 @@ private:
                 batch.tallies[subject].add(outcome);
                 report_.all.tallies[subject].add(outcome);
                 sampler_.offer(subject, outcome);
+                count_time(subject, outcome);
                 failed_ = failed_ || batch.tallies[subject].failed() > 0;
                 ++done;
             },
@@ -271,13 +298,14 @@ private:
             [&](std::size_t subject, std::uint64_t seed) {
                 const SampledRun& again = sample[subject];
                 const HeapNoise noise(hash_words(again.seed, subject));
-                Outcome outcome = run(plan_.scenarios[again.subject], again.seed);
+                Outcome outcome = timed_run(plan_.scenarios[again.subject], again.seed);
                 outcome.seed = seed;
                 return outcome;
             },
             [&](std::size_t subject, const Outcome& outcome) {
                 const SampledRun& first = sample[subject];
                 ++report_.ran_twice;
+                count_time(first.subject, outcome);
                 if (const auto crash = stray_crash_of(outcome))
                     report_.stray_crashes.push_back({*crash, 1});
                 if (outcome.digest != first.digest)
@@ -299,6 +327,14 @@ private:
 };
 
 }  // namespace
+
+std::uint64_t usual_swarm_seeds(const GatePlan& plan) {
+    if (!plan.whole_catalogue) return most_swarm_seeds;
+    SeedOrder round = swarm_order(plan, 0);
+    round.seeds = SeedOrder::major_weight;
+    const std::uint64_t rounds = catalogue_swarm_runs / std::max<std::uint64_t>(round.size(), 1);
+    return std::min(most_swarm_seeds, rounds * round.seeds);
+}
 
 std::chrono::milliseconds time_left(const GatePlan& plan, Clock::time_point begin, int percent) {
     if (plan.budget.count() == 0) return plan.budget;

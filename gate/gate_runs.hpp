@@ -37,6 +37,10 @@ struct GatePlan {
     bool causes_decide = false;
 };
 
+/// Returns GatePlan::swarm_seeds for a gate that names none: 5,000. The swarms of the whole
+/// catalogue share a fixed number of runs, so that a new scenario does not make the gate longer.
+std::uint64_t usual_swarm_seeds(const GatePlan& plan);
+
 /// Returns the time until `percent` of the budget is used up, and at least a millisecond. Returns
 /// zero, which means "no limit", if the plan has no budget.
 std::chrono::milliseconds time_left(const GatePlan& plan,

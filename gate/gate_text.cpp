@@ -58,6 +58,8 @@ std::string stage_lines(const GateReport& report, std::size_t width) {
                                         grouped(report.ran_twice), grouped(report.sampled),
                                         grouped(report.differing.size())),
                             width);
+    if (const std::string shares = shares_sentence(report); !shares.empty())
+        out += summary_line("services", shares, width);
     const auto met = std::ranges::count_if(report.minimums,
                                            [](const Minimum& m) { return m.least > 0 && m.met(); });
     const auto demanded = report.minimums.size() - not_demanded(report).size();

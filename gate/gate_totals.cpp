@@ -57,6 +57,26 @@ std::string runs_sentence(const GateReport& report) {
                        wall_text(report.elapsed), why_it_ended(report));
 }
 
+std::string shares_sentence(const GateReport& report) {
+    constexpr std::size_t named = 2;
+    std::vector<ServiceTime> shown;
+    std::chrono::microseconds all{0};
+    for (const ServiceTime& one : report.service_times) {
+        all += one.time;
+        if (shown.size() <= named)
+            shown.push_back(one);
+        else
+            shown.back() = {"others", shown.back().time + one.time};
+    }
+    if (shown.size() < 2 || all.count() == 0) return "";
+    std::string shares;
+    for (const ServiceTime& one : shown)
+        shares += fmt::format("{}{} {}%", shares.empty() ? "" : ", ", one.service,
+                              (one.time * 100 + all / 2) / all);
+    return fmt::format("{} of {} of processor time", shares,
+                       wall_text(std::chrono::duration_cast<std::chrono::milliseconds>(all)));
+}
+
 std::vector<DistinctFailure> distinct_failures(const GateReport& report,
                                                std::optional<std::size_t> subject) {
     std::vector<DistinctFailure> all;

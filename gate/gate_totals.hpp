@@ -28,6 +28,10 @@ std::string why_it_ended(const GateReport& report);
 /// Returns "70 of 90 planned runs in 5 min; the budget of 5 min cut it short".
 std::string runs_sentence(const GateReport& report);
 
+/// Returns "lockstepd 71%, raft 25%, others 4% of 9 min of processor time". Returns "" unless the
+/// gate ran several services.
+std::string shares_sentence(const GateReport& report);
+
 /// All failures with one fingerprint, from any scenario and stage.
 struct DistinctFailure {
     /// The place in GateReport::failures of the one to show. It blocks if any of them does.
