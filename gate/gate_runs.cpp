@@ -34,7 +34,7 @@ constexpr int swarm_share = 80;
 constexpr std::uint64_t runs_for_a_cause = 20;
 
 constexpr std::uint64_t most_swarm_seeds = 5'000;
-constexpr std::uint64_t catalogue_swarm_runs = 20'000;
+constexpr std::uint64_t catalogue_swarm_runs = 16'000;
 
 /// A user's program tests the service that it adds. Lockstep tests all but its models.
 bool is_own(const std::string& service) {

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "harness/group_properties.hpp"
+#include "properties/evidence_sink.hpp"
 #include "properties/ledger.hpp"
-#include "scenarios/services/lockstepd/evidence_sink.hpp"
 #include "sim/world.hpp"
 
 #include <cstddef>
@@ -18,7 +18,7 @@ std::string_view why_not_for_node(properties::PropertyId id);
 
 /// Judges the properties of `lockstepd` for which the events of a run are no evidence. It has the
 /// usual checkers, but gives them the servers' own events.
-class NodeProperties final : public world::Observer, public services::lockstepd::EvidenceSink {
+class NodeProperties final : public world::Observer, public properties::EvidenceSink {
 public:
     NodeProperties(const properties::Setup& setup, const scenario::Resolved& settings,
                    const sim::World& world, const world::Recorder& recorder)

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/node/effects.hpp"
+#include "properties/evidence_sink.hpp"
 #include "scenarios/services/lockstepd/calls.hpp"
-#include "scenarios/services/lockstepd/evidence_sink.hpp"
 #include "scenarios/world/recorder.hpp"
 
 #include <cstdint>
@@ -31,7 +31,7 @@ public:
     };
 
     explicit Evidence(Scene& scene) : scene_(scene) {}
-    void give_to(EvidenceSink& sink) { sink_ = &sink; }
+    void give_to(properties::EvidenceSink& sink) { sink_ = &sink; }
 
     /// Call this after Claims has followed the report.
     void on_report(sim::ProcessId server, const node::Effects::Report& report, const Entry& entry);
@@ -74,7 +74,7 @@ private:
     const std::string& name_of(LockId lock) const;
 
     Scene& scene_;
-    EvidenceSink* sink_ = nullptr;
+    properties::EvidenceSink* sink_ = nullptr;
     std::map<SessionId, Hold> holds_;    ///< by the session that stands for the grant in events
     std::map<SessionId, Lease> leases_;  ///< by the session in the table
     std::map<std::pair<sim::ProcessId, std::uint32_t>, Term> leads_;  ///< by server and group

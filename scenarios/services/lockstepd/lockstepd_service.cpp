@@ -15,7 +15,9 @@ namespace lockstep::services {
 namespace lockstepd {
 namespace {
 
-class NodeService final : public world::GuestService, public Deployment, public EvidenceSource {
+class NodeService final : public world::GuestService,
+                          public Deployment,
+                          public properties::EvidenceSource {
 public:
     NodeService(const scenario::Resolved& settings, world::Recorder& recorder)
         : GuestService(settings, recorder), scene_(std::make_unique<Scene>(settings, recorder)) {}
@@ -53,7 +55,9 @@ public:
     }
     bool ignores_kind(std::size_t kind) const override { return world::is_replication(kind); }
 
-    void give_evidence_to(EvidenceSink& sink) override { scene_->evidence.give_to(sink); }
+    void give_evidence_to(properties::EvidenceSink& sink) override {
+        scene_->evidence.give_to(sink);
+    }
     Groups* groups() const override { return &scene_->groups; }
     sim::ProcessId leader_of(std::uint32_t group) const override {
         return scene_->weather.leader_of(group);

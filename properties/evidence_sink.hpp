@@ -7,9 +7,9 @@
 #include <cstdint>
 #include <string>
 
-namespace lockstep::services::lockstepd {
+namespace lockstep::properties {
 
-/// Takes the evidence for properties that the events of a run cannot give (see Evidence). Nothing
+/// Takes the evidence for properties that the events of a run cannot give. Nothing
 /// that it takes changes the run or its digest.
 class EvidenceSink {
 public:
@@ -21,9 +21,9 @@ public:
     virtual void on_server_event(sim::ProcessId server, std::uint32_t group,
                                  const events::Event& event) = 0;
     /// Counts one comparison that could have failed.
-    virtual void checked(properties::PropertyId id) = 0;
+    virtual void checked(PropertyId id) = 0;
     /// `evidence` continues a sentence that begins with "client NAME".
-    virtual void object(properties::PropertyId id, const char* kind, sim::ProcessId client,
+    virtual void object(PropertyId id, const char* kind, sim::ProcessId client,
                         const std::string& evidence) = 0;
 };
 
@@ -35,4 +35,4 @@ public:
     virtual void give_evidence_to(EvidenceSink& sink) = 0;
 };
 
-}  // namespace lockstep::services::lockstepd
+}  // namespace lockstep::properties
