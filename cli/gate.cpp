@@ -31,7 +31,6 @@ using GateTime = std::chrono::steady_clock::time_point;
 /// Shrinks at most this many failures, because a broken build can have hundreds. The baseline runs
 /// up to twice as many.
 constexpr std::size_t looked_into = 8;
-constexpr std::uint64_t default_swarm_seeds = 5'000;
 constexpr const char* default_regressions = "scenarios/regressions";
 constexpr const char* default_known = "known.toml";
 
@@ -97,7 +96,7 @@ Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
     if (!arguments.swarm_seeds.empty())
         plan.swarm_seeds = std::strtoull(arguments.swarm_seeds.c_str(), nullptr, 10);
     else if (!arguments.seeds_given && arguments.seeds == GateArguments().seeds)
-        plan.swarm_seeds = default_swarm_seeds;
+        plan.swarm_seeds = harness::usual_swarm_seeds(plan);
     plan.min_seeds = arguments.min_seeds.empty()
                          ? (arguments.seeds + 9) / 10
                          : std::strtoull(arguments.min_seeds.c_str(), nullptr, 10);

@@ -2,7 +2,9 @@
 #include "cli/input.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/marks.hpp"
+#include "harness/node_properties.hpp"
 #include "harness/services.hpp"
+#include "harness/variants.hpp"
 #include "properties/property.hpp"
 #include "sim/fault.hpp"
 
@@ -56,7 +58,21 @@ Result<std::string> stories_text(const std::vector<harness::CatalogueFile>& file
 }
 
 Result<std::string> scenarios_text(const Paint& paint) {
-    return stories_text(harness::catalogue_files(), paint);
+    std::vector<harness::CatalogueFile> files = harness::catalogue_files();
+    const auto variants = std::erase_if(
+        files, [](const auto& file) { return file.name.ends_with(harness::variant_suffix); });
+    auto text = stories_text(files, paint);
+    if (!text || variants == 0) return text;
+    const auto add = [&text](const std::string& words) {
+        text.value() += "  " + harness::wrapped(words, 2, harness::width_for(STDOUT_FILENO)) + "\n";
+    };
+    text.value() += "\n";
+    add(fmt::format("Of the scenarios that test raft, {} also run as NAME{}.", variants,
+                    harness::variant_suffix));
+    for (const auto& file : files)
+        if (const std::string why = harness::variant_of(file.text).cannot; !why.empty())
+            add(fmt::format("{} does not apply to lockstepd: {}.", file.name, why));
+    return text;
 }
 
 /// Each incident is followed by its repair.
@@ -73,6 +89,12 @@ Result<std::string> services_text(const Paint& paint) {
                        {fmt::format("service_settings.{} = {}: {}", setting.name,
                                     setting.by_default, setting.meaning),
                         Tone::Faint}});
+        if (service.built_in_as != "lockstepd") continue;
+        for (const auto id : properties::all_properties())
+            if (const std::string_view why = harness::why_not_for_node(id); !why.empty())
+                table.row({{""},
+                           {fmt::format("{} does not apply: {}", properties::code_of(id), why),
+                            Tone::Faint}});
     }
     return table.text(paint, "  ", harness::width_for(STDOUT_FILENO));
 }

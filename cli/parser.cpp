@@ -207,7 +207,7 @@ void add_gate(CLI::App& app, GateArguments& arguments) {
     number("--seeds", arguments.seeds, "New seeds of each scenario (default 50)")
         ->each([&arguments](const std::string&) { arguments.seeds_given = true; });
     number("--swarm-seeds", arguments.swarm_seeds,
-           "More for random faults (default 5000; with --seeds, 0)");
+           "More for random faults (up to 5000; with --seeds, 0)");
     number("--corpus", arguments.corpus, "Fixed seeds of each scenario (default 20)");
     number("--min-seeds", arguments.min_seeds,
            "New seeds that must finish in time (default: a tenth)");

@@ -1,6 +1,7 @@
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "harness/catalogue.hpp"
+#include "scenarios/scenario_toml.hpp"
 
 #include <fmt/core.h>
 
@@ -15,6 +16,10 @@ ExitCode show(const ShowArguments& arguments) {
     if (file == files.end()) {
         const auto loaded = harness::load_scenario(arguments.scenario, {});
         if (!loaded) return bad_input(loaded.error());
+        if (path_of(arguments.scenario).empty()) {  // a variant, which has no file
+            fmt::print("{}", scenario::to_toml(loaded.value()));
+            return ExitCode::AsExpected;
+        }
         return bad_input({"this is already a file; `show` prints only the program's own scenarios",
                           arguments.scenario});
     }

@@ -15,6 +15,8 @@ bool matters_more(const properties::Violation& a, const properties::Violation& b
            std::tuple(b.excused_by.has_value(), b.at, b.ordinal);
 }
 
+}  // namespace
+
 void add_report(properties::Report& sum, const properties::Report& more) {
     sum.violations += more.violations;
     sum.checks += more.checks;
@@ -29,8 +31,6 @@ void add_report(properties::Report& sum, const properties::Report& more) {
     if (sum.forgone) sum.checks = 0;
     if (sum.forgone && !sum.first) sum.verdict = properties::Verdict::NotExercised;
 }
-
-}  // namespace
 
 GroupProperties::GroupProperties(const properties::Setup& setup,
                                  const scenario::Resolved& settings) {

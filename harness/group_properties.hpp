@@ -8,6 +8,9 @@
 
 namespace lockstep::harness {
 
+/// Adds another report of the same property. The worse verdict counts.
+void add_report(properties::Report& sum, const properties::Report& more);
+
 /// Judges each Raft group of a run by itself. All groups see what happens to processes and links.
 /// Events of resources concern no group, and go to the first.
 class GroupProperties final : public world::Observer {

@@ -3,6 +3,7 @@
 #include "core/base/assert.hpp"
 #include "harness/findings.hpp"
 #include "harness/group_properties.hpp"
+#include "harness/node_properties.hpp"
 #include "harness/observers.hpp"
 #include "harness/services.hpp"
 #include "scenarios/operations.hpp"
@@ -122,14 +123,18 @@ Duration longest_request(const scenario::Resolved& settings) {
 }
 
 /// Before `lockstepd` tells a waiter of its grant, it renews the lease. That takes five messages
-/// between servers, so on a slow network a prompt notice looks like a late one.
+/// between servers, so on a slow or lossy network a prompt notice looks like a late one.
 bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id) {
     const ServiceEntry& service = *find_service(settings.service);
     if (service.built_in_as != "lockstepd" || id != properties::PropertyId::Wake2)
         return has_evidence(service, id);
     const Duration notice = settings.server_link.delay.max * 5 + settings.client_link.delay.max +
                             settings.disk.sync_max + settings.timer_resolution;
-    return notice <= properties::prompt + settings.renew_every / 10;
+    const auto held_up = [](const sim::LinkModel& link) {
+        return std::int64_t{link.loss_ppm} + link.delay.tail_ppm;
+    };
+    return notice <= properties::prompt + settings.renew_every / 10 &&
+           held_up(settings.server_link) * 5 + held_up(settings.client_link) <= million / 10;
 }
 
 sim::FaultInjector::Groups groups_of(const scenario::Resolved& settings) {
@@ -167,6 +172,11 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     triggers_ = std::make_unique<Triggers>(*injector_);
     recorder_.add(*service_);
     recorder_.add(*properties_);
+    if (auto* source = dynamic_cast<properties::EvidenceSource*>(service_.get())) {
+        node_properties_ = std::make_unique<NodeProperties>(setup(), settings_, world_, recorder_);
+        source->give_evidence_to(*node_properties_);
+        recorder_.add(*node_properties_);
+    }
     recorder_.add(marks_);
     if (options_.keep_log) {
         log_ = std::make_unique<Log>(world_);
@@ -319,6 +329,7 @@ void Simulation::run() {
     if (settings_.recoverable && !probe()) return;
     if (!restart_servers()) return;
     properties_->finish(world_.now());
+    if (node_properties_) node_properties_->finish();
 }
 
 /// At the end of the run, cuts the power of every server and starts it again. So each run shows
@@ -452,6 +463,7 @@ void Simulation::report(Outcome& outcome) const {
             longest_settling().ns / 1'000'000'000);
     }
     outcome.reports = properties_->reports();
+    if (node_properties_) node_properties_->report(outcome.reports);
     add_findings(recorder_, outcome.reports);
     for (properties::Report& report : outcome.reports)
         if (!can_be_judged(settings_, report.id))

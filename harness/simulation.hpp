@@ -21,6 +21,7 @@ class Operator;
 namespace lockstep::harness {
 
 class GroupProperties;
+class NodeProperties;
 
 /// One run with all its parts: the world with its processes, the service under test, the plan of
 /// faults, and the observers. Use an object for one run only, and on one thread.
@@ -72,7 +73,8 @@ private:
     std::unique_ptr<sim::RoleResolver> roles_;
     std::unique_ptr<sim::FaultInjector> injector_;
     std::unique_ptr<GroupProperties> properties_;
-    std::unique_ptr<services::Operator> operator_;  ///< null without operations
+    std::unique_ptr<NodeProperties> node_properties_;  ///< only for `lockstepd`
+    std::unique_ptr<services::Operator> operator_;     ///< null without operations
     std::unique_ptr<Log> log_;
     std::unique_ptr<Triggers> triggers_;
     Marks marks_;

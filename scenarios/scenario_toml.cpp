@@ -304,7 +304,25 @@ void use_defaults(Flattener& file) {
     }
 }
 
+/// Checks the table [lockstepd], and drops it. harness/variants.hpp reads it.
+std::optional<Error> drop_variant(Flattener& file) {
+    const auto of_variant = [](const Entry& entry) {
+        return entry.field.key.starts_with("lockstepd.");
+    };
+    for (const Entry& entry : file.entries) {
+        const auto& [key, shape, value] = entry.field;
+        if (!of_variant(entry) || (key == "lockstepd.set" && shape == Shape::List) ||
+            (key == "lockstepd.cannot" && shape == Shape::Text && !value.empty()))
+            continue;
+        return Error{
+            key + R"(: expected set = ["KEY=VALUE", ...] or cannot = "REASON")", {}, entry.line};
+    }
+    std::erase_if(file.entries, of_variant);
+    return std::nullopt;
+}
+
 std::optional<Error> fill(Scenario& scenario, Flattener& file) {
+    if (auto error = drop_variant(file)) return error;
     use_defaults(file);
     const auto in_order = [](const Entry& a, const Entry& b) {
         if (is_kind(a) != is_kind(b)) return is_kind(a);
@@ -394,12 +412,16 @@ Result<Scenario> load_scenario(const std::string& path, const Surroundings& arou
 Result<std::vector<Setting>> load_settings(const std::string& path) {
     const auto text = read_text(path, "a settings file");
     if (!text) return text.error();
+    return parse_settings(text.value(), path);
+}
+
+Result<std::vector<Setting>> parse_settings(std::string_view text, const std::string& path) {
     const auto in_file = [&path](Error error) {
         error.file = path;
         return error;
     };
-    if (auto error = refuse_text(text.value())) return in_file(*error);
-    Result<Value> document = parse_document(text.value(), path);
+    if (auto error = refuse_text(text)) return in_file(*error);
+    Result<Value> document = parse_document(text, path);
     if (!document) return document.error();
     Flattener flat;
     flat.table(document.value().as_table(), "");

@@ -39,6 +39,7 @@ struct Setting {
 };
 /// Returns all keys of the file, in the order of the file. The caller decides what they mean.
 Result<std::vector<Setting>> load_settings(const std::string& path);
+Result<std::vector<Setting>> parse_settings(std::string_view text, const std::string& path);
 
 /// Returns the scenario as TOML. Reading this text gives an equal scenario. The story becomes a
 /// comment, and every value is written out. For a repro, write `pinned(scenario, resolved)`.

@@ -32,7 +32,7 @@ const std::vector<Arrows>& arrows() {
         {"scenarios/world", {"scenarios", "scenarios/audit"}},
         {"scenarios/services/kv", {"scenarios/world"}},
         {"scenarios/services", {"scenarios/services/kv"}},
-        {"scenarios/services/lockstepd", {"scenarios/services", "core/node"}},
+        {"scenarios/services/lockstepd", {"scenarios/services", "core/node", "properties"}},
         {"scenarios/workloads", {"scenarios/world"}},
         {"text", {"core/base"}},
         {"posix", {}},

@@ -28,6 +28,7 @@ Answer Caller::call(const Call& call, Text text, Duration patience) {
     const sim::ProcessId server = strays ? any_server() : home_;
     const node::CallId id = scene_.audit.sent(process_.id(), call);
     const LocalTime sent = process_.now();
+    const sim::SimTime truly_sent = process_.true_now();
     Pending& pending = pending_.emplace(id, Pending{server, call.verb}).first->second;
     process_.send_value(server, HttpRequest{id, call.verb, std::move(text)});
     while (!pending.answer && process_.wait_until(answered_, sent + patience)) {
@@ -36,7 +37,9 @@ Answer Caller::call(const Call& call, Text text, Duration patience) {
     Answer answer = std::move(pending.answer).value_or(Answer());
     pending_.erase(id);
     answer.sent = sent;
-    learn(server, answer);
+    scene_.evidence.on_answer(process_.id(), call, answer, truly_sent);
+    // A caller that hangs up before an answer is due learns nothing about the server.
+    if (answer.status != 0 || patience >= call.wait + scene_.times.request) learn(server, answer);
     return answer;
 }
 
