@@ -173,7 +173,7 @@ void Evidence::check_own_grant(const Exchange& exchange) {
     }
     if (answer.ok()) return;
     sink_->checked(PropertyId::Keep1);
-    if (claim->over()) return;
+    if (claim->over() || scene_.audit.may_be_revoked(*claim)) return;
     sink_->object(PropertyId::Keep1, "false-grant-end", caller,
                   fmt::format("was told that it does not hold lock {} (token {}); no server had "
                               "applied the end of this grant",

@@ -65,6 +65,8 @@ public:
     void on_change(const Claim& claim) override;
     void on_session(SessionId id, const Claims::Session& session) override;
     void on_expiry(SessionId id, const Claims::Session& session) override;
+    /// True if an operator has asked to revoke the grant, and was not refused.
+    bool may_be_revoked(const Claim& claim) const;
 
 private:
     struct Server {
@@ -133,7 +135,6 @@ private:
     void check_times(const Record& record, const Answer& answer);
     void check_released(const Claim& claim);
     void check_revocation(const Record& record, const Answer& answer);
-    bool may_be_revoked(const Claim& claim) const;
 
     // refusal_audit.cpp: a refusal changes nothing, in any shard
     std::vector<Causes*> causes_of(const Call& call);
