@@ -286,12 +286,17 @@ const server::Server& Node::server(std::uint32_t group) const {
     return parts_->groups[group].server;
 }
 
-std::string Node::address_of(NodeId member) const {
+Addresses Node::addresses() const {
+    Addresses found;
+    const std::vector<raft::Member>* last = nullptr;
     for (const Parts::Group& group : parts_->groups) {
-        const raft::Member* found = group.server.replica().members().find(member);
-        if (found != nullptr && !found->address.empty()) return found->address;
+        const std::vector<raft::Member>& members = group.server.replica().members().members;
+        if (last != nullptr && members == *last) continue;
+        last = &members;
+        for (const raft::Member& member : members)
+            if (!member.address.empty()) found.emplace(member.id, member.address);
     }
-    return {};
+    return found;
 }
 
 std::uint64_t Node::key_of(CallId call) const {

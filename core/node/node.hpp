@@ -3,6 +3,7 @@
 #include "core/base/prng.hpp"
 #include "core/node/config.hpp"
 #include "core/node/effects.hpp"
+#include "core/node/greeting.hpp"
 #include "core/node/http.hpp"
 
 #include <cstdint>
@@ -44,9 +45,8 @@ public:
 
     const Config& config() const;
     const server::Server& server(std::uint32_t group) const;
-    /// The member's newest address in any log. Empty if none is known, as on a new learner: the
-    /// driver must then answer on the connection that the member has opened.
-    std::string address_of(NodeId member) const;
+    /// The members' newest addresses in the logs. Groups may differ while a member moves.
+    Addresses addresses() const;
     /// The lock::Order::key in the log entries of an open call, or zero if the call is answered.
     std::uint64_t key_of(CallId call) const;
     std::size_t open_calls() const;  ///< including those that wait

@@ -14,7 +14,7 @@
 
 namespace lockstep::serve {
 
-/// Opens connections to one member. A name is resolved for each attempt, on a thread of its own.
+/// Opens connections to one address. A name is resolved for each attempt, on a thread of its own.
 class Dialer {
 public:
     /// Returns null while it waits for the name server: call it again a little later. Each attempt

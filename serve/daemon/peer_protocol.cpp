@@ -3,14 +3,37 @@
 #include "core/base/codec.hpp"
 
 #include "serve/common/failure.hpp"
-#include "serve/daemon/address.hpp"
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <charconv>
+#include <memory>
+
 namespace lockstep::serve {
+namespace {
+
+constexpr std::string_view link_version_header = "\r\nLockstep-Link-Version: ";
+
+}  // namespace
 
 std::string upgrade_request(std::string_view address) {
     return fmt::format("GET {} HTTP/1.1\r\nHost: {}\r\nConnection: Upgrade\r\nUpgrade: {}\r\n\r\n",
                        peer_path, address, peer_protocol);
+}
+
+std::string upgrade_response() {
+    return fmt::format(
+        "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: {}{}{}\r\n\r\n",
+        peer_protocol, link_version_header, node::link_version);
+}
+
+std::uint32_t offered_version(std::string_view response) {
+    const std::size_t place = response.find(link_version_header);
+    if (place == std::string_view::npos) return 1;
+    const std::string_view digits = response.substr(place + link_version_header.size());
+    std::uint32_t version = 1;
+    std::from_chars(std::to_address(digits.begin()), std::to_address(digits.end()), version);
+    return std::max(version, std::uint32_t{1});
 }
 
 Result<Piece> read_upgrade_response(std::string_view input) {
@@ -39,38 +62,6 @@ Result<Piece> read_frame(std::string_view input, std::size_t limit) {
 void append_frame(std::string& out, std::span<const std::byte> payload) {
     for (int shift = 0; shift < 32; shift += 8) out += static_cast<char>(payload.size() >> shift);
     out.append(reinterpret_cast<const char*>(payload.data()), payload.size());
-}
-
-void append_hello(std::string& out, const Hello& hello) {
-    Writer payload;
-    payload.u32(peer_version);
-    payload.u64(hello.cluster);
-    payload.u32(hello.groups);
-    payload.id(hello.member);
-    payload.text(hello.address);
-    append_frame(out, payload.bytes());
-}
-
-Result<Hello> read_hello(std::span<const std::byte> payload, const Hello& own) {
-    Reader in(payload);
-    const std::uint32_t version = in.u32();
-    if (!in.failed() && version != peer_version)
-        return failure(
-            fmt::format("it speaks version {} of the protocol, but this server speaks {}", version,
-                        peer_version));
-    Hello hello;
-    hello.cluster = in.u64();
-    hello.groups = in.u32();
-    hello.member = in.id<NodeId>();
-    hello.address = in.text();
-    if (!in.done() || !hello.member || (!hello.address.empty() && !parse_host_port(hello.address)))
-        return failure("its greeting is malformed");
-    if (hello.cluster != own.cluster || hello.groups != own.groups)
-        return failure(fmt::format("it belongs to cluster {:016x}, but this is cluster {:016x}",
-                                   hello.cluster, own.cluster));
-    if (hello.member == own.member)
-        return failure(fmt::format("it is member {}, like this server", own.member.value));
-    return hello;
 }
 
 }  // namespace lockstep::serve

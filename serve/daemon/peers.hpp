@@ -1,7 +1,6 @@
 #pragma once
 
-#include "core/base/strong.hpp"
-#include "core/base/time.hpp"
+#include "core/node/links.hpp"
 
 #include "serve/daemon/dialer.hpp"
 #include "serve/daemon/logging.hpp"
@@ -9,16 +8,15 @@
 #include "serve/daemon/stream.hpp"
 
 #include <cstddef>
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <span>
 #include <string>
+#include <utility>
 
 namespace lockstep::serve {
 
-/// The connections to other members. Two members share one connection, which either may open when
-/// it has a frame to send. So TCP's acknowledgements travel with the replies.
+/// The sockets of node::Links, which makes all decisions about the connections to other members.
 class Peers {
 public:
     /// No function may call back into Peers.
@@ -29,7 +27,7 @@ public:
         virtual std::string on_frame(std::span<const std::byte> bytes) = 0;
         /// Frames to or from this member may have been lost.
         virtual void on_link_reset(NodeId member) = 0;
-        virtual std::string address_of(NodeId member) = 0;
+        virtual node::Addresses addresses() = 0;
     };
 
     /// `tls` is for dialing, and may be null. `max_links` limits the connections that others open.
@@ -37,58 +35,41 @@ public:
 
     /// Takes a connection after its request for the upgrade.
     void adopt(std::unique_ptr<Stream> stream);
-    void queue(NodeId to, std::span<const std::byte> frame);
-    /// Sends all queued frames with one system call for each member, and dials where it must.
+    void queue(NodeId to, const Blob& frame) { links_.queue(to, frame); }
+    /// Sends the queued frames with one system call for each member, and dials where it must.
     void flush(LocalTime now);
     /// The latest time for the next flush().
     LocalTime wake_at() const;
-    /// Sends signs of life, and ends silent connections. Call it a few times in a second.
+    /// See Links::sweep.
     void sweep(LocalTime now);
-    std::size_t connected() const;
+    std::size_t connected() const { return links_.connected(); }
 
 private:
-    enum class Stage : std::uint8_t { Upgrading, Greeting, Open };
-
-    struct Link {
-        std::uint64_t id = 0;
+    struct Socket {
         std::unique_ptr<Stream> stream;
-        Stage stage = Stage::Greeting;
-        NodeId member;  ///< zero until an accepted connection has said hello
-        bool dialed = false;
-        bool used = false;  ///< since the last sweep
-        LocalTime began;
-        LocalTime heard;
+        bool upgrading = false;  ///< the answer to the request for the upgrade is still to come
+        bool written = false;    ///< since the stream's last flush
     };
 
-    struct Peer {
-        std::uint64_t open = 0;     ///< the link that carries frames
-        std::uint64_t dialing = 0;  ///< the link that is not open yet
-        std::string queued;         ///< frames since the last flush, or until a link is open
-        bool lost = false;          ///< a frame did not fit
-        std::string announced;      ///< the address in its last Hello
-        std::string problem;        ///< the last one that was logged
-        Dialer dialer;
-        LocalTime dial_at;
-    };
-
-    Link& add_link(std::unique_ptr<Stream> stream);
-    void attend(std::uint64_t id);
-    std::string take_input(Link& link);
-    std::string greet(Link& link, std::span<const std::byte> payload);
-    bool is_preferred(const Link& link) const;
-    void send(NodeId member, Peer& peer, LocalTime now);
-    void dial(NodeId member, Peer& peer, LocalTime now);
-    void close(Link& link, const std::string& why);
-    void give_up(NodeId member, Peer& peer, const std::string& why);
+    void add(node::LinkId id, std::unique_ptr<Stream> stream, bool upgrading);
+    void attend(node::LinkId id);
+    std::string take_input(node::LinkId id, Socket& socket);
+    void report_resets();
+    void carry_out();
+    void dial(const node::LinkEffects::Dial& dial);
+    void write();
 
     Owner& owner_;
     Loop& loop_;
-    const Hello own_;
     const TlsContext* tls_;
-    const std::size_t max_links_;
-    std::uint64_t last_link_ = 0;
-    std::map<std::uint64_t, Link> links_;
-    std::map<NodeId, Peer> peers_;
+    node::Links links_;
+    node::LinkEffects effects_;
+    node::LinkEffects leaving_;  ///< the effects that are being carried out
+    std::map<node::LinkId, Socket> sockets_;
+    std::map<node::LinkId, node::LinkEffects::Dial> resolving_;  ///< they wait for a name server
+    LocalTime resolve_at_;
+    /// By address, with the time of their last use. A lookup may outlast the dial that began it.
+    std::map<std::string, std::pair<Dialer, LocalTime>> dialers_;
     RareWarnings warnings_;
 };
 

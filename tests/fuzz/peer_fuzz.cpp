@@ -23,14 +23,17 @@ using lockstep::NodeId;
 using lockstep::fuzz::demand;
 
 void check_hello(std::span<const std::byte> payload) {
-    const serve::Hello own{7, 2, NodeId(1), {}};
-    const auto hello = serve::read_hello(payload, own);
+    if (const auto addresses = node::read_addresses(payload))
+        demand(node::read_addresses(node::encode_addresses(*addresses).bytes()) == addresses,
+               "a list of addresses changes");
+    const node::Hello own{7, 2, NodeId(1), {}};
+    const auto hello = node::read_hello(payload, own);
     if (!hello) return;
     std::string written;
-    serve::append_hello(written, hello.value());
+    serve::append_frame(written, node::encode_hello(hello.value()).bytes());
     const auto frame = serve::read_frame(written, serve::max_hello);
     demand(frame && frame.value().size == written.size(), "a hello is no whole frame");
-    const auto again = serve::read_hello(frame.value().payload, own);
+    const auto again = node::read_hello(frame.value().payload, own);
     demand(again && again.value() == hello.value(), "a hello changes");
 }
 
@@ -51,6 +54,7 @@ bool check_letter(std::span<const std::byte> payload, const node::Config& own) {
 // NOLINTNEXTLINE(readability-identifier-naming): libFuzzer chooses the name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     std::string_view input(reinterpret_cast<const char*>(data), size);
+    demand(serve::offered_version(input) > 0, "a response offers version 0");
     if (const auto upgrade = serve::read_upgrade_response(input))
         input.remove_prefix(upgrade.value().size);
 

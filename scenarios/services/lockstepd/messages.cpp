@@ -2,6 +2,7 @@
 
 #include "core/base/overloaded.hpp"
 #include "core/node/ask.hpp"
+#include "core/node/greeting.hpp"
 #include "core/raft/codec.hpp"
 #include "core/raft/identity.hpp"
 
@@ -67,6 +68,15 @@ std::string HttpResponse::text() const {
     return fmt::format("{} call={} {}", status, id.value, one_line(body));
 }
 
+std::string LinkSignal::text() const {
+    const char* says = what == What::Connect ? "connect" : "close";
+    if (what == What::Frame && frame.empty())
+        says = "sign-of-life";
+    else if (what == What::Frame)
+        says = node::read_addresses(std::as_bytes(std::span(frame))) ? "addresses" : "greeting";
+    return fmt::format("{} connection={}", says, sender.connection);
+}
+
 std::uint16_t request_kind(Verb verb) {
     const auto place = static_cast<std::size_t>(verb);
     return place < request_names.size() ? world::message_kind(request_names[place])
@@ -114,11 +124,13 @@ std::uint16_t PayloadTraits<PeerFrame>::kind_of(const PeerFrame& frame) {
 void PayloadTraits<PeerFrame>::encode(const PeerFrame& frame, Writer& out) {
     out.varint(frame.number);
     out.blob(frame.bytes);
+    world::write_field(out, frame.sender);
 }
 
 bool PayloadTraits<PeerFrame>::decode(Reader& in, PeerFrame& frame) {
     frame.number = in.varint();
     frame.bytes = in.blob();
+    world::read_field(in, frame.sender);
     return !in.failed();
 }
 

@@ -59,9 +59,37 @@ struct HangUp {
     static void visit(auto&& self, auto&& field) { field("call", self.id); }
 };
 
+struct ConnectionEnd {
+    std::uint64_t connection = 0;
+    bool dialed = false;
+    static void visit(auto&& self, auto&& field) {
+        field("connection", self.connection);
+        field("dialed", self.dialed);
+    }
+};
+
 struct PeerFrame {
     std::uint64_t number = 0;  ///< unique in the run
     Blob bytes;
+    ConnectionEnd sender{};  ///< only with the setting `connections`
+};
+
+/// All that passes between two servers, except for the frames of their nodes.
+struct LinkSignal {
+    static constexpr const char* name = "link";
+    enum class What : std::uint8_t { Connect, Frame, Close };
+    std::uint64_t number = 0;  ///< counted together with PeerFrame::number
+    ConnectionEnd sender;
+    What what = What::Connect;
+    std::string frame;
+
+    std::string text() const;
+    static void visit(auto&& self, auto&& field) {
+        field("number", self.number);
+        field("sender", self.sender);
+        field("what", self.what);
+        field("frame", self.frame);
+    }
 };
 
 /// The kinds at which faults can be aimed.
@@ -92,6 +120,12 @@ struct PayloadTraits<services::lockstepd::HttpResponse>
 template <>
 struct PayloadTraits<services::lockstepd::HangUp>
     : world::PlainPayload<services::lockstepd::HangUp, services::lockstepd::node_family + 2> {};
+
+/// The kinds before it belong to PeerFrame.
+template <>
+struct PayloadTraits<services::lockstepd::LinkSignal>
+    : world::PlainPayload<services::lockstepd::LinkSignal, services::lockstepd::node_family + 32> {
+};
 
 template <>
 struct PayloadTraits<services::lockstepd::PeerFrame> {

@@ -48,6 +48,7 @@ void NodeAudit::after(std::span<const node::Effects::Frame> frames,
         groups_[group].audit.stepped();
         check_address(group);
     }
+    if (scene_.hosts.used()) check_progress();
     if (!unconfirmed_ && stale_.empty()) return;
     for (const node::Effects::Frame& frame : frames) check_reply(frame);
     unconfirmed_.reset();
@@ -88,6 +89,32 @@ void NodeAudit::check_address(std::uint32_t number) {
                           scene_.serves_all(process_.id()) && scene_.weather.healthy_since(lately);
     LOCKSTEP_DEMAND("address-is-corrected", !had_time,
                     "group {} still has its old address, beside a healthy cluster", number);
+}
+
+/// A member that stays behind cannot help when another one fails. The others hide that, as long as
+/// they are a majority.
+void NodeAudit::check_progress() {
+    const scenario::Resolved& settings = scene_.settings;
+    const sim::SimTime now = process_.true_now();
+    for (std::uint32_t group = 0; group < groups_.size(); ++group)
+        scene_.committed[group] = std::max(scene_.committed[group], replica(group).commit_index());
+    if (!settings.recoverable || now.ns < settings.faults_for.ns) return;
+    if (!catch_up_by_) {
+        catch_up_by_ = now + settings.live1_bound() + settings.slack;
+        if (!scene_.serves_all(process_.id())) return;
+        for (std::uint32_t group = 0; group < groups_.size(); ++group)
+            groups_[group].owed = scene_.committed[group];
+    }
+    if (now < *catch_up_by_) return;
+    catch_up_by_ = sim::SimTime::never();
+    if (!scene_.serves_all(process_.id()) || !scene_.weather.disks_honest()) return;
+    for (std::uint32_t group = 0; group < groups_.size(); ++group)
+        LOCKSTEP_DEMAND(
+            "member-catches-up",
+            replica(group).commit_index() >= groups_[group].owed ||
+                !scene_.weather.leader_of(group),
+            "long after healing, it has committed only entry {} of group {}; the others had {}",
+            replica(group).commit_index().value, group, groups_[group].owed.value);
 }
 
 /// A handover counts as a disturbance. So if the cluster is still healthy, none was tried.

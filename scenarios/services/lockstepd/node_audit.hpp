@@ -16,7 +16,7 @@
 namespace lockstep::services::lockstepd {
 
 /// Checks Raft's invariants in each group of a node, and what the node promises its operator: it
-/// corrects its address, and after SIGTERM it hands leadership over and stops.
+/// corrects its address, it catches up, and after SIGTERM it hands leadership over and stops.
 class NodeAudit {
 public:
     NodeAudit(const node::Node& node, sim::Process& process, Scene& scene);
@@ -35,17 +35,20 @@ private:
         audit::ReplicaAudit audit;
         std::optional<LogIndex> members{};  ///< the newest in which the address was looked up
         sim::SimTime wrong_since = sim::SimTime::never();  ///< its address in these members
+        LogIndex owed{};  ///< it must have this entry when `catch_up_by_` comes
     };
 
     const raft::Replica& replica(std::uint32_t group) const { return groups_[group].replica; }
     std::optional<node::Letter> read(const Blob& frame, NodeId receiver) const;
     void check_reply(const node::Effects::Frame& frame);
     void check_address(std::uint32_t number);
+    void check_progress();
 
     const node::Node& node_;
     sim::Process& process_;
     Scene& scene_;
     std::vector<Group> groups_;
+    std::optional<sim::SimTime> catch_up_by_;           ///< set when the run has healed
     std::optional<std::uint64_t> unconfirmed_;          ///< this step's ask for a change of members
     std::set<std::pair<NodeId, std::uint64_t>> stale_;  ///< unanswered asks of other terms
 };

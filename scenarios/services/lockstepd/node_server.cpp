@@ -33,6 +33,7 @@ NodeServer::NodeServer(sim::Process& process, Scene& scene)
         config_.address = address_of(settings, process.id(), moved);
         mix_settings(config_.server, scene.times.lease, luck);
     }
+    if (scene.hosts.used()) config_.address = scene.hosts.choose_address(process);
     for (std::uint32_t group = 0; group < config_.groups; ++group) {
         const auto report = [this, group](const events::Event& event) {
             report_of_log(group, event);
@@ -58,7 +59,7 @@ std::optional<raft::Stored> NodeServer::first_state(std::uint32_t group) const {
     if (scene_.groups.has_lost_disk(process_.id())) return std::nullopt;
     if (!members.votes(process_.id())) return raft::Stored();
     for (raft::Member& member : members.members)
-        member.address = address_of(scene_.settings, member.id);
+        member.address = scene_.hosts.first_address(member.id);
     return node::restored_state(members, Groups::first_index(group), quiet.in(scene_.settings));
 }
 
@@ -98,7 +99,11 @@ void NodeServer::begin() {
     node::Node& node =
         node_.emplace(config_, std::move(stored_), Prng(process_.prng().next()), now(), effects_);
     if (scene_.settings.audits) audit_.emplace(node, process_, scene_);
+    if (scene_.hosts.used()) sockets_.emplace(process_, scene_, node);
     for (std::uint32_t group = 0; group < config_.groups; ++group) learn_addresses(node, group);
+    if (const sim::SimTime move = scene_.hosts.moving_time(process_.id());
+        move != sim::SimTime::never() && move > process_.true_now())
+        process_.set_timer(Move, process_.now() + (move - process_.true_now()));
     report(node, false);
     if (const Duration every = leave_every.in(scene_.settings); every.ns > 0)
         process_.set_timer(Signal, process_.now() + process_.prng().between(Duration(), every * 2));
@@ -107,7 +112,12 @@ void NodeServer::begin() {
 void NodeServer::on_message(sim::Process& process, sim::Envelope& message) {
     sim::Payload& payload = message.payload;
     if (!node_ || failed()) return;
-    if (payload.holds<PeerFrame>()) return on_frame(payload.get<PeerFrame>());
+    if (payload.holds<PeerFrame>()) return on_frame(message.from, payload.get<PeerFrame>());
+    if (sockets_ && payload.holds<LinkSignal>()) {
+        const LinkSignal& signal = payload.get<LinkSignal>();
+        if (is_first_copy(signal.number)) sockets_->on_signal(message.from, signal);
+        return flush_links();
+    }
     if (payload.holds<HttpRequest>()) return on_request(payload.get<HttpRequest>());
     if (payload.holds<HangUp>()) {
         const node::CallId id = payload.get<HangUp>().id;
@@ -134,9 +144,16 @@ void NodeServer::on_request(const HttpRequest& message) {
 }
 
 /// Frames travel over TCP, which repeats none.
-void NodeServer::on_frame(const PeerFrame& frame) {
-    if (scene_.arrived[frame.number]) return;
-    scene_.arrived[frame.number] = true;
+bool NodeServer::is_first_copy(std::uint64_t number) {
+    if (scene_.arrived[number]) return false;
+    scene_.arrived[number] = true;
+    return true;
+}
+
+void NodeServer::on_frame(sim::ProcessId from, const PeerFrame& frame) {
+    if (!is_first_copy(frame.number)) return;
+    if (sockets_ && !sockets_->on_frame(from, frame)) return flush_links();
+    report_resets();
     step([&](node::Node& node) {
         if (audit_) audit_->before_frame(frame.bytes);
         const std::string refusal = node.on_frame(frame.bytes.bytes(), now(), effects_);
@@ -144,7 +161,23 @@ void NodeServer::on_frame(const PeerFrame& frame) {
     });
 }
 
+void NodeServer::report_resets() {
+    if (!sockets_) return;
+    for (const NodeId member : sockets_->take_resets())
+        step([&](node::Node& node) { node.on_link_reset(member, now(), effects_); });
+}
+
+void NodeServer::flush_links() {
+    if (!sockets_ || failed()) return;
+    process_.set_timer(Links, sockets_->flush());
+    report_resets();
+}
+
 void NodeServer::on_reset(sim::Process& process, sim::ProcessId peer) {
+    if (sockets_ && peer.value <= scene_.settings.servers.size()) {
+        sockets_->on_reset(peer);
+        return flush_links();
+    }
     if (peer.value <= scene_.settings.servers.size())
         return step([&](node::Node& node) { node.on_link_reset(peer, now(), effects_); });
     for (const node::CallId id : scene_.audit.open_calls(process.id(), peer))
@@ -157,6 +190,14 @@ void NodeServer::on_timer(sim::Process& process, sim::TimerId timer) {
     if (timer == Tick) step([&](node::Node& node) { node.tick(now(), effects_); }, true);
     if (timer == Flush) flush();
     if (timer == Signal) on_signal();
+    if (timer == Links && sockets_) {
+        sockets_->tick();
+        flush_links();
+    }
+    // A pause may have delayed this timer, but no server stops after the run has healed.
+    if (timer == Move &&
+        process.true_now() < scene_.hosts.moving_time(process.id()) + scene_.settings.heartbeat)
+        process.fail();
     if (timer != Exit) return;
     if (audit_ && leaving_since_)
         world::audited(scene_.recorder, world::Judge::Audits, process.id(),
@@ -222,6 +263,7 @@ void NodeServer::take(const node::Node& node, node::Effects::Answer& answer) {
 void NodeServer::learn_addresses(const node::Node& node, std::uint32_t group) {
     for (const raft::Member& member : node.server(group).replica().members().members)
         scene_.addresses.emplace(member.id, member.address);
+    if (sockets_) scene_.hosts.set_logged(process_.id(), node.addresses());
 }
 
 /// Tells the operator and the clients of committed members. A late call may have added a learner
@@ -241,9 +283,12 @@ void NodeServer::follow_members(const node::Node& node) {
 
 void NodeServer::flush() {
     for (node::Effects::Frame& frame : effects_.frames) {
-        if (frame.to.value > scene_.settings.servers.size()) continue;
-        process_.send_value(frame.to, PeerFrame{scene_.arrived.size(), std::move(frame.bytes)});
-        scene_.arrived.push_back(false);
+        if (sockets_) {
+            sockets_->queue(frame.to, std::move(frame.bytes));
+        } else if (frame.to.value <= scene_.settings.servers.size()) {
+            process_.send_value(frame.to, PeerFrame{scene_.arrived.size(), std::move(frame.bytes)});
+            scene_.arrived.push_back(false);
+        }
     }
     for (auto& [caller, response] : responses_) process_.send_value(caller, std::move(response));
     responses_.clear();
@@ -251,6 +296,7 @@ void NodeServer::flush() {
         if (!failed()) logs_[write.group].write(std::span(&write.persist, 1));
     effects_.clear();
     seen_ = {};
+    flush_links();
 }
 
 }  // namespace lockstep::services::lockstepd

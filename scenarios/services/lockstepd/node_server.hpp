@@ -5,6 +5,7 @@
 #include "scenarios/services/lockstepd/messages.hpp"
 #include "scenarios/services/lockstepd/node_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
+#include "scenarios/services/lockstepd/sockets.hpp"
 #include "scenarios/world/raft_log.hpp"
 #include "sim/process.hpp"
 
@@ -28,7 +29,7 @@ public:
     void on_reset(sim::Process& process, sim::ProcessId peer) override;
 
 private:
-    enum Timer : std::uint8_t { Tick, Flush, Signal, Exit };
+    enum Timer : std::uint8_t { Tick, Flush, Signal, Exit, Links, Move };
     /// How much of `effects_` has been reported already.
     struct Seen {
         std::size_t frames = 0;
@@ -45,7 +46,10 @@ private:
     template <class Step>
     void step(const Step& step, bool ticks = false);
     void on_request(const HttpRequest& request);
-    void on_frame(const PeerFrame& frame);
+    bool is_first_copy(std::uint64_t number);
+    void on_frame(sim::ProcessId from, const PeerFrame& frame);
+    void report_resets();
+    void flush_links();
     void on_signal();
     void report(node::Node& node, bool ticked);
     void take(const node::Node& node, const node::Effects::Report& report);
@@ -65,6 +69,7 @@ private:
     std::vector<raft::Stored> stored_;  ///< of the logs that are open, until the node begins
     std::optional<node::Node> node_;
     std::optional<NodeAudit> audit_;  ///< of `node_`; absent without run.audits
+    std::optional<Sockets> sockets_;  ///< of `node_`; absent if frames go by member id
     node::Effects effects_;
     Seen seen_;
     std::vector<std::pair<sim::ProcessId, HttpResponse>> responses_;

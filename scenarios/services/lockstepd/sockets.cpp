@@ -1,0 +1,175 @@
+#include "scenarios/services/lockstepd/sockets.hpp"
+
+#include "core/node/ask.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace lockstep::services::lockstepd {
+namespace {
+
+/// The times keep their proportion to the election timeouts, which most runs make short.
+node::LinkSettings link_settings(const Scene& scene) {
+    const scenario::Resolved& settings = scene.settings;
+    const std::size_t bytes = send_queue.in(settings);
+    const Duration silence = std::max(settings.election_max * 2, scene.times.request * 4) +
+                             settings.server_link.per_kib * 4;
+    return {.sweep_every = silence / 8,
+            .silence_limit = silence,
+            .redial_after = settings.heartbeat,
+            .crossing = silence / 2,
+            .queue = {bytes, std::min(bytes / 4, node::QueueLimits().window)}};
+}
+
+node::Hello greeting_of(const node::Config& config) {
+    return {config.cluster, config.groups, config.self, config.address};
+}
+
+}  // namespace
+
+Sockets::Sockets(sim::Process& process, Scene& scene, const node::Node& node)
+    : process_(process),
+      scene_(scene),
+      settings_(link_settings(scene)),
+      links_(greeting_of(node.config()), settings_, [&node] { return node.addresses(); }),
+      busy_until_(scene.settings.servers.size() + 1),
+      sweep_at_(process.now()) {}
+
+std::optional<node::LinkId> Sockets::receiving_end(sim::ProcessId from, ConnectionEnd sender) {
+    for (const auto& [id, socket] : sockets_)
+        if (socket.peer == from && socket.connection == sender.connection &&
+            socket.dialed != sender.dialed)
+            return id;
+    return std::nullopt;
+}
+
+bool Sockets::on_frame(sim::ProcessId from, const PeerFrame& frame) {
+    const auto id = receiving_end(from, frame.sender);
+    if (id) return links_.on_frame(*id, frame.bytes.bytes(), process_.now(), effects_);
+    signal({from, frame.sender.connection, !frame.sender.dialed}, LinkSignal::What::Close);
+    return false;
+}
+
+void Sockets::on_signal(sim::ProcessId from, const LinkSignal& signal) {
+    using What = LinkSignal::What;
+    if (signal.what == What::Connect) {
+        const node::LinkId id =
+            links_.on_accepted(scene_.settings.servers[from.value - 1], process_.now(), effects_);
+        sockets_[id] = {from, signal.sender.connection, false};
+        return;
+    }
+    const auto id = receiving_end(from, signal.sender);
+    if (signal.what == What::Frame) {
+        if (id) links_.on_connected(*id, node::link_version);
+        // If a greeting was lost, this is one too many, and the node would refuse it.
+        if (on_frame(from, {0, node::blob_of(signal.frame), signal.sender}) && id)
+            links_.on_closed(*id, "it greets twice", effects_);
+    } else if (id) {
+        sockets_.erase(*id);
+        links_.on_closed(*id, "it has closed the connection", effects_);
+    }
+}
+
+void Sockets::on_reset(sim::ProcessId peer) {
+    std::erase_if(sockets_, [&](const auto& entry) {
+        if (entry.second.peer == peer) links_.on_closed(entry.first, "it was reset", effects_);
+        return entry.second.peer == peer;
+    });
+}
+
+void Sockets::tick() {
+    if (process_.now() < sweep_at_) return;
+    sweep_at_ = process_.now() + settings_.sweep_every;
+    links_.sweep(process_.now(), effects_);
+}
+
+LocalTime Sockets::flush() {
+    const LocalTime now = process_.now();
+    report_unsent();
+    do {
+        links_.flush(now, effects_);
+        carry_out();
+        report_unsent();
+    } while (links_.wake_at() <= now);
+    LocalTime due = std::min(sweep_at_, links_.wake_at());
+    for (const auto& [id, socket] : sockets_) {
+        if (!links_.is_busy(id)) continue;
+        scene_.hit("link-busy");
+        due = std::min(due, now + busy_for(socket.peer));
+    }
+    return due;
+}
+
+std::vector<NodeId> Sockets::take_resets() {
+    resets_.insert(resets_.end(), effects_.resets.begin(), effects_.resets.end());
+    effects_.resets.clear();
+    return std::exchange(resets_, {});
+}
+
+// A dial that is refused causes new effects.
+void Sockets::carry_out() {
+    while (!effects_.empty()) {
+        resets_ = take_resets();
+        for (const node::LinkEffects::Dial& wanted : std::exchange(effects_.dials, {}))
+            dial(wanted);
+        for (node::LinkEffects::Send& one : effects_.sends) send(one);
+        for (const node::LinkId id : effects_.closes)
+            if (const auto closed = sockets_.extract(id))
+                signal(closed.mapped(), LinkSignal::What::Close);
+        resets_ = take_resets();
+        effects_.clear();
+    }
+}
+
+void Sockets::dial(const node::LinkEffects::Dial& dial) {
+    const Hosts::Route route = scene_.hosts.route(process_, dial.member, dial.address);
+    if (!route.server) {
+        if (route.refused) links_.on_closed(dial.link, "nobody listens", effects_);
+        return;
+    }
+    if (route.server != dial.member) scene_.hit("dial-misdirected");
+    // The connection has the number of its first message.
+    const Socket& socket = sockets_[dial.link] = {route.server, scene_.arrived.size(), true};
+    signal(socket, LinkSignal::What::Connect);
+}
+
+void Sockets::send(node::LinkEffects::Send& send) {
+    const auto found = sockets_.find(send.link);
+    if (found == sockets_.end()) return;
+    const Socket& socket = found->second;
+    if (!send.for_node) return signal(socket, LinkSignal::What::Frame, send.frame);
+    occupy(socket.peer, send.frame.size());
+    process_.send_value(socket.peer, PeerFrame{scene_.arrived.size(),
+                                               std::move(send.frame),
+                                               {socket.connection, socket.dialed}});
+    scene_.arrived.push_back(false);
+}
+
+void Sockets::signal(const Socket& socket, LinkSignal::What what, const Blob& frame) {
+    occupy(socket.peer, frame.size());
+    process_.send_value(socket.peer, LinkSignal{scene_.arrived.size(),
+                                                {socket.connection, socket.dialed},
+                                                what,
+                                                std::string(frame.text())});
+    scene_.arrived.push_back(false);
+}
+
+/// Follows the network's own account of the link. A message has a few bytes more than its frame.
+void Sockets::occupy(sim::ProcessId peer, std::size_t bytes) {
+    constexpr std::int64_t heading = 10;
+    const std::int64_t all = static_cast<std::int64_t>(bytes) + heading;
+    busy_until_[peer.value] =
+        process_.true_now() + busy_for(peer) + scene_.settings.server_link.per_kib * all / 1'024;
+}
+
+Duration Sockets::busy_for(sim::ProcessId peer) const {
+    return std::max(busy_until_[peer.value] - process_.true_now(), Duration());
+}
+
+void Sockets::report_unsent() {
+    const std::int64_t per_kib = std::max<std::int64_t>(scene_.settings.server_link.per_kib.ns, 1);
+    for (const auto& [id, socket] : sockets_)
+        links_.on_unsent(id, static_cast<std::size_t>(busy_for(socket.peer).ns * 1'024 / per_kib));
+}
+
+}  // namespace lockstep::services::lockstepd
