@@ -86,12 +86,37 @@ void Links::greet(Link& link, std::span<const std::byte> frame, LocalTime now,
     if (!read) return close(link, read.error().message, effects);
     const Hello& hello = read.value();
     link.heard = now;
-    if (link.dialed && hello.member != link.member)
-        return close(link, fmt::format("member {} answers at its address", hello.member.value),
+    // Also a connection that went astray shows where its ends are.
+    Peer& peer = peer_of(hello.member);
+    peer.needed_at = now;
+    if (std::exchange(peer.announced, hello.address) != hello.address) peer.sought = true;
+
+    if (link.dialed) return answer(link, hello.member, now, effects);
+    if (hello.receiver && hello.receiver != own_.member)
+        return close(link,
+                     fmt::format("member {} expects member {} at this address, but this is member "
+                                 "{}; if member {} is gone, remove it",
+                                 hello.member.value, hello.receiver.value, own_.member.value,
+                                 hello.receiver.value),
                      effects);
     link.member = hello.member;
-    peer_of(link.member).announced = hello.address;
+    link.stage = Stage::Unconfirmed;
+    if (!hello.receiver) return;
+    link.version = link_version;
     open(link, now, effects);
+}
+
+/// The member `found` has introduced itself on a link that this member has dialed.
+void Links::answer(Link& link, NodeId found, LocalTime now, LinkEffects& effects) {
+    Hello hello = own_;
+    if (link.version > 1) hello.receiver = link.member;
+    // A server of version 1 would give up its working link for any connection that greets it.
+    if (found == link.member || hello.receiver)
+        effects.sends.push_back({link.id, encode_hello(hello)});
+    if (found == link.member)
+        open(link, now, effects);
+    else
+        close(link, fmt::format("member {} answers at its address", found.value), effects);
 }
 
 /// Of two crossing links, both members keep the one that the lower id has dialed.
@@ -105,7 +130,7 @@ bool Links::open(Link& link, LocalTime now, LinkEffects& effects) {
     if (peer.open) {
         const Link& old = links_.at(peer.open);
         if (is_preferred(old) && !is_preferred(link) && now < old.opened + settings_.crossing) {
-            close(link, "another connection is open", effects);
+            forget(link.id, effects);
             return false;
         }
         forget(peer.open, effects);
@@ -115,11 +140,13 @@ bool Links::open(Link& link, LocalTime now, LinkEffects& effects) {
         effects.notes.push_back({LinkEffects::Note::Kind::Opened,
                                  fmt::format("connected with member {}", link.member.value)});
     }
-    if (link.dialed) peer.dialing.clear();
+    for (const auto& [address, other] : std::exchange(peer.dialing, {}))
+        if (other != link.id) forget(other, effects);
     peer.open = link.id;
     peer.problems.clear();
     link.stage = Stage::Open;
     link.opened = now;
+    tell_addresses(link, effects);
     return true;
 }
 
@@ -147,7 +174,7 @@ void Links::close(const Link& link, const std::string& why, LinkEffects& effects
     } else if (link.dialed) {
         Peer& peer = peers_.at(member);
         peer.dialing.erase(link.address);
-        if (!peer.open) drop_frames(member, peer, effects);
+        if (peer.dialing.empty() && !peer.queue.empty()) drop_frames(member, peer, effects);
         note_link_problem(
             peer.problems,
             fmt::format("cannot reach member {} at '{}': {}", member.value, link.address, why),
@@ -179,12 +206,7 @@ void Links::on_unsent(LinkId id, std::size_t bytes) {
 void Links::flush(LocalTime now, LinkEffects& effects) {
     for (auto& [member, peer] : peers_) {
         if (peer.wants_dial() && now >= peer.dial_at) dial(member, peer, now, effects);
-        if (std::exchange(peer.queue.lost, false)) effects.resets.push_back(member);
         if (!peer.open || !peer.queue.can_take()) continue;
-        if (peer.queue.overflows()) {
-            close(links_.at(peer.open), "it reads too slowly", effects);
-            continue;
-        }
         peer.queue.take(taken_);
         for (Blob& frame : taken_) effects.sends.push_back({peer.open, std::move(frame), true});
         taken_.clear();
@@ -208,11 +230,9 @@ void Links::dial(NodeId member, Peer& peer, LocalTime now, LinkEffects& effects)
     peer.dial_at = now + settings_.redial_after;
     peer.needed_at = now;
     peer.sought = false;
-    if (!peer.dialing.empty()) return;
-    std::set<std::string> addresses;
+    std::set<std::string> addresses{peer.announced, peer.reported};
     for (const auto& [id, address] : logged_())
-        if (id == member && addresses.empty()) addresses.insert(address);
-    if (addresses.empty()) addresses.insert(peer.announced);
+        if (id == member) addresses.insert(address);
     for (const std::string& address : addresses) {
         if (address.empty() || peer.dialing.contains(address)) continue;
         Link& link = add_link(address, now);
@@ -220,7 +240,6 @@ void Links::dial(NodeId member, Peer& peer, LocalTime now, LinkEffects& effects)
         link.dialed = true;
         peer.dialing[address] = link.id;
         effects.dials.push_back({link.id, member, address});
-        effects.sends.push_back({link.id, encode_hello(own_)});
     }
     if (!peer.dialing.empty() || peer.queue.empty()) return;
     drop_frames(member, peer, effects);
@@ -253,6 +272,7 @@ void Links::seek_members(LocalTime now) {
     for (const auto& [member, address] : logged_()) {
         if (member == own_.member) continue;
         Peer& peer = peer_of(member);
+        peer.sought = true;
         peer.needed_at = now;
     }
     std::erase_if(peers_, [now](const auto& entry) {
@@ -274,8 +294,12 @@ void Links::sweep(LocalTime now, LinkEffects& effects) {
     for (auto next = links_.begin(); next != links_.end();) {
         Link& link = (next++)->second;
         if (now >= link.heard + settings_.silence_limit) {
+            // Another address may be just as silent, so the frames would never be given up.
+            if (link.dialed && link.stage != Stage::Open && !peers_.at(link.member).queue.empty())
+                drop_frames(link.member, peers_.at(link.member), effects);
             close(link, "it does not answer", effects);
         } else if (link.stage == Stage::Open && !is_busy(link.id)) {
+            if (searches) tell_addresses(link, effects);
             if (!std::exchange(link.used, false)) effects.sends.push_back({link.id, Blob()});
         }
     }

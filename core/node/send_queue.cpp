@@ -9,7 +9,20 @@
 namespace lockstep::node {
 
 void SendQueue::push(Blob frame) {
-    make_ready(std::move(frame));
+    const bool small = frame.size() <= limits_.window / 4;
+    if (lanes_.empty() && (small || ready_bytes_ + unsent_ < limits_.window))
+        return make_ready(std::move(frame));
+    Parcel parcel = describe(std::move(frame));
+    // Entries stay behind earlier ones of their group, or the follower would refuse them.
+    const bool passes = parcel.kind == Parcel::Kind::Call || !lanes_.contains(parcel.lane);
+    if (parcel.kind == Parcel::Kind::Control || (small && passes))
+        return make_ready(std::move(parcel.frame));
+    Lane& lane = lanes_[parcel.lane];
+    if (!supersede(lane, parcel)) return;
+    lane.bytes += parcel.frame.size();
+    lane_bytes_ += parcel.frame.size();
+    lane.parcels.push_back(std::move(parcel));
+    trim();
 }
 
 SendQueue::Parcel SendQueue::describe(Blob frame) const {
@@ -28,10 +41,7 @@ SendQueue::Parcel SendQueue::describe(Blob frame) const {
 }
 
 void SendQueue::make_ready(Blob frame) {
-    if (ready_bytes_ > limits_.bytes) {
-        lost = true;
-        return;
-    }
+    if (ready_bytes_ + unsent_ > limits_.bytes) return;
     ready_bytes_ += frame.size();
     ready_.push_back(std::move(frame));
 }

@@ -39,8 +39,6 @@ public:
 
     bool empty() const { return ready_.empty() && lanes_.empty(); }
     bool can_take() const { return !ready_.empty() || lane_may_send(); }
-    bool overflows() const { return unsent_ > limits_.bytes; }
-    bool lost = false;  ///< a frame did not fit
     bool has_waiting() const { return !lanes_.empty(); }
 
 private:

@@ -1,0 +1,233 @@
+#include "core/node/links.hpp"
+
+#include "core/node/ask.hpp"
+#include "tests/support/catch.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace lockstep::test {
+namespace {
+
+using node::LinkId;
+
+/// Member 2 of cluster 7 with one group, at b:1, as release 67e10b6 greets.
+constexpr std::string_view released_hello{"\1\0\0\0\7\0\0\0\0\0\0\0\1\0\0\0\2\3b:1", 21};
+
+struct LinkedMember {
+    LinkedMember(std::uint32_t id, std::string at, node::Addresses in_log,
+                 node::LinkSettings settings = {})
+        : address(std::move(at)),
+          logged(std::move(in_log)),
+          links({7, 1, NodeId(id), address}, settings, [this] { return logged; }) {}
+
+    bool hear(LinkId link, std::string_view frame) {
+        return links.on_frame(link, std::as_bytes(std::span(frame)), {}, effects);
+    }
+
+    std::string address;
+    node::Addresses logged;
+    node::Links links;
+    node::LinkEffects effects;
+    std::vector<std::string> received;
+    std::vector<NodeId> resets;
+};
+
+/// Members whose connections take no time. In each round, all act before any hears of it.
+class LinkedMembers {
+public:
+    LinkedMember& add(std::uint32_t id, const std::string& address, const node::Addresses& logged) {
+        return members_.emplace_back(id, address, logged);
+    }
+    void run(Duration span) {
+        for (const LocalTime end = now_ + span; now_ < end; now_ = now_ + milliseconds(250)) {
+            for (LinkedMember& member : members_) member.links.sweep(now_, member.effects);
+            for (int round = 0; round < 8; ++round) {
+                std::vector<node::LinkEffects> all;
+                for (LinkedMember& member : members_) {
+                    member.links.flush(now_, member.effects);
+                    all.push_back(std::exchange(member.effects, {}));
+                }
+                for (std::size_t i = 0; i < all.size(); ++i) carry_out(members_[i], all[i]);
+            }
+        }
+    }
+    std::size_t connections() const {
+        return static_cast<std::size_t>(std::ranges::count_if(
+                   other_end_,
+                   [](const auto& ends) {
+                       return ends.second.first->links.has(ends.second.second);
+                   })) /
+               2;
+    }
+
+private:
+    using End = std::pair<LinkedMember*, LinkId>;
+
+    void carry_out(LinkedMember& from, const node::LinkEffects& effects) {
+        from.resets.insert(from.resets.end(), effects.resets.begin(), effects.resets.end());
+        for (const auto& dial : effects.dials) {
+            const auto to = std::ranges::find(members_, dial.address, &LinkedMember::address);
+            if (to == members_.end()) continue;  // nobody answers
+            const End accepted{&*to, to->links.on_accepted("there", now_, to->effects)};
+            other_end_[accepted] = {&from, dial.link};
+            other_end_[{&from, dial.link}] = accepted;
+            from.links.on_connected(dial.link, node::link_version);
+        }
+        for (const auto& send : effects.sends) {
+            const auto [to, link] = other_end_.at({&from, send.link});
+            if (to->links.on_frame(link, send.frame.bytes(), now_, to->effects))
+                to->received.emplace_back(send.frame.text());
+            from.links.on_unsent(send.link, 0);
+        }
+        for (const LinkId closed : effects.closes)
+            if (const auto end = other_end_.find({&from, closed}); end != other_end_.end())
+                end->second.first->links.on_closed(end->second.second, "closed",
+                                                   end->second.first->effects);
+    }
+
+    std::deque<LinkedMember> members_;
+    std::map<End, End> other_end_;
+    LocalTime now_;
+};
+
+node::Addresses three_addresses() {
+    return {{NodeId(1), "a:1"}, {NodeId(2), "b:1"}, {NodeId(3), "c:1"}};
+}
+
+}  // namespace
+
+TEST_CASE("links: members that dial each other at once keep one connection") {
+    LinkedMembers all;
+    LinkedMember& one = all.add(1, "a:1", three_addresses());
+    LinkedMember& two = all.add(2, "b:1", three_addresses());
+    all.run(seconds(1));
+    one.resets.clear();
+    two.resets.clear();
+    all.run(seconds(10));
+    two.links.queue(NodeId(1), node::blob_of("frame"));
+    all.run(seconds(1));
+    CHECK(all.connections() == 1);
+    CHECK(one.received == std::vector<std::string>{"frame"});
+    CHECK(one.resets.empty());
+    CHECK(two.resets.empty());
+}
+
+TEST_CASE("links: a dial for a dead member leaves the link with the member at its address alone") {
+    LinkedMembers all;
+    LinkedMember& one = all.add(1, "a:1", three_addresses());
+    LinkedMember& two = all.add(2, "c:1", three_addresses());
+    all.run(seconds(2));
+    two.resets.clear();
+    for (int turn = 0; turn < 10; ++turn) {
+        one.links.queue(NodeId(3), node::blob_of("for three"));
+        one.links.queue(NodeId(2), node::blob_of("for two"));
+        all.run(milliseconds(250));
+    }
+    CHECK(two.received == std::vector<std::string>(10, "for two"));
+    CHECK(two.resets.empty());
+    CHECK(one.resets.back() == NodeId(3));
+}
+
+TEST_CASE("links: members that have moved find each other, with nothing to send") {
+    using Places = std::vector<std::string>;
+    for (const Places& places :
+         {Places{"a:1", "x:1", "y:1"}, Places{"b:1", "c:1", "a:1"}, Places{"x:1", "a:1", "b:1"}}) {
+        LinkedMembers all;
+        for (std::uint32_t id = 1; id <= 3; ++id) all.add(id, places[id - 1], three_addresses());
+        all.run(seconds(3));
+        INFO(places[0] << places[1] << places[2]);
+        CHECK(all.connections() == 3);
+    }
+}
+
+TEST_CASE("links: an old server that dials gets the old greeting, and no list of addresses") {
+    LinkedMember one(1, "a:1", {});
+    const LinkId third = one.links.on_accepted("there", {}, one.effects);
+    one.hear(third, node::encode_hello({7, 1, NodeId(3), "c:1", NodeId(1)}).text());
+    one.effects.clear();
+
+    const LinkId link = one.links.on_accepted("there", {}, one.effects);
+    REQUIRE(one.effects.sends.size() == 1);
+    CHECK(one.effects.sends[0].frame.text() ==
+          std::string_view("\1\0\0\0\7\0\0\0\0\0\0\0\1\0\0\0\1\3a:1", 21));
+    one.effects.clear();
+    CHECK_FALSE(one.hear(link, released_hello));
+    CHECK(one.links.connected() == 1);
+    CHECK(one.hear(link, "frame"));
+    CHECK(one.links.connected() == 2);
+    one.links.sweep({}, one.effects);
+    for (const auto& send : one.effects.sends) CHECK(send.frame.empty() == (send.link == link));
+}
+
+TEST_CASE("links: an old server that wanted another member does not replace its link") {
+    LinkedMember one(1, "a:1", {});
+    const LinkId working = one.links.on_accepted("there", {}, one.effects);
+    one.hear(working, released_hello);
+    one.hear(working, "");
+    const LinkId stray = one.links.on_accepted("there", {}, one.effects);
+    one.hear(stray, released_hello);
+    one.links.on_closed(stray, "closed", one.effects);
+    CHECK(one.links.has(working));
+    CHECK(one.effects.resets.empty());
+
+    const LinkId after_restart = one.links.on_accepted("there", {}, one.effects);
+    one.hear(after_restart, released_hello);
+    CHECK(one.hear(after_restart, "frame"));
+    CHECK_FALSE(one.links.has(working));
+    CHECK(one.effects.resets == std::vector{NodeId(2)});
+}
+
+TEST_CASE("links: an old server is greeted in its own version, and only if it was wanted") {
+    for (const std::uint32_t wanted : {2U, 3U}) {
+        LinkedMember one(1, "a:1", {{NodeId(wanted), "b:1"}});
+        one.links.queue(NodeId(wanted), node::blob_of("frame"));
+        one.links.flush({}, one.effects);
+        REQUIRE(one.effects.dials.size() == 1);
+        const LinkId link = one.effects.dials[0].link;
+        one.links.on_connected(link, 1);
+        one.hear(link, released_hello);
+        REQUIRE(one.effects.sends.size() == (wanted == 2 ? 1 : 0));
+        CHECK(one.links.has(link) == (wanted == 2));
+        for (const auto& send : one.effects.sends)
+            CHECK(send.frame.text() ==
+                  std::string_view("\1\0\0\0\7\0\0\0\0\0\0\0\1\0\0\0\1\3a:1", 21));
+    }
+}
+
+TEST_CASE("links: silent connections end, and nameless ones make room") {
+    LinkedMember one(1, "a:1", {}, {.max_links = 2});
+    const LinkId nameless = one.links.on_accepted("there", {}, one.effects);
+    const LinkId second = one.links.on_accepted("there", {}, one.effects);
+    one.hear(second, node::encode_hello({7, 1, NodeId(2), "", NodeId(1)}).text());
+    const LinkId third = one.links.on_accepted("there", {}, one.effects);
+    one.hear(third, node::encode_hello({7, 1, NodeId(3), "", NodeId(1)}).text());
+    const LinkId refused = one.links.on_accepted("there", {}, one.effects);
+    CHECK(one.effects.closes == std::vector{nameless, refused});
+
+    one.links.on_input(third, LocalTime() + seconds(1));
+    one.links.sweep(LocalTime() + node::LinkSettings().silence_limit, one.effects);
+    CHECK(one.effects.resets == std::vector{NodeId(2)});
+    CHECK(one.links.has(third));
+}
+
+TEST_CASE("links: a greeting that is cut off, too long or of a later version is refused") {
+    const node::Hello own{7, 1, NodeId(1), ""};
+    const std::string whole(node::encode_hello({7, 1, NodeId(2), "b:1", NodeId(1)}).text());
+    const auto reads = [&](std::string_view bytes) {
+        return node::read_hello(std::as_bytes(std::span(bytes)), own).ok();
+    };
+    CHECK(reads(whole));
+    for (std::size_t size = 0; size < whole.size(); ++size)
+        CHECK_FALSE(reads(whole.substr(0, size)));
+    CHECK_FALSE(reads(whole + "x"));
+    CHECK_FALSE(reads("\3" + whole.substr(1)));
+    CHECK_FALSE(reads(node::encode_hello({7, 1, NodeId(2), "b:1\r\n"}).text()));
+}
+
+}  // namespace lockstep::test
