@@ -13,6 +13,7 @@ sys.path.insert(0, str(ROOT / "script/lib"))
 import lock_load  # noqa: E402
 import planted_server  # noqa: E402
 import real_cluster  # noqa: E402
+import released_server  # noqa: E402
 
 
 class Drills(unittest.TestCase):
@@ -38,6 +39,29 @@ class Drills(unittest.TestCase):
         out = self.output_of(ROOT / "script/drill", "replace", "--lease", "60", "--rest", "0")
         self.assertIn("the members are now 4 5 6", out)
         self.assertRegex(out, "of 6 servers:\n  held .*RAFT-9")
+
+    def test_an_upgrade_keeps_all_locks(self):
+        """`.ci/run drills` upgrades from the real release."""
+        out = self.output_of(ROOT / "script/drill", "upgrade", "--old", BUILD, "--lease", "60", "--rest", "0")
+        self.assertIn("member 3 is upgraded", out)
+        self.assertIn("the old lockstepctl kept its lock", out)
+
+    def test_the_upgrade_fails_if_the_new_server_forgets_its_cluster(self):
+        (self.folder / "lockstep").symlink_to("/bin/true")  # only the callers judge
+        (self.folder / "lockstepd").write_text(f"""#!/bin/sh
+rm -r "$3" && {BUILD}/lockstepd init --data "$3" && exec {BUILD}/lockstepd "$@"
+""")
+        (self.folder / "lockstepd").chmod(0o755)
+        out = self.output_of("env", f"LOCKSTEP_BUILD={self.folder}", ROOT / "script/drill", "upgrade", "--old", BUILD,
+                             "--rest", "0", codes=(1,))
+        self.assertRegex(out, "drill: .*(lost|not new|was granted|was refused)")
+
+    def test_the_upgrade_says_how_to_get_the_old_programs(self):
+        out = self.output_of(ROOT / "script/drill", "upgrade", "--old", self.folder, codes=(2,))
+        self.assertIn("found no lockstepd", out)
+        self.output_of("git", "init")
+        with self.assertRaisesRegex(real_cluster.Failure, "lacks commit 67e10b6.*git fetch --unshallow.*--old DIR"):
+            released_server.released_programs(None, self.folder)
 
     def test_the_callers_notice_servers_that_go_back_in_time(self):
         cluster = real_cluster.Lockstepd(BUILD / "lockstepd", options=("--election-timeout", "400ms"))
