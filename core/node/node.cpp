@@ -286,6 +286,14 @@ const server::Server& Node::server(std::uint32_t group) const {
     return parts_->groups[group].server;
 }
 
+std::string Node::address_of(NodeId member) const {
+    for (const Parts::Group& group : parts_->groups) {
+        const raft::Member* found = group.server.replica().members().find(member);
+        if (found != nullptr && !found->address.empty()) return found->address;
+    }
+    return {};
+}
+
 Addresses Node::addresses() const {
     Addresses found;
     const std::vector<raft::Member>* last = nullptr;

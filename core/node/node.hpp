@@ -45,6 +45,8 @@ public:
 
     const Config& config() const;
     const server::Server& server(std::uint32_t group) const;
+    /// The member's newest address in any log. Empty if none is known, as on a new learner.
+    std::string address_of(NodeId member) const;
     /// The members' newest addresses in the logs. Groups may differ while a member moves.
     Addresses addresses() const;
     /// The lock::Order::key in the log entries of an open call, or zero if the call is answered.

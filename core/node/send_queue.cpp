@@ -9,7 +9,7 @@
 namespace lockstep::node {
 
 void SendQueue::push(Blob frame) {
-    const bool small = frame.size() <= limits_.window / 4;
+    const bool small = frame.size() <= limits_.small;
     if (lanes_.empty() && (small || ready_bytes_ + unsent_ < limits_.window))
         return make_ready(std::move(frame));
     Parcel parcel = describe(std::move(frame));

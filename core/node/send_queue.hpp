@@ -18,6 +18,8 @@ struct QueueLimits {
     std::size_t bytes = std::size_t{16} << 20;
     /// With so many bytes unsent, the link is busy.
     std::size_t window = std::size_t{256} << 10;
+    /// A frame of up to so many bytes need not wait for a busy link.
+    std::size_t small = std::size_t{4} << 10;
 };
 
 /// The frames for one member. They keep their order until the link is busy. Then large frames wait

@@ -12,13 +12,14 @@ namespace {
 node::LinkSettings link_settings(const Scene& scene) {
     const scenario::Resolved& settings = scene.settings;
     const std::size_t bytes = send_queue.in(settings);
+    const node::QueueLimits real;
     const Duration silence = std::max(settings.election_max * 2, scene.times.request * 4) +
                              settings.server_link.per_kib * 4;
     return {.sweep_every = silence / 8,
             .silence_limit = silence,
             .redial_after = settings.heartbeat,
             .crossing = silence / 2,
-            .queue = {bytes, std::min(bytes / 4, node::QueueLimits().window)}};
+            .queue = {bytes, std::min(bytes / 4, real.window), std::min(bytes / 16, real.small)}};
 }
 
 node::Hello greeting_of(const node::Config& config) {

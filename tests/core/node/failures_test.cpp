@@ -172,7 +172,7 @@ TEST_CASE("node: members join, vote and leave in every shard") {
     CHECK(join("typo:1").body["member"] == 3);
     nodes.start_learner(3);
     CHECK(nodes.call(1, "POST", "/cluster/members/3/promote").status == 200);
-    CHECK(nodes.at(1).addresses().contains({NodeId(3), "host3:7400"}));
+    CHECK(nodes.at(1).address_of(NodeId(3)) == "host3:7400");
     CHECK(nodes.call(1, "POST", "/cluster/leader", {{"member", 3}, {"group", 1}}).status == 200);
     CHECK(nodes.leader(1) == 3);
     CHECK(nodes.call(1, "POST", "/cluster/leader", {{"member", 9}}).status == 409);

@@ -40,7 +40,7 @@ Blob queued_append(std::uint32_t group, std::uint64_t prev, std::size_t bytes) {
 
 /// Its connection has more than a window of unsent bytes.
 node::SendQueue busy_queue() {
-    node::SendQueue queue({7, NodeId(2), 0, queued_groups}, {4'000, 800});
+    node::SendQueue queue({7, NodeId(2), 0, queued_groups}, {4'000, 800, 200});
     queue.on_unsent(1'000);
     return queue;
 }
