@@ -77,7 +77,8 @@ class LinksTest(unittest.TestCase):
             stray.shutdown(socket.SHUT_WR)
             introduction = stray.makefile("rb").read().partition(b"\r\n\r\n")[2]
         address = cluster[1].address.encode()
-        self.assertEqual(introduction, struct.pack("<IIQIBB", 18 + len(address), 1, number, 1, 2, len(address)) + address)
+        heading = struct.pack("<IIQIBB", 18 + len(address), 1, number, 1, 2, len(address))
+        self.assertEqual(introduction, heading + address)
         cluster[1].acquire("job")
         self.assertNotIn("lost the connection", cluster[1].log())
 
