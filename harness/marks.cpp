@@ -122,6 +122,9 @@ constexpr std::array<Text, mark_count> texts{{
     {"http-long-wait", "an acquire was granted after it had waited for longer than its lease"},
     {"http-session-renewed", "one call renewed several locks of a shared session"},
     {"http-bad-request", "a server refused a malformed or forbidden request"},
+    {"dial-misdirected", "a server dialed the address of one member, and reached another"},
+    {"both-ends-moved", "of two running servers, neither had the other's address in its logs"},
+    {"link-busy", "large frames had to wait for their turn on a link between servers"},
     {"server-left", "a server handed its work over and stopped, as after SIGTERM"},
 }};
 

@@ -104,6 +104,9 @@ enum class Mark : std::uint8_t {
     HttpLongWait,
     HttpSessionRenewed,
     HttpBadRequest,
+    DialMisdirected,
+    BothEndsMoved,
+    LinkBusy,
     ServerLeft,
 };
 inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::ServerLeft) + 1;

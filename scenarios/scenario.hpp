@@ -300,7 +300,7 @@ namespace limits {
 inline constexpr std::uint32_t servers = 9;       ///< in one group, at first
 inline constexpr std::uint32_t all_servers = 63;  ///< of all groups, with spares
 inline constexpr std::uint32_t spares = 20;
-inline constexpr std::uint32_t shards = 16;
+inline constexpr std::uint32_t shards = 64;
 inline constexpr std::size_t operations = 200;
 inline constexpr std::uint32_t clients = 26;
 inline constexpr std::uint32_t locks = 100'000;

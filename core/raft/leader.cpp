@@ -43,10 +43,13 @@ void Replica::handle(NodeId from, const SnapshotReply& reply, Step& s) {
     Peer* peer = answering_peer(from, reply.term, reply.round, s);
     if (peer == nullptr) return;
     auto& leader = std::get<Leader>(role_);
-    if (!reply.incomplete)
+    if (!reply.incomplete) {
         agree(leader, *peer, reply.index, s);
-    else if (peer->took_bytes(reply.incomplete, reply.bytes, s.now))
+    } else if (peer->took_bytes(reply.incomplete, reply.bytes, s.now)) {
+        // The next commit may wait for this snapshot. A new leader would begin it again at byte 0.
+        leader.advanced_at = s.now;
         send_piece(leader, *peer, s);
+    }
     count_round(leader, s);
 }
 

@@ -101,10 +101,6 @@ void Daemon::on_link_reset(NodeId member) {
     step([&](node::Now now) { node_->on_link_reset(member, now, effects_); });
 }
 
-std::string Daemon::address_of(NodeId member) {
-    return node_->address_of(member);
-}
-
 void Daemon::on_signal() {
     stop_at_ = std::min(stop_at_, boot_time() + leave_within);
 }
@@ -173,7 +169,7 @@ void Daemon::carry_out() {
     if (events_) events_->flush();
 
     std::swap(effects_, leaving_);
-    for (const auto& [to, bytes] : leaving_.frames) peers_.queue(to, bytes.bytes());
+    for (const auto& [to, bytes] : leaving_.frames) peers_.queue(to, bytes);
     peers_.flush(boot_time());
     for (const auto& log : logs_) log->submit();
     for (const auto& [call, response] : leaving_.answers) callers_.answer(call, response);

@@ -53,7 +53,7 @@ private:
     std::string metrics_text() override;
     std::string on_frame(std::span<const std::byte> bytes) override;
     void on_link_reset(NodeId member) override;
-    std::string address_of(NodeId member) override;
+    node::Addresses addresses() override { return node_->addresses(); }
 
     template <class Call>
     void step(const Call& call);

@@ -89,7 +89,7 @@ void RudeCaller::change_nothing() {
         for (const ChangeKind kind : kinds) changes.push_back({kind, server});
     if (settings.operations.empty() && is.last_voter)
         changes.push_back({ChangeKind::Remove, server});
-    if (settings.operations.empty() && !settings.mixed_settings)
+    if (settings.operations.empty() && !settings.mixed_settings && !scene_.hosts.used())
         changes.push_back({ChangeKind::AddLearner, server, address_of(settings, server)});
     call({.verb = Verb::Change, .change = changes[prng.below(changes.size())], .idle = true});
 }

@@ -3,6 +3,7 @@
 #include "core/node/config.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/services/lockstepd/claims.hpp"
+#include "scenarios/services/lockstepd/hosts.hpp"
 #include "scenarios/services/lockstepd/http_audit.hpp"
 #include "scenarios/services/lockstepd/settings.hpp"
 #include "scenarios/services/lockstepd/weather.hpp"
@@ -51,6 +52,9 @@ struct Scene {
     std::set<std::pair<NodeId, std::string>> addresses;  ///< that any log has named
     std::vector<bool> arrived;                           ///< by PeerFrame::number
     std::map<std::string_view, std::uint64_t> marks;
+    Hosts hosts{*this};
+    /// By group: the highest commit index of any server. Only with `hosts.used()`.
+    std::vector<LogIndex> committed = std::vector<LogIndex>(groups.size());
 };
 
 }  // namespace lockstep::services::lockstepd
