@@ -294,6 +294,19 @@ std::string Node::address_of(NodeId member) const {
     return {};
 }
 
+Addresses Node::addresses() const {
+    Addresses found;
+    const std::vector<raft::Member>* last = nullptr;
+    for (const Parts::Group& group : parts_->groups) {
+        const std::vector<raft::Member>& members = group.server.replica().members().members;
+        if (last != nullptr && members == *last) continue;
+        last = &members;
+        for (const raft::Member& member : members)
+            if (!member.address.empty()) found.emplace(member.id, member.address);
+    }
+    return found;
+}
+
 std::uint64_t Node::key_of(CallId call) const {
     return parts_->gateway.key_of(call);
 }
