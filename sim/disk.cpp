@@ -14,6 +14,7 @@ namespace {
 constexpr std::uint64_t sync_luck = purpose("disk/sync");
 constexpr std::uint64_t loss_luck = purpose("disk/loss");
 constexpr std::uint64_t sector_luck = purpose("disk/sectors");
+constexpr std::uint64_t eviction_luck = purpose("disk/eviction");
 constexpr std::uint64_t sector_size = 512;
 
 std::uint64_t hash_of(std::string_view name) {
@@ -84,7 +85,7 @@ Disk::Inode Disk::inode(std::string_view file) {
     const Inode made = next_inode_++;
     names_[std::string(file)] = made;
     inodes_[made].name_hash = hash_of(file);
-    changes_.push_back({Change::What::Create, std::string(file), {}, made, 0});
+    add_change({Change::What::Create, std::string(file), {}, made, 0});
     return made;
 }
 
@@ -121,7 +122,7 @@ void Disk::rename(std::string_view from, std::string_view to) {
     LOCKSTEP_ASSERT(exists(from) && from != to, "rename of {} to {}", from, to);
     const Inode moved = named(from);
     const Inode replaced = named(to);
-    changes_.push_back({Change::What::Rename, std::string(from), std::string(to), moved, replaced});
+    add_change({Change::What::Rename, std::string(from), std::string(to), moved, replaced});
     names_.erase(std::string(from));
     names_[std::string(to)] = moved;
     if (world_.disks_traced()) done_with(DiskOperation::Rename);
@@ -130,8 +131,18 @@ void Disk::rename(std::string_view from, std::string_view to) {
 void Disk::remove(std::string_view file) {
     const Inode removed = named(file);
     if (removed == 0) return;
-    changes_.push_back({Change::What::Remove, std::string(file), {}, removed, 0});
+    add_change({Change::What::Remove, std::string(file), {}, removed, 0});
     names_.erase(std::string(file));
+}
+
+void Disk::add_change(Change change) {
+    changes_.push_back(std::move(change));
+    names_forsaken_ = false;
+}
+
+void Disk::outlive_process(std::string_view file) {
+    LOCKSTEP_ASSERT(exists(file), "outlive_process for {}, which does not exist", file);
+    file_of(named(file)).outlives = true;
 }
 
 // Syncs.
@@ -244,7 +255,7 @@ SimTime Disk::idle_at() const {
 
 void Disk::make_durable(Inode file, std::uint64_t covers) {
     if (file == directory) {
-        commit_changes(covers);
+        if (!names_forsaken_) commit_changes(covers);
         return;
     }
     File& synced = file_of(file);
@@ -338,7 +349,8 @@ void Disk::lose_power() {
                                  static_cast<std::uint64_t>(now.ns)));
         if (lose_sectors(file, durable, sectors) && lied) took_confirmed_ = true;
     }
-    if (happened(directory_, luck)) commit_changes(directory_.covers);
+    if (happened(directory_, luck)) make_durable(directory, directory_.covers);
+    names_forsaken_ = false;
     const auto kept = luck.below(changes_.size() + 1);
     if (first_change_ + kept < directory_.lied) took_confirmed_ = true;
     for (; changes_.size() > kept; changes_.pop_back()) undo(changes_.back(), names_);
@@ -349,6 +361,9 @@ void Disk::lose_power() {
 void Disk::lose_forsaken() {
     for (auto& [number, file] : inodes_) {
         if (!file.forsaken) continue;
+        Prng luck(world_.luck(eviction_luck, owner_.value, file.name_hash,
+                              static_cast<std::uint64_t>(world_.now().ns)));
+        if (file.outlives && luck.chance(750'000)) continue;
         lose_writes(file, 0, nullptr);
         file.syncs.lied = 0;
     }

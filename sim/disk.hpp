@@ -57,6 +57,12 @@ enum class DiskOperation : std::uint32_t { Append, Sync, Rename, SyncDir, Trunca
 /// forsakes nothing. None of this breaks the assumption disk-honest, because the process learns of
 /// the failure. A disk breaks disk-honest if a crash loses data that a lying sync has confirmed.
 ///
+/// Linux is less kind, and `outlive_process` asks for its behaviour. The forsaken writes of such a
+/// file may stay in the cache when the process ends. The next life then reads them, its syncs
+/// succeed without saving them or what follows, and a power loss takes them. Only a copy in a new
+/// file is safe. A failed sync_dir may also forsake the changes of such files' names: later syncs
+/// save them only after the directory has changed again.
+///
 /// Cost. The disk stores only the cached content of each file. For each write that is not durable
 /// yet, it remembers where the write began, so that a power loss can undo the write. Only bytes
 /// that a truncation cuts off are copied.
@@ -87,6 +93,9 @@ public:
     void rename(std::string_view from, std::string_view to);
     void sync_dir(Done done);
     void remove(std::string_view file);  ///< visible at once, durable after sync_dir
+    /// From now on, the cache may keep what a failed sync of this file has lost, also across
+    /// restarts (see above). The file must exist, and keeps this property when it is renamed.
+    void outlive_process(std::string_view file);
 
     // For the world and for faults.
     void set_model(const DiskModel& model) { model_ = model; }
@@ -149,7 +158,8 @@ private:
         std::vector<Write> pending;       ///< writes that are not durable yet
         std::uint64_t first_pending = 0;  ///< number of the first pending write
         std::uint64_t name_hash = 0;      ///< hash of its first name, for random draws
-        bool forsaken = false;  ///< a sync failed: nothing more becomes durable in this life
+        bool forsaken = false;            ///< a sync failed: nothing more becomes durable
+        bool outlives = false;            ///< see outlive_process
         Syncs syncs;
         std::uint64_t next_write() const { return first_pending + pending.size(); }
     };
@@ -179,6 +189,7 @@ private:
     void count_sync();
     void done_with(DiskOperation operation);
     void make_durable(Inode file, std::uint64_t covers);
+    void add_change(Change change);
     void commit_changes(std::uint64_t covers);
     void lose_power();
     void lose_forsaken();
@@ -198,6 +209,7 @@ private:
     std::uint32_t full_ = 0;
     std::uint32_t lying_ = 0;
     bool took_confirmed_ = false;
+    bool names_forsaken_ = false;  ///< sync_dir saves nothing until the directory changes again
     struct Watch {
         std::uint64_t left;
         std::uint64_t order;

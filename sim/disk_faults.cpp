@@ -47,10 +47,15 @@ void Disk::mark_in_flight(bool Syncs::* how) {
 /// Called when a sync has failed. The page cache may now treat data as written although it is not
 /// on the disk.
 void Disk::forsake(Inode file) {
-    if (file == directory) return;
+    const auto now = static_cast<std::uint64_t>(world_.now().ns);
+    if (file == directory) {
+        const auto outlives = [this](const Change& c) { return inodes_.at(c.file).outlives; };
+        if (!changes_.empty() && std::ranges::all_of(changes_, outlives))
+            names_forsaken_ |= Prng(world_.luck(forsake_luck, owner_.value, 0, now)).chance(half);
+        return;
+    }
     File& failed = inodes_.at(file);
-    Prng luck(world_.luck(forsake_luck, owner_.value, failed.name_hash,
-                          static_cast<std::uint64_t>(world_.now().ns)));
+    Prng luck(world_.luck(forsake_luck, owner_.value, failed.name_hash, now));
     if (luck.chance(half) && failed.first_pending < failed.syncs.covers) failed.forsaken = true;
 }
 

@@ -27,10 +27,10 @@ std::string LogFile::refusal_of(std::span<const std::byte> content) const {
     return recovery.foreign.empty() ? std::string(recovery.reason) : recovery.foreign;
 }
 
-// If the process was killed, its last data may be only in the page cache: the end of the log, or
-// the new name of a log file that was just replaced. But the replica assumes that everything it
-// reads is durable. So this function first cuts off an incomplete last record, and then syncs the
-// file and the directory.
+// The replica assumes that everything it reads is durable, but some of it may be only in the page
+// cache. A sync would not be enough: after a sync has failed, Linux keeps the pages and calls them
+// clean, so no later sync writes them. The same holds for the folder's entries. So each start
+// copies the whole records into a new file, and renames it.
 void LogFile::open(std::optional<Stored> first) {
     if (!disk_.exists(file_)) {
         if (!first) return owner_.on_event(events::LogMissing{});
@@ -38,16 +38,19 @@ void LogFile::open(std::optional<Stored> first) {
         disk_.install(file_, encoded_.bytes());
         return begin(*std::move(first));
     }
-    auto recovery = wal::recover_own(disk_.read(file_), head_.identity);
+    const std::vector<std::byte> content = disk_.read(file_);
+    auto recovery = wal::recover_own(content, head_.identity);
     if (recovery.refused) return owner_.on_event(events::StorageRefused{recovery.valid_bytes});
     head_ = recovery.head;
     if (disk_.exists(new_file_)) disk_.remove(new_file_);
     if (recovery.torn) {
         owner_.on_event(events::TornTailCut{recovery.valid_bytes});
-        disk_.truncate(file_, recovery.valid_bytes);
+        disk_.truncate(file_, recovery.valid_bytes);  // makes room for the copy
     }
     recovered_ = std::move(recovery.stored);
-    disk_.sync(file_, Sync::Recovered);
+    if (!disk_.append(new_file_, std::span(content).first(recovery.valid_bytes)))
+        return storage_failed(true);
+    disk_.sync(new_file_, Sync::Recovered);
 }
 
 void LogFile::begin(Stored stored) {
@@ -59,6 +62,7 @@ void LogFile::on_synced(Sync purpose, bool ok) {
     if (!ok) return storage_failed(false);
     switch (purpose) {
         case Sync::Recovered:
+            disk_.rename(new_file_, file_);
             return disk_.sync_folder(Sync::RecoveredName);
         case Sync::RecoveredName:
             return begin(std::exchange(recovered_, {}));
@@ -73,7 +77,7 @@ void LogFile::on_synced(Sync purpose, bool ok) {
 }
 
 // After a failed sync, written data may be lost, and a later sync does not restore it. So the
-// process must restart and read what is really on the disk. Several syncs can fail at once, and
+// process must restart, and make durable what it then reads. Several syncs can fail at once, and
 // only the first failure counts.
 void LogFile::storage_failed(bool full) {
     if (failed_) return;

@@ -41,6 +41,7 @@ private:
     std::vector<std::byte> read(const std::string& file) override { return disk().read(file); }
     void install(const std::string& file, std::span<const std::byte> bytes) override {
         disk().install(file, bytes);
+        disk().outlive_process(file);
     }
     std::uint64_t size(const std::string& file) override { return disk().size(file); }
     bool append(const std::string& file, std::span<const std::byte> bytes) override {
@@ -54,6 +55,7 @@ private:
     }
     void remove(const std::string& file) override { disk().remove(file); }
     void sync(const std::string& file, Sync purpose) override {
+        if (purpose != Sync::Appended) disk().outlive_process(file);
         // With a third capture, std::function would allocate.
         disk().sync(file, [this, purpose](bool ok) { log.on_synced(purpose, ok); });
     }

@@ -153,6 +153,50 @@ TEST_CASE("disk: after a failed sync unsynced data may be gone though a later sy
     }
 }
 
+TEST_CASE("disk: what a failed sync has lost may outlive the process, but not the power") {
+    std::set<std::string> stories;
+    for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+        Sick b(seed);
+        b.settle("log", "abc");
+        b.disk.outlive_process("log");
+        b.disk.fail(true);
+        b.settle("log", "def");
+        b.disk.fail(false);
+        b.next_life(CrashKind::Kill);
+        b.settle("log", "!");
+        const std::string cached = b.read("log");
+        b.settle("copy", cached);
+        b.next_life(CrashKind::Power);
+        stories.insert(cached + " " + b.read("log"));
+        CHECK(b.read("copy") == cached);
+        CHECK(b.log.all<AssumptionBroken>().empty());
+    }
+    CHECK(stories == std::set<std::string>{"abc! abc!", "abcdef! abc", "abcdef! abcdef!"});
+}
+
+TEST_CASE("disk: after a failed sync_dir, such a file's name is safe only after a new change") {
+    for (const bool changes_again : {false, true}) {
+        std::set<bool> named;
+        for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+            Sick b(seed);
+            b.settle("tmp", "x");
+            b.disk.outlive_process("tmp");
+            b.disk.rename("tmp", "log");
+            b.disk.fail(true);
+            b.disk.sync_dir([](bool) {});
+            b.wait(milliseconds(3));
+            b.disk.fail(false);
+            b.next_life(CrashKind::Kill);
+            if (changes_again) b.append("other", "y");
+            b.disk.sync_dir([](bool ok) { CHECK(ok); });
+            b.wait(milliseconds(3));
+            b.next_life(CrashKind::Power);
+            named.insert(b.disk.exists("log"));
+        }
+        CHECK(named == (changes_again ? std::set{true} : std::set{false, true}));
+    }
+}
+
 TEST_CASE("disk: what a lying disk confirmed is lost with the power, and that is told first") {
     int lost = 0;
     for (std::uint64_t seed = 1; seed <= 60; ++seed) {
