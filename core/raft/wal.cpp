@@ -14,7 +14,14 @@
 namespace lockstep::raft::wal {
 namespace {
 
-enum class Type : std::uint8_t { Changes = 1, Base = 2, Seal = 3, Head = 4 };
+enum class Type : std::uint8_t { Changes = 1, Base = 2, Seal = 3, Head = 4, MarkedChanges = 5 };
+
+/// Of Changes and Base records. Version 0.1.0 wrote no kind of entries, and no members.
+enum class Layout : std::uint8_t { First, Format1 };
+
+bool has_changes(Type type) {
+    return type == Type::Changes || type == Type::MarkedChanges;
+}
 
 // All four bytes differ, so two matches in a file cannot overlap.
 constexpr std::uint32_t magic = 0x7061f54c;
@@ -56,7 +63,7 @@ HardState get_hard(Reader& in) {
 
 void put_changes(const HardState* hard, LogIndex truncate_from, std::span<const Entry> entries,
                  std::uint64_t durable_bytes, std::uint64_t salt, Writer& out) {
-    put_record(Type::Changes, salt, out, [&] {
+    put_record(salt == 0 ? Type::MarkedChanges : Type::Changes, salt, out, [&] {
         out.u64(durable_bytes);
         out.boolean(hard != nullptr);
         if (hard != nullptr) put_hard(*hard, out);
@@ -107,7 +114,7 @@ std::uint64_t durable_according_to(std::span<const std::byte> bytes, std::uint64
         bytes = bytes.subspan(static_cast<std::size_t>(it - bytes.begin()));
         if (const auto record = record_at(bytes, salt)) {
             // Base and Seal were durable before the file was renamed into place.
-            if (record->type != Type::Changes) return UINT64_MAX;
+            if (!has_changes(record->type)) return UINT64_MAX;
             durable = std::max(durable, Reader(record->payload).u64());
         }
         if (!bytes.empty()) bytes = bytes.subspan(1);
@@ -115,10 +122,26 @@ std::uint64_t durable_according_to(std::span<const std::byte> bytes, std::uint64
     return durable;
 }
 
+Snapshot get_first_snapshot(Reader& in) {
+    return {in.id<LogIndex>(), in.id<Term>(), in.u64(), in.u64(), in.blob()};
+}
+
+void scan_first_entries(Reader& in, LogIndex prev, const auto& take) {
+    const std::size_t count = in.count();
+    if (count > UINT64_MAX - prev.value) in.fail();
+    for (std::size_t i = 0; i < count && !in.failed(); ++i) {
+        prev = prev.next();
+        const auto term = in.id<Term>();
+        take(prev, term, in.raw(in.varint()), EntryKind::Command);
+    }
+}
+
 /// Builds the stored state from the records. Refuses records that this program cannot have written.
 /// Copies the entries only in `finish`, because later records may replace them.
 class Assembler {
 public:
+    explicit Assembler(Layout layout = Layout::Format1) : layout_(layout) {}
+
     /// Returns what is wrong with the record, or an empty text.
     std::string_view take(const Record& record) {
         Reader in(record.payload);
@@ -127,7 +150,10 @@ public:
             case Type::Head:
                 return take_head(in);
             case Type::Changes:
-                wrong = take_changes(in);
+                wrong = take_changes(in, layout_);
+                break;
+            case Type::MarkedChanges:
+                wrong = take_changes(in, Layout::Format1);
                 break;
             case Type::Base:
                 wrong = take_base(in);
@@ -142,6 +168,8 @@ public:
     }
     bool sealed() const { return !open_; }
     const Head& head() const { return head_; }
+    /// True if an entry was read in the first layout.
+    bool has_first_entries() const { return has_first_entries_; }
 
     Stored finish() {
         stored_.entries.reserve(entries_.size());
@@ -178,7 +206,7 @@ private:
     std::string_view take_base(Reader& in) {
         if (!at_start_) return "Base record is not at the start of the file";
         stored_.hard = get_hard(in);
-        stored_.snapshot = decode_snapshot(in);
+        stored_.snapshot = layout_ == Layout::First ? get_first_snapshot(in) : decode_snapshot(in);
         open_ = true;
         if (stored_.snapshot.term > stored_.hard.term)
             return "snapshot has a later term than the replica";
@@ -193,7 +221,7 @@ private:
         return {};
     }
 
-    std::string_view take_changes(Reader& in) {
+    std::string_view take_changes(Reader& in, Layout layout) {
         (void)in.u64();  // the durable bytes: needed only after a damaged record
         if (in.boolean()) {
             const HardState hard = get_hard(in);
@@ -210,23 +238,29 @@ private:
         }
         const auto prev = in.id<LogIndex>();
         std::string_view wrong;
-        scan_entries(
-            in, prev,
-            [&](LogIndex index, Term term, std::span<const std::byte> command, EntryKind kind) {
-                if (!wrong.empty()) return;
-                if (index != last_index().next())
-                    wrong = "gap in the entries";
-                else if (term < last_term() || term > stored_.hard.term)
-                    wrong = "term of an entry is out of range";
-                else if (kind != EntryKind::Command &&
-                         !has_valid_members(Entry{index, term, Blob::copy_of(command), kind}))
-                    wrong = "entry has invalid members";
-                else
-                    entries_.push_back({index, term, command, kind});
-            });
+        const auto take_entry = [&](LogIndex index, Term term, std::span<const std::byte> command,
+                                    EntryKind kind) {
+            if (!wrong.empty()) return;
+            if (layout == Layout::First) has_first_entries_ = true;
+            if (index != last_index().next())
+                wrong = "gap in the entries";
+            else if (term < last_term() || term > stored_.hard.term)
+                wrong = "term of an entry is out of range";
+            else if (kind != EntryKind::Command &&
+                     !has_valid_members(Entry{index, term, Blob::copy_of(command), kind}))
+                wrong = "entry has invalid members";
+            else
+                entries_.push_back({index, term, command, kind});
+        };
+        if (layout == Layout::First)
+            scan_first_entries(in, prev, take_entry);
+        else
+            scan_entries(in, prev, take_entry);
         return in.failed() ? std::string_view() : wrong;
     }
 
+    Layout layout_;
+    bool has_first_entries_ = false;
     std::vector<ReadEntry> entries_;
     Stored stored_;  ///< without its entries until `finish`
     Head head_;
@@ -238,12 +272,11 @@ private:
 bool begins_like_append(std::span<const std::byte> file) {
     for (std::size_t i = 0; i < std::min(file.size(), sizeof(magic)); ++i)
         if (file[i] != static_cast<std::byte>(magic >> (8 * i))) return false;
-    return file.size() < header_size ||
-           file[header_size - 1] == static_cast<std::byte>(Type::Changes);
+    return file.size() < header_size || has_changes(static_cast<Type>(file[header_size - 1]));
 }
 
 /// Passes the records to `assembler`. Returns everything but the stored state.
-Recovery read(std::span<const std::byte> file, Assembler& assembler) {
+Recovery read_records(std::span<const std::byte> file, Assembler& assembler) {
     Recovery recovery;
     const auto refuse = [&](std::string_view reason) {
         recovery.refused = true;
@@ -271,6 +304,21 @@ Recovery read(std::span<const std::byte> file, Assembler& assembler) {
         refuse("damaged record in a durable part of the file");
     if (recovery.refused) recovery.torn = false;
     return recovery;
+}
+
+/// The same for any layout. Only a Head names it, so both are tried for a file without one. No
+/// version wrote unmarked records in both layouts to one file, because neither read the other's.
+Recovery read(std::span<const std::byte> file, Assembler& assembler) {
+    Recovery recovery = read_records(file, assembler);
+    if (file.size() < header_size || static_cast<Type>(file[header_size - 1]) == Type::Head)
+        return recovery;
+    Assembler first(Layout::First);
+    Recovery as_first = read_records(file, first);
+    if (!recovery.refused && !as_first.refused && first.has_first_entries())
+        return {{}, 0, false, true, "the file can be read as written by 0.1.0 and by 0.2.0"};
+    if (!recovery.refused || as_first.valid_bytes <= recovery.valid_bytes) return recovery;
+    assembler = std::move(first);
+    return as_first;
 }
 
 }  // namespace

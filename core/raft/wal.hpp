@@ -24,6 +24,11 @@
 ///   Base     Vote, term and snapshot. Only at the start of a file, or after its Head.
 ///   Seal     The end of a rewritten file. It is written before the file is renamed into place.
 ///
+/// A file without a Head has no version. Version 0.1.0 wrote such files in an earlier layout, which
+/// recover() still reads. Today's Changes records for such a file have a type of their own, so they
+/// may follow the earlier ones. The commands and the snapshot's state come back as they were
+/// stored: lock::decode, lock::Table::decode and server::Server read those of 0.1.0.
+///
 /// After a power loss, any sector that was not synced may be missing. So valid records may follow a
 /// damaged record. The replica has sent no message that relied on data without a sync, so it
 /// truncates the file at the damaged record. Exception: a later valid record says that the damaged
