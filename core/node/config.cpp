@@ -16,8 +16,8 @@ server::Config default_server_config() {
     return config;
 }
 
-// The quiet time is the delay of a lock that no caller can name. So it is replicated, and each new
-// leader begins it again.
+// The quiet time is the delay of a lock that no caller can name. So it is replicated. QuietTime
+// keeps new leaders from beginning it again.
 raft::Stored restored_state(raft::Membership members, LogIndex first, Duration quiet) {
     if (quiet.ns <= 0) return server::first_state(std::move(members), first);
     lock::Table table = lock::Table::after(first);

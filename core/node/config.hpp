@@ -41,7 +41,7 @@ struct Config {
 };
 
 /// The first log of each group of a cluster that is restored from a backup. Tokens will be above
-/// `first`. Nothing is granted until one leader has led for `quiet`, so that the leases of the old
+/// `first`. Nothing is granted until servers have run for `quiet`, so that the leases of the old
 /// cluster can end. A new cluster starts from server::first_state.
 raft::Stored restored_state(raft::Membership members, LogIndex first, Duration quiet);
 

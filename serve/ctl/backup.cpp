@@ -4,6 +4,7 @@
 #include "serve/ctl/service.hpp"
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -66,16 +67,47 @@ void refuse_to_clobber(const Options& options) {
         throw Failure(Exit::Usage, options.file + " exists; name a new file, or add --force");
 }
 
+/// Returns the backup of one member, or why there is none.
+Reply backup_at(Service& service, const Json& member) {
+    const auto address = member.at("address").get<std::string>();
+    const auto servers = serve::parse_servers(address, service.access().tls);
+    if (!servers) return {.server = address, .reason = servers.error().message};
+    const Duration timeout = std::min(service.access().timeout, seconds(3));
+    return service.attempt_at(servers.value().front(), {"GET", "/cluster/backup", {}, {}, timeout});
+}
+
+/// Each server grants leases up to its own --lease-max, which the others do not know.
+void add_limits_of_members(Service& service, Json& backup) {
+    const Json members = service.get("/cluster").at("groups").at(0).at("members");
+    if (members.size() == 1) return;
+    for (const Json& member : members) {
+        const Reply reply = backup_at(service, member);
+        if (reply.status == 200 && reply.body.at("cluster") == backup.at("cluster")) {
+            backup["leaseMaxMs"] = std::max(backup.at("leaseMaxMs"), reply.body.at("leaseMaxMs"));
+            if (!reply.body.value("coversLeases", false)) backup["coversLeases"] = false;
+            continue;
+        }
+        backup["coversLeases"] = false;
+        note(
+            fmt::format("the backup lacks the --lease-max of member {}: {}. Take a new one when "
+                        "all members answer",
+                        member.at("id").dump(),
+                        reply.status == 200 ? "another cluster has its address" : reply.reason));
+    }
+}
+
 }  // namespace
 
 void write_backup(const Options& options) {
     if (options.file.empty()) throw Failure(Exit::Usage, "expected: lockstepctl backup FILE");
     const bool to_output = options.file == "-";
     if (!to_output) refuse_to_clobber(options);
-    const Json backup = Service(access_in(options)).get("/cluster/backup");
+    Service service(access_in(options));
+    Json backup = service.get("/cluster/backup");
     if (backup.at("format") != "lockstep-backup")
         throw Failure(Exit::Unavailable,
                       "the answer is not a backup; check that --server names a lockstepd");
+    add_limits_of_members(service, backup);
     const std::string token = backup.at("highestToken").dump();
     const std::string text = json_text(backup, 2) + "\n";
     if (to_output) return print(text);

@@ -1,3 +1,4 @@
+#include "core/node/backup.hpp"
 #include "core/server/server.hpp"
 
 #include "serve/common/http_client.hpp"
@@ -35,27 +36,32 @@ std::string tls_words(const TlsFiles& tls) {
 }
 
 /// Without a backup, only the clock keeps the tokens growing.
-Backup read_backup(const RestoreOptions& options) {
+node::Backup read_backup(const RestoreOptions& options) {
     if (options.backup.empty()) {
         if (options.quiet) return {};
         throw WrongUsage(
             "expected --backup FILE. If you have no backup, give --quiet DURATION with the longest "
             "lease that the old cluster has granted");
     }
-    const Result<Backup> read = parse_backup(File(options.backup, O_RDONLY).read_text(65'536));
+    const auto read = node::parse_backup(File(options.backup, O_RDONLY).read_text(65'536));
     if (!read) throw Fatal(options.backup + " " + read.error().message);
     return read.value();
 }
 
-/// Throws unless the clock is above every token that was issued after the backup.
-void check_clock(const Backup& backup, std::uint64_t clock) {
-    const bool ahead = std::cmp_greater_equal(backup.highest_token, backup.taken_at_us + 1'000);
-    if (!ahead && std::cmp_greater_equal(clock, backup.taken_at_us)) return;
-    throw Fatal(fmt::format(
-        "{}, so later tokens could repeat; add --tokens-above N with a number above every token in "
-        "your stores",
-        ahead ? "the tokens of the backup were ahead of the clock"
-              : "this machine's clock is earlier than the backup"));
+/// Says what the quiet time takes for granted, which only the operator can know.
+void print_assumption(const RestoreOptions& options, const node::Backup& backup, Duration quiet) {
+    if (quiet < backup.lease_max)
+        fmt::print("Warning: the backup allows leases of {}, which is longer than --quiet.\n",
+                   harness::span_text(backup.lease_max));
+    if (options.quiet) return;
+    fmt::print(
+        "{} If the old cluster may have granted a lease of more than {}, restore into a new "
+        "folder with a longer --quiet.\n",
+        backup.covers_leases
+            ? "The backup cannot know whether --lease-max was raised after it."
+            : "Warning: this backup may not name the longest lease, because version 0.2.0 "
+              "took part in it, or a member did not answer.",
+        harness::span_text(quiet));
 }
 
 /// Repeats the call only while it is certain that nothing was done.
@@ -124,21 +130,16 @@ void join_cluster(const JoinOptions& options) {
     fmt::print("  lockstepctl member add {}\n", identity.member.value);
 }
 
-// The old cluster may have issued tokens after the backup, and so may an earlier restore of the
-// same backup. Each issued fewer than one in a microsecond, so the clock is above them all.
 void restore_cluster(const RestoreOptions& options) {
-    const Backup backup = read_backup(options);
-    const auto clock = static_cast<std::uint64_t>(std::max<std::int64_t>(unix_microseconds(), 0));
-    if (options.tokens_above == 0) check_clock(backup, clock);
-    const LogIndex first(std::max({clock, backup.highest_token + 1, options.tokens_above}));
-    if (first.value > highest_first_token)
-        throw Fatal("the clock of this machine is centuries ahead; set it, and try again");
-    const Duration quiet = options.quiet.value_or(backup.lease_max);
+    const node::Backup backup = read_backup(options);
+    const auto [first, quiet] = value_or_throw(
+        node::plan_restore(backup, {options.quiet, options.tokens_above}, unix_microseconds()));
     const raft::Identity identity{random_number(), founder, 0, backup.shards};
     DataFolder::open_empty(options.data)
         .fill(identity, node::restored_state(founder_alone(), first, quiet));
     fmt::print("Created cluster {:016x}, with this server as member 1. Tokens will be above {}.\n",
                identity.cluster, first.value);
+    print_assumption(options, backup, quiet);
     fmt::print("It grants nothing in its first {}. Stop all old servers, and then type:\n",
                harness::span_text(quiet));
     fmt::print("  lockstepd run --data {}\n", harness::shell_word(options.data));

@@ -1,5 +1,6 @@
 // The small files of lockstepd: an identity, a backup, and the answer to `join`. What is taken is
 // within its limits, and a cluster can start from it.
+#include "core/node/backup.hpp"
 #include "core/node/config.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
@@ -22,8 +23,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         const auto stored = serve::parse_identity(serve::identity_text(member.value()));
         demand(stored && stored.value() == member.value(), "a new member cannot start");
     }
-    if (const auto read = serve::parse_backup(text)) {
-        const serve::Backup& backup = read.value();
+    if (const auto read = node::parse_backup(text)) {
+        const node::Backup& backup = read.value();
         demand(backup.shards >= 1 && backup.shards <= node::max_groups, "wrong shards");
         const auto stored = node::restored_state(
             lockstep::raft::Membership::of_voters(std::array{lockstep::NodeId(1)}),
