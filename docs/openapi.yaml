@@ -334,6 +334,7 @@ paths:
                   member: {$ref: "#/components/schemas/MemberId"}
                   shards: {$ref: "#/components/schemas/Shards"}
                   groups: {type: array, items: {$ref: "#/components/schemas/Group"}}
+                  quietForMs: {type: integer, minimum: 1, description: "Only after a restore: the time until locks are granted again."}
         "401": {$ref: "#/components/responses/NoCertificate"}
         "403": {$ref: "#/components/responses/NotAdmin"}
         4XX: {$ref: "#/components/responses/BadHttp"}
@@ -442,6 +443,7 @@ paths:
                   takenAt: {type: string, format: date-time}
                   highestToken: {$ref: "#/components/schemas/Count"}
                   leaseMaxMs: {$ref: "#/components/schemas/Count"}
+                  coversLeases: {type: boolean, description: "True if leaseMaxMs also covers leases from earlier limits."}
         "401": {$ref: "#/components/responses/NoCertificate"}
         "403": {$ref: "#/components/responses/NotAdmin"}
         "503": {$ref: "#/components/responses/Unavailable"}

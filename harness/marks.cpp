@@ -122,6 +122,9 @@ constexpr std::array<Text, mark_count> texts{{
     {"http-long-wait", "an acquire was granted after it had waited for longer than its lease"},
     {"http-session-renewed", "one call renewed several locks of a shared session"},
     {"http-bad-request", "a server refused a malformed or forbidden request"},
+    {"restored-after-lower-limit",
+     "a cluster was restored from a backup after all its servers had lowered --lease-max"},
+    {"granted-after-restore", "a client got a lock from a cluster that replaced a lost one"},
     {"server-left", "a server handed its work over and stopped, as after SIGTERM"},
 }};
 

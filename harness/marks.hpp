@@ -104,6 +104,8 @@ enum class Mark : std::uint8_t {
     HttpLongWait,
     HttpSessionRenewed,
     HttpBadRequest,
+    RestoredAfterLowerLimit,
+    GrantedAfterRestore,
     ServerLeft,
 };
 inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::ServerLeft) + 1;

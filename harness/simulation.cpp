@@ -6,6 +6,7 @@
 #include "harness/observers.hpp"
 #include "harness/services.hpp"
 #include "scenarios/operations.hpp"
+#include "scenarios/services/lockstepd/restore.hpp"
 #include "scenarios/services/raft/operator.hpp"
 #include "scenarios/workloads/client_program.hpp"
 #include "scenarios/world/mailer_program.hpp"
@@ -121,10 +122,30 @@ Duration longest_request(const scenario::Resolved& settings) {
            settings.timer_resolution;
 }
 
+bool restores(const scenario::Resolved& settings) {
+    const ServiceEntry* service = find_service(settings.service);
+    return service != nullptr && service->built_in_as == "lockstepd" &&
+           services::lockstepd::lost_at.in(settings).ns > 0;
+}
+
+/// Audits follow a single cluster.
+scenario::Resolved with_possible_audits(scenario::Resolved settings) {
+    if (restores(settings)) settings.audits = false;
+    return settings;
+}
+
+/// A restored cluster forgets the log and the holders on purpose. These promises must still hold.
+bool survives_restore(properties::PropertyId id) {
+    using enum properties::PropertyId;
+    constexpr std::array kept{Belief1, Act1, Lock2, Lin1, Fence1, Fence2, Live2, Live4, Live5};
+    return std::ranges::find(kept, id) != kept.end();
+}
+
 /// Before `lockstepd` tells a waiter of its grant, it renews the lease. That takes five messages
 /// between servers, so on a slow network a prompt notice looks like a late one.
 bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id) {
     const ServiceEntry& service = *find_service(settings.service);
+    if (restores(settings)) return survives_restore(id);
     if (service.built_in_as != "lockstepd" || id != properties::PropertyId::Wake2)
         return has_evidence(service, id);
     const Duration notice = settings.server_link.delay.max * 5 + settings.client_link.delay.max +
@@ -142,7 +163,7 @@ sim::FaultInjector::Groups groups_of(const scenario::Resolved& settings) {
 }  // namespace
 
 Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
-    : settings_(std::move(settings)),
+    : settings_(with_possible_audits(std::move(settings))),
       options_(options),
       world_(settings_.seed, stacks_, recorder_, limits_of(options)),
       marks_(settings_.servers.size(), probe_of(settings_)) {

@@ -1,5 +1,6 @@
 #include "core/lock/command.hpp"
 
+#include "core/lock/first_layout.hpp"
 #include "core/wire/fields.hpp"
 
 #include <array>
@@ -151,7 +152,8 @@ Blob encode(const Command& command, Writer& scratch) {
 bool decode(std::span<const std::byte> bytes, Command& command) {
     if (bytes.empty()) return false;
     const auto kind = static_cast<std::size_t>(bytes.front());
-    return kind < decoders.size() && decoders[kind](bytes.subspan(1), command);
+    return kind < decoders.size() &&
+           (decoders[kind](bytes.subspan(1), command) || first_layout::decode(bytes, command));
 }
 
 std::string to_string(const Command& command) {

@@ -1,3 +1,4 @@
+#include "core/lock/first_layout.hpp"
 #include "core/lock/table.hpp"
 
 #include <algorithm>
@@ -71,8 +72,10 @@ std::optional<Table> Table::decode(std::span<const std::byte> bytes, Limits limi
     table.applied_ = in.id<LogIndex>();
     if (in.boolean()) table.set_limits(decode_limits(in));
     if (!table.decode_sessions(in) || !table.decode_locks(in) || !table.decode_ended(in) ||
-        !table.decode_callers(in) || !in.done() || !table.kept_agree())
-        return std::nullopt;
+        !table.decode_callers(in) || !in.done() || !table.kept_agree()) {
+        const std::optional<Blob> copy = first_layout::copy_table(bytes);
+        return copy ? decode(copy->bytes(), limits) : std::nullopt;
+    }
     return table;
 }
 

@@ -74,6 +74,7 @@ Response render(const Intent& intent, const Ending& ending, const Config& config
 /// Like error_response, but with the call's name and with `"acquired":false` or the like.
 Response refusal(Verb verb, int status, std::string_view message);
 Response render_health(std::string_view trouble);
-Response render_status(const Config& config, std::span<const server::Server* const> groups);
+Response render_status(const Config& config, std::span<const server::Server* const> groups,
+                       Duration quiet_for = {});
 
 }  // namespace lockstep::node

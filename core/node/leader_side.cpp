@@ -1,5 +1,6 @@
 #include "core/node/leader_side.hpp"
 
+#include "core/node/backup.hpp"
 #include "core/node/views.hpp"
 
 #include <algorithm>
@@ -61,6 +62,7 @@ void LeaderSide::on_ask(NodeId from, Ask ask, LocalTime now) {
 }
 
 void LeaderSide::follow(LocalTime now) {
+    quiet_.follow(server_, now, effects_);
     // These may step the server again, which appends to the vectors.
     std::size_t decisions = 0;
     std::size_t replies = 0;
@@ -100,7 +102,9 @@ void LeaderSide::order(NodeId from, const Ask& ask, LocalTime now) {
     if (ordered_.size() >= config_.server.pending * (takes ? 1 : 2))
         return send(from, {ask.id, Status::Overloaded});
     if (ask.order.kind == Kind::Acquire && table().number_of(quiet_lock))
-        return send(from, {ask.id, Status::Quiet});
+        return send(from, {.id = ask.id,
+                           .status = Status::Quiet,
+                           .ttl = std::min(quiet_.left(now), longest_lease)});
     if (const auto index = server_.submit(ask.order, now, effects_))
         ordered_.push_back({*index, from, ask.id, ask.order.key});
     else
@@ -176,6 +180,8 @@ Reply LeaderSide::read(NodeId from, const Ask& ask) {
         reply.locks = list_locks(table(), ask.order.name.text(), ask.after, ask.limit);
     } else if (ask.kind == Ask::Kind::Position) {
         reply.token = FencingToken(table().applied().value);
+        reply.ttl = longest_promise(table(), config_.server);
+        return reply;
     } else if (ask.kind == Ask::Kind::RenewSession) {
         reply.session = table().shared_session(ask.order);
         if (!reply.session) reply.status = Status::SessionOver;

@@ -2,6 +2,7 @@
 
 #include "core/node/ask.hpp"
 #include "core/node/config.hpp"
+#include "core/node/quiet_time.hpp"
 #include "core/server/server.hpp"
 
 #include <cstdint>
@@ -29,6 +30,7 @@ public:
     /// Call this after each step of the server, also after on_ask(). It takes the replies and
     /// decisions from `effects`, and reads the events.
     void follow(LocalTime now);
+    const QuietTime& quiet_time() const { return quiet_; }
 
 private:
     struct Ordered {
@@ -59,6 +61,7 @@ private:
     server::Server& server_;
     server::Effects& effects_;
     std::vector<Letter>& mail_;
+    QuietTime quiet_;
 
     Term term_;                    ///< in which this node leads, or zero; then the rest is empty
     std::deque<Ordered> ordered_;  ///< in order of index

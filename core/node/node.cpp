@@ -205,7 +205,7 @@ void Node::on_request(CallId call, const Request& request, Now now, Effects& eff
         std::vector<const server::Server*> servers;
         servers.reserve(config().groups);
         for (const Parts::Group& group : parts_->groups) servers.push_back(&group.server);
-        effects.answers.push_back({call, render_status(config(), servers)});
+        effects.answers.push_back({call, render_status(config(), servers, quiet_for(now.local))});
     } else {
         parts_->gateway.begin(call, std::move(*intent), now.local);
         parts_->settle(now, effects);
@@ -292,6 +292,13 @@ std::string Node::address_of(NodeId member) const {
         if (found != nullptr && !found->address.empty()) return found->address;
     }
     return {};
+}
+
+Duration Node::quiet_for(LocalTime now) const {
+    Duration longest;
+    for (const Parts::Group& group : parts_->groups)
+        longest = std::max(longest, group.leader_side.quiet_time().left(now));
+    return longest;
 }
 
 std::uint64_t Node::key_of(CallId call) const {

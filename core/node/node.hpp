@@ -47,6 +47,8 @@ public:
     /// The member's newest address in any log. Empty if none is known, as on a new learner: the
     /// driver must then answer on the connection that the member has opened.
     std::string address_of(NodeId member) const;
+    /// For how long a restored cluster still grants nothing. Zero if no group is quiet.
+    Duration quiet_for(LocalTime now) const;
     /// The lock::Order::key in the log entries of an open call, or zero if the call is answered.
     std::uint64_t key_of(CallId call) const;
     std::size_t open_calls() const;  ///< including those that wait

@@ -1,3 +1,4 @@
+#include "core/node/backup.hpp"
 #include "core/node/call.hpp"
 
 #include <fmt/core.h>
@@ -151,7 +152,8 @@ Response success(const Intent& intent, const Ending& ending, const Config& confi
                 {"shards", config.groups},
                 {"takenAt", timestamp(now.unix_ms)},
                 {"highestToken", std::ranges::max(ending.replies, {}, &Reply::token).token.value},
-                {"leaseMaxMs", config.server.ttl_max.ns / million}};
+                {"leaseMaxMs", lease_max_ms(ending.replies, config.server)},
+                {"coversLeases", covers_leases(ending.replies)}};
             break;
         default:
             break;
@@ -190,7 +192,10 @@ std::pair<int, std::string> why_refused(Verb verb, const Reply& reply) {
         case Reply::Status::Quiet:
             return {503,
                     "the cluster was restored, and grants nothing until the leases of the old "
-                    "cluster have ended; try again later"};
+                    "cluster have ended; try again " +
+                        (reply.ttl.ns > 0
+                             ? fmt::format("in {} s", (reply.ttl.ns / million + 999) / 1'000)
+                             : "later")};
         case Reply::Status::LimitReached:
             return {429,
                     "the limit of held locks and sessions, of this lock's waiters or of this "
@@ -269,7 +274,8 @@ Response render_health(std::string_view trouble) {
     return {200, dump({{"healthy", true}}), {}, naming(Verb::Health).call};
 }
 
-Response render_status(const Config& config, std::span<const server::Server* const> groups) {
+Response render_status(const Config& config, std::span<const server::Server* const> groups,
+                       Duration quiet_for) {
     Body list = Body::array();
     for (const server::Server* server : groups) {
         const raft::Replica& replica = server->replica();
@@ -289,10 +295,11 @@ Response render_status(const Config& config, std::span<const server::Server* con
                         {"quiet", quiet},
                         {"members", std::move(members)}});
     }
-    const Body body{{"cluster", cluster_name(config)},
-                    {"member", config.self.value},
-                    {"shards", config.groups},
-                    {"groups", std::move(list)}};
+    Body body{{"cluster", cluster_name(config)},
+              {"member", config.self.value},
+              {"shards", config.groups},
+              {"groups", std::move(list)}};
+    if (quiet_for.ns > 0) body["quietForMs"] = quiet_for.ns / million;
     return {200, dump(body), {}, naming(Verb::Status).call};
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/overloaded.hpp"
+#include "core/lock/first_layout.hpp"
 
 #include <algorithm>
 
@@ -43,6 +44,12 @@ lock::Table table_of(const raft::Snapshot& snapshot, const lock::Limits& limits)
     return *std::move(table);
 }
 
+/// Peers get this snapshot, so it must have today's layout.
+const raft::Snapshot& migrated(raft::Snapshot& snapshot) {
+    lock::first_layout::migrate(snapshot.state, snapshot.state_hash);
+    return snapshot;
+}
+
 bool is_last_piece(const raft::Message& message) {
     const auto* sent = std::get_if<raft::SnapshotRequest>(&message);
     return sent != nullptr && sent->total > 0 &&
@@ -74,7 +81,7 @@ raft::Config with_opening(const Config& config) {
 // members ensures this.
 Server::Server(Config config, raft::Stored stored, Prng prng, LocalTime now, Effects& effects)
     : config_(std::move(config)),
-      table_(table_of(stored.snapshot, config_.limits)),
+      table_(table_of(migrated(stored.snapshot), config_.limits)),
       replica_(with_opening(config_), std::move(stored), prng, now, raft_) {
     LOCKSTEP_ASSERT(config_.ttl_min.ns > 0 && config_.ttl_min <= config_.ttl_max, "min={} max={}",
                     config_.ttl_min.ns, config_.ttl_max.ns);
@@ -147,6 +154,14 @@ std::optional<LogIndex> Server::submit(const lock::Order& order, LocalTime now, 
     const auto index = replica_.propose(Blob::copy_of(encoded_.bytes()), now, raft_);
     end_step(now, effects);
     return index;
+}
+
+bool Server::end_delay(const lock::Hold& after, LocalTime now, Effects& effects) {
+    if (!serves()) return false;
+    const lock::EndDelay end{after.lock, after.token, leading_->term};
+    const bool proposed = replica_.propose(lock::encode(end), now, raft_).has_value();
+    end_step(now, effects);
+    return proposed;
 }
 
 [[gnu::flatten]] LocalTime Server::wake_at() const {

@@ -135,6 +135,9 @@ public:
     /// stops leading first. Returns std::nullopt if it does not serve, or hands leadership over.
     std::optional<LogIndex> submit(const lock::Order& order, LocalTime now, Effects& effects);
 
+    /// Proposes the end of a delay before its timer is due. Returns false where submit() fails.
+    bool end_delay(const lock::Hold& after, LocalTime now, Effects& effects);
+
     /// An operator's request. It may be repeated at any time, at any server. See
     /// raft::Replica::change.
     events::ChangeStatus change(const raft::Change& asked, LocalTime now, Effects& effects);

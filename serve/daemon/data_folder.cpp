@@ -36,7 +36,12 @@ void create_folders(const fs::path& path, mode_t mode) {
     if (parent != path) create_folders(parent, path.has_filename() ? 0755 : mode);
     if (::mkdir(path.c_str(), mode) != 0 && errno != EEXIST)
         throw_system_failure("cannot create the folder " + path.string());
-    File(parent, O_RDONLY | O_DIRECTORY).sync_names();
+    try {
+        File(parent, O_RDONLY | O_DIRECTORY).sync_names();
+    } catch (const Fatal&) {
+        ::rmdir(path.c_str());  // or the next attempt would take the name for durable
+        throw;
+    }
 }
 
 void create_durably(const File& folder, const std::string& name, std::span<const std::byte> bytes) {

@@ -81,6 +81,7 @@ void LogWriter::rename(const std::string& from, const std::string& to) {
     folder_.rename(from, to);
     files_.insert_or_assign(to, std::move(open(from)));
     files_.erase(from);
+    open(to).file = folder_.open(to, O_RDWR);  // so that errors give the present name
 }
 
 void LogWriter::sync_folder() {

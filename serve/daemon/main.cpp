@@ -1,4 +1,5 @@
 #include "core/base/assert.hpp"
+#include "core/node/backup.hpp"
 
 #include "serve/common/time.hpp"
 #include "serve/daemon/commands.hpp"
@@ -102,10 +103,10 @@ void add_restore(CLI::App& parent, RestoreOptions& options) {
         options.quiet = value_or_throw<WrongUsage>(parse_duration("--quiet", text));
     };
     add_value(app, "--quiet", take_quiet,
-              "Grant nothing for so long, until all old leases have ended (default: the old "
-              "cluster's --lease-max)")
+              "Grant nothing for so long, until all old leases have ended (default: the "
+              "longest lease that the backup names)")
         ->type_name("DURATION");
-    add_number(app, "--tokens-above", options.tokens_above, 0, highest_first_token,
+    add_number(app, "--tokens-above", options.tokens_above, 0, node::highest_first_token,
                "Begin above this token, if the clock cannot be trusted");
     app.callback([&options] { restore_cluster(options); });
 }

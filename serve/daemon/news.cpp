@@ -1,11 +1,14 @@
 #include "serve/daemon/news.hpp"
 
+#include "serve/common/time.hpp"
 #include "serve/daemon/logging.hpp"
+#include "text/text.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 namespace lockstep::serve {
 namespace {
@@ -27,9 +30,29 @@ std::string leader_text(const raft::Replica& replica) {
     return fmt::format("member {} leads in term {}", replica.leader().value, replica.term().value);
 }
 
+/// The old servers may have had this server's options, and raised the limit after their backup.
+void tell_quiet_time(const node::Node& node, Duration left) {
+    log_info("the cluster was restored, and grants nothing for " + harness::span_text(left));
+    Duration whole;
+    for (std::uint32_t group = 0; group < node.config().groups; ++group)
+        node.server(group).table().for_each_lock(
+            [&](const lock::Hold&, Duration delay) { whole = std::max(whole, delay); });
+    const Duration limit = node.config().server.ttl_max;
+    if (limit > whole)
+        log_warning(fmt::format(
+            "--lease-max is {}, but the whole quiet time is only {}. If the old cluster has "
+            "granted longer leases, stop this one, and restore again with a longer --quiet",
+            harness::span_text(limit), harness::span_text(whole)));
+}
+
 }  // namespace
 
 void News::look_at(const node::Node& node, Metrics& metrics) {
+    const Duration left = node.quiet_for(boot_time());
+    const bool was_quiet = std::exchange(quiet_, left.ns > 0);
+    if (quiet_ && !was_quiet) tell_quiet_time(node, left);
+    if (was_quiet && !quiet_)
+        log_info("the quiet time of the restore is over; locks are granted again");
     groups_.resize(node.config().groups);
     for (std::uint32_t group = 0; group < groups_.size(); ++group) {
         const raft::Replica& replica = node.server(group).replica();

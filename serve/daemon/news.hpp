@@ -22,6 +22,7 @@ private:
     };
 
     std::vector<Seen> groups_;
+    bool quiet_ = false;  ///< after a restore
 };
 
 }  // namespace lockstep::serve

@@ -3,6 +3,7 @@
 #include "scenarios/services/lockstepd/http_client.hpp"
 #include "scenarios/services/lockstepd/messages.hpp"
 #include "scenarios/services/lockstepd/node_server.hpp"
+#include "scenarios/services/lockstepd/restore.hpp"
 #include "scenarios/services/lockstepd/rude_caller.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 #include "scenarios/services/raft/deployment.hpp"
@@ -18,14 +19,18 @@ namespace {
 class NodeService final : public world::GuestService, public Deployment {
 public:
     NodeService(const scenario::Resolved& settings, world::Recorder& recorder)
-        : GuestService(settings, recorder), scene_(std::make_unique<Scene>(settings, recorder)) {}
+        : GuestService(settings, recorder), scene_(std::make_unique<Scene>(settings, recorder)) {
+        if (lost_at.in(settings).ns > 0) restore_.emplace(*scene_);
+    }
 
     std::unique_ptr<sim::Program> make_server(sim::Process& process,
                                               std::size_t /*index*/) override {
+        if (restore_) return restore_->make_server(process);
         return std::make_unique<NodeServer>(process, *scene_);
     }
     std::unique_ptr<world::LockClient> make_client(sim::Process& process,
                                                    world::ClientSlot slot) override {
+        if (restore_) return restore_->make_client(process, slot);
         return std::make_unique<HttpClient>(process, *scene_, slot);
     }
     std::unique_ptr<sim::Program> make_rude_client(sim::Process& process,
@@ -63,12 +68,13 @@ public:
 
 private:
     std::unique_ptr<Scene> scene_;
+    std::optional<Restore> restore_;
 };
 
 /// A server may not notice that a waiting caller has died. It then takes the lock for that caller,
 /// until the call's wait is over. A restored cluster begins with its quiet time.
 Duration longest_recovery(const scenario::Resolved& settings) {
-    return Times(settings).poll + quiet.in(settings);
+    return Times(settings).poll + quiet.in(settings) + longest_restore(settings);
 }
 
 }  // namespace
@@ -85,6 +91,7 @@ world::ServiceFace lockstepd_face() {
     face.messages = lockstepd::message_kinds();
     face.settings = {lockstepd::style,       lockstepd::call_timeout, lockstepd::calls_max,
                      lockstepd::waiting_max, lockstepd::quiet,        lockstepd::leave_every};
+    face.settings.push_back(lockstepd::lost_at);
     face.roles.assign(scenario::role_names.begin(), scenario::role_names.end());
     face.reports_leaders = true;
     face.reports_grants = true;

@@ -1,6 +1,7 @@
 #include "scenarios/services/lockstepd/node_server.hpp"
 
 #include "core/base/assert.hpp"
+#include "scenarios/services/lockstepd/restore.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/world/audited.hpp"
 #include "sim/disk.hpp"
@@ -20,8 +21,12 @@ Duration longest_leave(const Scene& scene) {
 
 }  // namespace
 
-NodeServer::NodeServer(sim::Process& process, Scene& scene)
-    : process_(process), scene_(scene), desk_(process, scene), config_(scene.config) {
+NodeServer::NodeServer(sim::Process& process, Scene& scene, Restore* restore)
+    : process_(process),
+      scene_(scene),
+      restore_(restore),
+      desk_(process, scene),
+      config_(scene.config) {
     const scenario::Resolved& settings = scene.settings;
     config_.self = process.id();
     config_.address = address_of(settings, process.id());
@@ -33,6 +38,7 @@ NodeServer::NodeServer(sim::Process& process, Scene& scene)
         config_.address = address_of(settings, process.id(), moved);
         mix_settings(config_.server, scene.times.lease, luck);
     }
+    if (restore != nullptr) restore->configure(process, config_);
     for (std::uint32_t group = 0; group < config_.groups; ++group) {
         const auto report = [this, group](const events::Event& event) {
             report_of_log(group, event);
@@ -59,6 +65,8 @@ std::optional<raft::Stored> NodeServer::first_state(std::uint32_t group) const {
     if (!members.votes(process_.id())) return raft::Stored();
     for (raft::Member& member : members.members)
         member.address = address_of(scene_.settings, member.id);
+    if (restore_ != nullptr)
+        if (auto restored = restore_->first_state(members, group)) return restored;
     return node::restored_state(members, Groups::first_index(group), quiet.in(scene_.settings));
 }
 

@@ -17,10 +17,12 @@
 
 namespace lockstep::services::lockstepd {
 
+class Restore;
+
 /// Runs node::Node in a simulated process, as serve/daemon does on a real machine.
 class NodeServer final : public sim::Program {
 public:
-    NodeServer(sim::Process& process, Scene& scene);
+    NodeServer(sim::Process& process, Scene& scene, Restore* restore = nullptr);
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
@@ -58,6 +60,7 @@ private:
 
     sim::Process& process_;
     Scene& scene_;
+    const Restore* restore_;  ///< null unless the run loses its cluster
     AdminDesk desk_;
     node::Config config_;
     bool batches_ = false;  ///< it collects the effects of all steps of one instant

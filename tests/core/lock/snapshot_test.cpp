@@ -185,7 +185,11 @@ TEST_CASE("lock: commands have one spelling, and bytes that are none are refused
         REQUIRE(lock::decode(blob.bytes(), back));
         CHECK(back.index() == command.index());
         CHECK(lock::encode(back) == blob);
-        CHECK_FALSE(lock::decode(blob.bytes().first(blob.size() - 1), back));
+        // Without its empty name, a command is one of version 0.1.0.
+        const bool named = std::visit([](const auto& c) { return requires { c.name; }; }, command);
+        CHECK(lock::decode(blob.bytes().first(blob.size() - 1), back) == named);
+        if (named) CHECK(lock::encode(back) == blob);
+        CHECK_FALSE(lock::decode(blob.bytes().first(blob.size() - 2), back));
     }
     lock::Command none;
     CHECK_FALSE(lock::decode({}, none));

@@ -241,7 +241,7 @@ TEST_CASE("node: a removal that would leave no majority is refused") {
 TEST_CASE("node: a restored cluster is quiet first, also after a failover") {
     Nodes nodes(3, {}, seconds(20));
     nodes.isolate(nodes.leader());
-    nodes.pass(seconds(19));
+    nodes.pass(LocalTime{seconds(19).ns} - nodes.now().local);
     const std::uint32_t leader = nodes.leader();
     CHECK(nodes.call(leader, "POST", "/locks/job/acquire", wanting("a")).status == 503);
     CHECK(nodes.call(leader, "GET", "/locks").body["locks"].empty());

@@ -206,8 +206,9 @@ class DiskTest(unittest.TestCase):
         until(lambda: self.server.groups()[0]["locks"] == 1, "all expiries")  # so that the last record is durable
         tokens["late"] = self.server.acquire("late")
         self.server.kill()
-        self.assertTrue(self.trace().startswith("sync log\nsync server-1\n"))
-        self.assertIn("sync log.new\nrename log.new\nsync server-1\n", self.trace())
+        replacement = "sync log.new\nrename log.new\nsync server-1\n"
+        self.assertTrue(self.trace().startswith(replacement))
+        self.assertIn(replacement, self.trace().removeprefix(replacement))
         good = log.read_bytes()
         log.write_bytes(good.rstrip(b"\0")[:-1])
         self.assert_refused("Nothing was changed")
