@@ -1,5 +1,7 @@
 #include "core/lock/decoder.hpp"
 
+#include "core/lock/first_layout.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -36,8 +38,9 @@ bool may_be_kept(Operation operation, AnswerStatus status, bool cancel_seen) {
 std::optional<Table> Table::decode(std::span<const std::byte> bytes, Limits limits) {
     TableDecoder decoder(limits);
     decoder.take(bytes);
-    if (!decoder.complete()) return std::nullopt;
-    return std::move(decoder.table());
+    if (decoder.complete()) return std::move(decoder.table());
+    const std::optional<Blob> copy = first_layout::copy_table(bytes);
+    return copy ? decode(copy->bytes(), limits) : std::nullopt;
 }
 
 // A malformed item looks like one whose end has not come yet, so complete() refuses it.

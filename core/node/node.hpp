@@ -49,6 +49,8 @@ public:
     std::string address_of(NodeId member) const;
     /// The members' newest addresses in the logs. Groups may differ while a member moves.
     Addresses addresses() const;
+    /// For how long a restored cluster still grants nothing. Zero if no group is quiet.
+    Duration quiet_for(LocalTime now) const;
     /// The lock::Order::key in the log entries of an open call, or zero if the call is answered.
     std::uint64_t key_of(CallId call) const;
     std::size_t open_calls() const;  ///< including those that wait

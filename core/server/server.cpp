@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/overloaded.hpp"
+#include "core/lock/first_layout.hpp"
 
 #include <algorithm>
 
@@ -25,6 +26,12 @@ template <class T>
         move_each(from, to);
 }
 
+/// Peers get this snapshot, so it must have today's layout.
+const raft::Snapshot& migrated(raft::Snapshot& snapshot) {
+    lock::first_layout::migrate(snapshot.state, snapshot.state_hash);
+    return snapshot;
+}
+
 }  // namespace
 
 raft::Config Server::raft_config() {
@@ -39,7 +46,7 @@ raft::Config Server::raft_config() {
 // members ensures this.
 Server::Server(Config config, raft::Stored stored, Prng prng, LocalTime now, Effects& effects)
     : config_(std::move(config)),
-      table_(table_of(stored.snapshot, config_.limits)),
+      table_(table_of(migrated(stored.snapshot), config_.limits)),
       replica_(raft_config(), std::move(stored), prng, now, raft_) {
     LOCKSTEP_ASSERT(config_.ttl_min.ns > 0 && config_.ttl_min <= config_.ttl_max, "min={} max={}",
                     config_.ttl_min.ns, config_.ttl_max.ns);
@@ -110,6 +117,14 @@ std::optional<LogIndex> Server::submit(const lock::Order& order, LocalTime now, 
     const auto index = replica_.propose(Blob::copy_of(encoded_.bytes()), now, raft_);
     end_step(now, effects);
     return index;
+}
+
+bool Server::end_delay(const lock::Hold& after, LocalTime now, Effects& effects) {
+    if (!serves()) return false;
+    const lock::EndDelay end{after.lock, after.token, leading_->term};
+    const bool proposed = replica_.propose(lock::encode(end), now, raft_).has_value();
+    end_step(now, effects);
+    return proposed;
 }
 
 [[gnu::flatten]] LocalTime Server::wake_at() const {
