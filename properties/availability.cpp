@@ -207,7 +207,7 @@ std::optional<sim::SimTime> Availability::owed_from(sim::ProcessId client) {
     const sim::SimTime from = later(steady, context_.setup.live1_bound());
     if (majority_.others_cut_off()) return from;
     if (!leader_ || !majority_.has(leader_)) {
-        if (reports_log_ && servers_sound_ && majority_.all_or_nothing(client)) return from;
+        if (makes_way_ && servers_sound_ && majority_.all_or_nothing(client)) return from;
         return std::nullopt;
     }
     return std::max(from, leads_since_);

@@ -43,7 +43,9 @@ public:
     void on(const Stamp&, const sim::AssumptionBroken& e) {
         if (e.kind == sim::ProcessKind::Server) servers_sound_ = false;
     }
-    void on(const Stamp&, const events::LogDurable&) { reports_log_ = true; }
+    void on(const Stamp&, const events::LogDurable&) {
+        makes_way_ = context_.setup.leaders_make_way;
+    }
     void on(const Stamp&, const sim::LinkTroubled&);
     void on(const Stamp&, const sim::DeadlinePassed&);
 
@@ -112,7 +114,7 @@ private:
     sim::ProcessId leader_;
     sim::SimTime leads_since_;
     bool servers_sound_ = true;  ///< no clock or disk of a server has broken an assumption
-    bool reports_log_ = false;
+    bool makes_way_ = false;  ///< the service reports its log, and promises Setup::leaders_make_way
 };
 
 }  // namespace lockstep::properties

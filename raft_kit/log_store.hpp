@@ -52,7 +52,8 @@ struct Snapshot {
 /// atomic, except that a crash may keep only the first entries of an `append`.
 ///
 /// If the disk is full or fails, the server is restarted. With Library::takes_failed_writes, it
-/// first runs on for up to an election timeout. Meanwhile writes do nothing, and all syncs fail.
+/// first runs on for up to an election timeout. Meanwhile no write reaches the disk, and syncs
+/// fail.
 class LogStore {
 public:
     virtual ~LogStore() = default;

@@ -121,7 +121,7 @@ enum class Change : std::uint8_t {
     Add,      ///< make a new server a member; it need not vote yet
     Promote,  ///< make a member a voter
     Demote,   ///< make a voter a learner, or idle
-    Remove,   ///< may name the leader; if your library refuses that, transfer leadership instead
+    Remove,   ///< may name the leader; if you refuse that, the kit transfers leadership first
 };
 
 /// Your binding.

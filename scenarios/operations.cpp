@@ -2,13 +2,20 @@
 
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
+#include "scenarios/operated_services.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace lockstep::scenario {
 namespace {
+
+std::vector<std::string>& operated_services() {
+    static std::vector<std::string> all;
+    return all;
+}
 
 bool needs_spare(const Operation& operation) {
     return operation.kind == OperationKind::Add || operation.kind == OperationKind::Replace;
@@ -61,6 +68,10 @@ std::optional<Objection> check_operation(const Scenario& s, const Operation& ope
 }
 
 }  // namespace
+
+void allow_operations(std::string service) {
+    operated_services().push_back(std::move(service));
+}
 
 bool may_be_own_service(std::string_view service) {
     if (service == "raft") return true;
@@ -152,17 +163,19 @@ std::vector<Operation> draw_operations(const Scenario& scenario, std::uint64_t s
 
 std::optional<Objection> check_groups(const Scenario& s) {
     const Cluster& cluster = s.cluster;
+    const bool is_operated = std::ranges::count(operated_services(), s.service) > 0;
     const std::pair<const char*, bool> used[] = {
         {"cluster.shards", cluster.shards != 1},
         {"cluster.group_size", cluster.group_size != 0},
-        {"cluster.spares", cluster.spares != 0},
-        {"operation", !s.operations.empty()},
-        {"swarm.operations", s.swarm && s.swarm->operations > 0}};
+        {"cluster.spares", !is_operated && cluster.spares != 0},
+        {"operation", !is_operated && !s.operations.empty()},
+        {"swarm.operations", !is_operated && s.swarm && s.swarm->operations > 0}};
     for (const auto& [key, is_used] : used)
         if (is_used && !may_be_own_service(s.service))
             return Objection{key,
                              "leave it out, because only the services \"raft\" and \"lockstepd\" "
-                             "have shards and members that change"};
+                             "have shards" +
+                                 std::string(is_operated ? "" : " and members that change")};
     if (cluster.shards == 0 || cluster.shards > limits::shards)
         return Objection{"cluster.shards",
                          fmt::format("found {}; expected 1 to {}", cluster.shards, limits::shards)};

@@ -1,11 +1,19 @@
 #include "scenarios/world/record_log.hpp"
 
 #include "core/base/hash.hpp"
+#include "scenarios/world/record_frame.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace lockstep::world {
+
+void frame_record(std::span<const std::byte> record, Writer& out) {
+    const auto size = static_cast<std::uint32_t>(record.size());
+    out.u32(size);
+    out.u64(hash_bytes(record, size));
+    out.raw(record);
+}
 
 void RecordLog::open(std::function<void(std::vector<Record>)> ready) {
     sim::Disk& disk = process_.disk();
@@ -31,10 +39,7 @@ void RecordLog::open(std::function<void(std::vector<Record>)> ready) {
 
 void RecordLog::append(std::span<const std::byte> record) {
     Writer out;
-    const auto size = static_cast<std::uint32_t>(record.size());
-    out.u32(size);
-    out.u64(hash_bytes(record, size));
-    out.raw(record);
+    frame_record(record, out);
     ++appended_;
     if (!process_.disk().append(file_, out.bytes())) process_.fail();
 }

@@ -160,7 +160,7 @@ std::optional<sim::ProcessId> RaftService::who_is(std::string_view role) const {
 void RaftService::on_event(const world::Stamp& stamp, const events::Event& event) {
     Shard& shard = shards_[stamp.group == world::no_group ? 0 : stamp.group];
     if (const auto* became = std::get_if<events::BecameLeader>(&event)) {
-        if (became->term > shard.leader_term) {
+        if (became->term >= shard.leader_term) {
             shard.leader_term = became->term;
             shard.leader = stamp.process;
         }

@@ -1,0 +1,42 @@
+#pragma once
+
+#include "harness/catalogue.hpp"
+#include "properties/property.hpp"
+#include "scenarios/resolve.hpp"
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace lockstep::harness {
+
+/// What the harness must know about a service on somebody else's Raft. raft_kit/ adds these.
+struct BoundRaft {
+    std::string service;
+    std::vector<properties::PropertyId> judged;
+    std::vector<CatalogueFile> scenarios;  ///< in place of the catalogue
+    bool transfers = false;
+    std::function<std::optional<scenario::Objection>(const scenario::Scenario&)> check;
+
+    bool judges(properties::PropertyId id) const;
+    /// Removes the drawn operations that the library cannot carry out.
+    void fit(scenario::Resolved& settings) const;
+};
+
+void add_bound_raft(BoundRaft raft);
+/// Returns null for any other service.
+const BoundRaft* bound_raft(std::string_view service);
+/// Returns the scenario of this name that some bound Raft has, or null.
+const CatalogueFile* bound_scenario(std::string_view name);
+
+/// A service that checks some properties by itself.
+class JudgingService {
+public:
+    virtual ~JudgingService() = default;
+    /// `reports` has one element for each property.
+    virtual void amend(std::vector<properties::Report>& reports) const = 0;
+};
+
+}  // namespace lockstep::harness

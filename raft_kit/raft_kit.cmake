@@ -1,0 +1,7 @@
+# The kit for anybody's Raft. No program of Lockstep links it.
+lockstep_library(raft_kit raft_kit lockstep::cli)
+foreach(name IN ITEMS calm chaos members patterns roles storm transfers)
+  lockstep_embed_text(lockstep_raft_kit raft_kit/scenarios/kit-${name}.toml
+    raft_kit/scenario_files.hpp raft_kit::kit_${name})
+endforeach()
+file(CONFIGURE OUTPUT include/lockstep/raft_kit.hpp CONTENT "#include \"raft_kit/raft_kit.hpp\"\n")
