@@ -29,7 +29,11 @@ public:
     bool can_change() const { return static_cast<bool>(first_.voters); }
 
     void on(const Stamp& stamp, const events::Appended& e) {
-        ends_[stamp.process] = {e.index, e.term};
+        End& end = ends_[stamp.process];
+        // Some libraries store the first entry of a term before they say that they lead.
+        if (e.term != end.term && !offices_.contains(e.term))
+            offices_[e.term] = {stamp.process, {at(end)}};
+        end = {e.index, e.term};
     }
     void on(const Stamp& stamp, const events::Recovered& e) {
         ends_[stamp.process] = {e.last_index, e.last_term};

@@ -10,7 +10,8 @@
 /// * Fresh memory is zero and freed memory is overwritten, so runs repeat exactly.
 /// * A second `free` of a block, or a write just behind it, fails the run.
 ///
-/// A failed `assert` needs no setup: in a program with the kit, it fails only the current run.
+/// Two things need no setup. A failed `assert` fails only the current run. And `rand` depends only
+/// on the seed and the server.
 extern "C" {
 void* lockstep_malloc(std::size_t size);
 void* lockstep_calloc(std::size_t count, std::size_t size);

@@ -182,6 +182,12 @@ void lockstep_free(void* block) {
         std::free(head.memory);
 }
 
+/// Replaces the C library's function, whose state all servers and runs would share.
+int rand() noexcept {
+    if (running() == nullptr) return static_cast<int>(::random());
+    return static_cast<int>(running()->prng().below(std::uint64_t{RAND_MAX} + 1));
+}
+
 /// Replaces the function behind assert(), also for shared libraries.
 // NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming)
 void __assert_fail(const char* condition, const char* file, unsigned line,

@@ -1,19 +1,22 @@
 #pragma once
 
+#include "core/base/prng.hpp"
+
 #include <csetjmp>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 
 namespace lockstep::raft_kit {
 
-/// The memory and the failed assertions of one life of one server (c_heap.hpp).
+/// The memory, the random numbers and the failed assertions of one life of one server (c_heap.hpp).
 class CRuntime {
 public:
     /// What precedes each block of lockstep_malloc.
     struct Block;
 
-    CRuntime() = default;
+    explicit CRuntime(std::uint64_t seed) : prng_(seed) {}
     ~CRuntime();
     CRuntime(const CRuntime&) = delete;
     CRuntime& operator=(const CRuntime&) = delete;
@@ -29,6 +32,8 @@ public:
     [[noreturn]] void fail(const char* condition, const char* file, unsigned line,
                            const char* function);
 
+    Prng& prng() { return prng_; }
+
     void adopt(Block& block);
     /// Keeps a freed block for a while, so that a late use meets no other server's data.
     void retire(Block& block);
@@ -41,6 +46,7 @@ private:
         const char* function = "";
     };
 
+    Prng prng_;
     Block* blocks_ = nullptr;  ///< a list of those in use
     std::deque<Block*> retired_;
     std::size_t retired_bytes_ = 0;

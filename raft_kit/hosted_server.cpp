@@ -34,6 +34,7 @@ HostedServer::HostedServer(Run& run, sim::Process& process)
     : run_(run),
       process_(process),
       config_(config_of(run, process)),
+      runtime_(process.prng().next()),
       witness_(run, process),
       store_(*this, witness_, [this] { on_disk_failure(); }) {}
 
@@ -84,6 +85,12 @@ void HostedServer::block_until(const std::function<bool()>& done) {
     }
 }
 
+void HostedServer::sleep(Duration span) {
+    CRuntime::leave();
+    process_.sleep(span);
+    runtime_.enter();
+}
+
 void HostedServer::post(std::function<void()> step) {
     if (is_over_) return;
     steps_.push_back(std::move(step));
@@ -96,7 +103,7 @@ void HostedServer::on_message(sim::Process&, sim::Envelope& message) {
     if (payload.holds<Packet>()) {
         post([this, from, packet = std::move(payload.get<Packet>()), arrived = now()] {
             const std::size_t kind = std::size_t{packet.kind} - run_.binding.first_kind;
-            if (now() != arrived)
+            if (now() - arrived >= config_.heartbeat / 2)
                 run_.recorder.note(process_.id(), "only now reads the {} from {}",
                                    run_.binding.library.messages[kind],
                                    run_.settings.servers[from.value - 1]);

@@ -33,6 +33,7 @@ public:
     void tick_at(LocalTime at) override;
     void block_until(const std::function<bool()>& done) override;
     void wake() override { woken_.notify_all(); }
+    void sleep(Duration span) override;
     void apply(Index index, std::string_view command) override;
     Bytes snapshot() override { return desks().locks.snapshot(); }
     void restore(std::string_view state) override { desks().locks.restore(state); }

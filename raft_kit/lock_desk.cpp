@@ -51,8 +51,9 @@ void LockDesk::take(NodeId client, const wire::Request& request) {
 }
 
 bool LockDesk::propose(const Command& command) {
+    if (!server_.status().leads || !server_.propose(encode_command(command))) return false;
     last_proposal_ = process_.now();
-    return server_.status().leads && server_.propose(encode_command(command));
+    return true;
 }
 
 void LockDesk::attend(const Status& status) {

@@ -4,4 +4,8 @@ foreach(name IN ITEMS calm chaos members patterns roles storm transfers)
   lockstep_embed_text(lockstep_raft_kit raft_kit/scenarios/kit-${name}.toml
     raft_kit/scenario_files.hpp raft_kit::kit_${name})
 endforeach()
+# Whoever has built the program can install.
+if(LOCKSTEP_INSTALL)
+  add_dependencies(lockstep lockstep_raft_kit)
+endif()
 file(CONFIGURE OUTPUT include/lockstep/raft_kit.hpp CONTENT "#include \"raft_kit/raft_kit.hpp\"\n")

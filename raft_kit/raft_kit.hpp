@@ -91,6 +91,8 @@ public:
     /// callback of the disk that makes it true must call `wake`.
     virtual void block_until(const std::function<bool()>& done) = 0;
     virtual void wake() = 0;
+    /// Blocks this step for a time, as slow code would. Do not use Process::sleep or Process::wait.
+    virtual void sleep(Duration span) = 0;
 
     /// The state machine. Apply each committed command of Server::propose, in the order of the log.
     /// Leave out your library's own entries. The kit answers the clients.

@@ -61,6 +61,7 @@ void Referee::stored_log(const Stamp& stamp, const Node& log) {
 
 void Referee::elected(const Stamp& stamp, std::uint64_t term) {
     const ServerId leader = stamp.process.value;
+    led_terms_.insert(term);
     Servers votes;
     for (ServerId id = 1; id < servers_.size(); ++id)
         if (servers_[id].votes.contains({term, leader})) votes.insert(id);
@@ -93,7 +94,8 @@ void Referee::changed_members(const Stamp& stamp, const Node& change, bool leads
     demand("voters-jump", quorums_overlap(before, now),
            "although old and new majorities need not share a server");
     const Node& previous = last_change_of_voters(*change.parent);
-    demand("two-changes-at-once", committed_->contains(previous),
+    demand("two-changes-at-once",
+           committed_->contains(previous) || !led_terms_.contains(previous.term),
            fmt::format("before the change in {} was committed", to_string(previous)));
     // Once this term has a commit, no change of an earlier term can take effect any more.
     if (members_at_commit_ || committed_->term >= change.term) return;
@@ -109,7 +111,7 @@ void Referee::changed_members(const Stamp& stamp, const Node& change, bool leads
     }
 }
 
-void Referee::commits(const Stamp& stamp, const Node& entry, bool acts) {
+void Referee::commits(const Stamp& stamp, const Node& entry) {
     Known& server = servers_[stamp.process.value];
     server.commit = std::max(server.commit, entry.index);
     const bool is_new = entry.index > committed_->index;
@@ -119,7 +121,8 @@ void Referee::commits(const Stamp& stamp, const Node& entry, bool acts) {
         return fmt::format("committed {}, although another entry, of term {}, was committed there",
                            to_string(entry.at(index)), committed_->at(index).term);
     });
-    if (agrees && is_new && acts) {
+    // No leader wrote the entries that found a group, and each founder takes them for committed.
+    if (agrees && is_new && led_terms_.contains(entry.term)) {
         committed_ = &entry;
         must_survive(stamp, entry, "committed");
     }

@@ -41,9 +41,7 @@ public:
     void elected(const Stamp& stamp, std::uint64_t term);
     /// `change` is a new entry with other members.
     void changed_members(const Stamp& stamp, const Node& change, bool leads);
-    /// `acts` is true if the server leads, or applies the entry. A follower may merely assume that
-    /// the entry is committed, as some libraries do with the entry that founds the group.
-    void commits(const Stamp& stamp, const Node& entry, bool acts);
+    void commits(const Stamp& stamp, const Node& entry);
     void applied(Index index, std::uint64_t state_hash) { states_.emplace(index, state_hash); }
     /// The last command that any server has applied up to this index, and the state after it.
     std::pair<Index, std::uint64_t> state_at(Index index) const;
@@ -84,6 +82,7 @@ private:
     const bool members_at_commit_;
     LogTree tree_;
     std::vector<Known> servers_;  ///< by id
+    std::set<std::uint64_t> led_terms_;
     const Node* committed_;
     const Node* settled_;
     std::map<Index, std::uint64_t> states_{{0, 0}};

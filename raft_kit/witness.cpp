@@ -76,7 +76,7 @@ void Witness::snapshot_saved(const Snapshot& snapshot) {
     if (has_it) {
         snapshot_ = snapshot.index;
         emit(events::Compacted{LogIndex(snapshot.index)});
-        run_.referee.commits(stamp(), entry, false);
+        run_.referee.commits(stamp(), entry);
     }
     check(PropertyId::Raft3, "snapshot-of-unknown-entry", has_it, [&] {
         return fmt::format("saved a snapshot of entry {} (term {}), which its log does not have",
@@ -98,7 +98,7 @@ void Witness::snapshot_installed(const Snapshot& snapshot) {
     if (before.index > entry.index && before.contains(entry))
         emit(events::Truncated{LogIndex(entry.index + 1)});
     follow_members(before);
-    run_.referee.commits(stamp(), entry, false);
+    run_.referee.commits(stamp(), entry);
     check_state(snapshot);
 }
 
@@ -171,7 +171,7 @@ Status Witness::look(bool step_is_over) {
         (run_.binding.library.members_at_commit && entry.change != &referee.settled_change());
     emit(events::CommitAdvanced{LogIndex(entry.index), Term(status.term), entry.hash,
                                 status.leads && !needs_former_voters});
-    referee.commits(stamp(), entry, status.leads);
+    referee.commits(stamp(), entry);
     return status;
 }
 
@@ -194,7 +194,7 @@ void Witness::follow_role(const Status& status) {
 void Witness::applied(Index index, std::uint64_t state_hash) {
     const Node& entry = log().at(index);
     emit(events::Applied{LogIndex(index), Term(entry.term), state_hash});
-    if (in_sight_ && entry.index == index) run_.referee.commits(stamp(), entry, true);
+    if (in_sight_ && entry.index == index) run_.referee.commits(stamp(), entry);
     run_.referee.applied(index, state_hash);
 }
 

@@ -53,10 +53,11 @@ const std::vector<Arrows>& arrows() {
         {"history/adapter", {"history/live", "gate"}},
         {"compare", {"repro/shrink", "repro/timeline", "lease"}},
         {"cli", {"history/adapter", "repro/timeline", "gate", "compare", "lease/known"}},
+        {"raft_kit", {"cli"}},
         {"bench", {"cli", "lease/known"}},
         {"bench/simgrid", {}},
         {"bench/service", {"history/live"}},
-        {"tests", {"serve/daemon", "serve/ctl", "cli", "lease/known"}},
+        {"tests", {"serve/daemon", "serve/ctl", "raft_kit", "lease/known"}},
     };
     return all;
 }
@@ -108,6 +109,7 @@ const std::vector<Guest>& guests() {
         {"netinet/",
          {"history/live/cluster", "history/live/network", "history/adapter/loopback",
           "tests/history/live"}},
+        {"malloc.h", {"tests/raft_kit/"}},
         {"grp.h", {"history/live/child"}},
         {"sched.h", {"history/live/network"}},
         // Worker processes, terminals and clocks are the business of what runs the runs.

@@ -1,7 +1,9 @@
 #include "cli/lockstep.hpp"
 #include "tests/raft_kit/replica_binding.hpp"
+#include "tests/raft_kit/toy_raft.hpp"
 
 int main(int argc, char** argv) {
     lockstep::test::add_replica();
+    lockstep::test::add_toy_rafts();
     return lockstep::cli_main(argc, argv);
 }

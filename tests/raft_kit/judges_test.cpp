@@ -1,0 +1,227 @@
+// Each judge objects through the kit, and names the entry, vote or snapshot.
+#include "tests/raft_kit/puppet.hpp"
+
+namespace lockstep::test::judges {
+namespace {
+
+/// By second 2, n1 leads term 1, and all have its first entry.
+void found(Puppet& p) {
+    p.at(0, {1, 2, 3, 4, 5}, [&p] { p.vote(1, 1); });
+    p.at(1, {1}, [&p] { p.lead(1); });
+    p.at(2, {1, 2, 3, 4, 5}, [&p] { p.add(1); });
+}
+
+/// Founds the group. Then the server does this, as its next step.
+harness::Outcome after_founding(raft_kit::ServerId server, const Puppet::Script& deed,
+                                const std::string& cluster = "servers = 3") {
+    return play(
+        [&](Puppet& p) {
+            found(p);
+            p.at(3, {server}, [&] { deed(p); });
+        },
+        cluster);
+}
+
+void apply_first(Puppet& p) {
+    p.believes.commit = 1;
+    p.host.apply(1, Puppet::command());
+}
+
+}  // namespace
+
+TEST_CASE("judges: an election, a commit and a snapshot are no violation") {
+    const harness::Outcome outcome = after_founding(1, [](Puppet& p) {
+        apply_first(p);
+        p.store().save_snapshot({1, 1, p.host.snapshot()});
+    });
+    CHECK(violations_in(outcome).empty());
+    using enum properties::PropertyId;
+    for (const auto id : {Raft1, Raft2, Raft3, Raft5, Raft6, Raft7, Raft8, Quorum1})
+        CHECK(outcome.reports.at(static_cast<std::size_t>(id)).verdict ==
+              properties::Verdict::Held);
+}
+
+TEST_CASE("judges: elections") {
+    const harness::Outcome usurped = after_founding(2, [](Puppet& p) { p.lead(1); });
+    expect_in(usurped, "RAFT-1/two-leaders: server n1 and server n2 both became leader of term 1");
+    expect_in(usurped, "RAFT-8/leader-without-votes: server n2 became leader of term 1");
+    expect_in(after_founding(2, [](Puppet& p) { p.vote(1, 3); }),
+              "RAFT-6/two-votes: server n2 voted for both n1 and n3 in term 1");
+}
+
+TEST_CASE("judges: a vote counts only when it is synced") {
+    expect_in(play([](Puppet& p) {
+                  p.at(0, {1}, [&] { p.vote(1, 1); });
+                  p.at(0, {2}, [&] { p.store().set_term_and_vote(1, 1); });
+                  p.at(1, {1}, [&] { p.lead(1); });
+              }),
+              "RAFT-8/leader-without-votes: server n1 became leader of term 1 with the stored "
+              "votes of n1, although its log names the voters n1, n2, n3");
+}
+
+TEST_CASE("judges: logs") {
+    expect_in(after_founding(1, [](Puppet& p) { p.store().truncate(1); }),
+              "RAFT-2/leader-truncated-log: server n1 truncated its log from index 1");
+    expect_in(after_founding(2,
+                             [](Puppet& p) {
+                                 p.store().truncate(1);
+                                 p.add(1, 7);
+                             }),
+              "RAFT-3/logs-differ");
+    expect_in(after_founding(2,
+                             [](Puppet& p) {
+                                 apply_first(p);
+                                 p.host.post([&p] { p.store().truncate(1); });
+                             }),
+              "RAFT-5/committed-entry-removed: server n2 removed entry 1 (term 1)");
+}
+
+TEST_CASE("judges: a commit needs a quorum on disk") {
+    expect_in(play([](Puppet& p) {
+                  found(p);
+                  p.at(3, {1}, [&] { p.add(1); });
+                  p.at(3, {2}, [&] { p.store().append({1, 0, Puppet::command()}); });
+                  p.at(4, {1}, [&] { p.believes.commit = 2; });
+              }),
+              "QUORUM-1/commit-without-quorum: server n1 committed entry 2 (term 1), which is on "
+              "the disk of n1; n2 could be elected without it");
+}
+
+TEST_CASE("judges: an entry of an old term may be committed only if no newer log lacks it") {
+    const auto figure_8 = [](bool has_rival) {
+        return play([has_rival](Puppet& p) {
+            found(p);
+            p.at(3, {1}, [&] { p.add(1); });
+            if (has_rival) p.at(3, {3}, [&] { p.add(2); });
+            p.at(4, {1, 2}, [&] { p.vote(3, 1); });
+            p.at(5, {1}, [&] { p.lead(3); });
+            p.at(6, {2}, [&] { p.add(1); });
+            p.at(7, {1}, [&] { p.believes.commit = 2; });
+        });
+    };
+    expect_in(figure_8(true),
+              "RAFT-4/commit-can-be-lost: server n1 committed entry 2 (term 1), which is on the "
+              "disk of n1, n2; n3 could be elected without it by n1, n2, n3, because its log ends "
+              "with entry 2 (term 2)");
+    CHECK(violations_in(figure_8(false)).empty());
+}
+
+TEST_CASE("judges: a committed entry stays") {
+    const harness::Outcome outcome = play([](Puppet& p) {
+        found(p);
+        p.at(3, {1, 2}, [&] { p.add(1); });
+        p.at(4, {1}, [&] { p.believes.commit = 2; });
+        p.at(5, {2, 3}, [&] { p.vote(2, 3); });
+        p.at(6, {3}, [&] { p.lead(2); });
+        p.at(7, {3}, [&] { p.add(2); });
+        p.at(8, {3}, [&] { p.believes.commit = 2; });
+        p.at(9, {2}, [&] { p.store().truncate(2); });
+        p.at(9, {2}, [&] { p.store().sync(); });
+    });
+    expect_in(outcome,
+              "RAFT-4/leader-lacks-commit: server n3 became leader of term 2 without index 2");
+    expect_in(outcome, "RAFT-5/commits-differ: server n3 committed entry 2 (term 2)");
+    expect_in(outcome, "server n2 removed from its disk the committed entry 2 (term 1)");
+}
+
+TEST_CASE("judges: the state machine gets each command once") {
+    expect_in(after_founding(1,
+                             [](Puppet& p) {
+                                 apply_first(p);
+                                 apply_first(p);
+                             }),
+              "RAFT-5/applied-twice: server n1 applied entry 1 after entry 1");
+    expect_in(after_founding(1, [](Puppet& p) { p.host.apply(1, "no command"); }),
+              "RAFT-5/unknown-command: server n1 applied 10 bytes as entry 1");
+    const auto second = [](raft_kit::Index index) {
+        return play([index](Puppet& p) {
+            found(p);
+            p.at(3, {1, 2, 3}, [&] { p.add(1); });
+            p.at(4, {1}, [&] { apply_first(p); });
+            p.at(5, {2}, [&p, index] { p.host.apply(index, Puppet::command(7)); });
+        });
+    };
+    expect_in(second(1), "RAFT-5/states-differ");
+    expect_in(second(2),
+              "RAFT-5/entry-skipped: server n2 applied entry 2 without the command in entry 1");
+}
+
+TEST_CASE("judges: snapshots") {
+    expect_in(after_founding(2, [](Puppet& p) { p.store().install_snapshot({5, 1, ""}); }),
+              "RAFT-3/snapshot-of-unknown-entry: server n2 has a snapshot of entry 5 (term 1)");
+    expect_in(after_founding(2, [](Puppet& p) { p.store().save_snapshot({1, 2, ""}); }),
+              "RAFT-3/snapshot-of-unknown-entry: server n2 saved a snapshot of entry 1 (term 2)");
+    expect_in(after_founding(2, [](Puppet& p) { p.store().save_snapshot({1, 1, "half"}); }),
+              "RAFT-5/snapshot-damaged: server n2 stored a snapshot of entry 1 (term 1)");
+    expect_in(after_founding(2, [](Puppet& p) { p.host.restore(p.host.snapshot().substr(1)); }),
+              "RAFT-5/snapshot-damaged: server n2 restored");
+    expect_in(after_founding(1,
+                             [](Puppet& p) {
+                                 const raft_kit::Bytes early = p.host.snapshot();
+                                 apply_first(p);
+                                 p.store().save_snapshot({1, 1, early});
+                             }),
+              "RAFT-5/snapshot-of-other-state: server n1 stored a snapshot of entry 1 (term 1) "
+              "with the state after entry 0");
+}
+
+TEST_CASE("judges: changes of the voters") {
+    const std::string spare = "servers = 4\nspares = 1";
+    CHECK(violations_in(after_founding(
+                            1, [](Puppet& p) { p.set_voters(1, {1, 2, 3}); }, spare))
+              .empty());
+    expect_in(after_founding(
+                  1, [](Puppet& p) { p.set_voters(1, {1, 5}); }, spare),
+              "RAFT-9/voters-jump: server n1 changed the voters from n1, n2, n3, n4 to n1, n5 in "
+              "entry 2 (term 1)");
+    expect_in(after_founding(
+                  1,
+                  [](Puppet& p) {
+                      p.set_voters(1, {1, 2, 3});
+                      p.set_voters(1, {1, 2});
+                  },
+                  spare),
+              "RAFT-9/two-changes-at-once");
+    expect_in(play(
+                  [](Puppet& p) {
+                      found(p);
+                      p.at(3, {1}, [&] { p.set_voters(1, {1, 2, 3}); });
+                      p.at(4, {2, 3, 4}, [&] { p.vote(2, 4); });
+                      p.at(5, {4}, [&] { p.lead(2); });
+                      p.at(6, {4}, [&] { p.set_voters(2, {2, 3, 4}); });
+                  },
+                  spare),
+              "RAFT-9/change-before-own-commit: server n4");
+}
+
+TEST_CASE("judges: only a member with a sound disk must not shut itself down") {
+    const auto give_up = [](Puppet& p) { p.host.shut_down("tired"); };
+    expect_in(after_founding(2, give_up),
+              "AVAIL-1/server-shut-down: server n2 shut itself down in term 1, with a log that "
+              "ends with entry 1 (term 1): tired");
+    CHECK(violations_in(after_founding(4, give_up, "servers = 3\nspares = 1")).empty());
+}
+
+TEST_CASE("judges: a library with files of its own reports, and is not judged on all") {
+    const auto forgets_vote = [](Puppet& p) {
+        p.host.report().recovered(p.life == 1 ? 0 : 1, 0, {}, {});
+        p.at(1, {1}, [&] { p.host.report().vote_durable(1, 2); });
+        p.at(2, {1}, [&] { p.host.report().vote_durable(1, 3); });
+    };
+    const harness::Outcome outcome = play(forgets_vote, "servers = 3", "puppet-files");
+    expect_in(outcome, "RAFT-7/vote-lost: server n1 restarted in term 1 with no vote");
+    CHECK(violations_in(outcome).find("RAFT-6") == std::string::npos);
+    const auto forgets_entry = [](Puppet& p) {
+        p.host.report().recovered(0, 0, {}, {});
+        p.at(1, {1}, [&] { p.host.report().appended({1, 0, "x"}); });
+        p.at(2, {1}, [&] { p.host.report().log_durable(1); });
+    };
+    expect_in(play(forgets_entry, "servers = 3", "puppet-files"), "RAFT-7/entries-lost");
+}
+
+TEST_CASE("judges: a binding checks promises of its own") {
+    expect_in(after_founding(2, [](Puppet& p) { p.host.check("tidy", false, "dust"); }),
+              "OWN-1/tidy");
+}
+
+}  // namespace lockstep::test::judges
