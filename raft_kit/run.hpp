@@ -24,7 +24,8 @@ struct Run {
     services::Groups* groups;  ///< null if the scenario has neither spares nor operations
     Referee referee;
     services::FirstApplier applier;
-    Blob roster{};  ///< the voters, for clients; empty while they are the founders
+    Index shown_change = 0;  ///< the last change of members that a leader reported as committed
+    Blob roster{};           ///< the voters, for clients; empty while they are the founders
 };
 
 inline constexpr world::Setting<bool> pre_vote{"pre_vote", true,

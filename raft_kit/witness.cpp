@@ -159,20 +159,25 @@ Status Witness::look(bool step_is_over) {
         return {};
     }
     follow_role(status);
-    if (!in_sight_ || !(step_is_over || status.leads)) return status;
+    if (in_sight_ && (step_is_over || status.leads)) follow_commit(status);
+    return status;
+}
+
+void Witness::follow_commit(const Status& status) {
     const Node& entry = log().at(status.commit);
     // A follower's log may still end with other entries than those that it knows to be committed.
-    if (entry.index <= commit_ || (!status.leads && entry.index < status.commit)) return status;
-    commit_ = entry.index;
-    Referee& referee = run_.referee;
-    // The checkers of availability forget former voters when a leader commits a change.
-    const bool needs_former_voters =
-        !entry.members->outgoing.empty() ||
-        (run_.binding.library.members_at_commit && entry.change != &referee.settled_change());
-    emit(events::CommitAdvanced{LogIndex(entry.index), Term(status.term), entry.hash,
-                                status.leads && !needs_former_voters});
-    referee.commits(stamp(), entry);
-    return status;
+    if (!status.leads && entry.index < status.commit) return;
+    // The checkers of availability forget former voters when they see a leader commit a change. So
+    // they see that only when the change has settled, and then even if the commit is not new.
+    const bool is_settled = entry.change == &run_.referee.settled_change();
+    const bool settles_now =
+        !run_.binding.library.members_at_commit && entry.members->outgoing.empty();
+    const bool as_leader = status.leads && (is_settled || settles_now);
+    if (entry.index <= commit_ && !(as_leader && entry.change->index > run_.shown_change)) return;
+    if (as_leader) run_.shown_change = std::max(run_.shown_change, entry.change->index);
+    commit_ = std::max(commit_, entry.index);
+    emit(events::CommitAdvanced{LogIndex(entry.index), Term(status.term), entry.hash, as_leader});
+    run_.referee.commits(stamp(), entry);
 }
 
 void Witness::follow_role(const Status& status) {

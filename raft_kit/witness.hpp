@@ -55,6 +55,7 @@ private:
     const Node& entry_of(const Snapshot& snapshot);
     void check_state(const Snapshot& snapshot);
     void follow_members(const Node& before);
+    void follow_commit(const Status& status);
     void follow_role(const Status& status);
 
     Run& run_;
