@@ -221,6 +221,10 @@ void SteadyMajority::on(const Stamp& stamp, const events::Recovered& e) {
 void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
     const LogIndex missing = durable_[server].next();
     if (missing > last_ || server == leader_ || !context_.majority.has(server)) return;
+    // A leader owes nothing to a server that it has begun to remove.
+    if (const auto members = context_.members.in_log_of(leader_))
+        if (((members->voters.value | members->learners.value) & events::only(server).value) == 0)
+            return;
     const Setup& setup = context_.setup;
     std::uint64_t& backlog = backlog_[server];
     backlog = std::max(backlog, last_.value - missing.value);

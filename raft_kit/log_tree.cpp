@@ -2,6 +2,7 @@
 
 #include "core/base/hash.hpp"
 
+#include "raft_kit/quorums.hpp"
 #include <fmt/core.h>
 
 #include <span>
@@ -18,6 +19,12 @@ const Node& last_shared(const Node& a, const Node& b) {
     const Node* shared = &a.at(b.index);
     while (!b.contains(*shared)) shared = shared->parent;
     return *shared;
+}
+
+bool was_ever_member(const Node& log, ServerId server) {
+    for (const Node* change = log.change; change != nullptr; change = change->previous_change())
+        if (is_member(*change->members, server)) return true;
+    return false;
 }
 
 std::string to_string(const Node& entry) {

@@ -39,6 +39,7 @@ struct Node {
 
 /// Returns the last entry that both logs have.
 const Node& last_shared(const Node& a, const Node& b);
+bool was_ever_member(const Node& log, ServerId server);
 /// Returns "entry 7 (term 2)".
 std::string to_string(const Node& entry);
 

@@ -14,12 +14,6 @@ namespace {
 using events::ChangeKind;
 using events::ChangeStatus;
 
-bool was_ever_member(const Node& log, ServerId server) {
-    for (const Node* change = log.change; change != nullptr; change = change->previous_change())
-        if (is_member(*change->members, server)) return true;
-    return false;
-}
-
 raft::Membership membership_in(const Node& log, const scenario::Resolved& settings) {
     raft::Membership membership{LogIndex(log.change->index), {}};
     for (std::uint32_t id = 1; id <= settings.servers.size(); ++id) {

@@ -32,7 +32,8 @@
 ///   blocking sync, which an exception then unwinds. Only the disk survives.
 /// * The kit makes one call at a time: a step. Functions that you give to Host::post or
 ///   LogStore::sync are steps, too. Use the Host only in steps, not in constructor or destructor.
-/// * `status` and `members_after` are also called inside a step, when you write to the log or apply
+/// * `status`, `voters` and `members_after` are also called inside a step, when you write to the
+/// log or apply
 ///   an entry. They must only read.
 /// * Messages may be lost, delayed, repeated and reordered, but never changed.
 /// * Take time and random numbers from the Host, and keep no static state.
@@ -51,8 +52,8 @@ struct Members {
 /// The settings of one server in one run. Pass on those that your library has.
 struct Config {
     ServerId self = 0;
-    /// The first voters. If this server is not one of them, it starts with an empty log and waits
-    /// to be added.
+    /// The first voters. If this server is not one of them, it starts with an empty log, and must
+    /// not campaign until it is added.
     std::set<ServerId> founders;
     /// A follower campaigns after a random time in this range. In the kit's scenarios, the maximum
     /// is at least twice the minimum.
@@ -152,6 +153,9 @@ public:
     /// With Library::changes_members: if the entry changes the members, changes them likewise.
     /// `members` are those before the entry.
     virtual void members_after(const Entry& /*entry*/, Members& /*members*/) const {}
+    /// The voters on which the library counts now. If you tell them, RAFT-9 checks at elections and
+    /// commits that the server's log names them, now or earlier.
+    virtual std::set<ServerId> voters() const { return {}; }
 };
 
 /// What your library can do, and what it promises.

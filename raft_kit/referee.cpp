@@ -69,14 +69,19 @@ void Referee::elected(const Stamp& stamp, std::uint64_t term) {
     const auto suffices = [&](const Members& members) {
         return is_quorum(votes, members) || is_quorum({leader}, members);
     };
-    const Node* change = log_of(leader).change;
+    const Node& log = log_of(leader);
+    check(stamp, PropertyId::Raft8, "leader-is-no-member", was_ever_member(log, leader), [&] {
+        return fmt::format("became leader of term {}, although no entry of its log has added it",
+                           term);
+    });
+    const Node* change = log.change;
     while (members_at_commit_ && !suffices(*change->members) && change->parent != nullptr)
         change = change->previous_change();
     check(stamp, PropertyId::Raft8, "leader-without-votes", suffices(*change->members), [&] {
         return fmt::format(
             "became leader of term {} with the stored votes of {}, although its log names the "
             "voters {}",
-            term, names(votes), voters_of(*log_of(leader).members));
+            term, names(votes), voters_of(*log.members));
     });
 }
 
@@ -111,15 +116,32 @@ void Referee::changed_members(const Stamp& stamp, const Node& change, bool leads
     }
 }
 
+void Referee::counts_on(const Stamp& stamp, const Servers& voters) {
+    if (voters.empty()) return;
+    // A library may follow a change late: when it is durable, or committed.
+    const Node& log = log_of(stamp.process.value);
+    const Node* change = log.change;
+    while (change != nullptr && change->members->voters != voters)
+        change = change->previous_change();
+    check(stamp, PropertyId::Raft9, "members-not-in-log", change != nullptr, [&] {
+        return fmt::format(
+            "counts on the voters {}, which its log never names; it ends with {} and the voters {}",
+            names(voters), to_string(log), voters_of(*log.members));
+    });
+}
+
 void Referee::commits(const Stamp& stamp, const Node& entry) {
     Known& server = servers_[stamp.process.value];
     server.commit = std::max(server.commit, entry.index);
     const bool is_new = entry.index > committed_->index;
     const bool agrees = is_new ? entry.contains(*committed_) : committed_->contains(entry);
     check(stamp, PropertyId::Raft5, "commits-differ", agrees, [&] {
-        const Index index = last_shared(entry, *committed_).index + 1;
-        return fmt::format("committed {}, although another entry, of term {}, was committed there",
-                           to_string(entry.at(index)), committed_->at(index).term);
+        const Index first = last_shared(entry, *committed_).index + 1;
+        // An invented entry has none before it.
+        const Node& own = entry.at(first).index == first ? entry.at(first) : entry;
+        const Node& other = committed_->at(own.index);
+        return fmt::format("committed {}, which does not fit the committed {}", to_string(own),
+                           to_string(other));
     });
     // No leader wrote the entries that found a group, and each founder takes them for committed.
     if (agrees && is_new && led_terms_.contains(entry.term)) {

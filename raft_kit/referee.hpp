@@ -41,6 +41,7 @@ public:
     void elected(const Stamp& stamp, std::uint64_t term);
     /// `change` is a new entry with other members.
     void changed_members(const Stamp& stamp, const Node& change, bool leads);
+    void counts_on(const Stamp& stamp, const Servers& voters);
     void commits(const Stamp& stamp, const Node& entry);
     void applied(Index index, std::uint64_t state_hash) { states_.emplace(index, state_hash); }
     /// The last command that any server has applied up to this index, and the state after it.

@@ -160,6 +160,8 @@ Status Witness::look(bool step_is_over) {
     }
     follow_role(status);
     if (in_sight_ && (step_is_over || status.leads)) follow_commit(status);
+    if (step_is_over && std::exchange(has_news_, false) && in_sight_ && run_.groups != nullptr)
+        run_.referee.counts_on(stamp(), server_->voters());
     return status;
 }
 
@@ -176,6 +178,7 @@ void Witness::follow_commit(const Status& status) {
     if (entry.index <= commit_ && !(as_leader && entry.change->index > run_.shown_change)) return;
     if (as_leader) run_.shown_change = std::max(run_.shown_change, entry.change->index);
     commit_ = std::max(commit_, entry.index);
+    has_news_ = true;
     emit(events::CommitAdvanced{LogIndex(entry.index), Term(status.term), entry.hash, as_leader});
     run_.referee.commits(stamp(), entry);
 }
@@ -192,6 +195,7 @@ void Witness::follow_role(const Status& status) {
     }
     if (leads_ || !status.leads) return;
     leads_ = status.term;
+    has_news_ = true;
     emit(events::BecameLeader{Term(status.term), LogIndex(log().index), log().hash});
     run_.referee.elected(stamp(), status.term);
 }

@@ -63,6 +63,7 @@ private:
     const Server* server_ = nullptr;
     bool has_recovered_ = false;
     bool in_sight_ = true;
+    bool has_news_ = false;               ///< it was elected in this step, or has committed more
     std::optional<std::uint64_t> leads_;  ///< the term
     Index commit_ = 0;
     Index snapshot_ = 0;

@@ -59,6 +59,16 @@ TEST_CASE("judges: a vote counts only when it is synced") {
               "votes of n1, although its log names the voters n1, n2, n3");
 }
 
+TEST_CASE("judges: a spare server must not lead") {
+    expect_in(play(
+                  [](Puppet& p) {
+                      p.at(0, {1, 2, 3, 4}, [&] { p.vote(1, 4); });
+                      p.at(1, {4}, [&] { p.lead(1); });
+                  },
+                  "servers = 3\nspares = 1"),
+              "RAFT-8/leader-is-no-member: server n4 became leader of term 1");
+}
+
 TEST_CASE("judges: logs") {
     expect_in(after_founding(1, [](Puppet& p) { p.store().truncate(1); }),
               "RAFT-2/leader-truncated-log: server n1 truncated its log from index 1");
@@ -192,6 +202,19 @@ TEST_CASE("judges: changes of the voters") {
                   },
                   spare),
               "RAFT-9/change-before-own-commit: server n4");
+}
+
+TEST_CASE("judges: a server counts on voters that its log names") {
+    const auto counting_on = [](const std::set<raft_kit::ServerId>& voters) {
+        const auto commit = [&](Puppet& p) {
+            p.counts_on = voters;
+            p.believes.commit = 1;
+        };
+        return after_founding(2, commit, "servers = 3\nspares = 1");
+    };
+    CHECK(violations_in(counting_on({1, 2, 3})).empty());
+    expect_in(counting_on({1, 2}),
+              "RAFT-9/members-not-in-log: server n2 counts on the voters n1, n2,");
 }
 
 TEST_CASE("judges: only a member with a sound disk must not shut itself down") {

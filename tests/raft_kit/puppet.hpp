@@ -32,6 +32,7 @@ public:
     void tick() override {}
     bool propose(std::string_view) override { return false; }
     raft_kit::Status status() const override { return believes; }
+    std::set<raft_kit::ServerId> voters() const override { return counts_on; }
     /// An entry of type 1 names the voters.
     void members_after(const raft_kit::Entry& entry, raft_kit::Members& members) const override {
         if (entry.type != 1) return;
@@ -73,6 +74,7 @@ public:
     const raft_kit::ServerId id;
     const std::uint32_t life;
     raft_kit::Status believes;
+    std::set<raft_kit::ServerId> counts_on;
 };
 
 /// Runs the script on each server, in each life. The services are `puppet` and `puppet-files`.

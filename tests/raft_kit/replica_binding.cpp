@@ -91,6 +91,13 @@ public:
             (member.votes ? members.voters : members.learners).insert(member.id.value);
     }
 
+    std::set<kit::ServerId> voters() const override {
+        std::set<kit::ServerId> all;
+        if (replica_)
+            for (const NodeId voter : replica_->voters()) all.insert(voter.value);
+        return all;
+    }
+
 private:
     raft::Replica& replica() {
         LOCKSTEP_ASSERT(replica_.has_value(), "a step came before the start");

@@ -118,6 +118,8 @@ public:
         return append({log_.term(), members_type, bytes_of(next)});
     }
 
+    Ids voters() const override { return members().voters; }
+
     void members_after(const Entry& entry, Members& members) const override {
         if (entry.type == members_type) members = members_of(entry.data);
     }
@@ -131,6 +133,7 @@ public:
         if (message.term > log_.term() && !enter_term(message.term, 0)) return;
         if (message.term < log_.term()) {
             if (kind == Kind::Append || kind == Kind::Install) send(from, Kind::Appended, {});
+            if (kind == Kind::Vote) send(from, Kind::Voted, {0, commit_, term_at(commit_)});
             return;
         }
         if (kind == Kind::Vote) on_vote(from, message);
@@ -317,10 +320,14 @@ private:
         for (Index next = std::exchange(commit_, std::max(commit_, index)) + 1; next <= index;
              ++next)
             if (log_.entry(next)->type != members_type) host_.apply(next, log_.entry(next)->data);
-        if (commit_ < log_.snapshot().index + host_.config().snapshot_every) return;
-        const Members& committed = std::prev(changes_.upper_bound(commit_))->second;
+        const auto& [since, committed] = *std::prev(changes_.upper_bound(commit_));
+        // A server that forgot this commit would need the former voters again.
+        const bool must_remember = !joint_ && since > log_.snapshot().index;
+        if (!must_remember && commit_ < log_.snapshot().index + host_.config().snapshot_every)
+            return;
         log_.save_snapshot({commit_, term_at(commit_), host_.snapshot(), bytes_of(committed)});
         log_.compact(commit_ + 1);
+        if (must_remember) sync();
     }
 
     raft_kit::Host& host_;
