@@ -210,6 +210,7 @@ if(LOCKSTEP_STATIC)
 endif()
 
 include(cmake/live_clients.cmake)
+include(raft_kit/raft_kit.cmake)
 
 # <lockstep/lockstep.hpp> for projects that build Lockstep as a part of their own.
 file(CONFIGURE OUTPUT include/lockstep/lockstep.hpp CONTENT "#include \"cli/lockstep.hpp\"\n")

@@ -1,5 +1,6 @@
 #include "harness/catalogue.hpp"
 
+#include "harness/bound_rafts.hpp"
 #include "harness/judge.hpp"
 #include "harness/marks.hpp"
 #include "harness/missing_setting.hpp"
@@ -42,6 +43,7 @@ Result<scenario::Scenario> from_catalogue(const std::string& name, const Surroun
     const auto file = std::find_if(files.begin(), files.end(),
                                    [&](const CatalogueFile& f) { return f.name == name; });
     if (file != files.end()) return parse(*file, around);
+    if (const CatalogueFile* bound = bound_scenario(name)) return parse(*bound, around);
     std::vector<std::string> names;
     for (const auto& f : files) names.emplace_back(f.name);
     std::error_code unreadable;
@@ -211,6 +213,7 @@ std::vector<CatalogueFile> embedded_files(std::string_view folder) {
 }
 
 std::vector<CatalogueFile> catalogue_files() {
+    if (const BoundRaft* bound = bound_raft(default_service())) return bound->scenarios;
     std::vector<CatalogueFile> fitting;
     for (const CatalogueFile& file : embedded_files("catalogue")) {
         const auto scenario = parse(file, {default_service(), nullptr});

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/joined.hpp"
+#include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
 #include "harness/server_names.hpp"
 #include "scenarios/known_systems.hpp"
@@ -336,6 +337,7 @@ private:
     }
     void event(const std::string& name) {
         if (scenario_.repro) return;  // patterns of a swarm wait for any event, with any service
+        if (bound_raft(service_.name) != nullptr) return;
         const auto all = reported_events(service_);
         if (service_.name != "raft" && !is_lockstepd(service_) &&
             std::find(all.begin(), all.end(), name) == all.end())
@@ -434,6 +436,8 @@ std::optional<scenario::Objection> check_service(const scenario::Scenario& scena
     if (auto wrong = check_drawn_settings(*entry, scenario)) return wrong;
     if (auto wrong = check_size(*entry, scenario)) return wrong;
     if (auto wrong = check_abilities(*entry, scenario)) return wrong;
+    if (const BoundRaft* bound = bound_raft(entry->name))
+        if (auto wrong = bound->check(scenario)) return wrong;
     for (std::size_t i = 0; i < scenario.faults.size(); ++i)
         if (auto wrong = FaultCheck(*entry, scenario, fmt::format("fault[{}]", i + 1))
                              .check(scenario.faults[i]))
@@ -470,6 +474,7 @@ scenario::Vocabulary message_names(const ServiceEntry& service) {
 
 bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
     using properties::PropertyId;
+    if (const BoundRaft* bound = bound_raft(service.name)) return bound->judges(id);
     if (id == PropertyId::Own1) return service.built_in_as.empty() && service.name != "raft";
     if (service.name == "raft") return id != PropertyId::Http1;
     if (is_lockstepd(service)) return has_evidence_of_node(id);
@@ -541,6 +546,7 @@ scenario::Resolved resolve(const scenario::Scenario& scenario, std::uint64_t see
     LOCKSTEP_ASSERT(entry != nullptr, "service={}", scenario.service);
     scenario::Resolved resolved = scenario::resolve(scenario, seed, message_names(*entry));
     use_server_names(resolved, entry->face);
+    if (const BoundRaft* bound = bound_raft(entry->name)) bound->fit(resolved);
     resolved.has_tokens = entry->face.gives_tokens;
     // Without tokens, a resource has nothing to compare.
     if (!resolved.has_tokens) resolved.fencing = scenario::Fencing::None;

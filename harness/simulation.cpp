@@ -1,6 +1,7 @@
 #include "harness/simulation.hpp"
 
 #include "core/base/assert.hpp"
+#include "harness/bound_rafts.hpp"
 #include "harness/findings.hpp"
 #include "harness/group_properties.hpp"
 #include "harness/observers.hpp"
@@ -279,6 +280,7 @@ properties::Setup Simulation::setup() const {
         setup.request_time = longest_request(settings_);
     setup.tail_entries = settings_.tail_entries;
     setup.large_table = settings_.large_table;
+    setup.leaders_make_way = bound_raft(settings_.service) == nullptr;
     setup.vote_time = settings_.server_link.delay.max * 2 + settings_.disk.sync_max;
     setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
     setup.entry_time =
@@ -453,6 +455,8 @@ void Simulation::report(Outcome& outcome) const {
     }
     outcome.reports = properties_->reports();
     add_findings(recorder_, outcome.reports);
+    if (const auto* judge = dynamic_cast<const JudgingService*>(service_.get()))
+        judge->amend(outcome.reports);
     for (properties::Report& report : outcome.reports)
         if (!can_be_judged(settings_, report.id))
             report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};

@@ -91,6 +91,8 @@ struct Setup {
     std::uint32_t groups = 1;  ///< that share the network; the properties judge one of them
     std::uint64_t large_table =
         4'096;  ///< beyond this many sessions and locks, snapshots are rarer
+    /// A leader that cannot commit steps down, and a server that cannot win deposes no leader.
+    bool leaders_make_way = true;
 
     /// How long after healing there must be a leader again.
     Duration live1_bound() const { return election_timeout_max * 10; }

@@ -66,7 +66,7 @@ function(lockstep_tests name sources)
 endfunction()
 
 file(GLOB_RECURSE all_sources CONFIGURE_DEPENDS *.cpp)
-list(FILTER all_sources EXCLUDE REGEX "/tests/(support|fuzz|planted|core/node|released|serve)/")
+list(FILTER all_sources EXCLUDE REGEX "/tests/(support|fuzz|planted|core/node|released|serve|raft_kit)/")
 
 # take_sources(VARIABLE FOLDERS): moves the sources in these folders from all_sources to VARIABLE.
 macro(take_sources variable folders)
@@ -117,6 +117,8 @@ add_dependencies(tests_cli crashing)
 
 file(GLOB node_sources CONFIGURE_DEPENDS core/node/*.cpp)
 lockstep_tests(tests_node "${node_sources}" lockstep::node nlohmann_json::nlohmann_json)
+
+include(raft_kit/tests.cmake)
 
 lockstep_tests(tests_adapter "${adapter_sources}" lockstep::adapter)
 add_dependencies(tests_adapter lockstep)
