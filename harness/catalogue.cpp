@@ -1,5 +1,6 @@
 #include "harness/catalogue.hpp"
 
+#include "harness/bound_rafts.hpp"
 #include "harness/judge.hpp"
 #include "harness/marks.hpp"
 #include "harness/missing_setting.hpp"
@@ -49,6 +50,7 @@ Result<scenario::Scenario> parse(const CatalogueFile& file, const Surroundings& 
 
 Result<scenario::Scenario> from_catalogue(const std::string& name, const Surroundings& around) {
     if (const CatalogueFile* file = find_file(name)) return parse(*file, around);
+    if (const CatalogueFile* bound = bound_scenario(name)) return parse(*bound, around);
     std::vector<std::string> names;
     for (const auto& f : embedded_files()) names.emplace_back(f.name);
     if (name.find("-on-") != std::string::npos)
@@ -269,6 +271,7 @@ std::vector<CatalogueFile> embedded_files(std::string_view folder) {
 }
 
 std::vector<CatalogueFile> catalogue_files() {
+    if (const BoundRaft* bound = bound_raft(default_service())) return bound->scenarios;
     std::vector<CatalogueFile> fitting;
     for (const CatalogueFile& file : embedded_files("catalogue")) {
         const auto scenario = parse(file, {default_service(), nullptr});
