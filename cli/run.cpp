@@ -213,11 +213,19 @@ std::string why_text(const std::optional<harness::Explanation>& why, const Outco
                                   harness::width_for(STDOUT_FILENO)));
 }
 
+std::optional<harness::Explanation> steps_to_crash(const Outcome& outcome,
+                                                   const scenario::Resolved& resolved) {
+    if (outcome.end != End::Crashed || outcome.log.empty()) return std::nullopt;
+    return harness::last_steps(outcome, resolved);
+}
+
 void write_timelines(const std::string& title, const std::string& command, const Outcome& outcome,
                      const scenario::Resolved& resolved,
                      const std::optional<harness::Explanation>& explanation, Exports& exports) {
     if (OutputFile& html = exports[Export::Html])
-        html.write(harness::timeline_html(outcome, resolved, {title, command, explanation, {}}));
+        html.write(harness::timeline_html(
+            outcome, resolved,
+            {title, command, explanation ? explanation : steps_to_crash(outcome, resolved), {}}));
     if (OutputFile& perfetto = exports[Export::Perfetto])
         harness::perfetto_json(outcome, resolved,
                                [&](std::string_view text) { perfetto.write(text); });

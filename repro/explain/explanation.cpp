@@ -340,6 +340,7 @@ void fill_up(Telling& t, const Causality& causes) {
 }
 
 std::string due_text(const Telling& t) {
+    if (!t.ending.empty()) return t.ending;
     return fmt::format("{}: the time limit has passed, and the promise was not kept",
                        properties::code_of(t.violation.id));
 }
@@ -365,7 +366,7 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
         !judged_by_events(violation.id)) {
         tell_family(t);
         if (t.by_event) blame_false_grant(t);
-    } else if (!tell_own_kind(t)) {
+    } else if (!tell_own_kind(t) && !tell_replica_kind(t)) {
         tell_facts(t);
     }
     show_relied_on(t);

@@ -1,16 +1,90 @@
 #include "repro/explain/last_steps.hpp"
 
-#include "repro/explain/phrases.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 #include <variant>
 
 namespace lockstep::harness {
+namespace {
+
+/// So many of the last records are shown, whatever they are.
+constexpr std::size_t with_messages = 4;
+constexpr std::size_t most_places = 10;
+
+template <class... Events>
+std::string name_if_one_of(const Chronicle& log, Place place) {
+    std::string name;
+    ((name += log.event<Events>(place) != nullptr ? Events::name : ""), ...);
+    return name;
+}
+
+/// Returns the kind of a record that changes a replica's role, members or snapshot, or that may
+/// have done so. Returns "" for others.
+std::string turning_point(const Chronicle& log, Place place) {
+    const auto& what = log.at(place).what;
+    if (const auto* line = std::get_if<MessageLine>(&what))
+        return line->is_note ? line->text.substr(0, line->text.find_first_of("0123456789")) : "";
+    if (const auto* taken = std::get_if<MessageTaken>(&what)) {
+        const Place sent = log.sending_of(taken->number);
+        const bool from_server =
+            sent != nowhere &&
+            log.outcome().process_kinds.at(taken->from.value - 1) == sim::ProcessKind::Server;
+        return from_server ? std::get<MessageLine>(log.at(sent).what).kind : "";
+    }
+    return name_if_one_of<events::BecameLeader, events::SteppedDown, events::VoteCast,
+                          events::TransferBegan, events::MembersChanged, events::Truncated,
+                          events::Compacted, events::SnapshotInstalled, events::Recovered>(log,
+                                                                                           place);
+}
+
+bool is_replica(const Chronicle& log, sim::ProcessId process, Place end) {
+    for (Place place = end; place-- > 0;)
+        if (log.process(place) == process && log.event<events::Appended>(place) != nullptr)
+            return true;
+    return false;
+}
+
+}  // namespace
+
+std::vector<Place> last_places(const Chronicle& log, sim::ProcessId process, Place end) {
+    // A busy replica appends and applies all the time. What set up its crash lies further back.
+    const bool replica = process && is_replica(log, process, end);
+    std::vector<Place> places;
+    std::set<std::string> kinds{""};
+    std::size_t earlier_messages = 0;
+    for (Place place = end; place-- > 0 && places.size() < most_places;) {
+        const LoggedEvent& logged = log.at(place);
+        if (process && logged.process != process) continue;
+        // Of several appends in a row, the last one is enough.
+        if (log.event<events::Appended>(place) != nullptr && !places.empty() &&
+            log.event<events::Appended>(places.back()) != nullptr)
+            continue;
+        const bool taken = std::holds_alternative<MessageTaken>(logged.what);
+        const bool message = taken || std::holds_alternative<MessageLine>(logged.what);
+        const bool is_new = replica && kinds.insert(turning_point(log, place)).second;
+        if (places.size() < (replica ? with_messages / 2 : with_messages) ||
+            (replica ? is_new && (!taken || ++earlier_messages <= 2) : !message))
+            places.push_back(place);
+    }
+    return places;
+}
+
+std::string last_input(const Chronicle& log, const Phrases& words, sim::ProcessId process,
+                       sim::SimTime at, Place end) {
+    for (Place place = end; place-- > 0 && log.time(place) == at;) {
+        if (log.process(place) != process) continue;
+        const auto* line = std::get_if<MessageLine>(&log.at(place).what);
+        if (std::holds_alternative<MessageTaken>(log.at(place).what) ||
+            (line != nullptr && line->is_note) || log.event<events::LogDurable>(place) != nullptr)
+            return fmt::format("It happens just after {} {}.", words.who(process),
+                               words.text(place));
+    }
+    return "";
+}
 
 Explanation last_steps(const Outcome& outcome, const scenario::Resolved& settings) {
-    constexpr std::size_t with_messages = 4;
-    constexpr std::size_t with_events = 10;
     Explanation out;
     if (outcome.log.empty()) return out;
     const Chronicle log(outcome);
@@ -21,20 +95,15 @@ Explanation last_steps(const Outcome& outcome, const scenario::Resolved& setting
     const sim::ProcessId active = last.at == out.at ? last.process : sim::ProcessId();
     out.harm = fmt::format("The run ended at {}. These were the last steps{}:", words.when(out.at),
                            active ? " of " + words.who(active) : "");
-    for (Place place = log.size(); place-- > 0 && out.story.size() < with_events;) {
-        const LoggedEvent& logged = log.at(place);
-        const bool message = std::holds_alternative<MessageLine>(logged.what) ||
-                             std::holds_alternative<MessageTaken>(logged.what);
-        if ((active && logged.process != active) || (message && out.story.size() >= with_messages))
-            continue;
-        // Of several appends in a row, the last one is enough.
-        if (log.event<events::Appended>(place) != nullptr && !out.story.empty() &&
-            log.event<events::Appended>(out.story.back().position) != nullptr)
-            continue;
-        out.story.push_back({logged.at, logged.process, words.text(place), false, place});
-    }
-    std::ranges::reverse(out.story);
+    out.chain = last_places(log, active, log.size());
+    std::ranges::reverse(out.chain);
+    for (const Place place : out.chain)
+        out.story.push_back({log.time(place), log.process(place), words.text(place), false, place});
     out.begins = out.story.front().at;
+    if (active) {
+        out.processes = {active};
+        out.cause = last_input(log, words, active, out.at, log.size());
+    }
     return out;
 }
 

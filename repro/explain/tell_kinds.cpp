@@ -168,6 +168,11 @@ void tell_hasty_change(Telling& t) {
     t.decide(t.at);
 }
 
+void tell_jump_of_voters(Telling& t) {
+    show_recent<events::MembersChanged>(t, t.log.process(t.at));
+    t.looks_like = "a change of several voters in one step";
+}
+
 /// show_relied_on() adds the history of the request only while no cause is named.
 void tell_repeated_effect(Telling& t) {
     show_relied_on(t);
@@ -199,6 +204,7 @@ bool tell_own_kind(Telling& t) {
         {Id::Raft9, "members-not-in-log", tell_stale_members},
         {Id::Raft9, "change-before-own-commit", tell_hasty_change},
         {Id::Raft9, "two-changes-at-once", tell_hasty_change},
+        {Id::Raft9, "voters-jump", tell_jump_of_voters},
     };
     for (const OwnKind& own : kinds) {
         if (own.id != t.violation.id || own.kind != t.violation.kind) continue;

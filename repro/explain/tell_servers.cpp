@@ -1,4 +1,5 @@
 // Explains what servers did wrong: grants, elections, logs and confirmations.
+#include "repro/explain/replicas.hpp"
 #include "repro/explain/traces.hpp"
 #include <fmt/core.h>
 
@@ -62,6 +63,14 @@ bool blame_voter(Telling& t, Term term) {
         t.name(second->candidate), t.words.when(votes.second));
     t.looks_like = stopped == nowhere ? "a server that votes twice in one term"
                                       : "a server that forgot its vote";
+    t.step(last_message(t, second->candidate, votes.voter, votes.second), Rank::Needed);
+    const Place transfer = last_of<events::TransferBegan>(t, votes.voter, votes.second);
+    if (const auto* began = t.log.event<events::TransferBegan>(transfer);
+        began != nullptr && began->successor == second->candidate && stopped == nowhere) {
+        t.step(transfer, Rank::Needed);
+        add_fact(t, fmt::format("It had begun to hand leadership to {} at {}.",
+                                t.name(began->successor), t.words.when(transfer)));
+    }
     t.decide(stopped != nowhere ? stopped : votes.second);
     return true;
 }
@@ -143,6 +152,32 @@ void tell_refusal(Telling& t, sim::ProcessId server, bool restarted) {
 
 }  // namespace
 
+bool blame_unelected_leader(Telling& t) {
+    const auto& leaders = t.log.leaders();
+    for (auto leader = leaders.rbegin(); leader != leaders.rend(); ++leader) {
+        if (leader->from > t.at) continue;
+        const auto earlier = std::find_if(leader + 1, leaders.rend(), [&](const LeaderTale& other) {
+            return other.term >= leader->term;
+        });
+        if (earlier == leaders.rend() || t.settings.servers.size() == 1 ||
+            voters_of(t, leader->server, leader->from) != std::vector{leader->server})
+            continue;
+        t.about(leader->server);
+        t.step(earlier->from, Rank::Needed);
+        t.step(earlier->to, Rank::Linked);
+        t.step(last_of<events::MembersChanged>(t, leader->server, leader->from), Rank::Needed);
+        add_fact(t, fmt::format("{} was the only voter at {}, and began to lead term {} without an "
+                                "election. {} had led term {} since {}.",
+                                t.name(leader->server), t.words.when(leader->from),
+                                leader->term.value, t.name(earlier->server), earlier->term.value,
+                                t.words.when(earlier->from)));
+        t.looks_like = "a sole voter that leads without starting a new term";
+        t.decide(leader->from);
+        return true;
+    }
+    return false;
+}
+
 void tell_grants(Telling& t) {
     LockId lock;
     if (const auto* granted = t.log.event<events::Granted>(t.at)) lock = granted->lock;
@@ -194,6 +229,7 @@ void tell_grants(Telling& t) {
         for (const LeaderTale& leader : t.log.leaders())
             if (from < leader.from && leader.from < t.at) t.decide(leader.from);
     if (!failover) t.decide(newer->granted);
+    if (failover) blame_lost_commit(t);
 }
 
 void tell_elections(Telling& t) {
@@ -224,11 +260,11 @@ void tell_elections(Telling& t) {
                        t.words.listed(leaders), term.value, t.words.when(t.at))
                  : fmt::format("{} may give two candidates a majority in term {}",
                                t.name(t.log.process(t.at)), term.value);
-    if (blame_voter(t, term)) return;
-    const std::size_t needed = t.settings.servers.size() / 2 + 1;
+    if (blame_voter(t, term) || (leaders.size() > 1 && blame_unelected_leader(t))) return;
+    const std::size_t needed = voters_of(t, t.log.process(t.at), t.at).size() / 2 + 1;
     // Other services report their leaders, but no votes.
     const bool reports_votes = votes > 0 || t.violation.id == properties::PropertyId::Raft8;
-    if (reports_votes && !t.settings.has_groups() && votes < needed &&
+    if (reports_votes && t.settings.shards == 1 && votes < needed &&
         t.log.event<events::BecameLeader>(t.at) != nullptr) {
         t.pivot =
             fmt::format("{} had only {} of the {} votes that it needed when it became leader.",
@@ -281,7 +317,10 @@ void tell_logs(Telling& t) {
     server_history(t, servers, from);
     t.step(t.at, Rank::Needed);
     if (blame_lost_entry(t, servers, LogIndex(index))) return;
-    if (blame_commit(t) || t.violation.id != properties::PropertyId::Raft5) return;
+    show_last_commit(t);
+    if (t.violation.id == properties::PropertyId::Raft3 && blame_unelected_leader(t)) return;
+    if (t.violation.id == properties::PropertyId::Raft4) blame_lost_commit(t);
+    if (t.violation.id != properties::PropertyId::Raft5) return;
     if (blame_different_entries(t, other)) return;
     // A snapshot that the other server loaded later has no part in the state that was compared.
     if (other != nowhere && t.log.process(other) != process &&

@@ -54,6 +54,8 @@ public:
     /// violation is excused.
     std::string looks_like;
     std::string fencing;
+    /// The last step, if no event caused the violation. Empty: a time limit has passed.
+    std::string ending;
     std::map<Place, Step> steps;
     Place decisive = nowhere;
     Focus focus;

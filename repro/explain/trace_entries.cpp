@@ -106,29 +106,18 @@ bool blame_different_entries(Telling& t, Place other) {
     return true;
 }
 
-bool blame_commit(Telling& t) {
+void show_last_commit(Telling& t) {
     const auto* elected = t.log.event<events::BecameLeader>(t.at);
-    if (elected == nullptr) return false;
+    if (elected == nullptr) return;
     const Place committed = t.last<events::CommitAdvanced>(
         t.at, [&](const auto& e, Place) { return e.as_leader && e.term < elected->term; });
     const auto* commit = t.log.event<events::CommitAdvanced>(committed);
-    if (commit == nullptr) return false;
-    const Place appended = appended_by(t, t.log.process(committed), commit->index, committed);
-    t.step(appended, Rank::Needed);
+    if (commit == nullptr) return;
+    t.step(appended_by(t, t.log.process(committed), commit->index, committed), Rank::Needed);
     t.step(committed, Rank::Needed);
     for (Place place = committed; place < t.at; ++place)
         if (const auto* vote = t.log.event<events::VoteCast>(place))
             if (vote->term == elected->term) t.step(place, Rank::Linked);
-    const auto* entry = t.log.event<events::Appended>(appended);
-    if (entry == nullptr || entry->term == commit->term)
-        return blame_needless_cut(t, commit->index);
-    add_fact(t, fmt::format("Entry {} is from term {}. {} committed it without an entry of its own "
-                            "term {}.",
-                            entry->index.value, entry->term.value, t.words.who(committed),
-                            commit->term.value));
-    t.looks_like = "a leader that commits an entry of an earlier term by counting its copies";
-    t.decide(committed);
-    return true;
 }
 
 }  // namespace lockstep::harness

@@ -32,12 +32,17 @@ sim::ProcessId first_named(const Telling& t) {
     return {};
 }
 
-void show_last_message(Telling& t, sim::ProcessId from, sim::ProcessId to) {
-    for (Place place = t.at + 1; place-- > 0;) {
+Place last_message(const Telling& t, sim::ProcessId from, sim::ProcessId to, Place by) {
+    for (Place place = by + 1; place-- > 0;) {
         const auto* taken = std::get_if<MessageTaken>(&t.log.at(place).what);
         if (taken == nullptr || taken->from != from || t.log.process(place) != to) continue;
-        return t.step(t.log.sending_of(taken->number), Rank::Needed);
+        return t.log.sending_of(taken->number);
     }
+    return nowhere;
+}
+
+void show_last_message(Telling& t, sim::ProcessId from, sim::ProcessId to) {
+    t.step(last_message(t, from, to, t.at), Rank::Needed);
 }
 
 void tell_unanswered(Telling& t) {
