@@ -4,6 +4,8 @@
 #include "cli/progress.hpp"
 #include "cli/shrink_progress.hpp"
 #include "harness/failure_kinds.hpp"
+#include "harness/kind_list.hpp"
+#include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
 #include "gate/shrunk_failure.hpp"
@@ -39,7 +41,8 @@ struct Kind {
     std::size_t subject = 0;
     std::uint64_t seed = 0;  ///< the first that fails in this way
     Fingerprint why;
-    /// How many runs failed in this way. A violation counts only the runs that were examined.
+    /// How many runs failed in this way. A violation counts only the runs that were examined. Zero
+    /// if they were not counted.
     std::uint64_t failed = 0;
 };
 
@@ -96,6 +99,21 @@ Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario
     return {std::move(kinds), examined};
 }
 
+/// Runs only the example of each kind again. Leaves out consequences of other failures.
+Kinds examples_of(const std::vector<harness::BatchKind>& all,
+                  const std::vector<scenario::Scenario>& scenarios, unsigned jobs) {
+    std::vector<harness::FailedRun> runs;
+    for (const harness::BatchKind& kind : all)
+        if (kind.comes_first) runs.push_back({&scenarios[kind.subject], kind.example});
+    const auto found = harness::examine(runs, jobs);
+    Kinds kinds{{}, runs.size()};
+    for (std::size_t i = 0; i < runs.size(); ++i)
+        for (const Fingerprint& why : found[i])
+            if (to_string(Fingerprint{why.property, why.kind}) == all[i].name)
+                kinds.all.push_back({all[i].subject, all[i].example->seed, why, 0});
+    return kinds;
+}
+
 /// Lists the kinds of failures with their causes.
 std::string list_of(const Kinds& kinds, const harness::Batch& batch) {
     using Align = harness::Table::Align;
@@ -134,7 +152,8 @@ void tell(const ExploreArguments& arguments, const harness::Batch& batch,
     options.stop = harness::StopSignals::caught;
     options.on_progress = [&](const harness::ShrinkProgress& p) { progress.show(p); };
     const Tally& tally = batch.tallies[kind.subject];
-    const bool all_examined = !kind.why.property || tally.failed() <= examined_of_each(batch);
+    const bool all_examined =
+        kind.failed > 0 && (!kind.why.property || tally.failed() <= examined_of_each(batch));
     auto told =
         harness::shrink_and_explain({&scenario, batch.repeats[kind.subject], kind.seed, kind.why,
                                      all_examined ? tally.runs() : 0, kind.failed},
@@ -178,15 +197,17 @@ std::vector<const Kind*> distinct_kinds(const std::vector<Kind>& kinds) {
 void tell_failures(const ExploreArguments& arguments, const harness::Batch& batch,
                    const std::vector<scenario::Scenario>& scenarios) {
     const harness::StopSignals signals;
-    const Kinds found = kinds_of(batch, scenarios, jobs_of(arguments.jobs));
-    if (found.all.size() > 1) fmt::print("\n{}", list_of(found, batch));
+    const auto by_name = harness::kinds_in(batch);
+    const bool many = harness::are_many(by_name);  // then the batch's text has listed them
+    const Kinds found = many ? examples_of(by_name, scenarios, jobs_of(arguments.jobs))
+                             : kinds_of(batch, scenarios, jobs_of(arguments.jobs));
+    if (!many && found.all.size() > 1) fmt::print("\n{}", list_of(found, batch));
     const std::vector<const Kind*> kinds = distinct_kinds(found.all);
     for (std::size_t i = 0; i < kinds.size(); ++i) {
         if (harness::StopSignals::caught()) return;
         if (i == kinds_told)
-            fmt::print(
-                "\n{} more kinds of failures were not shrunk; use `lockstep shrink` for them\n",
-                kinds.size() - kinds_told);
+            fmt::print("\n{} more kinds of failures were not shrunk; use `{} shrink` for them\n",
+                       kinds.size() - kinds_told, harness::program_name());
         if (i < kinds_told || !arguments.no_out)
             tell(arguments, batch, scenarios[kinds[i]->subject], *kinds[i], i < kinds_told);
     }

@@ -3,6 +3,7 @@
 #include "core/base/joined.hpp"
 #include "harness/exercise.hpp"
 #include "harness/failure_kinds.hpp"
+#include "harness/kind_list.hpp"
 #include "harness/verdict.hpp"
 #include "scenarios/resolve.hpp"
 
@@ -266,6 +267,23 @@ std::string failure_text(const Tally& tally, const Failure& failure, const Repea
     return out + fmt::format("      reproduce: {}\n", repeat_command(repeat, failure.seed));
 }
 
+std::string failures_text(const Batch& batch, const Printing& how) {
+    if (const auto kinds = kinds_in(batch); are_many(kinds) && !how.verbose)
+        return kinds_text(kinds, batch, how);
+    std::string out;
+    for (std::size_t i = 0; i < batch.tallies.size(); ++i) {
+        const Tally& tally = batch.tallies[i];
+        const auto failures = varied_failures(tally, failures_printed);
+        const std::size_t printed = failures.size();
+        for (const Failure* failure : failures)
+            out += failure_text(tally, *failure, batch.repeats[i], how);
+        if (tally.failed() > printed)
+            out += fmt::format("      further failed runs of {}: {}\n", tally.scenario(),
+                               grouped(tally.failed() - printed));
+    }
+    return out;
+}
+
 /// Counts the kinds of crashes that did not repeat. They make even a single shard inconclusive.
 std::size_t stray_kinds(const Batch& batch) {
     std::size_t kinds = 0;
@@ -333,16 +351,7 @@ std::string batch_text(const Batch& batch, const Printing& how) {
     std::string out = how.verbose ? scenario_table(batch, how, true) + fault_table(batch, how) +
                                         mark_table(batch, how) + property_table(batch, how) + "\n"
                                   : scenario_table(batch, how, false) + overview(batch, how) + "\n";
-    for (std::size_t i = 0; i < batch.tallies.size(); ++i) {
-        const Tally& tally = batch.tallies[i];
-        const auto failures = varied_failures(tally, failures_printed);
-        const std::size_t printed = failures.size();
-        for (const Failure* failure : failures)
-            out += failure_text(tally, *failure, batch.repeats[i], how);
-        if (tally.failed() > printed)
-            out += fmt::format("      further failed runs of {}: {}\n", tally.scenario(),
-                               grouped(tally.failed() - printed));
-    }
+    out += failures_text(batch, how);
     for (const GivenUp& seed : batch.exploration.given_up)
         out += how.paint(Tone::Warn,
                          fmt::format("GAVE UP  {} seed {}: no result within the time limit",

@@ -1,5 +1,6 @@
 // What the commands say when the tested code ends its process. See tests/planted/crashing.cpp.
 #include "tests/cli/program.hpp"
+#include "tests/repro/timeline/unpacked.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -87,6 +88,7 @@ TEST_CASE("crash: run tells the story so far, and each bug has a fingerprint of 
         CHECK_FALSE(says(run, "_ZN"));
         CHECK(says(run, ": stack overflow") == (bug == "overflow"));
         CHECK(bench.read("a.html").ends_with("</html>\n"));
+        CHECK_FALSE(timeline::data_of(bench.read("a.html"))["explanation"]["steps"].empty());
         const auto json = bench.json("1.json");
         CHECK(json["end"] == "crashed");
         CHECK(json["simulated_ns"] > 1'000'000'000);

@@ -2,6 +2,7 @@
 
 #include "harness/batch.hpp"
 #include "harness/crash_kind.hpp"
+#include "harness/kind_list.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 
@@ -73,6 +74,37 @@ TEST_CASE("kinds: a rare violation is kept and shown beside a frequent one") {
     for (const std::string& text : {harness::batch_text(batch, {}), harness::batch_junit(batch)})
         for (const char* command : {"--seed 250\n", "--seed 270\n"})
             CHECK(text.find(command) != std::string::npos);
+}
+
+TEST_CASE("kinds: many kinds are listed once each, with consequences last") {
+    harness::Batch batch;
+    batch.tallies = {{"one", {}}, {"two", {}}};
+    batch.repeats = {{"one", {}}, {"two", {}}};
+    const auto fail = [&](std::size_t subject, std::uint64_t seed,
+                          std::initializer_list<PropertyId> in_order) {
+        Outcome outcome = held_outcome(seed);
+        std::int64_t at = 0;
+        for (const PropertyId id : in_order) violate(outcome, id, sim::SimTime{++at}, "broke");
+        batch.tallies[subject].add(outcome);
+    };
+    fail(0, 1, {PropertyId::Raft4, PropertyId::Raft1, PropertyId::Raft5});
+    fail(0, 7, {PropertyId::Raft4});
+    fail(1, 3, {PropertyId::Raft5, PropertyId::Lock1});
+    fail(1, 4, {PropertyId::Lock2});
+    CHECK(harness::batch_text(batch, {}).find("FAIL  one seed 7") != std::string::npos);
+    fail(1, 5, {PropertyId::Raft4, PropertyId::Lock3});
+
+    std::vector<std::string> rows;
+    for (const harness::BatchKind& kind : harness::kinds_in(batch))
+        rows.push_back(
+            fmt::format("{} {} {} {}", kind.name, kind.runs, kind.example->seed, kind.comes_first));
+    CHECK(rows == std::vector<std::string>{"RAFT-4/broke 3 1 true", "RAFT-5/broke 2 3 true",
+                                           "LOCK-2/broke 1 4 true", "RAFT-1/broke 1 1 false",
+                                           "LOCK-1/broke 1 3 false", "LOCK-3/broke 1 5 false"});
+    const std::string text = harness::batch_text(batch, {});
+    CHECK(text.find("FAIL  6 kinds") != std::string::npos);
+    CHECK(text.find("LOCK-3/broke (after another failure)") != std::string::npos);
+    CHECK(text.find("FAIL  one seed 7") == std::string::npos);
 }
 
 }  // namespace
