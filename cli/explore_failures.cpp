@@ -198,7 +198,7 @@ void tell_failures(const ExploreArguments& arguments, const harness::Batch& batc
                    const std::vector<scenario::Scenario>& scenarios) {
     const harness::StopSignals signals;
     const auto by_name = harness::kinds_in(batch);
-    const bool many = harness::are_many(by_name);  // then the batch's text has listed them
+    const bool many = harness::are_many(by_name, batch);  // then they have been listed
     const Kinds found = many ? examples_of(by_name, scenarios, jobs_of(arguments.jobs))
                              : kinds_of(batch, scenarios, jobs_of(arguments.jobs));
     if (!many && found.all.size() > 1) fmt::print("\n{}", list_of(found, batch));

@@ -268,7 +268,7 @@ std::string failure_text(const Tally& tally, const Failure& failure, const Repea
 }
 
 std::string failures_text(const Batch& batch, const Printing& how) {
-    if (const auto kinds = kinds_in(batch); are_many(kinds) && !how.verbose)
+    if (const auto kinds = kinds_in(batch); are_many(kinds, batch) && !how.verbose)
         return kinds_text(kinds, batch, how);
     std::string out;
     for (std::size_t i = 0; i < batch.tallies.size(); ++i) {

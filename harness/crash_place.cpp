@@ -221,7 +221,8 @@ CrashPlace crash_place(const CrashRecord& record) {
     const std::vector<StackCall> calls = tested_calls(record);
     const std::size_t at = record.stack_overflow ? recursion_in(calls) : 0;
     for (std::size_t i = at + 1; i < calls.size() && place.callers.size() < callers_named; ++i)
-        place.callers.push_back(qualified_name(calls[i].function));
+        if (std::string name = qualified_name(calls[i].function); name != "operator")  // a lambda
+            place.callers.push_back(std::move(name));
     place.condition = text_in(record.condition);
     if (!place.condition.empty()) {
         // assert() knows its place, whatever the compiler has inlined or the linker has stripped.

@@ -26,7 +26,7 @@ struct BatchKind {
 std::vector<BatchKind> kinds_in(const Batch& batch);
 
 /// True if the kinds are better shown by kinds_text() than run by run.
-bool are_many(const std::vector<BatchKind>& kinds);
+bool are_many(const std::vector<BatchKind>& kinds, const Batch& batch);
 
 /// Returns a table with one line for each kind, and the command that reproduces the first.
 std::string kinds_text(const std::vector<BatchKind>& kinds, const Batch& batch,

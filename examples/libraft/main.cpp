@@ -101,6 +101,7 @@ void for_each_number(std::size_t kind, raft_message& message, auto&& field) {
         if constexpr (requires { m.last_index; }) field("last", m.last_index);
         if constexpr (requires { m.last_term; }) field("last_term", m.last_term);
         if constexpr (requires { m.conf_index; }) field("", m.conf_index);
+        if constexpr (requires { m.candidate_id; }) field("", m.candidate_id);
         if constexpr (requires { m.disrupt_leader; }) field("transfer", m.disrupt_leader);
         if constexpr (requires { m.vote_granted; }) field("granted", m.vote_granted);
         if constexpr (requires { m.pre_vote; }) field("pre_vote", m.pre_vote);

@@ -63,25 +63,46 @@ void tell_endangered_commit(Telling& t, sim::ProcessId server) {
     t.step(last_of<events::BecameLeader>(t, server, t.at), Rank::Linked);
 }
 
-void tell_other_commit(Telling& t, sim::ProcessId server) {
-    show_trigger(t, server);
-    if (!blame_lost_commit(t) && !blame_unelected_leader(t)) blame_own_entry(t, server);
-}
-
 void tell_cut_commit(Telling& t, sim::ProcessId server) {
     show_trigger(t, server);
     tell_removed_entry(t, server);
 }
 
+/// Blames a snapshot that the server has just installed, if its sender's entry has another term.
+bool blame_snapshot_term(Telling& t, sim::ProcessId server) {
+    const Place place = last_of<events::SnapshotInstalled>(t, server, t.at + 1);
+    const auto* installed = t.log.event<events::SnapshotInstalled>(place);
+    if (installed == nullptr || t.log.time(place) != t.violation.at) return false;
+    const Place saved = t.last<events::Compacted>(
+        place, [&](const auto& e, Place) { return e.index == installed->index; });
+    if (saved == nowhere) return false;
+    Replicas replicas(t);
+    const auto* entry = replicas.advance_to(saved).copy(t.log.process(saved), installed->index);
+    if (entry == nullptr || entry->term == installed->term) return false;
+    show_trigger(t, server);
+    t.step(last_of<events::Compacted>(t, t.log.process(saved), saved), Rank::Linked);
+    t.step(entry->appended, Rank::Needed);
+    t.step(saved, Rank::Needed);
+    add_fact(t,
+             fmt::format("{} took a snapshot of entry {} of term {}. {} received it with term {}.",
+                         t.words.who(saved), installed->index.value, entry->term.value,
+                         t.name(server), installed->term.value));
+    t.looks_like = "a snapshot that is sent with the term of another entry";
+    return true;
+}
+
+void tell_other_commit(Telling& t, sim::ProcessId server) {
+    if (t.log.event<events::SnapshotInstalled>(t.at) != nullptr && blame_snapshot_term(t, server))
+        return;
+    show_trigger(t, server);
+    if (!blame_lost_commit(t) && !blame_unelected_leader(t)) blame_own_entry(t, server);
+}
+
 void tell_mislabelled_snapshot(Telling& t, sim::ProcessId server) {
+    if (blame_snapshot_term(t, server)) return;
     show_trigger(t, server);
     t.step(last_of<events::Applied>(t, server, t.at), Rank::Needed);
     t.step(last_of<events::Compacted>(t, server, t.at), Rank::Linked);
-    if (const LeaderTale* leader = t.log.leader_at(t.at); leader && leader->server != server) {
-        const Place saved = last_of<events::Compacted>(t, leader->server, t.at);
-        t.step(saved, Rank::Linked);
-        t.step(last_of<events::Compacted>(t, leader->server, saved), Rank::Helpful);
-    }
     t.looks_like = "a snapshot whose index or term does not belong to its state";
 }
 

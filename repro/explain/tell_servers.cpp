@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace lockstep::harness {
 namespace {
@@ -63,7 +64,6 @@ bool blame_voter(Telling& t, Term term) {
         t.name(second->candidate), t.words.when(votes.second));
     t.looks_like = stopped == nowhere ? "a server that votes twice in one term"
                                       : "a server that forgot its vote";
-    t.step(last_message(t, second->candidate, votes.voter, votes.second), Rank::Needed);
     const Place transfer = last_of<events::TransferBegan>(t, votes.voter, votes.second);
     if (const auto* began = t.log.event<events::TransferBegan>(transfer);
         began != nullptr && began->successor == second->candidate && stopped == nowhere) {
@@ -73,6 +73,29 @@ bool blame_voter(Telling& t, Term term) {
     }
     t.decide(stopped != nowhere ? stopped : votes.second);
     return true;
+}
+
+/// Blames the new leader at the violation if no majority of its voters has voted for it.
+void blame_too_few_votes(Telling& t, Term term) {
+    const sim::ProcessId leader = t.log.process(t.at);
+    const auto voters = voters_of(t, leader, t.at);
+    std::set<sim::ProcessId> supporters;
+    for (Place place = 0; place <= t.at; ++place)
+        if (const auto* vote = t.log.event<events::VoteCast>(place))
+            if (vote->term == term && vote->candidate == leader)
+                supporters.insert(t.log.process(place));
+    const auto votes = static_cast<std::size_t>(
+        std::ranges::count_if(voters, [&](auto voter) { return supporters.contains(voter); }));
+    const std::size_t needed = voters.size() / 2 + 1;
+    // Other services report their leaders, but no votes.
+    if (votes >= needed || (supporters.empty() && t.violation.id != properties::PropertyId::Raft8))
+        return;
+    t.pivot = fmt::format("{} had only {} of the {} votes that it needed when it became leader.",
+                          t.name(leader), votes, needed);
+    t.looks_like = supporters.size() >= needed
+                       ? "a candidate that counts on other voters than those in its log"
+                       : "a leader without a majority of votes";
+    t.step(last_of<events::MembersChanged>(t, leader, t.at), Rank::Needed);
 }
 
 /// Returns the first event of the same kind and log index that differs from `mine`, or `nowhere`.
@@ -159,15 +182,15 @@ bool blame_unelected_leader(Telling& t) {
         const auto earlier = std::find_if(leader + 1, leaders.rend(), [&](const LeaderTale& other) {
             return other.term >= leader->term;
         });
-        if (earlier == leaders.rend() || t.settings.servers.size() == 1 ||
+        if (earlier == leaders.rend() ||
             voters_of(t, leader->server, leader->from) != std::vector{leader->server})
             continue;
         t.about(leader->server);
         t.step(earlier->from, Rank::Needed);
         t.step(earlier->to, Rank::Linked);
         t.step(last_of<events::MembersChanged>(t, leader->server, leader->from), Rank::Needed);
-        add_fact(t, fmt::format("{} was the only voter at {}, and began to lead term {} without an "
-                                "election. {} had led term {} since {}.",
+        add_fact(t, fmt::format("{} was the only voter at {}, and began to lead term {} without a "
+                                "new election. {} had led term {} since {}.",
                                 t.name(leader->server), t.words.when(leader->from),
                                 leader->term.value, t.name(earlier->server), earlier->term.value,
                                 t.words.when(earlier->from)));
@@ -246,31 +269,24 @@ void tell_elections(Telling& t) {
         t.about(leader.server);
         t.step(leader.from, Rank::Needed);
     }
-    std::size_t votes = 0;
     for (Place place = 0; place <= t.at; ++place)
-        if (const auto* vote = t.log.event<events::VoteCast>(place); vote && vote->term == term) {
+        if (const auto* vote = t.log.event<events::VoteCast>(place); vote && vote->term == term)
             t.step(place, Rank::Linked);
-            votes += vote->candidate == t.log.process(t.at) ? 1U : 0U;
-        }
     t.step(t.at, Rank::Needed);
-    t.harm = leaders.size() > 1
-                 ? fmt::format(
-                       "{} both lead term {} from {} on: each may grant a lock that the other has "
-                       "already granted",
-                       t.words.listed(leaders), term.value, t.words.when(t.at))
-                 : fmt::format("{} may give two candidates a majority in term {}",
-                               t.name(t.log.process(t.at)), term.value);
+    const bool elected = t.log.event<events::BecameLeader>(t.at) != nullptr;
+    if (leaders.size() > 1)
+        t.harm = fmt::format(
+            "{} both lead term {} from {} on: each may grant a lock that the other has already "
+            "granted",
+            t.words.listed(leaders), term.value, t.words.when(t.at));
+    else if (elected)
+        t.harm = fmt::format("{} leads term {}, although another server may win that term, too",
+                             t.words.who(t.at), term.value);
+    else
+        t.harm = fmt::format("{} may give two candidates a majority in term {}", t.words.who(t.at),
+                             term.value);
     if (blame_voter(t, term) || (leaders.size() > 1 && blame_unelected_leader(t))) return;
-    const std::size_t needed = voters_of(t, t.log.process(t.at), t.at).size() / 2 + 1;
-    // Other services report their leaders, but no votes.
-    const bool reports_votes = votes > 0 || t.violation.id == properties::PropertyId::Raft8;
-    if (reports_votes && t.settings.shards == 1 && votes < needed &&
-        t.log.event<events::BecameLeader>(t.at) != nullptr) {
-        t.pivot =
-            fmt::format("{} had only {} of the {} votes that it needed when it became leader.",
-                        t.name(t.log.process(t.at)), votes, needed);
-        t.looks_like = "a leader without a majority of votes";
-    }
+    if (elected && t.settings.shards == 1) blame_too_few_votes(t, term);
     t.decide(t.at);
 }
 
@@ -296,7 +312,10 @@ void tell_logs(Telling& t) {
         other = counterpart(t, *appended, [&](const events::Appended& o) {
             return o.term == appended->term && o.prefix_hash != appended->prefix_hash;
         });
-        if (other != nowhere)
+        if (other != nowhere && t.log.process(other) == process)
+            t.harm = fmt::format("{} has appended two different entries {} in term {}",
+                                 t.name(process), index, appended->term.value);
+        else if (other != nowhere)
             t.harm = fmt::format("the logs of {} and {} differ at index {}",
                                  t.name(t.log.process(other)), t.name(process), index);
     } else if (const auto* leader = t.log.event<events::BecameLeader>(t.at)) {

@@ -91,14 +91,15 @@ TEST_CASE("kinds: many kinds are listed once each, with consequences last") {
     fail(0, 7, {PropertyId::Raft4});
     fail(1, 3, {PropertyId::Raft5, PropertyId::Lock1});
     fail(1, 4, {PropertyId::Lock2});
-    CHECK(harness::batch_text(batch, {}).find("FAIL  one seed 7") != std::string::npos);
     fail(1, 5, {PropertyId::Raft4, PropertyId::Lock3});
+    CHECK(harness::batch_text(batch, {}).find("FAIL  one seed 7") != std::string::npos);
+    for (std::uint64_t seed = 10; seed < 16; ++seed) fail(0, seed, {PropertyId::Raft4});
 
     std::vector<std::string> rows;
     for (const harness::BatchKind& kind : harness::kinds_in(batch))
         rows.push_back(
             fmt::format("{} {} {} {}", kind.name, kind.runs, kind.example->seed, kind.comes_first));
-    CHECK(rows == std::vector<std::string>{"RAFT-4/broke 3 1 true", "RAFT-5/broke 2 3 true",
+    CHECK(rows == std::vector<std::string>{"RAFT-4/broke 9 1 true", "RAFT-5/broke 2 3 true",
                                            "LOCK-2/broke 1 4 true", "RAFT-1/broke 1 1 false",
                                            "LOCK-1/broke 1 3 false", "LOCK-3/broke 1 5 false"});
     const std::string text = harness::batch_text(batch, {});

@@ -131,6 +131,25 @@ TEST_CASE("explain: a follower that applies its stale entry is compared with its
           {"receives from n1", "n2 has an entry 2 of term 2, but its leader n1 has one of term 3"});
 }
 
+TEST_CASE("explain: an installed snapshot is compared with the entry that it was taken of") {
+    for (const std::uint64_t term : {2, 3}) {
+        FailureLog log;
+        store_entry(log, 1, n1, 3);
+        log.at(2, n1, events::Compacted{second});
+        log.at(3, n2, events::SnapshotInstalled{second, Term(term), term, 0});
+        tells(log.why(PropertyId::Raft5, 0, "server n2 committed", "commits-differ"),
+              {term == 2 ? "snapshot of entry 2 of term 3. n2 received it with term 2" : no_cause});
+    }
+}
+
+TEST_CASE("explain: votes count only if they come from the voters in the candidate's log") {
+    FailureLog log;
+    log.at(1, n1, voters({n1, n3}));
+    for (const auto server : {n1, n2}) log.at(2, server, events::VoteCast{Term(4), n1});
+    tells(log.election(3, n1, 4).why(PropertyId::Raft8),
+          {"only 1 of the 2 votes", "voters n1, n3", "other voters than those in its log"});
+}
+
 TEST_CASE("explain: a shutdown is told with the server's last input and its transfer") {
     FailureLog log;
     store_entry(log.election(1, n1, 3), 1, n1, 3);
