@@ -109,7 +109,7 @@ std::string doubt_about(const harness::SupervisedCrash& crash,
 
 std::string last_steps_text(const Outcome& outcome, const scenario::Resolved& settings,
                             const std::vector<std::string>& callers, const harness::Paint& paint) {
-    if (outcome.end != End::Crashed) return "";
+    if (outcome.end != End::Crashed && outcome.end != End::Stuck) return "";
     const harness::Explanation steps = harness::last_steps(outcome, settings);
     std::string text;
     if (!steps.story.empty())

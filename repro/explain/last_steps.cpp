@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 #include <variant>
 
 namespace lockstep::harness {
@@ -44,6 +45,25 @@ bool is_replica(const Chronicle& log, sim::ProcessId process, Place end) {
         if (log.process(place) == process && log.event<events::Appended>(place) != nullptr)
             return true;
     return false;
+}
+
+/// If an operator has not finished, returns its last answer, the last election, and each server's
+/// last members, the latest first. Otherwise returns nothing.
+std::vector<Place> unfinished_change(const Chronicle& log) {
+    std::vector<Place> places;
+    std::set<std::pair<sim::ProcessId, std::string>> kinds;
+    bool operated = false;
+    for (Place place = log.size(); place-- > 0;) {
+        const bool own = log.event<events::MembersChanged>(place) != nullptr;
+        const std::string kind =
+            name_if_one_of<events::ChangeTold, events::BecameLeader, events::SteppedDown,
+                           events::MembersChanged>(log, place);
+        if (!kind.empty() &&
+            kinds.emplace(own ? log.process(place) : sim::ProcessId(), kind).second)
+            places.push_back(place);
+        operated = operated || kind == events::ChangeTold::name;
+    }
+    return operated ? places : std::vector<Place>();
 }
 
 }  // namespace
@@ -95,12 +115,17 @@ Explanation last_steps(const Outcome& outcome, const scenario::Resolved& setting
     const sim::ProcessId active = last.at == out.at ? last.process : sim::ProcessId();
     out.harm = fmt::format("The run ended at {}. These were the last steps{}:", words.when(out.at),
                            active ? " of " + words.who(active) : "");
-    out.chain = last_places(log, active, log.size());
+    if (outcome.end == End::Stuck) out.chain = unfinished_change(log);
+    const bool operated = !out.chain.empty();
+    if (operated)
+        out.harm = "The run did not finish. These were the last changes of members and leaders:";
+    else
+        out.chain = last_places(log, active, log.size());
     std::ranges::reverse(out.chain);
     for (const Place place : out.chain)
         out.story.push_back({log.time(place), log.process(place), words.text(place), false, place});
     out.begins = out.story.front().at;
-    if (active) {
+    if (active && !operated) {
         out.processes = {active};
         out.cause = last_input(log, words, active, out.at, log.size());
     }

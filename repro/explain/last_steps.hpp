@@ -8,8 +8,8 @@
 
 namespace lockstep::harness {
 
-/// Tells what happened last in a run that ended with a failed assertion or an exception. The result
-/// has no property. Its story is empty if the outcome has no log.
+/// Tells what happened last in a run that crashed or got stuck. The result has no property.
+/// Its story is empty if the outcome has no log.
 Explanation last_steps(const Outcome& outcome, const scenario::Resolved& settings);
 
 /// Returns the places before `end` that tell best what the process did last, the latest first.

@@ -177,4 +177,17 @@ TEST_CASE("explain: the story of a replica's crash reaches back beyond its routi
     CHECK(steps.story.size() == 4);
 }
 
+TEST_CASE("explain: an operator that cannot finish is shown with each server's members") {
+    FailureLog log;
+    log.election(1, n1, 1).at(2, n2, voters({n1, n2})).at(3, n1, voters({n1, n2}));
+    log.at(4, n1, voters({n2}));
+    log.at(5, store,
+           events::ChangeTold{events::ChangeKind::Remove, n1, events::ChangeStatus::Begun});
+    for (int ms = 10; ms < 50; ++ms) log.at(ms, worker_a, events::OpenSent{});
+    log.outcome().end = harness::End::Stuck;
+    const auto steps = harness::last_steps(log.outcome(), log.settings());
+    tells(steps, {"did not finish", "is elected", "voters n1, n2", "voters n2\n", "remove n1"});
+    CHECK(steps.story.size() == 4);
+}
+
 }  // namespace lockstep::test::explain::replicas
