@@ -100,7 +100,7 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
                       : told.outcome.end == End::OutOfTime ? "interrupted"
                                                            : told.outcome.end_detail;
         pinned.story = told.outcome.end_detail;
-        if (told.outcome.end == End::Crashed)
+        if (told.outcome.end == End::Crashed || told.outcome.end == End::Stuck)
             facts.before_end =
                 last_steps_of_repro(told.outcome, harness::resolve(pinned, told.shrunk.seed));
     }
