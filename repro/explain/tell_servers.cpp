@@ -1,9 +1,11 @@
 // Explains what servers did wrong: grants, elections, logs and confirmations.
+#include "repro/explain/replicas.hpp"
 #include "repro/explain/traces.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace lockstep::harness {
 namespace {
@@ -62,8 +64,38 @@ bool blame_voter(Telling& t, Term term) {
         t.name(second->candidate), t.words.when(votes.second));
     t.looks_like = stopped == nowhere ? "a server that votes twice in one term"
                                       : "a server that forgot its vote";
+    const Place transfer = last_of<events::TransferBegan>(t, votes.voter, votes.second);
+    if (const auto* began = t.log.event<events::TransferBegan>(transfer);
+        began != nullptr && began->successor == second->candidate && stopped == nowhere) {
+        t.step(transfer, Rank::Needed);
+        add_fact(t, fmt::format("It had begun to hand leadership to {} at {}.",
+                                t.name(began->successor), t.words.when(transfer)));
+    }
     t.decide(stopped != nowhere ? stopped : votes.second);
     return true;
+}
+
+/// Blames the new leader at the violation if no majority of its voters has voted for it.
+void blame_too_few_votes(Telling& t, Term term) {
+    const sim::ProcessId leader = t.log.process(t.at);
+    const auto voters = voters_of(t, leader, t.at);
+    std::set<sim::ProcessId> supporters;
+    for (Place place = 0; place <= t.at; ++place)
+        if (const auto* vote = t.log.event<events::VoteCast>(place))
+            if (vote->term == term && vote->candidate == leader)
+                supporters.insert(t.log.process(place));
+    const auto votes = static_cast<std::size_t>(
+        std::ranges::count_if(voters, [&](auto voter) { return supporters.contains(voter); }));
+    const std::size_t needed = voters.size() / 2 + 1;
+    // Other services report their leaders, but no votes.
+    if (votes >= needed || (supporters.empty() && t.violation.id != properties::PropertyId::Raft8))
+        return;
+    t.pivot = fmt::format("{} had only {} of the {} votes that it needed when it became leader.",
+                          t.name(leader), votes, needed);
+    t.looks_like = supporters.size() >= needed
+                       ? "a candidate that counts on other voters than those in its log"
+                       : "a leader without a majority of votes";
+    t.step(last_of<events::MembersChanged>(t, leader, t.at), Rank::Needed);
 }
 
 /// Returns the first event of the same kind and log index that differs from `mine`, or `nowhere`.
@@ -143,6 +175,32 @@ void tell_refusal(Telling& t, sim::ProcessId server, bool restarted) {
 
 }  // namespace
 
+bool blame_unelected_leader(Telling& t) {
+    const auto& leaders = t.log.leaders();
+    for (auto leader = leaders.rbegin(); leader != leaders.rend(); ++leader) {
+        if (leader->from > t.at) continue;
+        const auto earlier = std::find_if(leader + 1, leaders.rend(), [&](const LeaderTale& other) {
+            return other.term >= leader->term;
+        });
+        if (earlier == leaders.rend() ||
+            voters_of(t, leader->server, leader->from) != std::vector{leader->server})
+            continue;
+        t.about(leader->server);
+        t.step(earlier->from, Rank::Needed);
+        t.step(earlier->to, Rank::Linked);
+        t.step(last_of<events::MembersChanged>(t, leader->server, leader->from), Rank::Needed);
+        add_fact(t, fmt::format("{} was the only voter at {}, and began to lead term {} without a "
+                                "new election. {} had led term {} since {}.",
+                                t.name(leader->server), t.words.when(leader->from),
+                                leader->term.value, t.name(earlier->server), earlier->term.value,
+                                t.words.when(earlier->from)));
+        t.looks_like = "a sole voter that leads without starting a new term";
+        t.decide(leader->from);
+        return true;
+    }
+    return false;
+}
+
 void tell_grants(Telling& t) {
     LockId lock;
     if (const auto* granted = t.log.event<events::Granted>(t.at)) lock = granted->lock;
@@ -194,6 +252,7 @@ void tell_grants(Telling& t) {
         for (const LeaderTale& leader : t.log.leaders())
             if (from < leader.from && leader.from < t.at) t.decide(leader.from);
     if (!failover) t.decide(newer->granted);
+    if (failover) blame_lost_commit(t);
 }
 
 void tell_elections(Telling& t) {
@@ -210,31 +269,24 @@ void tell_elections(Telling& t) {
         t.about(leader.server);
         t.step(leader.from, Rank::Needed);
     }
-    std::size_t votes = 0;
     for (Place place = 0; place <= t.at; ++place)
-        if (const auto* vote = t.log.event<events::VoteCast>(place); vote && vote->term == term) {
+        if (const auto* vote = t.log.event<events::VoteCast>(place); vote && vote->term == term)
             t.step(place, Rank::Linked);
-            votes += vote->candidate == t.log.process(t.at) ? 1U : 0U;
-        }
     t.step(t.at, Rank::Needed);
-    t.harm = leaders.size() > 1
-                 ? fmt::format(
-                       "{} both lead term {} from {} on: each may grant a lock that the other has "
-                       "already granted",
-                       t.words.listed(leaders), term.value, t.words.when(t.at))
-                 : fmt::format("{} may give two candidates a majority in term {}",
-                               t.name(t.log.process(t.at)), term.value);
-    if (blame_voter(t, term)) return;
-    const std::size_t needed = t.settings.servers.size() / 2 + 1;
-    // Other services report their leaders, but no votes.
-    const bool reports_votes = votes > 0 || t.violation.id == properties::PropertyId::Raft8;
-    if (reports_votes && !t.settings.has_groups() && votes < needed &&
-        t.log.event<events::BecameLeader>(t.at) != nullptr) {
-        t.pivot =
-            fmt::format("{} had only {} of the {} votes that it needed when it became leader.",
-                        t.name(t.log.process(t.at)), votes, needed);
-        t.looks_like = "a leader without a majority of votes";
-    }
+    const bool elected = t.log.event<events::BecameLeader>(t.at) != nullptr;
+    if (leaders.size() > 1)
+        t.harm = fmt::format(
+            "{} both lead term {} from {} on: each may grant a lock that the other has already "
+            "granted",
+            t.words.listed(leaders), term.value, t.words.when(t.at));
+    else if (elected)
+        t.harm = fmt::format("{} leads term {}, although another server may win that term, too",
+                             t.words.who(t.at), term.value);
+    else
+        t.harm = fmt::format("{} may give two candidates a majority in term {}", t.words.who(t.at),
+                             term.value);
+    if (blame_voter(t, term) || (leaders.size() > 1 && blame_unelected_leader(t))) return;
+    if (elected && t.settings.shards == 1) blame_too_few_votes(t, term);
     t.decide(t.at);
 }
 
@@ -260,7 +312,10 @@ void tell_logs(Telling& t) {
         other = counterpart(t, *appended, [&](const events::Appended& o) {
             return o.term == appended->term && o.prefix_hash != appended->prefix_hash;
         });
-        if (other != nowhere)
+        if (other != nowhere && t.log.process(other) == process)
+            t.harm = fmt::format("{} has appended two different entries {} in term {}",
+                                 t.name(process), index, appended->term.value);
+        else if (other != nowhere)
             t.harm = fmt::format("the logs of {} and {} differ at index {}",
                                  t.name(t.log.process(other)), t.name(process), index);
     } else if (const auto* leader = t.log.event<events::BecameLeader>(t.at)) {
@@ -281,7 +336,10 @@ void tell_logs(Telling& t) {
     server_history(t, servers, from);
     t.step(t.at, Rank::Needed);
     if (blame_lost_entry(t, servers, LogIndex(index))) return;
-    if (blame_commit(t) || t.violation.id != properties::PropertyId::Raft5) return;
+    show_last_commit(t);
+    if (t.violation.id == properties::PropertyId::Raft3 && blame_unelected_leader(t)) return;
+    if (t.violation.id == properties::PropertyId::Raft4) blame_lost_commit(t);
+    if (t.violation.id != properties::PropertyId::Raft5) return;
     if (blame_different_entries(t, other)) return;
     // A snapshot that the other server loaded later has no part in the state that was compared.
     if (other != nowhere && t.log.process(other) != process &&
