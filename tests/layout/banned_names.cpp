@@ -275,6 +275,7 @@ const std::vector<Exception>& exceptions() {
         {"sim/fiber.cpp", "catch-all",
          "the entry of a fiber hands every exception to the main stack"},
         {"sim/process_stall.cpp", "sort", "sources are sorted by their keys, which are distinct"},
+        {"scenarios/operations.cpp", "static-state", "services are added before anything runs"},
         {"scenarios/scenario_toml.cpp", "sort",
          "entries are sorted by line, then by key, which is distinct"},
     };

@@ -2,6 +2,7 @@
 #include "tests/raft_kit/replica_binding.hpp"
 #include "tests/raft_kit/toy_raft.hpp"
 
+// NOLINTNEXTLINE(bugprone-exception-escape): add_raft throws only for a mistake in this program
 int main(int argc, char** argv) {
     lockstep::test::add_replica();
     lockstep::test::add_toy_rafts();

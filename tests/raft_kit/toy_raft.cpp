@@ -287,7 +287,8 @@ private:
         Index index = sent.index;
         bool wrote = !fits;
         for (const Entry& entry : sent.entries) {
-            if (++index <= commit_ || term_at(index) == entry.term) continue;
+            ++index;
+            if (index <= commit_ || term_at(index) == entry.term) continue;
             log_.truncate(index);
             log_.append(entry);
             wrote = true;
