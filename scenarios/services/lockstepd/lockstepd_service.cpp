@@ -101,10 +101,10 @@ world::ServiceFace lockstepd_face() {
     face.messages = lockstepd::message_kinds();
     face.settings = {lockstepd::style,       lockstepd::call_timeout, lockstepd::calls_max,
                      lockstepd::waiting_max, lockstepd::quiet,        lockstepd::leave_every};
-    face.settings.insert(
-        face.settings.end(),
-        {lockstepd::revokes, lockstepd::crowds, lockstepd::connections, lockstepd::moves,
-         lockstepd::send_queue, lockstepd::address_length, lockstepd::lost_at});
+    face.settings.insert(face.settings.end(),
+                         {lockstepd::revokes, lockstepd::crowds, lockstepd::connections,
+                          lockstepd::moves, lockstepd::send_queue, lockstepd::address_length,
+                          lockstepd::lost_at, lockstepd::name_bytes});
     face.roles.assign(scenario::role_names.begin(), scenario::role_names.end());
     face.reports_leaders = true;
     face.reports_grants = true;

@@ -63,8 +63,9 @@ bool HttpAudit::may_be_partial(const Record& record) {
     const bool opens = call.verb == Verb::Open;
     if (!opens && call.verb != Verb::RenewSession) return false;
     const std::vector<SessionId> sessions = opens ? opened_[call.ask] : sessions_in(call.session);
-    if (opens && !sessions.empty() && scene_.config.server.limits.sessions <= last_call_.value)
-        return true;
+    const bool may_be_full = scene_.config.server.limits.sessions <= last_call_.value ||
+                             scene_.config.server.text_bytes < name_bytes.by_default;
+    if (opens && !sessions.empty() && may_be_full) return true;
     return std::ranges::any_of(sessions, [&](SessionId id) {
         const Claims::Session* session = scene_.claims.session(id);
         return session != nullptr && session->ended != sim::SimTime::never() &&

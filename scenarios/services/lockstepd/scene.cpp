@@ -15,6 +15,7 @@ node::Config config_for(const Scene& scene) {
     config.server = server_settings(settings);
     config.server.ttl_min = std::min(config.server.ttl_min, scene.times.lease);
     config.server.ttl_max = std::max(config.server.ttl_max, scene.times.lease);
+    config.server.text_bytes = name_bytes.in(settings);
     config.call_timeout = call_timeout.in(settings);
     config.change_timeout = std::max(config.call_timeout, settings.election_max * 4);
     config.calls_max = calls_max.in(settings);

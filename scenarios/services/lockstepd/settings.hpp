@@ -30,6 +30,8 @@ inline constexpr world::Setting<std::uint64_t> calls_max{
     "calls_max", 2'048, "with so many open calls, a server refuses acquires", 1, 1'000'000};
 inline constexpr world::Setting<std::uint64_t> waiting_max{
     "waiting_max", 10'000, "how many acquires may wait at one server", 1, 1'000'000};
+inline constexpr world::Setting<std::uint64_t> name_bytes{
+    "name_bytes", 64 << 20, "the bytes of keys and clientIds that fill a shard", 1, 1'000'000'000};
 inline constexpr world::Setting<Duration> quiet{
     "quiet", Duration{}, "the cluster is restored from a backup, and grants nothing for so long",
     Duration{}, seconds(3'600)};
