@@ -280,7 +280,18 @@ paths:
       operationId: renewSession
       tags: [sessions]
       summary: Start the lease of all its locks again
-      requestBody: {$ref: "#/components/requestBodies/Owner"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [clientId]
+              properties:
+                clientId: {$ref: "#/components/schemas/ClientId"}
+                partial:
+                  type: boolean
+                  description: While one of the locks is revoked, list the others instead of answering 409.
       responses:
         "200":
           description: The lease covers exactly the listed locks. Stop using any other.

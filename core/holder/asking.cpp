@@ -66,7 +66,7 @@ void Holder::on_asked(const Pending& asked, const Answer& answer, LocalTime now,
     } else if (verb == Verb::CloseSession) {
         session_.clear();
         token_ = {};
-        acquire_in_doubt_ = lease_may_grow_ = false;
+        acquire_in_doubt_ = false;
         next_verb_ = Verb::OpenSession;
     } else if (verb == Verb::Acquire && yes) {
         on_grant(asked.sent, answer, now, effects);

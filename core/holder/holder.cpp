@@ -95,7 +95,6 @@ void Holder::hold(LocalTime now, Effects& effects) {
         const Duration patience = std::min(renewal_patience(), schedule_.terminate - now);
         call_ = send({.id = {}, .verb = Call::Verb::Renew, .patience = patience, .token = token_},
                      now, effects);
-        lease_may_grow_ = true;
     }
 }
 
@@ -131,8 +130,7 @@ void Holder::on_job_end(LocalTime now, Effects& effects) {
                     static_cast<int>(phase_));
     hang_up(call_, effects);
     if (now < keep_until_) {
-        const bool ends_in_time = !lease_may_grow_ && terms_.lease <= terms_.at_least;
-        phase_ = ends_in_time ? Phase::Done : Phase::Keeping;
+        phase_ = Phase::Keeping;  // the lease alone would begin again with each election
         return;
     }
     // Once the lease is over, only a late call could take the lock again.
@@ -197,7 +195,6 @@ void Holder::hang_up(std::optional<Pending>& pending, Effects& effects) {
 
 void Holder::note_unanswered(Call::Verb verb) {
     acquire_in_doubt_ = acquire_in_doubt_ || verb == Call::Verb::Acquire;
-    lease_may_grow_ = lease_may_grow_ || verb != Call::Verb::OpenSession;
 }
 
 }  // namespace lockstep::holder

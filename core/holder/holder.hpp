@@ -124,7 +124,6 @@ private:
     std::uint64_t sessions_ = 0;
     FencingToken token_;             ///< of a grant that the session may still have
     bool acquire_in_doubt_ = false;  ///< an acquire in the session may still take effect
-    bool lease_may_grow_ = false;    ///< a call may renew the session after the grant, or has
 
     // Asking
     Call::Verb next_verb_ = Call::Verb::OpenSession;

@@ -52,6 +52,8 @@ struct Ask {
     /// neither TooLarge nor LockView::Times.
     std::uint64_t room = 0;
 
+    /// For the renewal of a session: its caller stops using the locks that the reply lacks.
+    bool takes_partial() const { return limit > 1; }
     bool changes_members() const { return kind >= Kind::Change && kind <= Kind::Move; }
 };
 

@@ -52,6 +52,7 @@ struct Intent {
     std::string address{};
     std::optional<std::uint32_t> group{};
     bool immediately = false;  ///< a revocation does not wait for the lease
+    bool partial = false;      ///< see Ask::takes_partial
 };
 
 /// How a call ended.

@@ -150,7 +150,8 @@ void LeaderSide::order(NodeId from, const Ask& ask, LocalTime now) {
         return send(from, {.id = ask.id,
                            .status = Status::Quiet,
                            .ttl = std::min(quiet_.left(now), longest_lease)});
-    const auto index = server_.submit(ask.order, now, effects_);
+    const auto index = revokes ? server_.submit_beyond_limits(ask.order, now, effects_)
+                               : server_.submit(ask.order, now, effects_);
     if (!index) return send(from, {ask.id, Status::Later});
     ordered_.push_back({*index, from, ask.id, ask.order.key, takes, revokes});
     taking_ += takes ? 1 : 0;
@@ -190,7 +191,7 @@ void LeaderSide::decide(const server::Decision& decision, LocalTime now) {
 
 Reply LeaderSide::check(const Ask& ask, LocalTime now) const {
     if (ask.kind == Ask::Kind::MayRenew)
-        return {ask.id, table().shared_session(ask.order) ? Status::Done : Status::SessionOver};
+        return {ask.id, renewable_session(ask) ? Status::Done : Status::SessionOver};
     if (ask.kind == Ask::Kind::MayOpen) {
         const bool fits = (table().session_count() < config_.server.limits.sessions &&
                            table().text_bytes() < config_.server.text_bytes) ||
@@ -249,11 +250,20 @@ void LeaderSide::on_session_ended(SessionId session, LocalTime now) {
     }
 }
 
+/// Most callers take a renewal for one of all their locks. They must not get one while a lock of
+/// the session is revoked. When that lock passes on, their deadline is over.
+SessionId LeaderSide::renewable_session(const Ask& ask) const {
+    const SessionId session = table().shared_session(ask.order);
+    if (ask.takes_partial() || revocations_.empty()) return session;
+    const auto revoked = [this](const LockView& lock) { return is_revoked(lock.name); };
+    return std::ranges::any_of(locks_of(table(), session), revoked) ? SessionId() : session;
+}
+
 /// A waiting call must not keep a shared session alive: its caller may be dead, and hold others.
 SessionId LeaderSide::session_to_renew(const Ask& ask) const {
     if (ask.kind == Ask::Kind::RenewGrant)
         return is_revoked(ask.order.name.text()) ? SessionId() : table().holding_session(ask.order);
-    if (ask.kind == Ask::Kind::RenewSession) return table().shared_session(ask.order);
+    if (ask.kind == Ask::Kind::RenewSession) return renewable_session(ask);
     if (ask.kind != Ask::Kind::Await) return {};
     const SessionId session = table().keyed_session(ask.order);
     const bool holds = table().holder(table().number_of(ask.order.name)) == session;
@@ -304,7 +314,7 @@ Reply LeaderSide::look_up(NodeId from, const Ask& ask) {
         reply.ttl = longest_promise(table(), config_.server);
         return reply;
     } else if (ask.kind == Ask::Kind::RenewSession) {
-        reply.session = table().shared_session(ask.order);
+        reply.session = renewable_session(ask);
         if (!reply.session) reply.status = Status::SessionOver;
         reply.locks = locks_of(table(), reply.session);
         std::erase_if(reply.locks, [this](const LockView& lock) { return is_revoked(lock.name); });

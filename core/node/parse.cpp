@@ -252,6 +252,8 @@ void read_fields(const std::vector<std::string>& path, const Config& config, Fie
             intent.ttl = read_lease(config, fields);
             return;
         case Verb::RenewSession:
+            intent.partial = fields.flag("partial");
+            [[fallthrough]];
         case Verb::CloseSession:
             intent.sessions = read_sessions(path[1], config, fields);
             return;

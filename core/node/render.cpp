@@ -213,15 +213,13 @@ std::pair<int, std::string> why_refused(Verb verb, const Reply& reply) {
                              ? fmt::format("in {} s", (reply.ttl.ns / million + 999) / 1'000)
                              : "later")};
         case Reply::Status::LimitReached:
-            if (verb == Verb::Revoke)
-                return {429,
-                        "the wait needs a session, and their limit is reached; try again later, or "
-                        "revoke the lock immediately"};
             return {429,
                     "the limit of held locks and sessions, of their names' bytes, of this lock's "
                     "waiters or of this session's locks is reached; try again later"};
         case Reply::Status::SessionOver:
-            return {409, "this clientId has no such session, or it has ended; open a new one"};
+            return {409,
+                    "this clientId has no such session, it has ended, or one of its locks is "
+                    "revoked; open a new one"};
         case Reply::Status::Changing:
             return {409, why_unchanged(reply)};
         case Reply::Status::AddressTaken:

@@ -73,6 +73,8 @@ void Revocations::attend(LocalTime now) {
         revoked_.clear();
         if (term) take_over(now);
     }
+    if (revoked_.size() > 64 && now < look_at_) return;
+    look_at_ = now + milliseconds(100);
     std::erase_if(revoked_,
                   [this](const auto& item) { return !server_.table().live(item.second.marker); });
     for (auto& [grant, revocation] : revoked_) {

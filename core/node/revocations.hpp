@@ -29,6 +29,7 @@ public:
     /// Call this after each step of the server. It may step the server again.
     void attend(LocalTime now);
 
+    bool empty() const { return revoked_.empty(); }
     /// When the lock's grant will be released, if it is revoked.
     std::optional<LocalTime> end_of(std::string_view name) const;
     /// The same for the grant of a marker. Returns LocalTime{} if that grant is over.
@@ -53,6 +54,7 @@ private:
     server::Effects& effects_;
     Term term_;  ///< in which this member serves, or zero
     std::map<Grant, Revocation> revoked_;
+    LocalTime look_at_;  ///< many revocations are not looked at in every step
 };
 
 }  // namespace lockstep::node

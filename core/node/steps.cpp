@@ -70,7 +70,8 @@ Ask Gateway::first_ask(const Call& call, std::uint32_t group) const {
                    .order = {order, intent.caller, call.key, intent.name, session, intent.token,
                              intent.ttl, false, config_.self},
                    .after = intent.after,
-                   .limit = intent.limit + 1};  // one more shows whether the list goes on
+                   // One more shows whether the list goes on.
+                   .limit = intent.partial ? 2 : intent.limit + 1};
     };
     const auto about_members = [&](Ask::Kind kind, ChangeKind change) {
         return Ask{.kind = kind,

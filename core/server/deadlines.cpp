@@ -7,7 +7,7 @@ namespace lockstep::server {
 namespace {
 
 /// After an election, all leases of one length are due at the same time.
-constexpr std::size_t expiries_at_once = 1'024;
+constexpr std::size_t expiries_at_once = 1'024;  ///< sessions, or the locks of large ones
 
 }  // namespace
 
@@ -85,7 +85,7 @@ void Server::end_due(LocalTime now, Effects& effects) {
 
 void Server::expire_due(LocalTime now, Effects& effects) {
     const Term term = leading_->term;
-    for (std::size_t count = 1; !leading_->expiring; ++count) {
+    for (std::size_t count = 0; !leading_->expiring;) {
         const auto session = leading_->leases.take_due(now);
         if (!session) return;
         const lock::Expire expire{*session, term, config_.lock_delay};
@@ -95,7 +95,9 @@ void Server::expire_due(LocalTime now, Effects& effects) {
         effects.events.insert(effects.events.end(), raft_.events.begin(), raft_.events.end());
         raft_.events.clear();
         effects.events.push_back(events::ExpiryProposed{*session, term, *index});
-        if (count == expiries_at_once) leading_->expiring = *index;
+        const lock::Callers::Caller* caller = table_.callers().find(*session);
+        count += caller == nullptr ? 1 : std::max<std::size_t>(caller->keys.size(), 1);
+        if (count >= expiries_at_once) leading_->expiring = *index;
     }
 }
 

@@ -6,6 +6,12 @@
 
 /// What a server adds to Raft's changes of members and of leaders.
 namespace lockstep::server {
+namespace {
+
+/// The checkpoint of more sessions would hold up all members. Their leases begin again instead.
+constexpr std::size_t most_checkpointed = 20'000;
+
+}  // namespace
 
 using events::ChangeStatus;
 
@@ -36,7 +42,7 @@ ChangeStatus Server::change(const raft::Change& asked, LocalTime now, Effects& e
 ChangeStatus Server::hand_over(NodeId successor, LocalTime now) {
     const ChangeStatus status = replica_.may_transfer(successor, now);
     if (status != ChangeStatus::Begun) return status;
-    propose_checkpoint(now);
+    if (table_.session_count() <= most_checkpointed) propose_checkpoint(now);
     LOCKSTEP_ASSERT(leading_, "term={}", replica_.term().value);
     leading_->hands_over = true;
     return replica_.transfer(successor, now, raft_);

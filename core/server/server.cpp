@@ -119,6 +119,21 @@ std::optional<LogIndex> Server::submit(const lock::Order& order, LocalTime now, 
     return index;
 }
 
+std::optional<LogIndex> Server::submit_beyond_limits(const lock::Order& order, LocalTime now,
+                                                     Effects& effects) {
+    if (!serves()) return std::nullopt;
+    const std::uint64_t most = leading_->full ? 0 : config_.limits.sessions;
+    const std::uint64_t unapplied = replica_.last_index().value - table_.applied().value;
+    if (table_.session_count() + unapplied < most) return submit(order, now, effects);
+    if (!limit_sessions(UINT64_MAX, now)) return std::nullopt;
+    encoded_.clear();
+    lock::encode(order, encoded_);
+    const auto index = replica_.propose(Blob::copy_of(encoded_.bytes()), now, raft_);
+    limit_sessions(most, now);
+    end_step(now, effects);
+    return index;
+}
+
 bool Server::end_delay(const lock::Hold& after, LocalTime now, Effects& effects) {
     if (!serves()) return false;
     const lock::EndDelay end{after.lock, after.token, leading_->term};
@@ -182,10 +197,14 @@ bool Server::end_delay(const lock::Hold& after, LocalTime now, Effects& effects)
 /// Limits the table's bytes by its limit of sessions, which members of every version apply alike.
 void Server::limit_text(LocalTime now) {
     const bool full = table_.text_bytes() >= config_.text_bytes;
-    if (full == leading_->full) return;
+    if (full != leading_->full && limit_sessions(full ? 0 : config_.limits.sessions, now))
+        leading_->full = full;
+}
+
+bool Server::limit_sessions(std::uint64_t most, LocalTime now) {
     lock::Limits limits = config_.limits;
-    if (full) limits.sessions = 0;
-    if (replica_.propose(lock::encode_settings({limits}), now, raft_)) leading_->full = full;
+    limits.sessions = most;
+    return replica_.propose(lock::encode_settings({limits}), now, raft_).has_value();
 }
 
 [[gnu::always_inline]] inline void Server::apply(const raft::Entry& entry, LocalTime now,

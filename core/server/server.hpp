@@ -146,6 +146,10 @@ public:
     /// Proposes the end of a delay before its timer is due. Returns false where submit() fails.
     bool end_delay(const lock::Hold& after, LocalTime now, Effects& effects);
 
+    /// The same for an order that may open a session although the table is full.
+    std::optional<LogIndex> submit_beyond_limits(const lock::Order& order, LocalTime now,
+                                                 Effects& effects);
+
     /// An operator's request. It may be repeated at any time, at any server. See
     /// raft::Replica::change.
     events::ChangeStatus change(const raft::Change& asked, LocalTime now, Effects& effects);
@@ -238,6 +242,7 @@ private:
     void apply(const raft::Entry& entry, LocalTime now, Effects& effects);
     void apply_other(const raft::Entry& entry, Effects& effects);
     void limit_text(LocalTime now);
+    bool limit_sessions(std::uint64_t most, LocalTime now);
     bool can_apply(const raft::Message& message);
 
     // snapshots.cpp

@@ -51,6 +51,9 @@ holder::Terms terms_in(const Options& options) {
     terms.lease = valid(serve::parse_duration("--lease", options.lease));
     if (options.at_least)
         terms.at_least = valid(serve::parse_duration("--at-least", *options.at_least));
+    // The server judges only the longer of the two times.
+    if (terms.lease < milliseconds(100) && terms.at_least > terms.lease)
+        throw Failure(Exit::Usage, "--lease is too short; expected at least 100ms");
     // Machines that waited would run the job one after the other.
     if (options.at_least || options.skip_if_held) terms.wait = Duration{};
     if (options.wait) terms.wait = valid(serve::parse_duration("--wait", *options.wait));

@@ -5,6 +5,7 @@
 #include "text/text.hpp"
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -18,6 +19,7 @@ constexpr Duration linger_for = seconds(1);
 constexpr std::size_t checks_per_sweep = 100;
 /// Answers that their callers do not read share so many bytes for each allowed connection.
 constexpr std::size_t unread_room = 4'096;
+constexpr std::size_t least_unread_room = std::size_t{8} << 20;
 
 std::string_view path_of(std::string_view target) {
     return target.substr(0, target.find('?'));
@@ -61,7 +63,8 @@ void Callers::answer(node::CallId call, const node::Response& response) {
     respond(connection, sent);
     advance(connection);
     // The oldest goes first, so a caller that reads its answers keeps its connection.
-    while (unread_.size() > 1 && unread_bytes_ > limits_.connections * unread_room)
+    const std::size_t room = std::max(limits_.connections * unread_room, least_unread_room);
+    while (unread_.size() > 1 && unread_bytes_ > room)
         drop(connections_.at(unread_.begin()->second));
 }
 

@@ -56,6 +56,8 @@ void set_shard(Gauges& all, std::uint32_t group, const server::Server& server) {
     all.set("lockstep_locks", "Locks that are held.", table.size() - table.session_count(), shard);
     all.set("lockstep_sessions", "Leases, of single locks and of sessions.", table.session_count(),
             shard);
+    all.set("lockstep_name_bytes", "The bytes of keys and clientIds; see --max-name-bytes.",
+            table.text_bytes(), shard);
 }
 
 /// Only a leader talks with all members, so only a leader can tell which of them are down.
@@ -191,9 +193,7 @@ std::string Metrics::text(const node::Node& node, std::size_t connections, std::
     Gauges all;
     all.set("lockstep_build_info", "The version of lockstepd.", 1, {{"version", LOCKSTEP_VERSION}});
     all.set("lockstep_connections", "Open HTTP connections.", connections);
-    all.set("lockstep_connected_peers",
-            "Members that this server is connected with. A follower needs only its leaders.",
-            peers);
+    all.set("lockstep_connected_peers", "Members that this server is connected with.", peers);
     all.set("lockstep_open_calls", "Calls without an answer yet.", node.open_calls());
     all.set("lockstep_waiting_calls", "Acquires that wait for a lock.", node.waiting_calls());
     all.set("lockstep_uneven_members", "Members that belong to, or vote in, only some shards.",

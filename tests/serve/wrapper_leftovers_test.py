@@ -105,7 +105,15 @@ class AtLeast(unittest.TestCase):
             runs = [self.lock(*options), self.lock("--skip-if-held", *options), self.lock(*options)]
             self.assertEqual([(run.returncode, run.stdout) for run in runs], [(code, "ran\n"), (0, ""), (BUSY, "")])
             self.assertEqual([run.stderr for run in runs[:2]], ["", ""])
-        self.assertEqual(keepers(), [])
+        until(lambda: len(keepers()) == 2, "a keeper for each lock")
+        for keeper in keepers():
+            os.kill(keeper, signal.SIGTERM)
+        until(lambda: not keepers(), "the keepers to end")
+
+    def test_a_lease_too_short_to_renew_is_refused(self):
+        done = self.lock("--at-least", "5m", "--lease", "0", "short", "--", "true")
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("--lease", done.stderr)
 
     def test_the_lock_is_free_after_that_time_and_not_before(self):
         # The lease is longer than the time, as long, or would have begun again with a renewal.

@@ -85,7 +85,8 @@ Text text_of(const Call& call, std::string_view lock, Prng& prng) {
         case Verb::Open:
             return {"POST", "/sessions", body_of(call, lease_members(call), prng), call.key};
         case Verb::RenewSession:
-            return {"POST", path + "/renew", body_of(call, "", prng)};
+            return {"POST", path + "/renew",
+                    body_of(call, call.partial() ? R"(,"partial":true)" : "", prng)};
         case Verb::Close:
             return {"DELETE", path, body_of(call, "", prng)};
         case Verb::Acquire:

@@ -58,8 +58,11 @@ struct Call {
     raft::Change change{};
     std::uint32_t group = 0;  ///< whose leader should change
     bool idle = false;        ///< the change is done already, or can never be done
-    bool at_once = false;     ///< a forced release does not wait for the lease
-    std::string crowd{};      ///< the lock or session that all calls of a crowd concern
+
+    /// Whether the renewal of the session accepts a list without its revoked locks. Half do.
+    bool partial() const { return !session.empty() && session.back() % 2 == 1; }
+    bool at_once = false;  ///< a forced release does not wait for the lease
+    std::string crowd{};   ///< the lock or session that all calls of a crowd concern
 };
 
 struct Text {

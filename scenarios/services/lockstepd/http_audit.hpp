@@ -67,6 +67,8 @@ public:
     void on_expiry(SessionId id, const Claims::Session& session) override;
     /// True if an operator has asked to revoke the grant, and was not refused.
     bool may_be_revoked(const Claim& claim) const;
+    /// True if that excuses the refusal of this renewal of a session.
+    bool may_be_revoked(const Call& renewal) const;
 
 private:
     struct Server {

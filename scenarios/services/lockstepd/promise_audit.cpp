@@ -81,7 +81,8 @@ void HttpAudit::check_listing(const Record& record, const Answer& answer) {
     for (const SessionId id : sessions) {
         for (const Claim* claim : scene_.claims.session(id)->claims) {
             const std::pair grant(scene_.settings.locks[claim->lock.value - 1], claim->token);
-            const bool listed = claim->granted >= record.received || may_be_revoked(*claim) ||
+            const bool listed = claim->granted >= record.received ||
+                                (record.call.partial() && may_be_revoked(*claim)) ||
                                 std::ranges::count(answer.locks, grant) == 1;
             LOCKSTEP_DEMAND("renewal-tells-truth", listed, "{}, without {}", told(record, answer),
                             grant.first);
@@ -105,6 +106,17 @@ void HttpAudit::check_times(const Record& record, const Answer& answer) {
                         "{}, but {} has not been held for {} ms", told(record, answer), shown.name,
                         shown.held_for.ns / million);
     }
+}
+
+bool HttpAudit::may_be_revoked(const Call& renewal) const {
+    if (renewal.verb != Verb::RenewSession || renewal.partial()) return false;
+    const std::vector<SessionId> sessions = sessions_in(renewal.session);
+    return std::ranges::any_of(revokes_, [&](const auto& item) {
+        const Grant& grant = item.first.first;
+        const Claim* claim = scene_.claims.grant(grant.first, grant.second);
+        return claim != nullptr && item.second.unrefused > 0 &&
+               std::ranges::count(sessions, claim->session) > 0;
+    });
 }
 
 bool HttpAudit::may_be_revoked(const Claim& claim) const {

@@ -115,14 +115,15 @@ TEST_CASE("holder: a wait above the server's limit is cut into shorter ones") {
     CHECK(bench.last().wait > Duration());
 }
 
-TEST_CASE("holder: at_least needs a later release only if the lease has begun again") {
+TEST_CASE("holder: at_least ends with a release, because an election can extend the lease") {
     Bench bench({.at_least = seconds(300)});
     CHECK(bench.last().lease == seconds(300));
     bench.grant();
     SECTION("a short job") {
         bench.holder.on_job_end(bench.now + seconds(1), bench.effects);
-        CHECK(bench.holder.phase() == Phase::Done);
-        CHECK(bench.last().verb == Verb::Acquire);
+        CHECK(bench.holder.phase() == Phase::Keeping);
+        CHECK(bench.wake() == 300'000);
+        CHECK(bench.last().verb == Verb::CloseSession);
     }
     SECTION("a job that ends just after the first renewal") {
         CHECK(bench.wake() > 280'000);
