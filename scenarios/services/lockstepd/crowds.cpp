@@ -24,6 +24,7 @@ void RudeCaller::keep_crowding() {
     Prng& prng = process_.prng();
     while (!stopping_) {
         process_.sleep(prng.between(scene_.times.lease, scene_.times.lease * 2 + seconds(2)));
+        if (stopping_) return;
         prng.below(2) == 0 ? crowd_session() : crowd_lock();
     }
 }
