@@ -79,8 +79,9 @@ bool blame_too_few_copies(Telling& t, const Replicas& replicas, Place committed)
     for (const sim::ProcessId voter : voters) {
         if (voter == leader || !replicas.never_stored(voter, commit)) continue;
         const Place answer = last_message(t, voter, leader, committed);
-        const Replicas::Copy* other = replicas.copy(voter, commit.index);
         if (answer == nowhere || answer < elected) continue;
+        Replicas earlier(t);
+        const Replicas::Copy* other = earlier.advance_to(answer).copy(voter, commit.index);
         const bool differs = other != nullptr && other->hash != commit.prefix_hash;
         t.step(answer, differs ? Rank::Needed : Rank::Linked);
         if (!differs) continue;

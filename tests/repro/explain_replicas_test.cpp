@@ -44,7 +44,8 @@ FailureLog commit_after_answer(std::uint64_t followers_term) {
     FailureLog log;
     store_entry(log, 1, n2, followers_term);
     store_entry(log.election(2, n1, 3), 3, n1, 3);
-    log.sent(4, n2, n1, 1).taken(5, n1, n2, 1).at(5, n1, commit_of(3, 3));
+    log.sent(4, n2, n1, 1).at(4, n2, events::Truncated{second});  // its answer is under way
+    log.taken(5, n1, n2, 1).at(5, n1, commit_of(3, 3));
     return log;
 }
 
