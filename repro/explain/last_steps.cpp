@@ -93,7 +93,8 @@ std::vector<Place> last_places(const Chronicle& log, sim::ProcessId process, Pla
 
 std::string last_input(const Chronicle& log, const Phrases& words, sim::ProcessId process,
                        sim::SimTime at, Place end) {
-    for (Place place = end; place-- > 0 && log.time(place) == at;) {
+    for (Place place = end; place-- > 0;) {
+        if (log.time(place) != at) break;
         if (log.process(place) != process) continue;
         const auto* line = std::get_if<MessageLine>(&log.at(place).what);
         if (std::holds_alternative<MessageTaken>(log.at(place).what) ||

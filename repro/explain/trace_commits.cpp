@@ -53,10 +53,12 @@ std::string names_of(const Telling& t, const std::vector<sim::ProcessId>& server
 
 /// Returns where the leader last took a message before the commit, if that was in the same instant.
 Place message_before(const Telling& t, Place committed) {
-    for (Place place = committed; place-- > 0 && t.log.time(place) == t.log.time(committed);)
+    for (Place place = committed; place-- > 0;) {
+        if (t.log.time(place) != t.log.time(committed)) break;
         if (t.log.process(place) == t.log.process(committed) &&
             std::holds_alternative<MessageTaken>(t.log.at(place).what))
             return place;
+    }
     return nowhere;
 }
 
