@@ -53,10 +53,12 @@ std::string names_of(const Telling& t, const std::vector<sim::ProcessId>& server
 
 /// Returns where the leader last took a message before the commit, if that was in the same instant.
 Place message_before(const Telling& t, Place committed) {
-    for (Place place = committed; place-- > 0 && t.log.time(place) == t.log.time(committed);)
+    for (Place place = committed; place-- > 0;) {
+        if (t.log.time(place) != t.log.time(committed)) break;
         if (t.log.process(place) == t.log.process(committed) &&
             std::holds_alternative<MessageTaken>(t.log.at(place).what))
             return place;
+    }
     return nowhere;
 }
 
@@ -79,8 +81,9 @@ bool blame_too_few_copies(Telling& t, const Replicas& replicas, Place committed)
     for (const sim::ProcessId voter : voters) {
         if (voter == leader || !replicas.never_stored(voter, commit)) continue;
         const Place answer = last_message(t, voter, leader, committed);
-        const Replicas::Copy* other = replicas.copy(voter, commit.index);
         if (answer == nowhere || answer < elected) continue;
+        Replicas earlier(t);
+        const Replicas::Copy* other = earlier.advance_to(answer).copy(voter, commit.index);
         const bool differs = other != nullptr && other->hash != commit.prefix_hash;
         t.step(answer, differs ? Rank::Needed : Rank::Linked);
         if (!differs) continue;
