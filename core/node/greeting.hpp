@@ -35,6 +35,13 @@ Result<Hello> read_hello(std::span<const std::byte> payload, const Hello& own);
 /// A member may have several addresses.
 using Addresses = std::set<std::pair<NodeId, std::string>>;
 
+class AddressBook {
+public:
+    virtual ~AddressBook() = default;
+    /// The members' newest addresses in the logs. Groups may differ while a member moves.
+    virtual Addresses addresses() const = 0;
+};
+
 Blob encode_addresses(const Addresses& addresses);
 /// Accepts any bytes. Returns std::nullopt for all other frames.
 std::optional<Addresses> read_addresses(std::span<const std::byte> payload);

@@ -23,8 +23,8 @@ void note_link_problem(std::set<std::string>& noted, std::string text, LinkEffec
 
 }  // namespace
 
-Links::Links(Hello own, LinkSettings settings, std::function<Addresses()> logged)
-    : own_(std::move(own)), settings_(settings), logged_(std::move(logged)) {
+Links::Links(Hello own, LinkSettings settings, const AddressBook& logged)
+    : own_(std::move(own)), settings_(settings), logged_(logged) {
     LOCKSTEP_ASSERT(own_.member && !own_.receiver, "member={} receiver={}", own_.member.value,
                     own_.receiver.value);
 }
@@ -231,7 +231,7 @@ void Links::dial(NodeId member, Peer& peer, LocalTime now, LinkEffects& effects)
     peer.needed_at = now;
     peer.sought = false;
     std::set<std::string> addresses{peer.announced, peer.reported};
-    for (const auto& [id, address] : logged_())
+    for (const auto& [id, address] : logged_.addresses())
         if (id == member) addresses.insert(address);
     for (const std::string& address : addresses) {
         if (address.empty() || peer.dialing.contains(address)) continue;
@@ -269,7 +269,7 @@ void Links::take_addresses(const Addresses& addresses) {
 }
 
 void Links::seek_members(LocalTime now) {
-    for (const auto& [member, address] : logged_()) {
+    for (const auto& [member, address] : logged_.addresses()) {
         if (member == own_.member) continue;
         Peer& peer = peer_of(member);
         peer.sought = true;

@@ -6,7 +6,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <set>
 #include <span>
@@ -80,8 +79,7 @@ struct LinkEffects {
 /// has heard of. And it tells its neighbours where its other neighbours are.
 class Links {
 public:
-    /// `logged` returns the addresses in the logs (Node::addresses).
-    Links(Hello own, LinkSettings settings, std::function<Addresses()> logged);
+    Links(Hello own, LinkSettings settings, const AddressBook& logged);
 
     /// `remote` is only for notes.
     LinkId on_accepted(std::string remote, LocalTime now, LinkEffects& effects);
@@ -161,7 +159,7 @@ private:
 
     const Hello own_;
     const LinkSettings settings_;
-    const std::function<Addresses()> logged_;
+    const AddressBook& logged_;
     LinkId last_link_;
     std::uint64_t sweeps_ = 0;
     std::map<LinkId, Link> links_;

@@ -16,12 +16,12 @@ namespace lockstep::node {
 
 /// One member of a cluster, as a state machine without IO: its replica of each group, the HTTP
 /// interface, forwarding to leaders, and timeouts. lockstepd and the simulator both run it.
-class Node {
+class Node : public AddressBook {
 public:
     /// `stored` has the log of each group. Give each life of a process a `prng` with a new seed:
     /// it names the calls, and two calls with one name could both be told that they hold a lock.
     Node(Config config, std::vector<raft::Stored> stored, Prng prng, Now now, Effects& effects);
-    ~Node();
+    ~Node() override;
     Node(const Node&) = delete;
     Node& operator=(const Node&) = delete;
 
@@ -47,8 +47,7 @@ public:
     const server::Server& server(std::uint32_t group) const;
     /// The member's newest address in any log. Empty if none is known, as on a new learner.
     std::string address_of(NodeId member) const;
-    /// The members' newest addresses in the logs. Groups may differ while a member moves.
-    Addresses addresses() const;
+    Addresses addresses() const override;
     /// For how long a restored cluster still grants nothing. Zero if no group is quiet.
     Duration quiet_for(LocalTime now) const;
     /// The lock::Order::key in the log entries of an open call, or zero if the call is answered.

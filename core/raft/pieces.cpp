@@ -35,8 +35,9 @@ bool Replica::take_piece(NodeId from, SnapshotRequest& request, Step& s) {
         if (request.offset == 0)
             bytes = Blob::Builder(std::min<std::size_t>(request.total, 1'024 * piece.size()));
         bytes.append(piece);
-        const bool readable = !config_.read_piece ||
-                              config_.read_piece(request.snapshot, request.offset, request.total);
+        const bool readable =
+            config_.piece_reader == nullptr ||
+            config_.piece_reader->read_piece(request.snapshot, request.offset, request.total);
         if (bytes.size() == request.total) {
             request.snapshot.state = bytes.finish();
             return readable && (config_.is_state == nullptr || config_.is_state(request.snapshot));

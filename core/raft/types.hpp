@@ -7,7 +7,6 @@
 #include "core/raft/members.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <variant>
 #include <vector>
 
@@ -175,6 +174,15 @@ struct Effects {
     }
 };
 
+/// Reads a snapshot while it arrives, so that no step has to read the whole of it.
+class PieceReader {
+public:
+    virtual ~PieceReader() = default;
+    /// Gets each piece in order. Offset zero begins another snapshot. False at the last piece
+    /// refuses the snapshot.
+    virtual bool read_piece(const Snapshot& piece, std::uint64_t offset, std::uint64_t total) = 0;
+};
+
 struct Config {
     NodeId self;
     /// The first voters, including `self`, in ascending order. Members in the log replace them.
@@ -201,10 +209,7 @@ struct Config {
     bool pre_vote = true;
     /// The bytes of the commands in one append. A larger command travels alone.
     std::size_t max_append_bytes = std::size_t{32} << 10;
-    /// Gets each piece of a snapshot in order, with its offset and the total size. Offset zero
-    /// begins another snapshot. Like `is_state`, it can refuse the snapshot at the last piece.
-    std::function<bool(const Snapshot& piece, std::uint64_t offset, std::uint64_t total)>
-        read_piece{};
+    PieceReader* piece_reader = nullptr;
 };
 
 // --- from the driver to the replica ------------------------------------------------------------

@@ -37,8 +37,7 @@ const raft::Snapshot& migrated(raft::Snapshot& snapshot) {
 raft::Config Server::raft_config() {
     raft::Config raft = config_.raft;
     raft.opening_command = lock::encode_settings({config_.limits});
-    raft.read_piece = [this](const raft::Snapshot& piece, std::uint64_t offset,
-                             std::uint64_t total) { return read_piece(piece, offset, total); };
+    raft.piece_reader = this;
     return raft;
 }
 

@@ -128,7 +128,7 @@ struct Effects {
 /// them.
 ///
 /// While a leader hands leadership over, its timers and all requests that need an entry wait.
-class Server {
+class Server : raft::PieceReader {
 public:
     /// `stored` is the content of the disk. The constructor asserts that its snapshot is a valid
     /// lock table: the checksums of the log file were checked before, so anything else is a bug in
@@ -251,7 +251,8 @@ private:
     void compact_if_due(LocalTime now);
     void take_slice(std::size_t items, LocalTime now);
     void do_chores(LocalTime now);
-    bool read_piece(const raft::Snapshot& piece, std::uint64_t offset, std::uint64_t total);
+    bool read_piece(const raft::Snapshot& piece, std::uint64_t offset,
+                    std::uint64_t total) override;
     void restore(LocalTime now);
     void drop_incoming();
     void discard(lock::Table table);

@@ -54,7 +54,7 @@ private:
     std::string metrics_text() override;
     std::string on_frame(std::span<const std::byte> bytes) override;
     void on_link_reset(NodeId member) override;
-    node::Addresses addresses() override { return node_->addresses(); }
+    node::Addresses addresses() const override { return node_->addresses(); }
 
     template <class Call>
     void step(const Call& call);

@@ -18,7 +18,7 @@ Peers::Peers(Owner& owner, Loop& loop, Hello own, const TlsContext* tls, std::si
     : owner_(owner),
       loop_(loop),
       tls_(tls),
-      links_(std::move(own), {.max_links = max_links}, [this] { return owner_.addresses(); }) {}
+      links_(std::move(own), {.max_links = max_links}, owner) {}
 
 void Peers::add(node::LinkId id, std::unique_ptr<Stream> stream, bool upgrading) {
     stream->on_ready([this, id] { attend(id); });

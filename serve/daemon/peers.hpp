@@ -20,14 +20,12 @@ namespace lockstep::serve {
 class Peers {
 public:
     /// No function may call back into Peers.
-    class Owner {
+    class Owner : public node::AddressBook {
     public:
-        virtual ~Owner() = default;
         /// Returns why the frame was refused, or an empty text.
         virtual std::string on_frame(std::span<const std::byte> bytes) = 0;
         /// Frames to or from this member may have been lost.
         virtual void on_link_reset(NodeId member) = 0;
-        virtual node::Addresses addresses() = 0;
     };
 
     /// `tls` is for dialing, and may be null. `max_links` limits the connections that others open.

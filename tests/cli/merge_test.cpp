@@ -72,7 +72,7 @@ TEST_CASE("cli: four shards, one killed and run again, merge to what one process
 }
 
 TEST_CASE("cli: GNU parallel runs the shards and merges them") {
-    if (shell("command -v parallel").code != 0) return;
+    if (shell("parallel --version | grep -q GNU").code != 0) return;
     const Folder folder;
     const Answer one = folder.lockstep_says("explore calm --seeds 20 --jobs 1 --no-out");
     const Answer all = shell("cd " + folder.path() + " && SEEDS=20 LOCKSTEP=" + merge_program +

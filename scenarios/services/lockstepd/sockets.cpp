@@ -32,7 +32,7 @@ Sockets::Sockets(sim::Process& process, Scene& scene, const node::Node& node)
     : process_(process),
       scene_(scene),
       settings_(link_settings(scene)),
-      links_(greeting_of(node.config()), settings_, [&node] { return node.addresses(); }),
+      links_(greeting_of(node.config()), settings_, node),
       busy_until_(scene.settings.servers.size() + 1),
       sweep_at_(process.now()) {}
 
