@@ -113,9 +113,9 @@ set_source_files_properties(history/json_lines.cpp history/json_members.cpp
   PROPERTIES UNITY_GROUP json)
 lockstep_library(history history lockstep::timeline)
 include(cmake/simdjson.cmake)
-lockstep_library(live history/live lockstep::history Threads::Threads)
+lockstep_library(live live lockstep::history Threads::Threads)
 target_link_libraries(lockstep_live PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
-lockstep_library(adapter history/adapter lockstep::live lockstep::gate)
+lockstep_library(adapter live/adapter lockstep::live lockstep::gate)
 # The pages and reports of `lease` are compiled apart from its simulation, which must be fast.
 file(GLOB reports CONFIGURE_DEPENDS lease/answer*.cpp lease/emit.cpp lease/page*.cpp
   lease/plot*.cpp lease/report*.cpp)

@@ -5,12 +5,12 @@
 #include "harness/services.hpp"
 
 #include "history/judge_file.hpp"
-#include "history/live/event_judge.hpp"
-#include "history/live/event_reader.hpp"
 #include "history/report.hpp"
 #include "history/timeline.hpp"
 #include "input/file.hpp"
 #include "input/words.hpp"
+#include "live/event_judge.hpp"
+#include "live/event_reader.hpp"
 #include "text/paths.hpp"
 #include <fmt/core.h>
 

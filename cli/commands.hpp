@@ -3,7 +3,7 @@
 #include "core/base/result.hpp"
 #include "harness/judge.hpp"
 
-#include "history/adapter/arguments.hpp"
+#include "live/adapter/arguments.hpp"
 
 #include <cstdint>
 #include <optional>

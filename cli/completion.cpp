@@ -5,8 +5,8 @@
 #include "properties/property.hpp"
 #include "scenarios/scenario_fields.hpp"
 
-#include "history/adapter/command.hpp"
-#include "history/live/cluster.hpp"
+#include "live/adapter/command.hpp"
+#include "live/cluster.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

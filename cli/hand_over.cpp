@@ -1,6 +1,6 @@
 #include "cli/hand_over.hpp"
 
-#include "history/live/linkage.hpp"
+#include "live/linkage.hpp"
 #include <fmt/core.h>
 
 #include <cerrno>

@@ -4,8 +4,8 @@
 #include "core/base/joined.hpp"
 #include "harness/stop_signals.hpp"
 
-#include "history/adapter/command.hpp"
 #include "history/timeline.hpp"
+#include "live/adapter/command.hpp"
 #include "text/paths.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>

@@ -2,7 +2,7 @@
 
 #include "cli/commands.hpp"
 
-#include "history/live/score.hpp"
+#include "live/score.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -2,7 +2,7 @@
 #include "cli/output.hpp"
 #include "harness/stop_signals.hpp"
 
-#include "history/live/strength.hpp"
+#include "live/strength.hpp"
 #include "text/markdown.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>

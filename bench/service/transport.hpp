@@ -1,6 +1,6 @@
 #pragma once
 
-#include "history/live/descriptor.hpp"
+#include "live/descriptor.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -3,7 +3,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
 
-#include "history/live/score.hpp"
+#include "live/score.hpp"
 
 #include <chrono>
 #include <cstdlib>

@@ -2,10 +2,10 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 
-#include "history/live/client_news.hpp"
-#include "history/live/clock.hpp"
-#include "history/live/strength.hpp"
-#include "history/live/versions.hpp"
+#include "live/client_news.hpp"
+#include "live/clock.hpp"
+#include "live/strength.hpp"
+#include "live/versions.hpp"
 
 #include <array>
 #include <cerrno>

@@ -26,7 +26,7 @@ std::vector<SourceFile> read_tree() {
     std::vector<SourceFile> files;
     for (const char* folder :
          {"text", "posix", "input", "core", "sim", "properties", "scenarios", "harness", "gate",
-          "repro", "lease", "history", "compare", "cli", "serve", "tests", "bench"}) {
+          "repro", "lease", "history", "live", "compare", "cli", "serve", "tests", "bench"}) {
         if (!fs::exists(root / folder)) continue;
         for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
             const std::string extension = entry.path().extension().string();

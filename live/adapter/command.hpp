@@ -1,0 +1,36 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "core/base/time.hpp"
+#include "harness/judge.hpp"
+
+#include "live/adapter/arguments.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace lockstep::adapter {
+
+struct Request {
+    Arguments arguments;
+    std::string service;
+    std::string server;  ///< path of the server program; empty: look for it
+    Duration ttl;
+    Duration patience;  ///< zero: fits the server
+    std::uint64_t runs = 1;
+};
+
+/// True if one of the options was given that make sense only in the test of a library.
+bool is_about_library(const Arguments& arguments);
+
+/// Runs the situations, prints their results, and writes the reports. Ends early if
+/// harness::StopSignals has caught a signal.
+Result<harness::ExitCode> test_library(const Request& request);
+
+/// The servers that Lockstep can start for a library.
+std::vector<std::string> server_names();
+bool knows_server(const std::string& name);
+std::vector<std::string> situation_names();
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,155 @@
+#include "live/adapter/report.hpp"
+
+#include "core/base/joined.hpp"
+
+#include "gate/junit.hpp"
+#include "history/json_writer.hpp"
+#include <fmt/core.h>
+
+#include <cstdint>
+#include <map>
+#include <sstream>
+#include <utility>
+
+namespace lockstep::adapter {
+namespace {
+
+using harness::Tone;
+
+bool needs_attention(const Row& row) {
+    return row.verdict.outcome >= Outcome::DidNotHit && !row.is_expected;
+}
+
+Tone tone_of(const Row& row) {
+    if (row.verdict.outcome == Outcome::Passed && !row.misses_expected) return Tone::Good;
+    return is_failure(row.verdict.outcome) && !row.is_expected ? Tone::Bad : Tone::Warn;
+}
+
+std::string result_words(const Row& row) {
+    std::string words(words_of(row.verdict.outcome));
+    if (row.runs > 1) words += fmt::format(" in {} of {}", row.runs_alike, row.runs);
+    if (row.is_expected) words += ", as expected";
+    if (row.misses_expected) words += ", but expected to fail";
+    return words;
+}
+
+/// What to change, where to look, and how to repeat it.
+std::string next_steps(const Row& row, std::size_t width) {
+    constexpr std::size_t column = 13;
+    std::string text;
+    std::istringstream details(row.verdict.details);
+    for (std::string line; std::getline(details, line);) text += "  " + line + "\n";
+    if (!row.advice.empty())
+        text += "  change     " + harness::wrapped(row.advice, column, width) + "\n";
+    return text + fmt::format("  timeline   {0}.html\n  log        {0}.log\n  reproduce  {1}\n",
+                              row.stem, harness::printable(row.again));
+}
+
+std::string summary_of(const Report& report) {
+    std::map<std::string, std::size_t> counts;
+    for (const Row& row : report.rows)
+        ++counts[row.is_expected                          ? "failed as expected"
+                 : row.misses_expected                    ? "did not fail as expected"
+                 : is_failure(row.verdict.outcome)        ? "failed"
+                 : row.verdict.outcome == Outcome::Passed ? "passed"
+                 : row.verdict.outcome == Outcome::Blocks ? "blocked"
+                                                          : "inconclusive"];
+    std::vector<std::string> parts;
+    parts.reserve(counts.size() + 1);
+    for (const auto& [what, count] : counts) parts.push_back(fmt::format("{} {}", count, what));
+    if (report.interrupted) parts.emplace_back("the others were interrupted");
+    return fmt::format("{} situation{}: {}. All timelines, histories and logs are in {}\n",
+                       report.rows.size(), report.rows.size() == 1 ? "" : "s", joined(parts, ", "),
+                       report.folder);
+}
+
+history::JsonObject verdict_json(const Verdict& verdict, const std::string& stem) {
+    return history::JsonObject()
+        .text("result", name_of(verdict.outcome))
+        .text("text", harness::printable(verdict.text))
+        .text("timeline", stem + ".html")
+        .text("history", stem + ".jsonl")
+        .text("log", stem + ".log");
+}
+
+std::string row_json(const Row& row) {
+    std::vector<std::string> trials;
+    for (const FinishedTrial& one : row.trials) {
+        history::JsonObject trial;
+        trial.number("run", std::uint64_t{one.run});
+        if (one.trial.target) trial.text("message", name_of(*one.trial.target));
+        trials.push_back(trial.members(verdict_json(one.verdict, one.trial.stem)).str());
+    }
+    return history::JsonObject()
+        .text("name", row.name)
+        .text("title", row.title)
+        .members(verdict_json(row.verdict, row.stem))
+        .raw("expected", row.is_expected ? "true" : "false")
+        .raw("misses_expected", row.misses_expected ? "true" : "false")
+        .number("runs", std::uint64_t{row.runs})
+        .number("runs_with_result", std::uint64_t{row.runs_alike})
+        .text("advice", row.advice)
+        .text("again", harness::printable(row.again))
+        .raw("trials", "[" + joined(trials, ",") + "]")
+        .str();
+}
+
+}  // namespace
+
+std::string report_text(const Report& report, const harness::Printing& printing) {
+    using Align = harness::Table::Align;
+    const Setup& setup = report.setup;
+    std::string text = fmt::format("{}, TTL {}: {}\n", report.server, harness::span_text(setup.ttl),
+                                   harness::printable(setup.command));
+    if (setup.lease > setup.ttl * 3 / 2)
+        text +=
+            fmt::format("A dead holder really keeps the lock for {}.\n", rough_text(setup.lease));
+    harness::Table table({Align::Left, Align::Left, Align::Left});
+    for (const Row& row : report.rows)
+        table.row({{row.title}, {result_words(row), tone_of(row)}, {row.verdict.text}});
+    text += "\n" + table.text(printing.paint, "  ", printing.width) + "\n";
+    for (const Row& row : report.rows)
+        if (needs_attention(row))
+            text += fmt::format("{}: {}\n{}\n", printing.paint(tone_of(row), row.title),
+                                row.verdict.text, next_steps(row, printing.width));
+    return text + summary_of(report);
+}
+
+std::string report_json(const Report& report) {
+    std::vector<std::string> rows;
+    rows.reserve(report.rows.size());
+    for (const Row& row : report.rows) rows.push_back(row_json(row));
+    return history::JsonObject()
+               .text("server", harness::printable(report.server))
+               .text(report.setup.is_wrapper ? "wrapper" : "adapter",
+                     harness::printable(report.setup.command))
+               .number("ttl_ns", report.setup.ttl.ns)
+               .number("lease_ns", report.setup.lease.ns)
+               .number("exit_code", static_cast<std::int64_t>(exit_code_of(report)))
+               .raw("interrupted", report.interrupted ? "true" : "false")
+               .raw("situations", "[" + joined(rows, ",") + "]")
+               .str() +
+           "\n";
+}
+
+std::string report_junit(const Report& report) {
+    using CaseResult = harness::JunitCase::Result;
+    harness::JunitSuite suite{report.server + ": " + report.setup.command, {}};
+    for (const Row& row : report.rows) {
+        const Outcome outcome = row.verdict.outcome;
+        const bool in_doubt = row.misses_expected || outcome == Outcome::DidNotHit;
+        const CaseResult result = row.is_expected              ? CaseResult::Skipped
+                                  : is_failure(outcome)        ? CaseResult::Failed
+                                  : in_doubt                   ? CaseResult::Error
+                                  : outcome == Outcome::Blocks ? CaseResult::Skipped
+                                                               : CaseResult::Passed;
+        suite.cases.push_back({row.name, result, std::string(name_of(outcome)),
+                               result_words(row) + ": " + row.verdict.text, next_steps(row, 0)});
+    }
+    if (report.interrupted)
+        suite.cases.push_back({"all situations ran", CaseResult::Error, "interrupted",
+                               "a signal ended the test", ""});
+    return harness::junit_text("lockstep live", {std::move(suite)});
+}
+
+}  // namespace lockstep::adapter

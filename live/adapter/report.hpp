@@ -1,0 +1,56 @@
+#pragma once
+
+#include "core/base/time.hpp"
+#include "harness/judge.hpp"
+
+#include "live/adapter/schedule.hpp"
+#include "live/adapter/setup.hpp"
+#include "live/adapter/verdict.hpp"
+#include "text/text.hpp"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::adapter {
+
+/// A failure that the user knows of.
+struct Expectation {
+    const Situation* situation = nullptr;
+    std::optional<Outcome> outcome = {};  ///< nothing: any failure
+};
+
+/// What came of one situation, in all its trials.
+struct Row {
+    std::string name;
+    std::string title;
+    Verdict verdict;  ///< the worst one that is not expected, or else the worst one
+    bool is_expected = false;
+    bool misses_expected = false;  ///< a failure was expected, and none came
+    std::string stem;              ///< of the files of the trial with that verdict
+    std::string advice;
+    std::string again;  ///< the command that repeats that trial
+    std::size_t runs = 0;
+    std::size_t runs_alike = 0;  ///< that had the outcome of the verdict
+    std::vector<FinishedTrial> trials;
+};
+
+struct Report {
+    std::string server;  ///< product and version
+    Setup setup;
+    std::string folder;
+    std::vector<Row> rows;
+    bool interrupted = false;
+};
+
+/// `command` is the user's command line without the options that choose situations.
+std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& results,
+                         const std::vector<Expectation>& expectations, const std::string& command);
+harness::ExitCode exit_code_of(const Report& report);
+
+std::string report_text(const Report& report, const harness::Printing& printing);
+std::string report_json(const Report& report);
+std::string report_junit(const Report& report);
+
+}  // namespace lockstep::adapter

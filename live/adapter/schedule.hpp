@@ -1,0 +1,49 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "core/base/time.hpp"
+
+#include "live/adapter/setup.hpp"
+#include "live/adapter/situations.hpp"
+#include "live/adapter/trial.hpp"
+
+#include <cstddef>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::adapter {
+
+/// A situation that the user has asked for.
+struct Choice {
+    const Situation* situation = nullptr;
+    std::optional<Target> target = {};  ///< only this message; nothing: all
+};
+
+struct Plan {
+    std::vector<Choice> choices;
+    std::size_t runs = 1;
+    std::size_t parallel = 1;
+    std::filesystem::path folder;  ///< for histories, timelines and logs
+};
+
+struct FinishedTrial {
+    Trial trial;
+    std::size_t choice = 0;  ///< position in the plan
+    std::size_t run = 0;
+    Verdict verdict = {};
+};
+
+struct Results {
+    std::vector<FinishedTrial> trials;  ///< in the order in which they were planned
+    std::string version;                ///< of the server
+    Duration lease;                     ///< Setup::lease in the end
+    std::vector<bool> is_complete;      ///< for each choice; false after a signal
+};
+
+/// Runs the trials in processes of their own, several at once, because they mostly wait. Ends at
+/// the first error, or when harness::StopSignals has caught a signal.
+Result<Results> run_plan(const Plan& plan, const Setup& setup);
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,48 @@
+#include "live/adapter/shell.hpp"
+
+#include "live/process_tree.hpp"
+#include "text/text.hpp"
+
+#include <csignal>
+#include <sys/wait.h>
+#include <utility>
+#include <vector>
+
+namespace lockstep::adapter {
+
+std::string filled_in(std::string command, const std::map<std::string, std::string>& values) {
+    for (const auto& [name, value] : values) {
+        const std::string placeholder = "{" + name + "}";
+        const std::string word = harness::shell_word(value);
+        for (std::size_t at = 0; (at = command.find(placeholder, at)) != std::string::npos; ++at) {
+            if (at > 0 && command[at - 1] == '$') continue;
+            command.replace(at, placeholder.size(), word);
+            at += word.size() - 1;
+        }
+    }
+    return command;
+}
+
+live::Launch in_shell(const std::string& command) {
+    return {{"/bin/sh", "-c", command}};
+}
+
+live::Child started(const live::Launch& launch) {
+    auto child = live::Child::program(launch);
+    if (!child) throw Refusal(child.error().message);
+    return std::move(child).value();
+}
+
+void signal_tree(const live::Child& child, int signal) {
+    if (child.id() == 0) return;
+    const std::vector<pid_t> below = live::descendants_of(child.id());
+    child.signal(signal);
+    for (const pid_t process : below) ::kill(process, signal);
+}
+
+std::string ending_text(int status) {
+    return WIFSIGNALED(status) ? "signal " + std::to_string(WTERMSIG(status))
+                               : "exit code " + std::to_string(WEXITSTATUS(status));
+}
+
+}  // namespace lockstep::adapter

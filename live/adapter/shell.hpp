@@ -1,0 +1,30 @@
+#pragma once
+
+#include "live/child.hpp"
+
+#include <map>
+#include <stdexcept>
+#include <string>
+
+/// Runs the commands that users give.
+namespace lockstep::adapter {
+
+/// The test cannot go on, because of the user's command or server. The text may have several lines.
+struct Refusal : std::runtime_error {
+    using std::runtime_error::runtime_error;
+};
+
+/// Replaces each {NAME} by its value, quoted for the shell if it has to be. Leaves ${NAME} alone.
+std::string filled_in(std::string command, const std::map<std::string, std::string>& values);
+
+live::Launch in_shell(const std::string& command);
+/// Throws Refusal.
+live::Child started(const live::Launch& launch);
+
+/// Sends the signal to the process group, and to the descendants that have left that group.
+void signal_tree(const live::Child& child, int signal);
+
+/// Describes a status of waitpid: "exit code 1", "signal 9".
+std::string ending_text(int status);
+
+}  // namespace lockstep::adapter

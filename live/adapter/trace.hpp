@@ -1,0 +1,69 @@
+#pragma once
+
+#include "core/base/time.hpp"
+
+#include "live/adapter/protocol.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+/// What happened in one situation. Lockstep takes all times itself, from the monotonic clock: a
+/// question has the time just before it was sent, and an answer the time just after it was read.
+namespace lockstep::adapter {
+
+using Time = std::int64_t;
+inline constexpr Time never = INT64_MAX;
+
+/// "client-a" for number 0.
+inline std::string client_name(std::size_t client) {
+    return std::string("client-") + static_cast<char>('a' + client);
+}
+
+struct Call {
+    std::size_t client = 0;
+    Verb verb = Verb::Check;
+    Time asked = 0;
+    Time answered = never;
+    Answer answer = Answer::Unknown;
+};
+
+/// From an `acquire ok` until the client has stopped relying on it.
+struct Hold {
+    enum class Ending : std::uint8_t { None, Released, Told, Died };
+
+    std::size_t client = 0;
+    Time asked = 0;
+    Time granted = 0;
+    std::optional<std::uint64_t> token = {};
+    std::vector<Call> confirmations = {};  ///< the checks that were answered ok before `ended`
+    Time ended = never;
+    Ending ending = Ending::None;
+    bool is_in_doubt = false;  ///< the last check was answered, but not with ok
+};
+
+struct Fault {
+    enum class Kind : std::uint8_t { Pause, Cut, Kill, KillWrapper, Reset, Delay, Loss, Restart };
+
+    Kind kind = Kind::Pause;
+    std::size_t client = 0;  ///< means nothing for Restart
+    Time from = 0;
+    Time to = never;
+
+    bool hits(std::size_t one) const { return kind == Kind::Restart || client == one; }
+};
+
+struct Trace {
+    std::vector<Hold> holds;  ///< in the order of their grants
+    std::vector<Call> calls;  ///< all releases, and the acquires without a grant
+    std::vector<Fault> faults;
+    /// When a release was let through whose client had lost the lock to another one.
+    Time stale_release = never;
+    Time end = 0;
+    /// The longest time for which the machine did not let the test run.
+    Duration stall;
+};
+
+}  // namespace lockstep::adapter

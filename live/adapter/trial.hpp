@@ -1,0 +1,37 @@
+#pragma once
+
+#include "live/adapter/setup.hpp"
+#include "live/adapter/situations.hpp"
+#include "live/adapter/verdict.hpp"
+
+#include <filesystem>
+#include <optional>
+#include <string>
+
+namespace lockstep::adapter {
+
+/// One run of one situation, with a server and clients of its own.
+struct Trial {
+    const Situation* situation = nullptr;  ///< null: the survey
+    std::optional<Target> target = {};     ///< given if the situation has a trap
+    std::string stem = {};  ///< the path of its files, without .jsonl, .html and .log
+};
+
+struct TrialResult {
+    std::string error;  ///< why the test cannot go on. If there is one, the rest means nothing
+    Verdict verdict;
+    /// True if the machine has stalled, or the server has failed, so that another try may differ.
+    bool may_be_chance = false;
+    std::string version;  ///< of the server
+    Survey survey;
+};
+
+/// Runs the trial. Call this below a live::Child::keeper, which removes what the clients leave.
+/// Creates the file `started` in the temporary folder once the server and the clients are ready.
+TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesystem::path& folder);
+
+/// Carry a result from one process to another.
+bool save_result(const TrialResult& result, const std::filesystem::path& file);
+std::optional<TrialResult> load_result(const std::filesystem::path& file);
+
+}  // namespace lockstep::adapter
