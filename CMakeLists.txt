@@ -56,6 +56,7 @@ target_link_libraries(lockstep_node PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlo
 lockstep_library(sim sim lockstep::base Boost::context)
 lockstep_library(properties properties lockstep::events lockstep::sim)
 lockstep_library(text text lockstep::base)
+lockstep_library(posix posix lockstep::base)
 lockstep_library(input input lockstep::text ZLIB::ZLIB)
 target_link_libraries(lockstep_input PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(scenario scenarios lockstep::input lockstep::server lockstep::client lockstep::resource lockstep::sim)
@@ -113,7 +114,7 @@ set_source_files_properties(history/json_lines.cpp history/json_members.cpp
   PROPERTIES UNITY_GROUP json)
 lockstep_library(history history lockstep::timeline)
 include(cmake/simdjson.cmake)
-lockstep_library(live live lockstep::history Threads::Threads)
+lockstep_library(live live lockstep::history lockstep::posix Threads::Threads)
 target_link_libraries(lockstep_live PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(adapter live/adapter lockstep::live lockstep::gate)
 # The pages and reports of `lease` are compiled apart from its simulation, which must be fast.

@@ -11,7 +11,7 @@
 /// What the parts of `lockstep live` share.
 namespace lockstep::cli {
 
-using live::installed;
+using posix::installed;
 
 /// Returns the folder for results, .lockstep/live, and creates it.
 Result<std::string> live_folder();

@@ -3,9 +3,9 @@
 #include "core/base/result.hpp"
 #include "core/base/time.hpp"
 
-#include "live/child.hpp"
 #include "live/lock_client.hpp"
 #include "live/network.hpp"
+#include "live/system.hpp"
 
 #include <cstdint>
 #include <filesystem>

@@ -3,8 +3,7 @@
 #include "core/base/result.hpp"
 #include "core/base/time.hpp"
 
-#include "live/child.hpp"
-#include "live/descriptor.hpp"
+#include "live/system.hpp"
 
 #include <cstddef>
 #include <string>

@@ -4,7 +4,7 @@
 #include "core/resource/machine.hpp"
 #include "core/wire/messages.hpp"
 
-#include "live/descriptor.hpp"
+#include "live/system.hpp"
 
 #include <cstdint>
 #include <filesystem>

@@ -3,8 +3,8 @@
 #include "history/json_writer.hpp"
 #include "live/client_news.hpp"
 #include "live/clock.hpp"
-#include "live/descriptor.hpp"
 #include "live/strength.hpp"
+#include "live/system.hpp"
 #include "live/work_folder.hpp"
 #include "live/worker.hpp"
 #include <fmt/core.h>

@@ -1,6 +1,6 @@
 #include "live/work_folder.hpp"
 
-#include "live/process_tree.hpp"
+#include "live/system.hpp"
 #include <fmt/core.h>
 
 #include <cerrno>
@@ -54,7 +54,7 @@ Result<WorkFolder> WorkFolder::make() {
 WorkFolder::~WorkFolder() {
     if (!pipe_) return;
     // A server may have left processes behind, such as one that went into the background.
-    kill_descendants(remover_.id());
+    posix::kill_descendants(remover_.id());
     pipe_.close();
     remover_.wait();
 }

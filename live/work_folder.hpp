@@ -2,8 +2,7 @@
 
 #include "core/base/result.hpp"
 
-#include "live/child.hpp"
-#include "live/descriptor.hpp"
+#include "live/system.hpp"
 
 #include <filesystem>
 #include <utility>

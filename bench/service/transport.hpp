@@ -1,6 +1,6 @@
 #pragma once
 
-#include "live/descriptor.hpp"
+#include "posix/descriptor.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -47,7 +47,7 @@ public:
     static constexpr int patience_s = 30;
 
 private:
-    live::Descriptor socket_;
+    posix::Descriptor socket_;
 };
 
 [[noreturn]] void throw_errno(const char* what);

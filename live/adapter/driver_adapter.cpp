@@ -2,7 +2,7 @@
 #include "live/adapter/driver.hpp"
 #include "live/adapter/output.hpp"
 #include "live/adapter/shell.hpp"
-#include "live/process_tree.hpp"
+#include "posix/process_tree.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -14,8 +14,8 @@ namespace {
 class AdapterDriver final : public Driver {
 public:
     explicit AdapterDriver(const DriverOptions& options) {
-        live::checked(::fcntl(input_.writer.get(), F_SETFL, O_NONBLOCK), "fcntl");
-        live::Launch launch = in_shell(options.command);
+        posix::checked(::fcntl(input_.writer.get(), F_SETFL, O_NONBLOCK), "fcntl");
+        posix::Launch launch = in_shell(options.command);
         launch.environment = options.environment;
         launch.input = input_.reader.get();
         launch.output = output_.writer();
@@ -58,16 +58,16 @@ public:
 
     std::vector<pid_t> processes() const override {
         if (process_.id() == 0) return {};
-        std::vector<pid_t> all = live::descendants_of(process_.id());
+        std::vector<pid_t> all = posix::descendants_of(process_.id());
         all.push_back(process_.id());
         return all;
     }
 
 private:
-    live::Pipe input_;
+    posix::Pipe input_;
     Output output_;
     Output errors_;
-    live::Child process_;
+    posix::Child process_;
 };
 
 }  // namespace

@@ -4,8 +4,8 @@
 #include "live/adapter/job.hpp"
 #include "live/adapter/output.hpp"
 #include "live/adapter/shell.hpp"
-#include "live/process_tree.hpp"
 #include "live/store.hpp"
+#include "posix/process_tree.hpp"
 
 #include <array>
 #include <csignal>
@@ -84,7 +84,7 @@ public:
         if (top == 0 || !job_) return false;
         // Some shells become the last program of their command, and others start it as a child.
         pid_t below = job_id_;
-        while (below != 0 && live::parent_of(below) != top) below = live::parent_of(below);
+        while (below != 0 && posix::parent_of(below) != top) below = posix::parent_of(below);
         if (below != 0 && below != job_id_ && is_our_shell(top)) ::kill(below, SIGKILL);
         ::kill(top, SIGKILL);
         return true;
@@ -92,7 +92,7 @@ public:
 
     std::vector<pid_t> processes() const override {
         if (wrapper_.id() == 0) return {};
-        std::vector<pid_t> all = live::descendants_of(wrapper_.id());
+        std::vector<pid_t> all = posix::descendants_of(wrapper_.id());
         all.push_back(wrapper_.id());
         return all;
     }
@@ -136,12 +136,12 @@ private:
             news_.push_back({Message::Kind::Lost, "(a signal ended the job)"});
     }
 
-    live::Launch launch_;
+    posix::Launch launch_;
     Output output_;
     Descriptor listener_;
     Descriptor job_;    ///< the connection to the job, while the job runs
     pid_t job_id_ = 0;  ///< valid while `job_` is open
-    live::Child wrapper_;
+    posix::Child wrapper_;
     std::optional<Verb> asked_;
     std::vector<Message> news_;
 };

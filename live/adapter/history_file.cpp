@@ -6,7 +6,7 @@
 #include "live/adapter/beliefs.hpp"
 #include "live/adapter/driver.hpp"
 #include "live/adapter/shell.hpp"
-#include "live/descriptor.hpp"
+#include "posix/pipe.hpp"
 #include "text/paths.hpp"
 
 #include <algorithm>
@@ -144,10 +144,11 @@ std::string history_text(const Trace& trace, const Setup& setup) {
 Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem) {
     const std::string path = stem + ".jsonl";
     write_whole(path, history_text(trace, setup));
-    const live::Descriptor file(live::checked(::open(path.c_str(), O_RDONLY | O_CLOEXEC), "open"));
+    const posix::Descriptor file(
+        posix::checked(::open(path.c_str(), O_RDONLY | O_CLOEXEC), "open"));
     const auto report = history::judge_file(file.get(), path, {});
     if (!report) throw Refusal(path + ": " + report.error().message);
-    live::checked(static_cast<int>(::lseek(file.get(), 0, SEEK_SET)), "lseek");
+    posix::checked(static_cast<int>(::lseek(file.get(), 0, SEEK_SET)), "lseek");
     const auto page = history::timeline_page({{file.get(), path}}, report.value(),
                                              "lockstep check " + harness::shell_path(path));
     if (!page) throw Refusal(path + ": " + page.error().message);

@@ -1,7 +1,7 @@
 #include "live/adapter/job.hpp"
 
-#include "live/descriptor.hpp"
 #include "live/store.hpp"
+#include "posix/pipe.hpp"
 
 #include <array>
 #include <csignal>
@@ -23,8 +23,8 @@ int run_job(std::string_view program) {
     for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM})
         ::sigaddset(&warnings, signal);
     ::sigprocmask(SIG_BLOCK, &warnings, nullptr);
-    const live::Descriptor signals(live::checked(::signalfd(-1, &warnings, 0), "signalfd"));
-    const live::Descriptor test =
+    const posix::Descriptor signals(posix::checked(::signalfd(-1, &warnings, 0), "signalfd"));
+    const posix::Descriptor test =
         live::connect_at(std::filesystem::path(program).parent_path() / job_socket);
     for (;;) {
         std::array<pollfd, 2> ends{{{test.get(), POLLIN, 0}, {signals.get(), POLLIN, 0}}};

@@ -30,12 +30,12 @@ sockaddr_in loopback_address(std::uint16_t port) {
 
 void switch_on(const Descriptor& socket, int level, int option) {
     const int on = 1;
-    live::checked(::setsockopt(socket.get(), level, option, &on, sizeof on), "setsockopt");
+    posix::checked(::setsockopt(socket.get(), level, option, &on, sizeof on), "setsockopt");
 }
 
 Descriptor tcp_socket() {
     Descriptor socket(
-        live::checked(::socket(AF_INET, SOCK_STREAM | socket_flags, 0), "cannot make a socket"));
+        posix::checked(::socket(AF_INET, SOCK_STREAM | socket_flags, 0), "cannot make a socket"));
     switch_on(socket, IPPROTO_TCP, TCP_NODELAY);  // accepted connections inherit this
     return socket;
 }
@@ -65,8 +65,8 @@ Port reserve_port() {
     sockaddr_in address = loopback_address(0);
     socklen_t size = sizeof address;
     auto* const any = reinterpret_cast<sockaddr*>(&address);
-    live::checked(::bind(port.socket.get(), any, size), "cannot get a port on 127.0.0.1");
-    live::checked(::getsockname(port.socket.get(), any, &size), "getsockname");
+    posix::checked(::bind(port.socket.get(), any, size), "cannot get a port on 127.0.0.1");
+    posix::checked(::getsockname(port.socket.get(), any, &size), "getsockname");
     switch_on(port.socket, SOL_SOCKET, SO_REUSEADDR);
     port.number = ntohs(address.sin_port);
     return port;
@@ -74,7 +74,7 @@ Port reserve_port() {
 
 Port listen_on_free_port() {
     Port port = reserve_port();
-    live::checked(::listen(port.socket.get(), SOMAXCONN), "cannot listen on 127.0.0.1");
+    posix::checked(::listen(port.socket.get(), SOMAXCONN), "cannot listen on 127.0.0.1");
     return port;
 }
 

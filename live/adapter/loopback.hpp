@@ -2,7 +2,7 @@
 
 #include "core/base/time.hpp"
 
-#include "live/descriptor.hpp"
+#include "posix/pipe.hpp"
 
 #include <cstdint>
 #include <poll.h>
@@ -12,7 +12,7 @@
 /// TCP sockets on 127.0.0.1. None of them blocks.
 namespace lockstep::adapter {
 
-using live::Descriptor;
+using posix::Descriptor;
 
 inline constexpr const char* loopback_host = "127.0.0.1";
 

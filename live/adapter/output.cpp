@@ -7,7 +7,7 @@
 namespace lockstep::adapter {
 
 Output::Output() {
-    live::checked(::fcntl(pipe_.reader.get(), F_SETFL, O_NONBLOCK), "fcntl");
+    posix::checked(::fcntl(pipe_.reader.get(), F_SETFL, O_NONBLOCK), "fcntl");
 }
 
 std::vector<std::string> Output::lines() {

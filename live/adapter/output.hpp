@@ -21,7 +21,7 @@ public:
     const std::string& unfinished_line() const { return buffer_.rest(); }
 
 private:
-    live::Pipe pipe_;
+    posix::Pipe pipe_;
     LineBuffer buffer_;
 };
 

@@ -2,9 +2,9 @@
 
 #include "harness/stop_signals.hpp"
 
-#include "live/child.hpp"
 #include "live/clock.hpp"
 #include "live/work_folder.hpp"
+#include "posix/child.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -65,7 +65,7 @@ private:
         FinishedTrial work;
         State state = State::Waiting;
         std::size_t tries = 0;
-        live::Child keeper = {};
+        posix::Child keeper = {};
     };
 
     /// Adds the trials that need the survey, or without one, all others.
@@ -109,7 +109,7 @@ private:
             if (::geteuid() == 0)
                 std::filesystem::permissions(path, std::filesystem::perms::others_exec,
                                              std::filesystem::perm_options::add);
-        slot.keeper = live::Child::keeper([&] {
+        slot.keeper = posix::Child::keeper([&] {
             return save_result(run_trial(slot.work.trial, setup_, folder), folder / "result") ? 0
                                                                                               : 1;
         });

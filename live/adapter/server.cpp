@@ -2,8 +2,8 @@
 
 #include "live/adapter/shell.hpp"
 #include "live/clock.hpp"
-#include "live/process_tree.hpp"
 #include "live/versions.hpp"
+#include "posix/process_tree.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -34,25 +34,25 @@ Server::Server(const Setup& setup, std::filesystem::path folder, Transcript& tra
 Server::~Server() {
     // PostgreSQL gives its shared memory back only if it may end by itself.
     if (setup_.server == nullptr || setup_.server->expiry != Expiry::Connection) return;
-    for (const live::Child& process : processes_) process.signal(SIGQUIT);
+    for (const posix::Child& process : processes_) process.signal(SIGQUIT);
     const std::int64_t give_up = live::now_ns() + seconds(10).ns;
-    for (live::Child& process : processes_)
+    for (posix::Child& process : processes_)
         while (process.is_running() && live::now_ns() < give_up) live::sleep_for(milliseconds(5));
 }
 
 void Server::restart() {
     std::vector<pid_t> old;
-    for (const live::Child& process : processes_) {
+    for (const posix::Child& process : processes_) {
         if (process.id() == 0) continue;
         process.pause();  // so that it starts nothing more
-        for (const pid_t below : live::descendants_of(process.id())) old.push_back(below);
+        for (const pid_t below : posix::descendants_of(process.id())) old.push_back(below);
         signal_tree(process, SIGKILL);
     }
     processes_.clear();
     // The old processes may still have the server's ports and files.
     const std::int64_t give_up = live::now_ns() + seconds(5).ns;
     for (const pid_t process : old)
-        while (live::parent_of(process) != 0 && live::now_ns() < give_up)
+        while (posix::parent_of(process) != 0 && live::now_ns() < give_up)
             live::sleep_for(milliseconds(1));
     if (setup_.server != nullptr) {
         ServerPlace place{setup_.server_program, folder_, {}};
@@ -142,7 +142,7 @@ bool Server::passes_users_test() {
     if (users_test_.id() != 0) return !users_test_.is_running() && users_test_.status() == 0;
     if (live::now_ns() < probed_at_ + probe_every.ns) return false;
     probed_at_ = live::now_ns();
-    live::Launch launch = in_shell(filled_in(
+    posix::Launch launch = in_shell(filled_in(
         setup_.server_ready,
         {{"host", loopback_host}, {"port", std::to_string(port_)}, {"dir", folder_.string()}}));
     launch.output = launch.errors = output_.writer();

@@ -6,7 +6,7 @@
 #include "live/adapter/setup.hpp"
 #include "live/adapter/shell.hpp"
 #include "live/adapter/transcript.hpp"
-#include "live/child.hpp"
+#include "posix/child.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -51,14 +51,14 @@ private:
     std::vector<Port> reserved_;  ///< so that nobody takes the ports during a restart
     std::uint16_t port_ = 0;
     std::vector<ServerStep> steps_;
-    std::vector<live::Child> processes_;  ///< of the steps that were started
+    std::vector<posix::Child> processes_;  ///< of the steps that were started
     std::size_t ready_steps_ = 0;
     std::int64_t began_ = 0;
     Descriptor probe_;
     std::int64_t probed_at_ = 0;
     std::string unsent_;
     std::string answer_;
-    live::Child users_test_;
+    posix::Child users_test_;
     std::string version_;
 };
 

@@ -1,7 +1,7 @@
 #include "live/adapter/server_kinds.hpp"
 
 #include "live/adapter/loopback.hpp"
-#include "live/descriptor.hpp"
+#include "live/system.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -99,7 +99,7 @@ Probe postgres_login() {
 std::optional<uid_t> unprivileged_user(const std::filesystem::path& folder) {
     if (::geteuid() != 0) return std::nullopt;
     constexpr uid_t nobody = 65'534;
-    live::checked(::chown(folder.c_str(), nobody, nobody), "cannot give the server its folder");
+    posix::checked(::chown(folder.c_str(), nobody, nobody), "cannot give the server its folder");
     return nobody;
 }
 
@@ -129,8 +129,8 @@ Steps postgres_steps(const ServerPlace& place) {
 
 /// Debian has pgbouncer in a folder that only the PATH of root contains.
 std::optional<std::string> pgbouncer_program() {
-    const auto in_path = live::installed("pgbouncer");
-    return in_path ? in_path : live::installed("/usr/sbin/pgbouncer");
+    const auto in_path = posix::installed("pgbouncer");
+    return in_path ? in_path : posix::installed("/usr/sbin/pgbouncer");
 }
 
 Steps pgbouncer_steps(const ServerPlace& place) {
@@ -157,7 +157,7 @@ std::optional<std::string> newest_postgres() {
     std::error_code none;
     for (const auto& entry : std::filesystem::directory_iterator("/usr/lib/postgresql", none)) {
         const int version = std::atoi(entry.path().filename().c_str());
-        const auto program = live::installed(entry.path() / "bin/postgres");
+        const auto program = posix::installed(entry.path() / "bin/postgres");
         if (version <= newest || !program) continue;
         newest = version;
         found = program;
@@ -206,10 +206,10 @@ Result<std::string> find_program(const ServerKind& kind, const std::string& give
     };
     if (kind.steps == pgbouncer_steps && !pgbouncer_program()) return missing("pgbouncer");
     if (!given.empty()) {
-        if (auto program = live::installed(std::filesystem::absolute(given))) return *program;
+        if (auto program = posix::installed(std::filesystem::absolute(given))) return *program;
         return Error{fmt::format("--server: cannot read {}", given), {}};
     }
-    auto program = live::installed(kind.program);
+    auto program = posix::installed(kind.program);
     if (!program && std::string_view(kind.program) == "postgres") program = newest_postgres();
     if (!program) return missing(kind.program);
     return std::filesystem::absolute(*program).string();

@@ -4,7 +4,7 @@
 #include "core/base/time.hpp"
 
 #include "live/adapter/setup.hpp"
-#include "live/child.hpp"
+#include "posix/child.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -22,7 +22,7 @@ struct Probe {
 
 /// One process of a server.
 struct ServerStep {
-    live::Launch launch;
+    posix::Launch launch;
     std::uint16_t port = 0;  ///< zero: the step prepares files, and has to end with exit code 0
     Probe probe = {};
 };

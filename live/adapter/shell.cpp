@@ -1,6 +1,6 @@
 #include "live/adapter/shell.hpp"
 
-#include "live/process_tree.hpp"
+#include "posix/process_tree.hpp"
 #include "text/text.hpp"
 
 #include <csignal>
@@ -23,19 +23,19 @@ std::string filled_in(std::string command, const std::map<std::string, std::stri
     return command;
 }
 
-live::Launch in_shell(const std::string& command) {
+posix::Launch in_shell(const std::string& command) {
     return {{"/bin/sh", "-c", command}};
 }
 
-live::Child started(const live::Launch& launch) {
-    auto child = live::Child::program(launch);
+posix::Child started(const posix::Launch& launch) {
+    auto child = posix::Child::program(launch);
     if (!child) throw Refusal(child.error().message);
     return std::move(child).value();
 }
 
-void signal_tree(const live::Child& child, int signal) {
+void signal_tree(const posix::Child& child, int signal) {
     if (child.id() == 0) return;
-    const std::vector<pid_t> below = live::descendants_of(child.id());
+    const std::vector<pid_t> below = posix::descendants_of(child.id());
     child.signal(signal);
     for (const pid_t process : below) ::kill(process, signal);
 }

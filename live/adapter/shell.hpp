@@ -1,6 +1,6 @@
 #pragma once
 
-#include "live/child.hpp"
+#include "posix/child.hpp"
 
 #include <map>
 #include <stdexcept>
@@ -17,12 +17,12 @@ struct Refusal : std::runtime_error {
 /// Replaces each {NAME} by its value, quoted for the shell if it has to be. Leaves ${NAME} alone.
 std::string filled_in(std::string command, const std::map<std::string, std::string>& values);
 
-live::Launch in_shell(const std::string& command);
+posix::Launch in_shell(const std::string& command);
 /// Throws Refusal.
-live::Child started(const live::Launch& launch);
+posix::Child started(const posix::Launch& launch);
 
 /// Sends the signal to the process group, and to the descendants that have left that group.
-void signal_tree(const live::Child& child, int signal);
+void signal_tree(const posix::Child& child, int signal);
 
 /// Describes a status of waitpid: "exit code 1", "signal 9".
 std::string ending_text(int status);

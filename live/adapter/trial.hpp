@@ -26,7 +26,7 @@ struct TrialResult {
     Survey survey;
 };
 
-/// Runs the trial. Call this below a live::Child::keeper, which removes what the clients leave.
+/// Runs the trial. Call this below a posix::Child::keeper, which removes what the clients leave.
 /// Creates the file `started` in the temporary folder once the server and the clients are ready.
 TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesystem::path& folder);
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 /// A killed PostgreSQL leaves shared memory behind, which would stay until the next boot.
-namespace lockstep::live {
+namespace lockstep::posix {
 
 /// Returns PostgreSQL's files in /dev/shm that these running processes use.
 std::vector<std::string> shared_files_of(const std::vector<pid_t>& processes);
@@ -14,4 +14,4 @@ std::vector<std::string> shared_files_of(const std::vector<pid_t>& processes);
 /// Removes the unused System V segments that these processes have made since that time.
 void remove_segments_of(const std::vector<pid_t>& makers, std::time_t since);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::posix

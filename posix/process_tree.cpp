@@ -1,6 +1,6 @@
-#include "live/process_tree.hpp"
+#include "posix/process_tree.hpp"
 
-#include "live/child.hpp"
+#include "posix/child.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -11,7 +11,7 @@
 #include <system_error>
 #include <unistd.h>
 
-namespace lockstep::live {
+namespace lockstep::posix {
 namespace {
 
 /// Returns the names in the folder that are numbers. The folder may vanish at any time.
@@ -74,4 +74,4 @@ std::vector<pid_t> kill_descendants(pid_t spared) {
     return killed;
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::posix

@@ -1,11 +1,11 @@
-#include "live/shared_memory.hpp"
+#include "posix/shared_memory.hpp"
 
 #include <algorithm>
 #include <fstream>
 #include <sstream>
 #include <sys/shm.h>
 
-namespace lockstep::live {
+namespace lockstep::posix {
 
 std::vector<std::string> shared_files_of(const std::vector<pid_t>& processes) {
     std::vector<std::string> files;
@@ -31,4 +31,4 @@ void remove_segments_of(const std::vector<pid_t>& makers, std::time_t since) {
     }
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::posix

@@ -1,11 +1,11 @@
-#include "live/descriptor.hpp"
+#include "posix/pipe.hpp"
 
 #include <array>
 #include <cerrno>
 #include <fcntl.h>
 #include <system_error>
 
-namespace lockstep::live {
+namespace lockstep::posix {
 
 Pipe::Pipe() {
     std::array<int, 2> ends{};
@@ -19,4 +19,4 @@ int checked(int result, const char* what) {
     return result;
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::posix

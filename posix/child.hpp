@@ -9,7 +9,7 @@
 #include <sys/types.h>
 #include <vector>
 
-namespace lockstep::live {
+namespace lockstep::posix {
 
 /// Waits until the process has ended. Returns its status, as waitpid does.
 int wait_for(pid_t process);
@@ -29,8 +29,6 @@ struct Launch {
 /// Returns the path of an installed program, or nothing. Lockstep's own programs may also be beside
 /// the running one.
 std::optional<std::string> installed(const std::string& program);
-inline constexpr const char* install_lockstepd =
-    "script/bootstrap --serve && script/build dev lockstepd";
 
 /// A process that this one has started. The kernel kills it when this process ends in any way, also
 /// after SIGKILL. Start it from the main thread: the kernel watches the thread, not the process.
@@ -82,4 +80,4 @@ private:
     bool is_keeper_ = false;
 };
 
-}  // namespace lockstep::live
+}  // namespace lockstep::posix

@@ -1,8 +1,8 @@
-#include "live/child.hpp"
+#include "posix/child.hpp"
 
-#include "live/descriptor.hpp"
-#include "live/process_tree.hpp"
-#include "live/shared_memory.hpp"
+#include "posix/pipe.hpp"
+#include "posix/process_tree.hpp"
+#include "posix/shared_memory.hpp"
 #include <fmt/core.h>
 
 #include <cerrno>
@@ -21,7 +21,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace lockstep::live {
+namespace lockstep::posix {
 namespace {
 
 constexpr int cannot_start = 127;  // what a shell returns if there is no such program
@@ -218,4 +218,4 @@ void Child::kill() {
     wait();
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep::posix

@@ -2,9 +2,7 @@
 
 #include "posix/descriptor.hpp"
 
-namespace lockstep::live {
-
-using posix::Descriptor;
+namespace lockstep::posix {
 
 /// Both ends of a pipe. Programs that this process starts do not inherit them.
 struct Pipe {
@@ -18,4 +16,4 @@ struct Pipe {
 /// Returns the result of a system call. Throws std::system_error if the call failed.
 int checked(int result, const char* what);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::posix

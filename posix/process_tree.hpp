@@ -3,7 +3,7 @@
 #include <sys/types.h>
 #include <vector>
 
-namespace lockstep::live {
+namespace lockstep::posix {
 
 /// Returns the parent of a process, or zero if there is no such process.
 pid_t parent_of(pid_t process);
@@ -14,4 +14,4 @@ std::vector<pid_t> descendants_of(pid_t process);
 /// process must be a subreaper, so that it also finds those that went into the background.
 std::vector<pid_t> kill_descendants(pid_t spared = 0);
 
-}  // namespace lockstep::live
+}  // namespace lockstep::posix

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "posix/child.hpp"
+#include "posix/pipe.hpp"
+#include "posix/process_tree.hpp"
+
+/// The parts of posix/ that most files of this folder use.
+namespace lockstep::live {
+
+using posix::checked;
+using posix::Child;
+using posix::Descriptor;
+using posix::installed;
+using posix::Pipe;
+
+inline constexpr const char* install_lockstepd =
+    "script/bootstrap --serve && script/build dev lockstepd";
+
+}  // namespace lockstep::live
