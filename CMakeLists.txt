@@ -56,6 +56,7 @@ target_link_libraries(lockstep_node PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlo
 lockstep_library(sim sim lockstep::base Boost::context)
 lockstep_library(properties properties lockstep::events lockstep::sim)
 lockstep_library(text text lockstep::base)
+lockstep_library(plot text/plot lockstep::text)
 lockstep_library(posix posix lockstep::base)
 lockstep_library(input input lockstep::text ZLIB::ZLIB)
 target_link_libraries(lockstep_input PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
@@ -116,19 +117,19 @@ lockstep_library(history history lockstep::timeline)
 include(cmake/simdjson.cmake)
 lockstep_library(live live lockstep::history lockstep::posix Threads::Threads)
 target_link_libraries(lockstep_live PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
-lockstep_library(adapter live/adapter lockstep::live lockstep::gate)
+lockstep_library(adapter live/adapter lockstep::live)
 # The pages and reports of `lease` are compiled apart from its simulation, which must be fast.
 file(GLOB reports CONFIGURE_DEPENDS lease/answer*.cpp lease/emit.cpp lease/page*.cpp
   lease/plot*.cpp lease/report*.cpp)
 set_source_files_properties(${reports} PROPERTIES UNITY_GROUP reports)
 set_source_files_properties(${PROJECT_BINARY_DIR}/unity/lease_reports.cpp
   PROPERTIES COMPILE_OPTIONS "${lockstep_rarely_run}")
-lockstep_library(lease lease lockstep::logs)
+lockstep_library(lease lease lockstep::logs lockstep::plot)
 target_compile_definitions(lockstep_lease PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lockstep_lease PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_embed_text(lockstep_lease lease/page_choice.js lease/page_choice.hpp lease::choice_script)
 lockstep_library(lease_known lease/known lockstep::lease)
-lockstep_library(compare compare lockstep::shrink lockstep::timeline lockstep::lease)
+lockstep_library(compare compare lockstep::shrink lockstep::timeline lockstep::plot)
 target_link_libraries(lockstep_compare PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 
 # These files include CLI11, which takes longer to compile than the files themselves. Compiled
@@ -177,7 +178,8 @@ if(LOCKSTEP_SANITIZE)
 endif()
 
 # A run spends no time in these libraries, so the everyday build optimises them less.
-foreach(name IN ITEMS cli compare gate repro shrink explain timeline live adapter lease_known)
+foreach(name IN ITEMS cli compare gate repro shrink explain timeline live adapter lease_known
+    plot)
   target_compile_options(lockstep_${name} PRIVATE ${lockstep_rarely_run})
 endforeach()
 # These must be fast, but a debugger rarely needs their line numbers.
@@ -201,6 +203,8 @@ lockstep_umbrella(scenarios lockstep::scenario lockstep::world lockstep::service
 lockstep_umbrella(data lockstep::logs)
 target_link_libraries(lockstep_harness INTERFACE $<INSTALL_INTERFACE:lockstep::repro>)
 target_link_libraries(lockstep_history INTERFACE $<INSTALL_INTERFACE:lockstep::logs>)
+target_link_libraries(lockstep_compare INTERFACE $<INSTALL_INTERFACE:lockstep::lease>)
+target_link_libraries(lockstep_adapter INTERFACE $<INSTALL_INTERFACE:lockstep::gate>)
 target_link_libraries(lockstep_lease INTERFACE $<INSTALL_INTERFACE:lockstep::lease_known>)
 
 add_executable(lockstep cli/main.cpp)

@@ -10,8 +10,8 @@
 #include "core/base/time.hpp"
 #include "core/raft/replica.hpp"
 
-#include "lease/plot_canvas.hpp"
-#include "lease/plot_scale.hpp"
+#include "text/plot/plot_canvas.hpp"
+#include "text/plot/plot_scale.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -2,8 +2,8 @@
 
 #include "compare/legend.hpp"
 #include "compare/queues.hpp"
-#include "lease/plot_frame.hpp"
-#include "lease/plot_text.hpp"
+#include "text/plot/plot_frame.hpp"
+#include "text/plot/plot_text.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

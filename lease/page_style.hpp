@@ -1,11 +1,11 @@
 #pragma once
 
+#include "text/plot/plot_style.hpp"
+
 #include <string_view>
 
 namespace lockstep::lease {
 
-/// CSS rules for drawings.
-std::string_view plot_style();
 /// CSS rules for the rest of a page.
 std::string_view page_style();
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "lease/plot_canvas.hpp"
 #include "lease/report.hpp"
+#include "text/plot/plot_canvas.hpp"
 
 #include <optional>
 #include <string>

@@ -2,8 +2,8 @@
 
 #include "core/base/joined.hpp"
 
-#include "gate/junit.hpp"
 #include "history/json_writer.hpp"
+#include "text/junit.hpp"
 #include <fmt/core.h>
 
 #include <cstdint>

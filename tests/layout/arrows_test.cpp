@@ -88,6 +88,8 @@ TEST_CASE("layout: arrows go down, all the way, and nowhere else") {
     CHECK_FALSE(arrow_allowed("harness", "cli"));
     CHECK_FALSE(arrow_allowed("harness", "repro"));
     CHECK_FALSE(arrow_allowed("lease", "gate"));
+    CHECK_FALSE(arrow_allowed("compare", "lease"));
+    CHECK_FALSE(arrow_allowed("live/adapter", "gate"));
     CHECK_FALSE(arrow_allowed("bench", "tests"));
     CHECK_FALSE(arrow_allowed("harness", "tests"));
     CHECK_FALSE(arrow_allowed("core/unheard", "core/base"));

@@ -2,9 +2,9 @@
 
 #include "tests/support/catch.hpp"
 
-#include "lease/plot_labels.hpp"
-#include "lease/plot_scale.hpp"
 #include "lease/plot_text.hpp"
+#include "text/plot/plot_labels.hpp"
+#include "text/plot/plot_scale.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -1,6 +1,6 @@
-#include "lease/plot_labels.hpp"
+#include "text/plot/plot_labels.hpp"
 
-#include "lease/plot_text.hpp"
+#include "text/plot/plot_text.hpp"
 
 #include <algorithm>
 #include <cmath>

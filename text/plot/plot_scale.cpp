@@ -1,4 +1,4 @@
-#include "lease/plot_scale.hpp"
+#include "text/plot/plot_scale.hpp"
 
 #include "text/text.hpp"
 #include <fmt/core.h>

@@ -1,8 +1,8 @@
-#include "lease/plot_canvas.hpp"
+#include "text/plot/plot_canvas.hpp"
 
-#include "lease/page_style.hpp"
-#include "lease/plot_text.hpp"
 #include "text/html.hpp"
+#include "text/plot/plot_style.hpp"
+#include "text/plot/plot_text.hpp"
 #include <fmt/core.h>
 
 #include <cmath>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "lease/plot_canvas.hpp"
+#include "text/plot/plot_canvas.hpp"
 
 #include <cstddef>
 #include <optional>
