@@ -1,6 +1,6 @@
 #pragma once
 
-#include "compat/data.hpp"
+#include "lease/logs/former_names.hpp"
 #include "lease/raw_result.hpp"
 #include "lease/report.hpp"
 #include "lease/statistics.hpp"
