@@ -115,9 +115,12 @@ set_source_files_properties(history/json_lines.cpp history/json_members.cpp
   PROPERTIES UNITY_GROUP json)
 lockstep_library(history history lockstep::timeline)
 include(cmake/simdjson.cmake)
-lockstep_library(live live lockstep::history lockstep::posix Threads::Threads)
+lockstep_library(live_servers live/servers lockstep::posix)
+lockstep_library(live live lockstep::history lockstep::live_servers Threads::Threads)
 target_link_libraries(lockstep_live PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
-lockstep_library(adapter live/adapter lockstep::live)
+lockstep_library(live_situations live/situations lockstep::live_servers lockstep::text)
+lockstep_library(live_real live/real lockstep::live_situations lockstep::live)
+lockstep_library(adapter live/adapter lockstep::live_real)
 # The pages and reports of `lease` are compiled apart from its simulation, which must be fast.
 file(GLOB reports CONFIGURE_DEPENDS lease/answer*.cpp lease/emit.cpp lease/page*.cpp
   lease/plot*.cpp lease/report*.cpp)
@@ -166,7 +169,8 @@ endif()
 
 # Optimising instrumented code takes minutes, and these builds hardly run the libraries below.
 if(LOCKSTEP_SANITIZE)
-  set(cold cli compare gate shrink explain timeline repro live adapter lease lease_known)
+  set(cold cli compare gate shrink explain timeline repro live adapter lease lease_known
+    live_servers live_situations live_real)
   if(LOCKSTEP_FUZZ)
     list(APPEND cold harness world workloads services_kv services_raft services_redis sim)
   else()
@@ -179,7 +183,7 @@ endif()
 
 # A run spends no time in these libraries, so the everyday build optimises them less.
 foreach(name IN ITEMS cli compare gate repro shrink explain timeline live adapter lease_known
-    plot)
+    plot posix live_servers live_situations live_real)
   target_compile_options(lockstep_${name} PRIVATE ${lockstep_rarely_run})
 endforeach()
 # These must be fast, but a debugger rarely needs their line numbers.

@@ -1,9 +1,11 @@
 #include "cli/hand_over.hpp"
 
 #include "live/linkage.hpp"
+#include "posix/child.hpp"
 #include <fmt/core.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <system_error>
@@ -14,7 +16,9 @@ namespace lockstep::cli {
 std::optional<Error> hand_over_live(char** argv) {
     if (!live::clients_are_elsewhere()) return std::nullopt;
     std::error_code unknown;
-    const auto folder = std::filesystem::read_symlink("/proc/self/exe", unknown).parent_path();
+    const auto self = std::filesystem::read_symlink("/proc/self/exe", unknown);
+    const auto folder = self.parent_path();
+    ::setenv(posix::first_program_variable, self.c_str(), 1);
     // The places in a build folder, in the archive, after installing, and for a user's own program.
     for (const char* place : {".", "libexec", "../libexec/lockstep", "/usr/libexec/lockstep"}) {
         const auto program = folder / place / "lockstep-live";

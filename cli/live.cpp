@@ -365,7 +365,9 @@ ExitCode test_library(const LiveArguments& arguments) {
     const auto code = adapter::test_library(
         {arguments.library, arguments.service, arguments.server, span_of(arguments.ttl),
          arguments.library.patience.empty() ? Duration{} : span_of(arguments.library.patience),
-         arguments.runs.value_or(1)});
+         arguments.runs.value_or(1),
+         arguments.library.max_idle.empty() ? std::nullopt
+                                            : std::optional(span_of(arguments.library.max_idle))});
     return code ? code.value() : live_error(code.error());
 }
 

@@ -8,7 +8,7 @@
 #include "history/json_writer.hpp"
 #include "history/judge_file.hpp"
 #include "history/writer.hpp"
-#include "live/versions.hpp"
+#include "live/servers/versions.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -43,6 +43,9 @@ void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
     add("--patience", arguments.patience, "SPAN",
         "How long to wait for a grant or an answer (default: fits the server)")
         ->check(wall_time());
+    add("--max-idle", arguments.max_idle, "SPAN",
+        "How long a free lock may stay unused beside a waiter (default: fits the library)")
+        ->check(wall_time());
     add("--parallel", arguments.parallel, "N", "Situations at the same time (default 12)")
         ->check(CLI::Range(1, 64));
     add("--server-command", arguments.server_command, "COMMAND",
@@ -50,10 +53,15 @@ void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
         ->excludes(command.get_option("--server"));
     add("--server-ready", arguments.server_ready, "COMMAND",
         "Succeeds when that server is ready (default: its port is open)");
-    command
-        .add_flag("--no-lease", arguments.no_lease,
-                  "The locks of that server last as long as their connection")
-        ->group(group);
+    const auto flag = [&](const char* name, bool& value, const char* help) {
+        command.add_flag(name, value, help)->group(group);
+    };
+    flag("--no-lease", arguments.no_lease,
+         "The locks of that server last as long as their connection");
+    add("--permits", arguments.permits, "N", "The lock is a semaphore with N permits")
+        ->check(CLI::Range(1, 16));
+    flag("--read-write", arguments.read_write, "The lock has readers and writers");
+    flag("--no-renewal", arguments.no_renewal, "A holder has one lease, and then stops by itself");
     add("--json", arguments.json, "FILE", "Writes the results as JSON; - for stdout");
     add("--junit", arguments.junit, "FILE", "Writes the results as JUnit XML; - for stdout");
 }
@@ -72,7 +80,8 @@ void add_live(CLI::App& app, LiveArguments& arguments) {
     };
     text("service", arguments.service, "SERVICE",
          "etcd, redis, redis-failover, zookeeper or lockstepd (default: all, with all faults). For "
-         "your own library also consul, postgres or pgbouncer");
+         "your own library also redlock, etcd-cluster, zookeeper-cluster, consul, postgres, "
+         "pgbouncer or file");
     text("--server", arguments.server, "PATH",
          "Server program to test (default: the installed one)");
     text("--faults", arguments.faults, "NAME", "Fault to inject (default pause)")

@@ -62,10 +62,23 @@ Error Cluster::timed_out(Duration patience) const {
             harness::span_text(patience), problem_));
 }
 
-std::string Cluster::add_server(const std::string& name) {
-    const std::size_t machine = servers_.size() + 1;
-    servers_.push_back({name, {}, machine});
-    return network_->address(machine);
+std::vector<Node> Cluster::add_servers(const std::string& kind, const std::string& program,
+                                       std::size_t count) {
+    const ServerKind& described = *server_kind(kind);
+    ServerPlace place{program, {}};
+    for (std::size_t i = 0; i < count; ++i) {
+        place.nodes.push_back({network_->address(i + 1),
+                               {free_port(), free_port(), free_port()},
+                               folder_ / node_name(described, i)});
+        std::filesystem::create_directory(place.nodes.back().folder);
+    }
+    for (; place.self < count; ++place.self) {
+        const std::vector<ServerStep> steps = described.steps(place);
+        servers_.push_back(
+            {node_name(described, place.self), steps.back().launch.command, place.self + 1});
+        if (steps.size() > 1) servers_.back().preparation = steps.front().launch.command;
+    }
+    return place.nodes;
 }
 
 std::optional<Error> Cluster::restart(std::size_t server) {
@@ -135,17 +148,18 @@ std::uint16_t free_port() {
 }
 
 const std::vector<Service>& services() {
+    const auto program = [](const char* name) { return server_kind(name)->program; };
+    const auto install = [](const char* name) { return server_kind(name)->install; };
     static const std::vector<Service> all{
-        {"etcd", "etcd", "apt-get install etcd-server", "libcurl4-openssl-dev", 3, etcd_factory(),
+        {"etcd", program("etcd"), install("etcd"), "libcurl4-openssl-dev", 3, etcd_factory(),
          "2379", "leases, and keys that belong to them", seconds(2)},
-        {"redis", "redis-server", "apt-get install redis-server", "libhiredis-dev", 1,
-         redis_factory(), "6379", "one key that expires"},
-        {"redis-failover", "redis-server", "apt-get install redis-server", "libhiredis-dev", 5,
+        {"redis", program("redis"), install("redis"), "libhiredis-dev", 1, redis_factory(), "6379",
+         "one key that expires"},
+        {"redis-failover", program("redis"), install("redis"), "libhiredis-dev", 5,
          redis_failover_factory(), "26379", "one key that expires", seconds(3)},
-        {"zookeeper", "/usr/share/java/zookeeper.jar", "apt-get install zookeeper",
-         "libzookeeper-mt-dev", 3, zookeeper_factory(), "2181",
-         "a node, and ephemeral nodes below it", seconds(3)},
-        {"lockstepd", "lockstepd", install_lockstepd, "libcurl4-openssl-dev", 3,
+        {"zookeeper", program("zookeeper"), install("zookeeper"), "libzookeeper-mt-dev", 3,
+         zookeeper_factory(), "2181", "a node, and ephemeral nodes below it", seconds(3)},
+        {"lockstepd", program("lockstepd"), install("lockstepd"), "libcurl4-openssl-dev", 3,
          lockstepd_factory(), "7400", "one lock", seconds(3)},
     };
     return all;

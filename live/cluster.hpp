@@ -5,6 +5,7 @@
 
 #include "live/lock_client.hpp"
 #include "live/network.hpp"
+#include "live/servers/kinds.hpp"
 #include "live/system.hpp"
 
 #include <cstdint>
@@ -42,6 +43,7 @@ struct Server {
     std::size_t machine = 0;
     bool serves_clients = true;  ///< false: it only watches the others
     Child process{};
+    std::vector<std::string> preparation = {};  ///< must succeed before the first start
 };
 
 /// The servers of one lock service.
@@ -99,8 +101,9 @@ protected:
         access_.least_timeout = seconds(3);
     }
 
-    /// Adds a server, which runs on a machine of its own. Returns the address of that machine.
-    std::string add_server(const std::string& name);
+    /// Adds so many nodes of a kind of server, each on a machine of its own, and returns them.
+    std::vector<Node> add_servers(const std::string& kind, const std::string& program,
+                                  std::size_t count);
 
     /// Waits until the condition holds or the test is stopped. Fails if the start takes too long.
     using Waiter = std::function<std::optional<Error>(const std::function<bool()>& condition)>;

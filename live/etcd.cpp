@@ -11,7 +11,7 @@
 #include "live/clock.hpp"
 #include "live/cluster.hpp"
 #include "live/http.hpp"
-#include "live/versions.hpp"
+#include "live/servers/versions.hpp"
 #include "text/base64.hpp"
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -206,24 +206,8 @@ class Etcd final : public Cluster {
 public:
     Etcd(const std::string& program, const std::filesystem::path& folder, const Network& network)
         : Cluster(folder, network) {
-        std::string members;
-        std::vector<std::string> peers;
-        for (const char* const name : {"n1", "n2", "n3"}) {
-            const std::string address = add_server(name);
-            access_.endpoints.push_back(fmt::format("http://{}:{}", address, free_port()));
-            peers.push_back(fmt::format("http://{}:{}", address, free_port()));
-            members += fmt::format("{}{}={}", members.empty() ? "" : ",", name, peers.back());
-        }
-        for (std::size_t i = 0; i < peers.size(); ++i)
-            servers_[i].command = {program,
-                                   "--name=" + servers_[i].name,
-                                   "--data-dir=" + (folder / servers_[i].name).string(),
-                                   "--listen-peer-urls=" + peers[i],
-                                   "--initial-advertise-peer-urls=" + peers[i],
-                                   "--listen-client-urls=" + access_.endpoints[i],
-                                   "--advertise-client-urls=" + access_.endpoints[i],
-                                   "--initial-cluster=" + members,
-                                   "--log-level=error"};
+        for (const Node& node : add_servers("etcd", program, 3))
+            access_.endpoints.push_back("http://" + node.address());
     }
     explicit Etcd(const Access& access) : Cluster(access) {
         for (std::string& endpoint : access_.endpoints)

@@ -141,16 +141,15 @@ private:
 
 class Lockstepd final : public Cluster {
 public:
-    Lockstepd(std::string program, std::filesystem::path folder, const Network& network)
-        : Cluster(folder, network), program_(std::move(program)), data_(std::move(folder)) {
-        for (const std::string name : {"n1", "n2", "n3"}) {
-            addresses_.push_back(fmt::format("{}:{}", add_server(name), free_port()));
-            access_.endpoints.push_back("http://" + addresses_.back());
-            event_files_.push_back(data_ / (name + ".events"));
-            std::vector<std::string>& command = servers_.back().command;
-            command = {program_,          "run",      "--data",           data_ / name, "--listen",
-                       addresses_.back(), "--events", event_files_.back()};
-            if (!network.is_shared()) command.emplace_back("--insecure");
+    Lockstepd(const std::string& program, const std::filesystem::path& folder,
+              const Network& network)
+        : Cluster(folder, network) {
+        for (const Node& node : add_servers("lockstepd", program, 3))
+            access_.endpoints.push_back("http://" + node.address());
+        for (Server& server : servers_) {
+            event_files_.push_back(folder / (server.name + ".events"));
+            server.command.insert(server.command.end(), {"--events", event_files_.back()});
+            if (!network.is_shared()) server.command.emplace_back("--insecure");
         }
     }
     explicit Lockstepd(const Access& access) : Cluster(access) {
@@ -184,12 +183,7 @@ public:
 private:
     /// Builds the cluster as an operator does: `init`, and then `join` and a promotion for each.
     std::optional<Error> launch(std::size_t server, const Waiter& wait_until) override {
-        std::vector<std::string> command{program_, server == 0 ? "init" : "join", "--data",
-                                         data_ / servers_[server].name};
-        if (server > 0)
-            command.insert(command.end(),
-                           {"--server", access_.endpoints[0], "--address", addresses_[server]});
-        if (auto error = prepare(server, command, wait_until)) return error;
+        if (auto error = prepare(server, servers_[server].preparation, wait_until)) return error;
         if (auto error = restart(server)) return error;
         const auto succeeds = [&](const char* method, const std::string& path) {
             const JsonAnswer answer = Gateways(access_, server).call(method, path);
@@ -212,10 +206,6 @@ private:
         if (answer.status != status_done || !answer.body.contains("locks")) return std::nullopt;
         return answer.body.at("locks").size();
     }
-
-    std::string program_;
-    std::filesystem::path data_;
-    std::vector<std::string> addresses_;
 };
 
 }  // namespace

@@ -5,12 +5,11 @@
 // https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
 #ifdef LOCKSTEP_HAS_HIREDIS
 #include "live/cluster.hpp"
-#include "live/versions.hpp"
+#include "live/servers/versions.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>
-#include <fstream>
 #include <hiredis/hiredis.h>
 #include <memory>
 #include <mutex>
@@ -193,13 +192,14 @@ public:
     Redis(const std::string& program, const std::filesystem::path& folder, const Network& network,
           bool sentinels)
         : Cluster(folder, network), sentinels_(sentinels) {
-        const Place first = add_redis("n1", program, folder);
-        access_.endpoints = {fmt::format("{}:{}", first.host, first.port)};
-        if (!sentinels) return;
-        const Place second = add_redis("n2", program, folder);
-        servers_.back().command.insert(servers_.back().command.end(),
-                                       {"--replicaof", first.host, first.port});
-        add_sentinels(program, folder, first, second);
+        const char* const kind = sentinels ? "redis-failover" : "redis";
+        const std::vector<Node> nodes = add_servers(kind, program, server_kind(kind)->nodes);
+        for (std::size_t i = 0; i < nodes.size(); ++i) {
+            const bool is_sentinel = i >= first_sentinel;
+            servers_[i].serves_clients = !is_sentinel;
+            if (!is_sentinel) ports_.push_back(std::to_string(nodes[i].ports[0]));
+            if (is_sentinel == sentinels) access_.endpoints.push_back(nodes[i].address());
+        }
     }
     Redis(const Access& access, bool sentinels) : Cluster(access), sentinels_(sentinels) {}
 
@@ -236,51 +236,6 @@ public:
     }
 
 private:
-    struct Place {
-        std::string host;
-        std::string port;
-    };
-
-    Place add_redis(const std::string& name, const std::string& program,
-                    const std::filesystem::path& folder) {
-        const Place place{add_server(name), std::to_string(free_port())};
-        ports_.push_back(place.port);
-        servers_.back().command = {program,         "--port",           place.port, "--bind",
-                                   place.host,      "--save",           "",         "--dir",
-                                   folder.string(), "--protected-mode", "no"};
-        return place;
-    }
-
-    /// The sentinels know each other and the replica from the beginning. Otherwise it would take
-    /// them ten seconds to find out.
-    void add_sentinels(const std::string& program, const std::filesystem::path& folder,
-                       const Place& first, const Place& second) {
-        access_.endpoints.clear();
-        std::vector<Place> places;
-        std::string known = fmt::format(
-            "sentinel monitor job {0} {1} 2\nsentinel known-replica job {2} {3}\n"
-            "sentinel down-after-milliseconds job 2000\n"
-            "sentinel failover-timeout job 3000\n",
-            first.host, first.port, second.host, second.port);
-        for (int i = 1; i <= 3; ++i) {
-            const std::string name = fmt::format("sentinel-{}", i);
-            places.push_back({add_server(name), std::to_string(free_port())});
-            servers_.back().serves_clients = false;
-            servers_.back().command = {program, (folder / name).string() + ".conf", "--sentinel"};
-            access_.endpoints.push_back(places.back().host + ":" + places.back().port);
-        }
-        for (std::size_t i = 0; i < places.size(); ++i) {
-            std::ofstream file(folder / (servers_[i + 2].name + ".conf"));
-            file << fmt::format("bind {}\nport {}\nprotected-mode no\ndir {}\n", places[i].host,
-                                places[i].port, folder.string())
-                 << fmt::format("sentinel myid {:040x}\n", i + 1) << known;
-            for (std::size_t j = 0; j < places.size(); ++j)
-                if (j != i)
-                    file << fmt::format("sentinel known-sentinel job {} {} {:040x}\n",
-                                        places[j].host, places[j].port, j + 1);
-        }
-    }
-
     bool sentinels_;
     std::vector<std::string> ports_;  ///< of the servers that have the data
 };

@@ -13,7 +13,4 @@ using posix::Descriptor;
 using posix::installed;
 using posix::Pipe;
 
-inline constexpr const char* install_lockstepd =
-    "script/bootstrap --serve && script/build dev lockstepd";
-
 }  // namespace lockstep::live

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <array>
-#include <fstream>
 #include <mutex>
 #include <netdb.h>
 #include <span>
@@ -172,32 +171,8 @@ public:
     ZooKeeper(const std::string& program, const std::filesystem::path& folder,
               const Network& network)
         : Cluster(folder, network) {
-        std::string members;
-        for (const int i : {1, 2, 3}) {
-            const std::string host = add_server(fmt::format("n{}", i));
-            members += fmt::format("server.{}={}:{}:{}\n", i, host, free_port(), free_port());
-            access_.endpoints.push_back(fmt::format("{}:{}", host, free_port()));
-        }
-        for (std::size_t i = 0; i < servers_.size(); ++i) {
-            const std::string& endpoint = access_.endpoints[i];
-            const std::filesystem::path data = folder / servers_[i].name;
-            std::filesystem::create_directory(data);
-            std::ofstream(data / "myid") << i + 1 << '\n';
-            const std::string settings = (data / "zoo.cfg").string();
-            std::ofstream(settings) << fmt::format(
-                "tickTime=500\ninitLimit=20\nsyncLimit=4\nminSessionTimeout=100\n"
-                "maxSessionTimeout=2000000000\ndataDir={}\nclientPort={}\n"
-                "clientPortAddress={}\nadmin.enableServer=false\n"
-                "4lw.commands.whitelist=srvr\n{}",
-                data.string(), endpoint.substr(endpoint.rfind(':') + 1),
-                endpoint.substr(0, endpoint.rfind(':')), members);
-            servers_[i].command = {"java",
-                                   "-Xmx128m",
-                                   "-cp",
-                                   program,
-                                   "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-                                   settings};
-        }
+        for (const Node& node : add_servers("zookeeper", program, 3))
+            access_.endpoints.push_back(node.address());
     }
     explicit ZooKeeper(const Access& access) : Cluster(access) {}
 

@@ -99,19 +99,25 @@ int keep(const std::function<int()>& body) {
     for (const pid_t id : kill_descendants()) gone.push_back(id);
     for (const std::string& file : files) ::unlink(file.c_str());
     remove_segments_of(gone, began);
+    for (const pid_t id : gone) remove_faketime_files_of(id);
     return returned ? WEXITSTATUS(worker.status()) : 1;
 }
 
 }  // namespace
 
+std::filesystem::path own_program() {
+    // In the release archive, /proc/self/exe of the second program is the dynamic loader.
+    if (const char* const first = std::getenv(first_program_variable)) return first;
+    std::error_code unknown;
+    return std::filesystem::read_symlink("/proc/self/exe", unknown);
+}
+
 std::optional<std::string> installed(const std::string& program) {
     if (program.front() == '/')
         return ::access(program.c_str(), R_OK) == 0 ? std::optional(program) : std::nullopt;
     if (program.starts_with("lockstep")) {
-        std::error_code unknown;
-        const std::string beside =
-            std::filesystem::read_symlink("/proc/self/exe", unknown).replace_filename(program);
-        if (!unknown && ::access(beside.c_str(), X_OK) == 0) return beside;
+        const std::filesystem::path beside = own_program().replace_filename(program);
+        if (beside.is_absolute() && ::access(beside.c_str(), X_OK) == 0) return beside.string();
     }
     const char* const path = std::getenv("PATH");
     std::istringstream folders(path == nullptr ? "" : path);
@@ -188,12 +194,15 @@ Child& Child::operator=(Child&& other) noexcept {
 }
 
 bool Child::is_running() {
-    if (pid_ != 0 && ::waitpid(pid_, &status_, WNOHANG) != 0) pid_ = 0;
+    if (pid_ != 0 && ::waitpid(pid_, &status_, WNOHANG) != 0)
+        remove_faketime_files_of(std::exchange(pid_, 0));
     return pid_ != 0;
 }
 
 int Child::wait() {
-    if (pid_ != 0) status_ = wait_for(std::exchange(pid_, 0));
+    if (pid_ == 0) return status_;
+    status_ = wait_for(pid_);
+    remove_faketime_files_of(std::exchange(pid_, 0));
     return status_;
 }
 

@@ -26,6 +26,11 @@ struct Launch {
     std::optional<uid_t> user = {};
 };
 
+/// A program that hands over to another one leaves its own path in this environment variable.
+inline constexpr const char* first_program_variable = "LOCKSTEP_FIRST_PROGRAM";
+/// Returns the path of the program that the user has started. Empty if that is unknown.
+std::filesystem::path own_program();
+
 /// Returns the path of an installed program, or nothing. Lockstep's own programs may also be beside
 /// the running one.
 std::optional<std::string> installed(const std::string& program);

@@ -4,6 +4,7 @@
 #include <fstream>
 #include <sstream>
 #include <sys/shm.h>
+#include <unistd.h>
 
 namespace lockstep::posix {
 
@@ -29,6 +30,11 @@ void remove_segments_of(const std::vector<pid_t>& makers, std::time_t since) {
             std::ranges::find(makers, segment.shm_cpid) != makers.end())
             ::shmctl(id, IPC_RMID, nullptr);
     }
+}
+
+void remove_faketime_files_of(pid_t process) {
+    for (const char* name : {"/dev/shm/faketime_shm_", "/dev/shm/sem.faketime_sem_"})
+        ::unlink((name + std::to_string(process)).c_str());
 }
 
 }  // namespace lockstep::posix

@@ -19,7 +19,11 @@ struct Arguments {
     std::string server_command;
     std::string server_ready;
     bool no_lease = false;
-    std::string json;  ///< file; "-": standard output
+    std::uint64_t permits = 1;
+    bool read_write = false;
+    bool no_renewal = false;
+    std::string max_idle;  ///< empty: fits the library
+    std::string json;      ///< file; "-": standard output
     std::string junit;
 };
 

@@ -6,8 +6,9 @@
 
 #include "live/adapter/report.hpp"
 #include "live/adapter/schedule.hpp"
-#include "live/adapter/server_kinds.hpp"
-#include "live/adapter/situations.hpp"
+#include "live/real/wrong_clock.hpp"
+#include "live/servers/kinds.hpp"
+#include "live/situations/situations.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -43,13 +44,13 @@ std::optional<Error> choose_server(const Request& request, Setup& setup) {
     }
     if (!arguments.server_ready.empty() || arguments.no_lease)
         return usage_error("--server-ready and --no-lease need --server-command");
-    setup.server = server_kind(request.service);
+    setup.server = live::server_kind(request.service);
     if (setup.server == nullptr)
         return usage_error(fmt::format(
             "found {}; expected one of {}. For any other server, add --server-command COMMAND",
             request.service.empty() ? "no service" : "service '" + request.service + "'",
             joined(server_names(), ", ")));
-    const auto program = find_program(*setup.server, request.server);
+    const auto program = live::find_program(*setup.server, request.server);
     if (!program) return program.error();
     setup.server_program = program.value();
     setup.expiry = setup.server->expiry;
@@ -70,6 +71,13 @@ Result<Setup> setup_of(const Request& request) {
             "--wrapper: found no {job}; expected a command such as 'etcdctl "
             "--endpoints {host}:{port} lock {lock} -- {job}'");
     if (auto error = choose_server(request, setup)) return *error;
+    if (arguments.read_write && arguments.permits > 1)
+        return usage_error("found --permits and --read-write; expected one kind of lock");
+    setup.permits = arguments.permits;
+    setup.has_readers = arguments.read_write;
+    setup.renews = !arguments.no_renewal;
+    setup.can_shift_clocks = find_libfaketime().has_value();
+    setup.max_idle = request.max_idle;
     setup.ttl = setup.lease = request.ttl;
     const Duration slowness = setup.server == nullptr ? Duration{} : setup.server->slowness;
     setup.patience =
@@ -97,11 +105,16 @@ Result<std::vector<Choice>> choices_of(const std::vector<std::string>& names) {
     std::vector<Choice> choices;
     for (const std::string& word : names.empty() ? situation_names() : names) {
         const auto [name, message] = split_at(word, ':');
-        const Choice choice{situation_named(name), message ? target_named(*message) : std::nullopt};
+        const Choice choice{situation_named(name), message ? target_named(*message) : std::nullopt,
+                            !names.empty()};
         if (choice.situation == nullptr) return no_such_situation("--situation", name);
-        if (message && (!choice.target || !choice.situation->trap))
-            return usage_error(fmt::format(
-                "--situation: found '{}'; expected one message, as in reply-lost:acquire-1", word));
+        if (message &&
+            (!choice.target || !choice.situation->trap ||
+             choice.target->is_of_waiter() != (choice.situation->topic == Topic::Waiter)))
+            return usage_error(
+                fmt::format("--situation: found '{}'; expected one message, as in "
+                            "reply-lost:acquire-1 or waiter-reply-lost:wait-1",
+                            word));
         // Trials of the same name would write the same files.
         const auto covers = [](const Choice& wide, const Choice& narrow) {
             return wide.situation == narrow.situation &&
@@ -113,6 +126,26 @@ Result<std::vector<Choice>> choices_of(const std::vector<std::string>& names) {
         choices.push_back(choice);
     }
     return choices;
+}
+
+/// Leaves out the situations that do not fit the setup, unless the user has named them.
+Result<std::vector<Choice>> fitting(const std::vector<Choice>& choices,
+                                    const std::vector<Expectation>& expectations,
+                                    const Setup& setup) {
+    std::vector<Choice> kept;
+    for (Choice choice : choices) {
+        choice.is_expected_to_fail =
+            std::ranges::find(expectations, choice.situation, &Expectation::situation) !=
+            expectations.end();
+        const std::string missing = what_is_missing(*choice.situation, setup);
+        if (missing.empty())
+            kept.push_back(choice);
+        else if (choice.is_named || choice.is_expected_to_fail)
+            return usage_error(
+                fmt::format("found situation {}, which cannot be run here: it is about {}",
+                            choice.situation->name, missing));
+    }
+    return kept;
 }
 
 Result<std::vector<Expectation>> expectations_of(const std::vector<std::string>& words,
@@ -169,9 +202,13 @@ std::string command_line_of(const Request& request) {
              {"--server-command", arguments.server_command},
              {"--server-ready", arguments.server_ready},
              {"--ttl", in_ms(request.ttl)},
-             {"--patience", arguments.patience}})
+             {"--patience", arguments.patience},
+             {"--permits", arguments.permits > 1 ? std::to_string(arguments.permits) : ""},
+             {"--max-idle", arguments.max_idle}})
         if (!value.empty()) line += fmt::format(" {} {}", option, harness::shell_word(value));
-    return line + (arguments.no_lease ? " --no-lease" : "");
+    return line + (arguments.no_lease ? " --no-lease" : "") +
+           (arguments.read_write ? " --read-write" : "") +
+           (arguments.no_renewal ? " --no-renewal" : "");
 }
 
 /// An empty path means no file, and "-" means standard output.
@@ -187,7 +224,8 @@ bool is_about_library(const Arguments& arguments) {
     return !arguments.adapter.empty() || !arguments.wrapper.empty() ||
            !arguments.situations.empty() || !arguments.expected.empty() ||
            !arguments.patience.empty() || !arguments.server_command.empty() ||
-           !arguments.server_ready.empty() || arguments.no_lease;
+           !arguments.server_ready.empty() || arguments.no_lease || arguments.permits > 1 ||
+           arguments.read_write || arguments.no_renewal || !arguments.max_idle.empty();
 }
 
 Result<harness::ExitCode> test_library(const Request& request) {
@@ -200,40 +238,49 @@ Result<harness::ExitCode> test_library(const Request& request) {
         return usage_error("--json and --junit name the same file; expected two");
     const auto setup = setup_of(request);
     if (!setup) return setup.error();
+    const auto fit = fitting(choices.value(), expectations.value(), setup.value());
+    if (!fit) return fit.error();
     // A wrong path fails at once, and the report of an earlier test does not outlive an error.
     for (const std::string& path : {arguments.json, arguments.junit})
         if (auto error = write_report(path, "")) return *error;
     const auto folder = new_results_folder(setup.value());
     if (!folder) return folder.error();
 
-    const Plan plan{choices.value(), request.runs, arguments.parallel, folder.value()};
+    const Plan plan{fit.value(), request.runs, arguments.parallel, folder.value()};
     fmt::print(stderr, "live: testing {} situation{}; the logs are in {}\n", plan.choices.size(),
                plan.choices.size() == 1 ? "" : "s", plan.folder.string());
-    const auto results = run_plan(plan, setup.value());
-    if (!results) return results.error();
-    Report report{results.value().version, setup.value(), plan.folder.string(),
-                  rows_of(plan, setup.value(), results.value(), expectations.value(),
-                          command_line_of(request)),
-                  harness::StopSignals::caught()};
-    report.setup.lease = results.value().lease;
+    const Results results = run_plan(plan, setup.value());
+    Report report{
+        results.version,
+        setup.value(),
+        plan.folder.string(),
+        rows_of(plan, setup.value(), results, expectations.value(), command_line_of(request)),
+        harness::StopSignals::caught(),
+        results.error};
+    report.not_tested = not_tested(report, results.has_tokens);
+    report.setup.lease = results.lease;
     if (report.server.empty())
         report.server = request.service.empty() ? "your server" : request.service;
+    else if (report.setup.servers() > 1)
+        report.server += fmt::format(" ({})", request.service);
 
-    if (arguments.json != "-" && arguments.junit != "-")
+    if (arguments.json != "-" && arguments.junit != "-" &&
+        (report.error.empty() || !report.rows.empty()))
         fmt::print("{}", report_text(report, harness::printing_for(STDOUT_FILENO, false)));
     if (auto error = write_report(arguments.json, report_json(report))) return *error;
     if (auto error = write_report(arguments.junit, report_junit(report))) return *error;
+    if (!report.error.empty()) return Error{report.error, {}};
     return exit_code_of(report);
 }
 
 std::vector<std::string> server_names() {
     std::vector<std::string> names;
-    for (const ServerKind& kind : server_kinds()) names.emplace_back(kind.name);
+    for (const live::ServerKind& kind : live::server_kinds()) names.emplace_back(kind.name);
     return names;
 }
 
 bool knows_server(const std::string& name) {
-    return server_kind(name) != nullptr;
+    return live::server_kind(name) != nullptr;
 }
 
 std::vector<std::string> situation_names() {

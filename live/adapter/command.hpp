@@ -7,6 +7,7 @@
 #include "live/adapter/arguments.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,7 @@ struct Request {
     Duration ttl;
     Duration patience;  ///< zero: fits the server
     std::uint64_t runs = 1;
+    std::optional<Duration> max_idle = {};
 };
 
 /// True if one of the options was given that make sense only in the test of a library.

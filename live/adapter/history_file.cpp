@@ -3,9 +3,8 @@
 #include "history/json_writer.hpp"
 #include "history/judge_file.hpp"
 #include "history/timeline.hpp"
-#include "live/adapter/beliefs.hpp"
-#include "live/adapter/driver.hpp"
-#include "live/adapter/shell.hpp"
+#include "live/situations/beliefs.hpp"
+#include "live/situations/engine.hpp"
 #include "posix/pipe.hpp"
 #include "text/paths.hpp"
 
@@ -27,11 +26,13 @@ using history::JsonObject;
 const char* fault_name(Fault::Kind kind) {
     switch (kind) {
         case Fault::Kind::Pause:
+        case Fault::Kind::ServerPause:
             return "pause";
         case Fault::Kind::Cut:
             return "cut";
         case Fault::Kind::Kill:
         case Fault::Kind::Restart:
+        case Fault::Kind::ServerKill:
             return "crash-kill";
         case Fault::Kind::KillWrapper:
             return "wrapper killed";
@@ -51,10 +52,10 @@ const char* answer_name(Answer answer) {
 
 class HistoryLines {
 public:
-    HistoryLines(const Trace& trace, const Setup& setup) : beliefs_(trace, setup) {
+    HistoryLines(const Trace& trace, const Setup& setup)
+        : trace_(trace), setup_(setup), beliefs_(trace, setup) {
         for (const Fault& fault : trace.faults) {
-            const std::string process =
-                fault.kind == Fault::Kind::Restart ? "server" : client_name(fault.client);
+            const std::string process = fault.is_of_server() ? "server" : client_name(fault.client);
             add_call(process, "fault", {fault.from, std::min(fault.to, trace.end)}, "ok",
                      JsonObject().text("fault", fault_name(fault.kind)), {});
         }
@@ -66,7 +67,9 @@ public:
     }
 
     std::string text() const {
-        std::string all = "{\"lockstep_history\":1,\"self_renewing\":true}\n";
+        JsonObject header = JsonObject().raw("lockstep_history", "1").raw("self_renewing", "true");
+        if (setup_.permits > 1) header.number("permits", std::uint64_t{setup_.permits});
+        std::string all = header.str() + '\n';
         for (const auto& [time, line] : lines_) all += line + '\n';
         return all;
     }
@@ -96,21 +99,30 @@ private:
         if (!beliefs_.is_real(hold))
             return add_call(process, "acquire", {hold.asked, hold.granted}, "unknown", lock(),
                             JsonObject().text("note", "answered ok, but never confirmed"));
-        add_call(process, "acquire", {hold.asked, hold.granted}, "ok", lock(),
+        add_call(process, "acquire", {hold.asked, hold.granted}, "ok",
+                 hold.is_shared ? lock().text("mode", "shared") : lock(),
                  hold.token ? JsonObject().number("token", *hold.token) : JsonObject());
+        // The belief ends before the first grant for which it is no evidence.
+        const auto later = std::ranges::find_if(trace_.holds, [&](const Hold& other) {
+            return other.granted > hold.granted && other.granted < hold.ended &&
+                   compete(hold, other) && beliefs_.is_real(other) &&
+                   !beliefs_.relies_at(hold, other.granted);
+        });
+        if (later != trace_.holds.end())
+            add(later->granted - 1, process, "lost",
+                lock().text("note",
+                            "did not confirm the lock after the next grant, or only while it could "
+                            "not know"));
+        else if (hold.ending == Hold::Ending::Told || hold.ending == Hold::Ending::Died)
+            add(hold.ended, process, "lost", lock());
+        // Holders that may work side by side protect no counter.
+        if (setup_.permits > 1 || hold.is_shared) return;
         const Hold* const next = beliefs_.successor(hold);
         const Time next_grant = next == nullptr ? never : next->granted;
         updates_.emplace(hold.granted, &hold);
         for (const Call& check : beliefs_.counted(hold))
             if (check.answered < next_grant || check.asked > next_grant)
                 updates_.emplace(check.answered, &hold);
-        const bool overlaps =
-            !hold.confirmations.empty() && hold.confirmations.back().asked > next_grant;
-        if (hold.ended > next_grant && !overlaps)
-            add(next_grant - 1, process, "lost",
-                lock().text("note", "did not confirm the lock after the next grant"));
-        else if (hold.ending == Hold::Ending::Told || hold.ending == Hold::Ending::Died)
-            add(hold.ended, process, "lost", lock());
     }
 
     void add_updates() {
@@ -125,6 +137,8 @@ private:
         }
     }
 
+    const Trace& trace_;
+    const Setup& setup_;
     const Beliefs beliefs_;
     std::multimap<Time, std::string> lines_;  ///< those of one time stay in their order
     std::multimap<Time, const Hold*> updates_;
@@ -154,14 +168,20 @@ Verdict check_history(const Trace& trace, const Setup& setup, const std::string&
     if (!page) throw Refusal(path + ": " + page.error().message);
     write_whole(stem + ".html", page.value());
 
-    const history::Finding& updates = report.value().of(history::PropertyId::Fence2);
-    if (updates.violations > 0) return {Outcome::TwoHolders, updates.violation.text};
+    for (const auto id : {history::PropertyId::Fence2, history::PropertyId::Belief1})
+        if (const history::Finding& finding = report.value().of(id); finding.violations > 0)
+            return {Outcome::TwoHolders, finding.violation.text};
     // A server that has forgotten its locks has forgotten its counters, too.
-    const bool restarted = std::ranges::any_of(
-        trace.faults, [](const Fault& fault) { return fault.kind == Fault::Kind::Restart; });
+    const bool restarted = std::ranges::any_of(trace.faults, [](const Fault& fault) {
+        return fault.kind == Fault::Kind::Restart ||
+               (fault.kind == Fault::Kind::ServerKill && fault.to != never);
+    });
     const history::Finding& tokens = report.value().of(history::PropertyId::Lock2);
-    if (tokens.violations > 0 && !restarted) return {Outcome::BadToken, tokens.violation.text};
-    return {};
+    if (tokens.violations == 0) return {};
+    if (restarted) return {Outcome::Passed, "the tokens began anew with the server"};
+    if (trace.old_leader_back != never)
+        return {Outcome::ServerLimit, "a token fell: " + trace.old_leader_limit};
+    return {Outcome::BadToken, tokens.violation.text};
 }
 
 }  // namespace lockstep::adapter

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "live/adapter/setup.hpp"
-#include "live/adapter/trace.hpp"
-#include "live/adapter/verdict.hpp"
+#include "live/situations/setup.hpp"
+#include "live/situations/trace.hpp"
+#include "live/situations/verdict.hpp"
 
 #include <string>
 

@@ -28,6 +28,7 @@ Tone tone_of(const Row& row) {
 std::string result_words(const Row& row) {
     std::string words(words_of(row.verdict.outcome));
     if (row.runs > 1) words += fmt::format(" in {} of {}", row.runs_alike, row.runs);
+    if (row.repeats == false) words += ", but not in a second try";
     if (row.is_expected) words += ", as expected";
     if (row.misses_expected) words += ", but expected to fail";
     return words;
@@ -48,16 +49,19 @@ std::string next_steps(const Row& row, std::size_t width) {
 std::string summary_of(const Report& report) {
     std::map<std::string, std::size_t> counts;
     for (const Row& row : report.rows)
-        ++counts[row.is_expected                          ? "failed as expected"
-                 : row.misses_expected                    ? "did not fail as expected"
-                 : is_failure(row.verdict.outcome)        ? "failed"
-                 : row.verdict.outcome == Outcome::Passed ? "passed"
-                 : row.verdict.outcome == Outcome::Blocks ? "blocked"
-                                                          : "inconclusive"];
+        ++counts[row.is_expected                               ? "failed as expected"
+                 : row.misses_expected                         ? "did not fail as expected"
+                 : is_failure(row.verdict.outcome)             ? "failed"
+                 : row.verdict.outcome == Outcome::Passed      ? "passed"
+                 : row.verdict.outcome == Outcome::Blocks      ? "blocked"
+                 : row.verdict.outcome == Outcome::ServerLimit ? "at a limit of the server"
+                 : row.verdict.outcome == Outcome::NotTested   ? "not tested"
+                                                               : "inconclusive"];
     std::vector<std::string> parts;
     parts.reserve(counts.size() + 1);
     for (const auto& [what, count] : counts) parts.push_back(fmt::format("{} {}", count, what));
     if (report.interrupted) parts.emplace_back("the others were interrupted");
+    if (!report.error.empty()) parts.emplace_back("an error ended the others");
     return fmt::format("{} situation{}: {}. All timelines, histories and logs are in {}\n",
                        report.rows.size(), report.rows.size() == 1 ? "" : "s", joined(parts, ", "),
                        report.folder);
@@ -77,7 +81,8 @@ std::string row_json(const Row& row) {
     for (const FinishedTrial& one : row.trials) {
         history::JsonObject trial;
         trial.number("run", std::uint64_t{one.run});
-        if (one.trial.target) trial.text("message", name_of(*one.trial.target));
+        if (one.trial.play.target) trial.text("message", name_of(*one.trial.play.target));
+        if (one.trial.play.reader) trial.text("reader", client_name(*one.trial.play.reader));
         trials.push_back(trial.members(verdict_json(one.verdict, one.trial.stem)).str());
     }
     return history::JsonObject()
@@ -88,6 +93,9 @@ std::string row_json(const Row& row) {
         .raw("misses_expected", row.misses_expected ? "true" : "false")
         .number("runs", std::uint64_t{row.runs})
         .number("runs_with_result", std::uint64_t{row.runs_alike})
+        .raw("repeats", !row.repeats   ? "null"
+                        : *row.repeats ? "true"
+                                       : "false")
         .text("advice", row.advice)
         .text("again", harness::printable(row.again))
         .raw("trials", "[" + joined(trials, ",") + "]")
@@ -109,16 +117,23 @@ std::string report_text(const Report& report, const harness::Printing& printing)
         table.row({{row.title}, {result_words(row), tone_of(row)}, {row.verdict.text}});
     text += "\n" + table.text(printing.paint, "  ", printing.width) + "\n";
     for (const Row& row : report.rows)
-        if (needs_attention(row))
+        if (needs_attention(row) || row.verdict.outcome == Outcome::ServerLimit)
             text += fmt::format("{}: {}\n{}\n", printing.paint(tone_of(row), row.title),
                                 row.verdict.text, next_steps(row, printing.width));
-    return text + summary_of(report);
+    constexpr std::string_view heading = "Not tested: ";
+    return fmt::format("{}{}{}{}.\n", text, summary_of(report), heading,
+                       harness::wrapped(harness::printable(joined(report.not_tested, "; ")),
+                                        heading.size(), printing.width));
 }
 
 std::string report_json(const Report& report) {
     std::vector<std::string> rows;
     rows.reserve(report.rows.size());
     for (const Row& row : report.rows) rows.push_back(row_json(row));
+    std::vector<std::string> gaps;
+    gaps.reserve(report.not_tested.size());
+    for (const std::string& gap : report.not_tested)
+        gaps.push_back(history::JsonObject().text("text", harness::printable(gap)).str());
     return history::JsonObject()
                .text("server", harness::printable(report.server))
                .text(report.setup.is_wrapper ? "wrapper" : "adapter",
@@ -127,6 +142,8 @@ std::string report_json(const Report& report) {
                .number("lease_ns", report.setup.lease.ns)
                .number("exit_code", static_cast<std::int64_t>(exit_code_of(report)))
                .raw("interrupted", report.interrupted ? "true" : "false")
+               .text("error", harness::printable(report.error))
+               .raw("not_tested", "[" + joined(gaps, ",") + "]")
                .raw("situations", "[" + joined(rows, ",") + "]")
                .str() +
            "\n";
@@ -141,7 +158,7 @@ std::string report_junit(const Report& report) {
         const CaseResult result = row.is_expected              ? CaseResult::Skipped
                                   : is_failure(outcome)        ? CaseResult::Failed
                                   : in_doubt                   ? CaseResult::Error
-                                  : outcome == Outcome::Blocks ? CaseResult::Skipped
+                                  : outcome >= Outcome::Blocks ? CaseResult::Skipped
                                                                : CaseResult::Passed;
         suite.cases.push_back({row.name, result, std::string(name_of(outcome)),
                                result_words(row) + ": " + row.verdict.text, next_steps(row, 0)});
@@ -149,6 +166,9 @@ std::string report_junit(const Report& report) {
     if (report.interrupted)
         suite.cases.push_back({"all situations ran", CaseResult::Error, "interrupted",
                                "a signal ended the test", ""});
+    if (!report.error.empty())
+        suite.cases.push_back({"all situations ran", CaseResult::Error, "error",
+                               report.error.substr(0, report.error.find('\n')), report.error});
     return harness::junit_text("lockstep live", {std::move(suite)});
 }
 

@@ -4,8 +4,8 @@
 #include "harness/judge.hpp"
 
 #include "live/adapter/schedule.hpp"
-#include "live/adapter/setup.hpp"
-#include "live/adapter/verdict.hpp"
+#include "live/situations/setup.hpp"
+#include "live/situations/verdict.hpp"
 #include "text/text.hpp"
 
 #include <cstddef>
@@ -32,7 +32,8 @@ struct Row {
     std::string advice;
     std::string again;  ///< the command that repeats that trial
     std::size_t runs = 0;
-    std::size_t runs_alike = 0;  ///< that had the outcome of the verdict
+    std::size_t runs_alike = 0;   ///< that had the outcome of the verdict
+    std::optional<bool> repeats;  ///< see FinishedTrial
     std::vector<FinishedTrial> trials;
 };
 
@@ -42,11 +43,15 @@ struct Report {
     std::string folder;
     std::vector<Row> rows;
     bool interrupted = false;
+    std::string error = {};  ///< why the test has ended early
+    std::vector<std::string> not_tested = {};
 };
 
 /// `command` is the user's command line without the options that choose situations.
 std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& results,
                          const std::vector<Expectation>& expectations, const std::string& command);
+/// Names what the rows say nothing about.
+std::vector<std::string> not_tested(const Report& report, bool has_tokens);
 harness::ExitCode exit_code_of(const Report& report);
 
 std::string report_text(const Report& report, const harness::Printing& printing);

@@ -1,88 +1,19 @@
-// Sums up the trials of each situation, and says what to change.
+// Sums up the trials of each situation.
+#include "live/adapter/advice.hpp"
 #include "live/adapter/report.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <set>
-#include <string_view>
+#include <tuple>
 #include <utility>
 
 namespace lockstep::adapter {
 namespace {
 
-const char* advice_for_late_holder(const Situation& situation, bool is_wrapper) {
-    const std::string_view name = situation.name;
-    if (is_wrapper && name == "holder-killed")
-        return "Make the job die with its wrapper, for example with `setpriv --pdeathsig TERM "
-               "{job}`.";
-    if (is_wrapper)
-        return "The wrapper must signal the job itself, not a shell around it, as soon as no "
-               "renewal "
-               "was answered for most of a TTL. Until it does, let the store check a fencing "
-               "token.";
-    if (name.starts_with("holder-paused") || name == "server-restarted")
-        return "A renewal must fail if the lock is gone or belongs to another client, and the "
-               "holder "
-               "must hear of that. It must never take a free lock again.";
-    return "Stop by your own clock: one TTL after the last successful renewal was sent. With "
-           "ZooKeeper, stop at SUSPENDED, not only at LOST.";
-}
-
-const char* advice_for_two_holders(const Situation& situation) {
-    if (situation.trap && situation.trap->loses)
-        return "After a broken connection, nobody knows whether the request was carried out. Do "
-               "not take that for a grant, and repeat only requests that may arrive twice.";
-    if (std::string_view(situation.name) == "waiter-paused" || situation.trap)
-        return "A grant may be over when it arrives. Count the lease from when the request was "
-               "sent, "
-               "and after a wait, ask the server whether the session still has the lock.";
-    return "Take the lock in one atomic step, and renew it while you hold it. Clients must not "
-           "share "
-           "a session, as they do behind a pooler in transaction mode.";
-}
-
-const char* advice_for(const Situation& situation, Outcome outcome, bool is_wrapper) {
-    switch (outcome) {
-        case Outcome::NoSuchMessage:
-        case Outcome::Passed:
-        case Outcome::Blocks:
-            break;
-        case Outcome::DidNotHit:
-            return "This is not a pass. Use LOCK_HOST, LOCK_PORT and LOCK_TTL_MS. Raise --patience "
-                   "for a longer lease, and --ttl on a busy machine. If your own server has no "
-                   "leases, add --no-lease.";
-        case Outcome::LostWithoutNeed:
-            return "Renew the lock while you hold it, about three times in each TTL, and do not "
-                   "count "
-                   "the time of waiting as part of the lease.";
-        case Outcome::Stuck:
-            return "Give the lock an expiry, and each request a timeout. After an unknown outcome, "
-                   "look for your own entry before you make another. If the lease is only long, "
-                   "raise --patience.";
-        case Outcome::Crashed:
-            return "Catch the library's errors, also those of its background tasks. Answer "
-                   "`unknown`, "
-                   "or print `lockstep: lost`.";
-        case Outcome::BadToken:
-            return "A fencing token must rise with each grant. If this number is only an ID, leave "
-                   "it "
-                   "out of `acquire ok`.";
-        case Outcome::ToldLate:
-        case Outcome::NeverTold:
-            return advice_for_late_holder(situation, is_wrapper);
-        case Outcome::TwoHolders:
-            return advice_for_two_holders(situation);
-        case Outcome::ReleasedAnothers:
-            return "Store a value of your own with each grant. Compare it and delete the lock in "
-                   "one "
-                   "atomic step.";
-    }
-    return "";
-}
-
 bool is_expected(const std::vector<Expectation>& expectations, const FinishedTrial& one) {
     return std::ranges::any_of(expectations, [&](const Expectation& expectation) {
-        return expectation.situation == one.trial.situation &&
+        return expectation.situation == one.trial.play.situation &&
                (expectation.outcome ? one.verdict.outcome == expectation.outcome
                                     : is_failure(one.verdict.outcome));
     });
@@ -93,17 +24,18 @@ void name_messages(Row& row, const FinishedTrial& worst) {
     std::set<std::string> hit;
     std::set<std::string> failed;
     for (const FinishedTrial& one : row.trials) {
-        if (!one.trial.target || one.verdict.outcome == Outcome::NoSuchMessage) continue;
-        hit.insert(name_of(*one.trial.target));
-        if (is_failure(one.verdict.outcome)) failed.insert(name_of(*one.trial.target));
+        if (!one.trial.play.target || one.verdict.outcome == Outcome::NoSuchMessage) continue;
+        hit.insert(name_of(*one.trial.play.target));
+        if (is_failure(one.verdict.outcome)) failed.insert(name_of(*one.trial.play.target));
     }
     const std::string all = fmt::format("{} message{}", hit.size(), hit.size() == 1 ? "" : "s");
     if (hit.empty())
         row.verdict = {Outcome::DidNotHit, "no such message went through the proxy"};
     else if (row.verdict.outcome == Outcome::Passed)
         row.verdict.text = all;
-    else if (worst.trial.target)
-        row.verdict.text = fmt::format("{}: {}", name_of(*worst.trial.target), row.verdict.text);
+    else if (worst.trial.play.target)
+        row.verdict.text =
+            fmt::format("{}: {}", name_of(*worst.trial.play.target), row.verdict.text);
     if (!failed.empty()) row.verdict.text += fmt::format(" ({} of {} failed)", failed.size(), all);
 }
 
@@ -112,23 +44,28 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
     // An expected failure must hide neither another failure nor a fault that did not hit.
     const auto rank = [&](const FinishedTrial& one) {
         const Outcome outcome = one.verdict.outcome;
-        return std::pair(outcome >= Outcome::DidNotHit && !is_expected(expectations, one), outcome);
+        return std::tuple(outcome >= Outcome::DidNotHit && !is_expected(expectations, one), outcome,
+                          one.repeats);
     };
     const FinishedTrial& worst = *std::ranges::max_element(row.trials, {}, rank);
-    const Situation& situation = *worst.trial.situation;
+    const Situation& situation = *worst.trial.play.situation;
     row.name = situation.name;
     row.title = title_of(situation, setup.is_wrapper);
     row.verdict = worst.verdict;
     row.stem = worst.trial.stem;
     row.is_expected = is_expected(expectations, worst);
     if (situation.trap) name_messages(row, worst);
+    if (const auto reader = worst.trial.play.reader;
+        reader && worst.verdict.outcome > Outcome::Passed)
+        row.verdict.text += fmt::format(" ({} reads)", client_name(*reader));
+    row.repeats = worst.repeats;
     row.misses_expected =
         row.verdict.outcome < Outcome::DidNotHit &&
         std::ranges::find(expectations, &situation, &Expectation::situation) != expectations.end();
-    row.advice = advice_for(situation, row.verdict.outcome, setup.is_wrapper);
-    const bool one_message = worst.trial.target && worst.verdict.outcome > Outcome::Passed;
+    row.advice = advice_for(situation, row.verdict.outcome, setup);
+    const bool one_message = worst.trial.play.target && worst.verdict.outcome > Outcome::Passed;
     row.again = fmt::format("{} --situation {}{}", command, row.name,
-                            one_message ? ":" + name_of(*worst.trial.target) : "");
+                            one_message ? ":" + name_of(*worst.trial.play.target) : "");
     std::set<std::size_t> runs;
     std::set<std::size_t> alike;
     for (const FinishedTrial& one : row.trials) {
@@ -157,7 +94,38 @@ std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& re
     return rows;
 }
 
+std::vector<std::string> not_tested(const Report& report, bool has_tokens) {
+    std::vector<std::string> gaps;
+    const auto add = [&](const std::string& gap) {
+        if (std::ranges::find(gaps, gap) == gaps.end()) gaps.push_back(gap);
+    };
+    std::vector<std::string> left_out;
+    for (const Situation& situation : situations()) {
+        const auto row = std::ranges::find(report.rows, situation.name, &Row::name);
+        if (const std::string missing = what_is_missing(situation, report.setup); !missing.empty())
+            add(missing);
+        else if (row == report.rows.end())
+            left_out.emplace_back(situation.name);
+        else if (row->verdict.outcome == Outcome::NotTested)
+            add("wrong clocks (" + row->verdict.text + ")");
+        else if (row->verdict.outcome == Outcome::DidNotHit)
+            add(row->name + " (the fault did not hit)");
+    }
+    constexpr std::size_t most_named = 5;
+    if (left_out.size() > most_named)
+        gaps.insert(gaps.begin(), fmt::format("{} other situations", left_out.size()));
+    else
+        gaps.insert(gaps.begin(), left_out.begin(), left_out.end());
+    if (!has_tokens) add("fencing tokens (no grant had one)");
+    if (report.setup.teamwork() == Teamwork::Failover) add("a failover that loses writes");
+    if (report.setup.servers() > 1) add("cuts between servers");
+    add("clocks that jump or drift");
+    add("two faults at once");
+    return gaps;
+}
+
 harness::ExitCode exit_code_of(const Report& report) {
+    if (!report.error.empty()) return harness::ExitCode::BadInput;
     bool in_doubt = false;
     for (const Row& row : report.rows) {
         if (row.is_expected) continue;

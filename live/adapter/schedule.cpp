@@ -25,71 +25,104 @@ class Scheduler {
 public:
     Scheduler(const Plan& plan, Setup setup, std::filesystem::path work)
         : plan_(plan), setup_(std::move(setup)), work_(std::move(work)) {
-        if (std::ranges::any_of(plan.choices,
-                                [](const Choice& c) { return c.situation->needs_survey; }))
-            slots_.push_back({{{nullptr, {}, plan.folder / "survey"}}});
+        if (std::ranges::any_of(plan.choices, [&](const Choice& c) { return needs_survey(c); }))
+            slots_.push_back({{{{}, plan.folder / "survey"}}});
         add_trials(nullptr);
     }
 
-    std::optional<Error> run() {
-        while (!harness::StopSignals::caught() && count(State::Done) < slots_.size()) {
-            for (std::size_t i = 0; i < slots_.size(); ++i)
-                if (auto error = look_after(i)) return error;
-            for (std::size_t i = 0; i < slots_.size(); ++i) {
-                if (slots_[i].state != State::Waiting) continue;
-                if (!has_room()) break;
-                start(i);
+    Results run() {
+        try {
+            while (!harness::StopSignals::caught() && error_.empty() &&
+                   count(State::Done) < slots_.size()) {
+                for (std::size_t i = 0; i < slots_.size() && error_.empty(); ++i) look_after(i);
+                for (std::size_t i = 0; i < slots_.size() && error_.empty(); ++i)
+                    if (slots_[i].state == State::Waiting && has_room()) start(i);
+                live::sleep_for(milliseconds(20));
             }
-            live::sleep_for(milliseconds(20));
+        } catch (const std::system_error& error) {
+            error_ = error.what();
         }
-        return std::nullopt;
-    }
-
-    Results results() const {
-        Results results{{}, version_, setup_.lease, {}};
-        for (const Choice& choice : plan_.choices)
-            results.is_complete.push_back(surveyed_ || !choice.situation->needs_survey);
-        for (const Slot& slot : slots_) {
-            if (slot.work.trial.situation == nullptr) continue;
-            if (slot.state == State::Done)
+        Results results{{}, version_, setup_.lease, {}, has_tokens_, error_};
+        for (std::size_t i = 0; i < plan_.choices.size(); ++i)
+            results.is_complete.push_back(is_complete(i));
+        for (const Slot& slot : slots_)
+            if (slot.situation() != nullptr &&
+                (slot.state == State::Done || slot.purpose == Purpose::Repeat))
                 results.trials.push_back(slot.work);
-            else
-                results.is_complete[slot.work.choice] = false;
-        }
         return results;
     }
 
 private:
     enum class State : std::uint8_t { Waiting, Starting, Running, Done };
+    /// Why a trial is run. Control and Repeat come after a verdict, and write files of their own.
+    enum class Purpose : std::uint8_t { Verdict, Control, Repeat };
     struct Slot {
         FinishedTrial work;
         State state = State::Waiting;
+        Purpose purpose = Purpose::Verdict;
         std::size_t tries = 0;
         posix::Child keeper = {};
+
+        const Situation* situation() const { return work.trial.play.situation; }
+        void run_again(Purpose why) {
+            purpose = why;
+            state = State::Waiting;
+            tries = 0;
+        }
+        Trial trial() const {
+            Trial one = work.trial;
+            one.play.is_control = purpose == Purpose::Control;
+            if (purpose != Purpose::Verdict)
+                one.stem += one.play.is_control ? ".control" : ".again";
+            return one;
+        }
     };
+
+    /// Only the survey can tell whether a lock in a file has a lease.
+    bool needs_survey(const Choice& choice) const {
+        return choice.situation->needs_survey || setup_.servers() == 0;
+    }
 
     /// Adds the trials that need the survey, or without one, all others.
     void add_trials(const Survey* survey) {
         for (std::size_t run = 1; run <= plan_.runs; ++run)
             for (std::size_t i = 0; i < plan_.choices.size(); ++i) {
-                const auto& [situation, only] = plan_.choices[i];
-                if (situation->needs_survey != (survey != nullptr)) continue;
-                std::vector<std::optional<Target>> targets{only};
-                if (survey != nullptr && situation->trap && !only) {
-                    const std::vector<Target> all = targets_in(*survey, situation->trap->direction);
-                    targets.assign(all.begin(), all.end());
-                }
-                for (const std::optional<Target>& target : targets) {
-                    std::string name = situation->name;
-                    if (target) name += "." + name_of(*target);
-                    if (plan_.runs > 1) name += fmt::format(".{}", run);
-                    slots_.push_back({{{situation, target, plan_.folder / name}, i, run}});
-                }
+                const Choice& choice = plan_.choices[i];
+                if (needs_survey(choice) != (survey != nullptr)) continue;
+                if (survey == nullptr || !choice.situation->trap || choice.target)
+                    add_plays({choice.situation, choice.target}, i, run);
+                else
+                    for (const Target& target : targets_in(*survey, *choice.situation))
+                        add_plays({choice.situation, target}, i, run);
             }
+    }
+
+    void add_plays(Play play, std::size_t choice, std::size_t run) {
+        const auto add = [&] {
+            std::string name = play.situation->name;
+            if (play.target) name += "." + name_of(*play.target);
+            if (play.reader) name += "." + client_name(*play.reader) + "-reads";
+            if (plan_.runs > 1) name += fmt::format(".{}", run);
+            slots_.push_back({{{play, plan_.folder / name}, choice, run}});
+        };
+        add();
+        if (!setup_.has_readers) return;
+        for (const std::size_t reader : readers_in(*play.situation)) {
+            play.reader = reader;
+            add();
+        }
     }
 
     std::size_t count(State state) const {
         return static_cast<std::size_t>(std::ranges::count(slots_, state, &Slot::state));
+    }
+
+    bool is_complete(std::size_t choice) const {
+        return (surveyed_ || !needs_survey(plan_.choices[choice])) &&
+               std::ranges::none_of(slots_, [&](const Slot& slot) {
+                   return slot.situation() != nullptr && slot.work.choice == choice &&
+                          slot.state != State::Done;
+               });
     }
 
     /// Starting servers and clients takes processor time, which the running ones need for renewals.
@@ -110,52 +143,116 @@ private:
                 std::filesystem::permissions(path, std::filesystem::perms::others_exec,
                                              std::filesystem::perm_options::add);
         slot.keeper = posix::Child::keeper([&] {
-            return save_result(run_trial(slot.work.trial, setup_, folder), folder / "result") ? 0
-                                                                                              : 1;
+            return save_result(run_trial(slot.trial(), setup_, folder), folder / "result") ? 0 : 1;
         });
         slot.state = State::Starting;
         ++slot.tries;
     }
 
-    std::optional<Error> look_after(std::size_t number) {
+    void look_after(std::size_t number) {
         Slot& slot = slots_[number];
-        if (slot.state != State::Starting && slot.state != State::Running) return std::nullopt;
+        if (slot.state != State::Starting && slot.state != State::Running) return;
         const std::filesystem::path folder = folder_of(number);
         if (slot.state == State::Starting && std::filesystem::exists(folder / "started"))
             slot.state = State::Running;
-        if (slot.keeper.is_running()) return std::nullopt;
-        const std::optional<TrialResult> result = load_result(folder / "result");
+        if (slot.keeper.is_running()) return;
+        std::optional<TrialResult> result = load_result(folder / "result");
         std::error_code ignored;  // the work folder is removed in the end anyway
         std::filesystem::remove_all(folder, ignored);
-        if (!result)
-            return Error{
-                fmt::format("the test of {} ended without a result. Is the disk of {} full?",
-                            slot.work.trial.stem, work_.string()),
-                {}};
         slot.state = State::Waiting;
-        if (result->may_be_chance && slot.tries < most_tries) return std::nullopt;
-        if (!result->error.empty())
-            return Error{
-                fmt::format("{}\nThe whole log: {}.log", result->error, slot.work.trial.stem), {}};
+        if (!result)
+            error_ = fmt::format("the test of {} ended without a result. Is the disk of {} full?",
+                                 slot.work.trial.stem, work_.string());
+        if (!result || !is_final(slot, *result)) return;
         slot.state = State::Done;
-        slot.work.verdict = result->verdict;
-        version_ = result->version;
-        if (const Situation* const situation = slot.work.trial.situation) {
-            // These situations must outlast the lease, so they prove nothing if it is unknown.
-            if (situation->needs_survey && lease_is_unknown_ &&
-                slot.work.verdict.outcome == Outcome::Passed)
-                slot.work.verdict = {
-                    Outcome::DidNotHit,
-                    fmt::format("the lease is unknown: nobody got a dead holder's lock within {}",
-                                rough_text(setup_.patience))};
-            return std::nullopt;
+        if (slot.situation() == nullptr) return take_survey_result(result->survey);
+        take(slot, *result);
+        if (is_complete(slot.work.choice)) print_progress(slot.work.choice);
+    }
+
+    /// Returns false if the trial has to be tried again, or the whole test ends.
+    bool is_final(const Slot& slot, TrialResult& result) {
+        if (result.error.empty()) {
+            has_worked_ = true;
+            version_ = result.version;
+            has_tokens_ = has_tokens_ || result.has_tokens;
         }
-        lease_is_unknown_ =
-            setup_.expiry != Expiry::Connection && result->survey.takeover == Duration{};
-        setup_.lease = std::max(setup_.ttl, result->survey.takeover);
+        // A command that has never worked is more likely wrong than unlucky.
+        if (result.may_be_chance && slot.tries < (has_worked_ ? most_tries : most_tries - 1)) {
+            fmt::print(stderr, "live: trying {} again: {}\n",
+                       std::filesystem::path(slot.work.trial.stem).filename().string(),
+                       result.error.empty() ? result.verdict.text
+                                            : result.error.substr(0, result.error.find('\n')));
+            return false;
+        }
+        if (result.error.empty()) return true;
+        if (!result.may_be_chance || !has_worked_ || slot.situation() == nullptr) {
+            error_ = fmt::format("{}\nThe whole log: {}.log", result.error, slot.trial().stem);
+            return false;
+        }
+        result.verdict = {Outcome::DidNotHit,
+                          fmt::format("the start failed in {} tries", slot.tries), result.error};
+        return true;
+    }
+
+    void take_survey_result(const Survey& survey) {
+        lease_is_unknown_ = setup_.expiry != Expiry::Connection && survey.takeover == Duration{};
+        setup_.lease = std::max(setup_.ttl, survey.takeover);
+        setup_.hand_over = survey.hand_over;
         surveyed_ = true;
-        add_trials(&result->survey);
-        return std::nullopt;
+        add_trials(&survey);
+    }
+
+    /// Keeps the verdict, and decides whether it needs another trial.
+    void take(Slot& slot, const TrialResult& result) {
+        Verdict& verdict = slot.work.verdict;
+        const Choice& choice = plan_.choices[slot.work.choice];
+        const bool is_bad = result.verdict.outcome >= Outcome::DidNotHit;
+        if (slot.purpose == Purpose::Repeat) {
+            slot.work.repeats = is_failure(result.verdict.outcome);
+            // One slow hand-over may be the machine's doing.
+            if (verdict.outcome != Outcome::LeftUnused || is_bad) return;
+            slot.work = {slot.trial(), slot.work.choice, slot.work.run, result.verdict};
+            return;
+        }
+        if (slot.purpose == Purpose::Verdict) verdict = result.verdict;
+        if (slot.purpose == Purpose::Control && is_bad)
+            verdict = {Outcome::NotTested, "under libfaketime, it also fails with the right time",
+                       result.verdict.details};
+        if (result.needs_force) {
+            slot.work.trial.play.is_forced = true;
+            return slot.run_again(Purpose::Verdict);
+        }
+        if (slot.purpose == Purpose::Verdict && is_bad && choice.situation->needs == Needs::Clock)
+            return slot.run_again(Purpose::Control);
+        if (verdict.outcome == Outcome::NotTested && choice.is_named)
+            verdict.outcome = Outcome::DidNotHit;
+        // These situations must outlast the lease, so they prove nothing if it is unknown.
+        if (choice.situation->needs_survey && lease_is_unknown_ &&
+            verdict.outcome == Outcome::Passed)
+            verdict = {
+                Outcome::DidNotHit,
+                fmt::format("the lease is unknown: nobody got a dead holder's lock within {}",
+                            rough_text(setup_.patience))};
+        if (is_worth_repeating(slot)) slot.run_again(Purpose::Repeat);
+    }
+
+    /// One failure of each kind and situation is tried again. Several runs say more than that.
+    bool is_worth_repeating(const Slot& slot) const {
+        const Outcome outcome = slot.work.verdict.outcome;
+        if (outcome == Outcome::LeftUnused) return true;
+        return is_failure(outcome) && plan_.runs == 1 &&
+               !plan_.choices[slot.work.choice].is_expected_to_fail &&
+               std::ranges::none_of(slots_, [&](const Slot& other) {
+                   return other.purpose == Purpose::Repeat &&
+                          other.work.choice == slot.work.choice &&
+                          other.work.verdict.outcome == outcome;
+               });
+    }
+
+    void print_progress(std::size_t choice) {
+        fmt::print(stderr, "live: {} of {} done: {}\n", ++choices_done_, plan_.choices.size(),
+                   plan_.choices[choice].situation->name);
     }
 
     const Plan& plan_;
@@ -163,21 +260,24 @@ private:
     const std::filesystem::path work_;
     const std::size_t cores_ = std::max(2U, std::thread::hardware_concurrency());
     std::deque<Slot> slots_;
+    std::size_t choices_done_ = 0;
     bool surveyed_ = false;
     bool lease_is_unknown_ = false;
+    bool has_worked_ = false;  ///< some trial has come to a verdict
+    bool has_tokens_ = false;
     std::string version_;
+    std::string error_;
 };
 
 }  // namespace
 
-Result<Results> run_plan(const Plan& plan, const Setup& setup) try {
+Results run_plan(const Plan& plan, const Setup& setup) {
     const auto work = live::WorkFolder::make();
-    if (!work) return work.error();
-    Scheduler scheduler(plan, setup, std::filesystem::absolute(work.value().path()));
-    if (auto error = scheduler.run()) return *error;
-    return scheduler.results();
-} catch (const std::system_error& error) {
-    return Error{error.what(), {}};
+    if (work) return Scheduler(plan, setup, std::filesystem::absolute(work.value().path())).run();
+    const Error& error = work.error();
+    return {{},          "",
+            setup.lease, std::vector<bool>(plan.choices.size()),
+            false,       error.file.empty() ? error.message : error.file + ": " + error.message};
 }
 
 }  // namespace lockstep::adapter

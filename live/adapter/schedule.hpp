@@ -1,11 +1,10 @@
 #pragma once
 
-#include "core/base/result.hpp"
 #include "core/base/time.hpp"
 
-#include "live/adapter/setup.hpp"
-#include "live/adapter/situations.hpp"
 #include "live/adapter/trial.hpp"
+#include "live/situations/setup.hpp"
+#include "live/situations/situations.hpp"
 
 #include <cstddef>
 #include <filesystem>
@@ -19,6 +18,8 @@ namespace lockstep::adapter {
 struct Choice {
     const Situation* situation = nullptr;
     std::optional<Target> target = {};  ///< only this message; nothing: all
+    bool is_named = false;              ///< by the user, so that it must not be skipped
+    bool is_expected_to_fail = false;
 };
 
 struct Plan {
@@ -33,17 +34,21 @@ struct FinishedTrial {
     std::size_t choice = 0;  ///< position in the plan
     std::size_t run = 0;
     Verdict verdict = {};
+    std::optional<bool> repeats =
+        {};  ///< whether a second try failed, too; nothing: there was none
 };
 
 struct Results {
     std::vector<FinishedTrial> trials;  ///< in the order in which they were planned
     std::string version;                ///< of the server
     Duration lease;                     ///< Setup::lease in the end
-    std::vector<bool> is_complete;      ///< for each choice; false after a signal
+    std::vector<bool> is_complete;      ///< for each choice; false after a signal or an error
+    bool has_tokens = false;
+    std::string error = {};  ///< why the test has ended early
 };
 
-/// Runs the trials in processes of their own, several at once, because they mostly wait. Ends at
-/// the first error, or when harness::StopSignals has caught a signal.
-Result<Results> run_plan(const Plan& plan, const Setup& setup);
+/// Runs the trials in processes of their own, several at once, because they mostly wait. Prints the
+/// progress. Ends at the first error, or when harness::StopSignals has caught a signal.
+Results run_plan(const Plan& plan, const Setup& setup);
 
 }  // namespace lockstep::adapter

@@ -1,11 +1,12 @@
 #include "live/adapter/trial.hpp"
 
 #include "live/adapter/history_file.hpp"
-#include "live/adapter/judge.hpp"
-#include "live/adapter/shell.hpp"
-#include "live/adapter/stage.hpp"
+#include "live/real/real_engine.hpp"
+#include "live/situations/judge.hpp"
+#include "live/situations/stage.hpp"
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <csignal>
 #include <exception>
 #include <fstream>
@@ -14,21 +15,11 @@
 namespace lockstep::adapter {
 namespace {
 
-Verdict play(const Trial& trial, Stage& stage) {
-    try {
-        if (trial.situation->trap && trial.target)
-            return disturb_message(stage, *trial.situation->trap, *trial.target);
-        return trial.situation->script(stage);
-    } catch (const Curtain& curtain) {
-        return curtain.verdict;
-    }
-}
-
 /// True if the outcome may be the machine's doing, because it did not let the processes run.
 bool may_come_from_stall(Outcome outcome, Duration stall, Duration ttl) {
     if (outcome == Outcome::NeverTold || outcome == Outcome::Crashed) return false;
     // A short stall makes a renewal late. A long one is a pause that nobody has recorded.
-    const bool needs_renewals = outcome == Outcome::DidNotHit ||
+    const bool needs_renewals = outcome == Outcome::DidNotHit || outcome == Outcome::LeftUnused ||
                                 outcome == Outcome::LostWithoutNeed ||
                                 outcome == Outcome::ReleasedAnothers;
     return stall > (needs_renewals ? ttl / 4 : ttl * 3 / 4);
@@ -36,23 +27,35 @@ bool may_come_from_stall(Outcome outcome, Duration stall, Duration ttl) {
 
 void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     Verdict& verdict = result.verdict;
-    verdict = play(trial, stage);
+    verdict = perform(stage, trial.play);
     const bool around = stage.close();
     const Trace& trace = stage.trace();
     const Setup& setup = stage.setup();
     if (around && !is_failure(verdict.outcome))
         verdict = {Outcome::DidNotHit,
-                   "a client went around the proxy: it must use only LOCK_HOST and LOCK_PORT"};
+                   "a client went around the proxy: it must use only LOCK_HOST and LOCK_PORT, or "
+                   "LOCK_SERVERS"};
+    if (verdict.outcome == Outcome::Passed && !has_moved(trace))
+        verdict = {Outcome::DidNotHit, "the lock never moved after the fault"};
     Verdict overlaps = judge_holds(trace, setup);
     // The checker has the last word on safety. The trace only explains its finding better.
     const Verdict checked = check_history(trace, setup, trial.stem);
-    if (overlaps.outcome <= Outcome::LostWithoutNeed) overlaps.add(checked);
-    if (is_failure(overlaps.outcome)) verdict.add(overlaps);
+    if (overlaps.outcome <= Outcome::LostWithoutNeed && overlaps.outcome != Outcome::ServerLimit)
+        overlaps.add(checked);
+    if (overlaps.outcome != Outcome::Passed) verdict.add(overlaps);
+    if (verdict.outcome == Outcome::Passed && !checked.text.empty())
+        verdict.text += "; " + checked.text;
+    result.needs_force = trace.needs_force && !around && !is_failure(verdict.outcome);
+    result.has_tokens =
+        std::ranges::any_of(trace.holds, [](const Hold& hold) { return hold.token.has_value(); });
     result.may_be_chance = may_come_from_stall(verdict.outcome, trace.stall, setup.ttl);
     if (result.may_be_chance)
         verdict = {Outcome::DidNotHit,
                    fmt::format("the machine stalled for {}, so the result `{}` proves nothing",
                                rough_text(trace.stall), words_of(verdict.outcome))};
+    // A slow client may have used up its lease before the fault.
+    if (verdict.outcome == Outcome::DidNotHit && trace.faults.empty() && !around)
+        result.may_be_chance = true;
 }
 
 }  // namespace
@@ -61,21 +64,18 @@ TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesys
     std::signal(SIGPIPE, SIG_IGN);
     TrialResult result;
     try {
-        Stage stage(setup, folder, trial.stem + ".log");
-
-        const bool has_witness = trial.target && trial.target->phase == Phase::Release;
-        stage.start_clients(trial.situation == nullptr ? 2
-                            : has_witness              ? 3
-                                                       : trial.situation->clients);
-        result.version = stage.server().version();
+        const auto engine = make_real_engine(setup, folder, trial.stem + ".log");
+        Stage stage(setup, *engine);
+        begin(stage, trial.play);
+        result.version = engine->version();
         std::ofstream(folder / "started").flush();
-        if (trial.situation == nullptr)
+        if (trial.play.situation == nullptr)
             result.survey = take_survey(stage);
         else
             judge(trial, stage, result);
     } catch (const Curtain& curtain) {
         result.error = curtain.verdict.text + " at its first grant\n" + curtain.verdict.details;
-    } catch (const ServerFailure& failure) {
+    } catch (const FailedStart& failure) {
         result.error = failure.what();
         result.may_be_chance = true;
     } catch (const std::exception& error) {
@@ -90,7 +90,8 @@ bool save_result(const TrialResult& result, const std::filesystem::path& file) {
          {result.error, result.verdict.text, result.verdict.details, result.version})
         out << std::quoted(text) << '\n';
     out << name_of(result.verdict.outcome) << ' ' << result.may_be_chance << ' '
-        << result.survey.takeover.ns;
+        << result.needs_force << ' ' << result.has_tokens << ' ' << result.survey.takeover.ns << ' '
+        << result.survey.hand_over.ns;
     for (const auto& counts : result.survey.messages) out << ' ' << counts[0] << ' ' << counts[1];
     return static_cast<bool>((out << '\n').flush());
 }
@@ -102,7 +103,8 @@ std::optional<TrialResult> load_result(const std::filesystem::path& file) {
          {&result.error, &result.verdict.text, &result.verdict.details, &result.version})
         in >> std::quoted(*text);
     std::string name;
-    in >> name >> result.may_be_chance >> result.survey.takeover.ns;
+    in >> name >> result.may_be_chance >> result.needs_force >> result.has_tokens >>
+        result.survey.takeover.ns >> result.survey.hand_over.ns;
     for (auto& counts : result.survey.messages) in >> counts[0] >> counts[1];
     const std::optional<Outcome> outcome = outcome_named(name);
     if (!in || !outcome) return std::nullopt;

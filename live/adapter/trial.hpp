@@ -1,8 +1,8 @@
 #pragma once
 
-#include "live/adapter/setup.hpp"
-#include "live/adapter/situations.hpp"
-#include "live/adapter/verdict.hpp"
+#include "live/situations/setup.hpp"
+#include "live/situations/situations.hpp"
+#include "live/situations/verdict.hpp"
 
 #include <filesystem>
 #include <optional>
@@ -12,16 +12,17 @@ namespace lockstep::adapter {
 
 /// One run of one situation, with a server and clients of its own.
 struct Trial {
-    const Situation* situation = nullptr;  ///< null: the survey
-    std::optional<Target> target = {};     ///< given if the situation has a trap
+    Play play;
     std::string stem = {};  ///< the path of its files, without .jsonl, .html and .log
 };
 
 struct TrialResult {
     std::string error;  ///< why the test cannot go on. If there is one, the rest means nothing
     Verdict verdict;
-    /// True if the machine has stalled, or the server has failed, so that another try may differ.
+    /// True if the machine has stalled, or a start has failed, so that another try may differ.
     bool may_be_chance = false;
+    bool needs_force = false;  ///< see Play::is_forced
+    bool has_tokens = false;
     std::string version;  ///< of the server
     Survey survey;
 };

@@ -52,7 +52,8 @@ TEST_CASE("cli: bash completes commands, options, scenarios, keys and groups", "
     CHECK(offered("lockstep check no") == std::set<std::string>{"notes.txt"});
     CHECK(offered("lockstep explore --seeds ''").empty());
     CHECK(offered("lockstep completion ''") == std::set<std::string>{"bash", "zsh"});
-    CHECK(offered("lockstep live red") == std::set<std::string>{"redis", "redis-failover"});
+    CHECK(offered("lockstep live red") ==
+          std::set<std::string>{"redis", "redis-failover", "redlock"});
     CHECK(offered("lockstep live pg") == std::set<std::string>{"pgbouncer"});
     CHECK(offered("lockstep live etcd --situation ca") == std::set<std::string>{"calm"});
     CHECK(offered("lockstep live etcd --aim h") == std::set<std::string>{"holder"});

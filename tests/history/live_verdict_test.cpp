@@ -4,8 +4,8 @@
 
 #include "live/client_news.hpp"
 #include "live/clock.hpp"
+#include "live/servers/versions.hpp"
 #include "live/strength.hpp"
-#include "live/versions.hpp"
 
 #include <array>
 #include <cerrno>
@@ -56,7 +56,7 @@ std::string doubt_about(const TestResult& result) {
 class SlowStarter final : public Cluster {
 public:
     SlowStarter(const std::string& folder, const Network& network) : Cluster(folder, network) {
-        add_server("n1");
+        servers_.push_back({"n1", {}, 1});
         servers_.back().command = {"sleep", "600"};
         problem_ = "the port is not open";
     }

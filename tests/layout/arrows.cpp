@@ -49,9 +49,12 @@ const std::vector<Arrows>& arrows() {
         {"lease", {"lease/logs", "text/plot"}},
         {"lease/known", {"lease"}},
         {"history", {"repro/timeline"}},
-        {"live", {"history", "posix"}},
+        {"live/servers", {"posix"}},
+        {"live", {"history", "live/servers"}},
         {"gate", {"repro/shrink", "repro/explain"}},
-        {"live/adapter", {"live"}},
+        {"live/situations", {"live/servers", "text"}},
+        {"live/real", {"live/situations", "live"}},
+        {"live/adapter", {"live/real"}},
         {"compare", {"repro/shrink", "repro/timeline", "text/plot"}},
         {"cli", {"live/adapter", "repro/timeline", "gate", "compare", "lease/known"}},
         {"bench", {"cli", "lease/known"}},
@@ -104,10 +107,9 @@ const std::vector<Guest>& guests() {
         {"curl/", {"live/http"}},
         {"hiredis/", {"live/redis"}},
         {"zookeeper/", {"live/zookeeper"}},
-        {"linux/", {"live/network"}},
+        {"linux/", {"live/network", "live/real/loopback"}},
         {"net/", {"live/network"}},
-        {"netinet/",
-         {"live/cluster", "live/network", "live/adapter/loopback", "tests/history/live"}},
+        {"netinet/", {"live/cluster", "live/network", "live/real/loopback", "tests/history/live"}},
         {"grp.h", {"posix/child"}},
         {"sched.h", {"live/network"}},
         // Worker processes, terminals and clocks are the business of what runs the runs.
@@ -192,6 +194,13 @@ bool arrow_allowed(std::string_view from_room, std::string_view to_room) {
 std::optional<std::string> objection(std::string_view path, const Include& include) {
     const std::string room = room_of(path);
     if (room.empty()) return "a file in no room";
+    // Situations reach clocks, processes and sockets only through their engine.
+    if (room == "live/situations" &&
+        (include.quoted ? include.name.starts_with("posix/")
+                        : (!is_standard(include.name) && include.name != "fmt/core.h") ||
+                              include.name == "chrono" || include.name == "thread" ||
+                              include.name == "csignal" || include.name == "ctime"))
+        return "situations know the world through their engine alone";
     if (!include.quoted) return objection_to_guest(path, include.name);
     const std::string to = room_of(include.name);
     if (to.empty()) return "not a path from the root";

@@ -107,6 +107,11 @@ TEST_CASE("layout: a forbidden include is seen, a permitted one is not") {
     CHECK(quoted("core/raft/log.cpp", "../base/time.hpp"));
     CHECK(quoted("core/raft/log.cpp", "toml.hpp"));
     CHECK(quoted("core/stray.cpp", "core/base/time.hpp"));
+    CHECK(quoted("live/situations/stage.cpp", "live/clock.hpp"));
+    CHECK(quoted("live/situations/stage.cpp", "live/real/proxy.hpp"));
+    CHECK(quoted("live/situations/stage.cpp", "posix/child.hpp"));
+    CHECK(angled("live/situations/stage.cpp", "chrono"));
+    CHECK(angled("live/situations/stage.cpp", "sys/socket.h"));
 }
 
 TEST_CASE("layout: a library stays in its room") {

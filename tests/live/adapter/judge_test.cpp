@@ -1,13 +1,13 @@
 // The verdicts about traces that are written by hand. No process runs here.
-#include "live/adapter/judge.hpp"
+#include "live/situations/judge.hpp"
 
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 
 #include "live/adapter/history_file.hpp"
-#include "live/adapter/protocol.hpp"
 #include "live/adapter/report.hpp"
-#include "live/adapter/shell.hpp"
+#include "live/real/shell.hpp"
+#include "live/situations/protocol.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -207,6 +207,70 @@ TEST_CASE("adapter-rules: tokens must rise") {
     CHECK(story.verdict().outcome == Outcome::BadToken);
 }
 
+TEST_CASE("adapter-rules: a lock that is stolen early in its lease has two holders") {
+    HandTrace story;
+    story.grant(1, 200, 300);
+    story.end(0, 350);
+    CHECK(story.verdict().outcome == Outcome::TwoHolders);
+    story.trace.holds[1].granted = at_ms(1'900);
+    story.end(0, 1'950);
+    CHECK(story.verdict().outcome == Outcome::Passed);
+}
+
+TEST_CASE("adapter-rules: permits and readers leave room for more holders") {
+    HandTrace story;
+    story.grant(1, 200, 5'000);
+    story.grant(2, 200, 6'000);
+    story.confirm(0, 6'001, 6'002);
+    story.confirm(1, 6'001, 6'002);
+    SECTION("permits") {
+        story.setup.permits = 3;
+        CHECK(story.verdict().outcome == Outcome::Passed);
+        story.setup.permits = 2;
+        CHECK(story.verdict().text == "client-c was granted a permit while all 2 were held");
+    }
+    SECTION("readers") {
+        for (Hold& hold : story.trace.holds) hold.is_shared = true;
+        CHECK(story.verdict().outcome == Outcome::Passed);
+        story.trace.holds[2].is_shared = false;
+        CHECK(story.verdict().outcome == Outcome::TwoHolders);
+    }
+}
+
+TEST_CASE("adapter-rules: a grant that was over must not have the higher token") {
+    HandTrace story;
+    story.fault(Fault::Kind::Delay, 1, 50, 4'999);
+    story.grant(1, 40, 5'000);
+    story.confirm(0, 5'001, 5'002);
+    story.end(1, 5'003);
+    story.trace.holds[0].token = 2;
+    story.trace.holds[1].token = 1;
+    CHECK(judge_holds(story.trace, story.setup).outcome == Outcome::Passed);
+    story.trace.holds[1].token = 3;
+    CHECK(judge_holds(story.trace, story.setup).outcome == Outcome::BadToken);
+}
+
+TEST_CASE("adapter-rules: the server is blamed only after its old leader has come back") {
+    HandTrace story;
+    story.fault(Fault::Kind::ServerPause, 0, 500, 4'000);
+    story.trace.old_leader_back = at_ms(4'000);
+    story.grant(1, 200, 5'000);
+    story.confirm(0, 5'001, 5'002);
+    story.confirm(1, 5'001, 5'002);
+    CHECK(judge_holds(story.trace, story.setup).outcome == Outcome::ServerLimit);
+    story.trace.holds[1].granted = at_ms(3'000);
+    CHECK(judge_holds(story.trace, story.setup).outcome == Outcome::TwoHolders);
+}
+
+TEST_CASE("adapter-rules: the lock has moved only by a grant after the fault") {
+    HandTrace story;
+    story.fault(Fault::Kind::Reset, 0, 500, 500);
+    story.grant(scripted_clients, 600, 700);
+    CHECK_FALSE(has_moved(story.trace));
+    story.grant(1, 600, 800);
+    CHECK(has_moved(story.trace));
+}
+
 TEST_CASE("adapter-rules: lines of the protocol, of the log, and of neither") {
     using Kind = Message::Kind;
     CHECK(parse_line("lockstep: ready").kind == Kind::Ready);
@@ -236,7 +300,10 @@ TEST_CASE("adapter-rules: an expected failure hides nothing else") {
         Results results{{}, "", {}, {is_complete}};
         for (const Outcome outcome : outcomes)
             results.trials.push_back(
-                {{situation, Target{Phase::Acquire, results.trials.size() + 1}}, 0, 1, {outcome}});
+                {{{situation, Target{Phase::Acquire, results.trials.size() + 1}}},
+                 0,
+                 1,
+                 {outcome}});
         const Plan plan{{{situation}}, 1, 1, ""};
         return exit_code_of({"", {}, "", rows_of(plan, {}, results, expected, ""), !is_complete});
     };

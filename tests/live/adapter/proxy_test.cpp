@@ -1,8 +1,8 @@
-#include "live/adapter/proxy.hpp"
+#include "live/real/proxy.hpp"
 
 #include "tests/support/catch.hpp"
 
-#include "live/adapter/loopback.hpp"
+#include "live/real/loopback.hpp"
 
 #include <array>
 #include <cerrno>
@@ -11,6 +11,7 @@
 #include <string>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <vector>
 
 namespace lockstep::adapter {
 namespace {
@@ -49,9 +50,10 @@ struct ProxiedPair {
         REQUIRE(::send(end.get(), text.data(), text.size(), MSG_NOSIGNAL) == std::ssize(text));
     }
 
-    Port listener = listen_on_free_port();
-    Proxy proxy{listener.number};
-    Descriptor client = connect_to(proxy.port());
+    Port listener = listen_on(reserve_port());
+    std::vector<std::uint16_t> ports{listener.number};
+    Proxy proxy{ports, 0};  ///< treats the server as a sentinel
+    Descriptor client = connect_to(proxy.port(0));
     Descriptor server;
 };
 
@@ -61,11 +63,11 @@ constexpr int few_rounds = 20;
 
 TEST_CASE("adapter-proxy: a cut stalls bytes, the end of a stream, and new connections") {
     ProxiedPair pair;
-    pair.proxy.cut();
+    pair.proxy.cut(0);
     ProxiedPair::put(pair.client, "request");
     ProxiedPair::put(pair.server, "reply");
     ::shutdown(pair.client.get(), SHUT_WR);
-    const Descriptor second = connect_to(pair.proxy.port());
+    const Descriptor second = connect_to(pair.proxy.port(0));
     CHECK(pair.next(pair.server, few_rounds).empty());
     CHECK(pair.next(pair.client, few_rounds).empty());
     CHECK_FALSE(accept_from(pair.listener));
@@ -113,7 +115,7 @@ TEST_CASE("adapter-proxy: more bytes than it keeps arrive whole after a cut") {
         if (size > 0) sent += static_cast<std::size_t>(size);
         return false;
     };
-    pair.proxy.cut();
+    pair.proxy.cut(0);
     pair.soon(send_more, 100);
     pair.proxy.heal();
     std::string got;
@@ -124,12 +126,34 @@ TEST_CASE("adapter-proxy: more bytes than it keeps arrive whole after a cut") {
     CHECK((got == all));
 }
 
+TEST_CASE("adapter-proxy: the port of a server that is down refuses connections") {
+    ProxiedPair pair;
+    pair.proxy.set_down(0, true);
+    const Descriptor refused = connect_to(pair.proxy.port(0));
+    CHECK((!refused || pair.next(refused) == "RST"));
+    CHECK_FALSE(accept_from(pair.listener));
+    pair.proxy.set_down(0, false);
+    const Descriptor second = connect_to(pair.proxy.port(0));
+    CHECK(pair.soon([&] { return static_cast<bool>(accept_from(pair.listener)); }));
+}
+
+TEST_CASE("adapter-proxy: a sentinel's reply names the proxy, and not the server") {
+    ProxiedPair pair;
+    const std::string real = std::to_string(pair.listener.number);
+    const std::string own = std::to_string(pair.proxy.port(0));
+    if (real.size() != own.size()) return;
+    ProxiedPair::put(pair.server,
+                     "$5\r\n" + real + "\r\nid" + real + " 1" + real + " " + real + " ");
+    CHECK(pair.next(pair.client) ==
+          "$5\r\n" + own + "\r\nid" + real + " 1" + real + " " + own + " ");
+}
+
 TEST_CASE("adapter-proxy: a connection to the server is traced to its process") {
     const ProxiedPair pair;
-    CHECK(is_connected_to(pair.listener.number, {::getpid()}));
-    CHECK_FALSE(is_connected_to(pair.listener.number, {}));
+    CHECK(is_connected_to(pair.ports, tcp_sockets_of({::getpid()})));
+    CHECK_FALSE(is_connected_to(pair.ports, {}));
     const Port unused = reserve_port();
-    CHECK_FALSE(is_connected_to(unused.number, {::getpid()}));
+    CHECK_FALSE(is_connected_to({unused.number}, tcp_sockets_of({::getpid()})));
 }
 
 }  // namespace lockstep::adapter

@@ -1,0 +1,14 @@
+#pragma once
+
+#include "live/situations/setup.hpp"
+#include "live/situations/situations.hpp"
+#include "live/situations/verdict.hpp"
+
+#include <string>
+
+namespace lockstep::adapter {
+
+/// Says what to change in this kind of lock, on this kind of server. Empty if all is well.
+std::string advice_for(const Situation& situation, Outcome outcome, const Setup& setup);
+
+}  // namespace lockstep::adapter

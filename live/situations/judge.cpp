@@ -1,0 +1,151 @@
+#include "live/situations/judge.hpp"
+
+#include "live/situations/beliefs.hpp"
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace lockstep::adapter {
+namespace {
+
+/// A client whose last confirmation is more recent than this counts as still confirming.
+constexpr Duration still_confirming = milliseconds(500);
+
+Verdict two_holders(const Setup& setup, const Hold& hold, const Hold& next) {
+    const std::string first = client_name(hold.client);
+    const std::string second = client_name(next.client);
+    if (setup.permits > 1)
+        return {Outcome::TwoHolders, fmt::format("{} was granted a permit while all {} were held",
+                                                 second, setup.permits)};
+    const auto mode = [](const Hold& one) { return one.is_shared ? " to read" : ""; };
+    return {Outcome::TwoHolders,
+            setup.is_wrapper
+                ? fmt::format("two jobs at once: {} started its job while that of {} ran", second,
+                              first)
+                : fmt::format("{} was granted the lock{} while {} held it{}", second, mode(next),
+                              first, mode(hold))};
+}
+
+/// Judges a hold on which its client still relied when `next` was granted.
+Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const Hold& next) {
+    const Beliefs beliefs(trace, setup);
+    if (next.granted >= trace.old_leader_back)
+        return {Outcome::ServerLimit, "two holders: " + trace.old_leader_limit};
+    const bool was_hit = beliefs.fault_of(next.client, next.asked, next.granted) != nullptr;
+    if (was_hit && beliefs.outranked_by(next) == &hold && beliefs.counted(next).empty())
+        return {
+            Outcome::BadToken,
+            fmt::format(
+                "{} got token {} with a grant that was over, while {} held the lock with token {}",
+                client_name(next.client), next.token.value_or(0), client_name(hold.client),
+                hold.token.value_or(0))};
+    const Fault* const fault = beliefs.fault_of(hold.client, hold.granted, next.granted);
+    // The loss of a server hits both clients. Unless the holder is told, either may be wrong.
+    if (fault == nullptr ||
+        (fault->kind > Fault::Kind::Restart && hold.ending != Hold::Ending::Told))
+        return two_holders(setup, hold, next);
+    const Time last = beliefs.counted(hold).back().asked;
+    const bool paused = fault->kind == Fault::Kind::Pause;
+    const Time since = paused ? std::min(fault->to, last) : next.granted;
+    const auto after = [&](Time time) {
+        return fmt::format("{} after {}", rough_text({time - since}),
+                           paused ? "its pause" : "the next grant");
+    };
+    const std::string job = setup.is_wrapper ? "the job goes on: " : "";
+    const Time end = std::min(hold.ended, trace.end);
+    const bool until_end = last + still_confirming.ns + trace.stall.ns > end;
+    const bool stopped = hold.ending == Hold::Ending::Told || hold.ending == Hold::Ending::Died;
+    if (!stopped && !hold.is_in_doubt)
+        return {Outcome::NeverTold, job + "still not told " + after(until_end ? end : last)};
+    const bool is_cut = fault->kind == Fault::Kind::Cut;
+    if ((is_cut || fault->kind == Fault::Kind::Delay) && end > fault->to &&
+        last > fault->to - still_confirming.ns)
+        return {Outcome::ToldLate,
+                fmt::format("{}still not told {}; told only when the {} had ended", job,
+                            after(fault->to), is_cut ? "cut" : "delay")};
+    if (!until_end) return {Outcome::ToldLate, "still confirmed the lock " + after(last)};
+    return {Outcome::ToldLate,
+            (hold.ending == Hold::Ending::Told ? "told " : "crashed ") + after(end)};
+}
+
+/// Looks whether an undisturbed holder lost its lock when the stale release arrived.
+Verdict harm_of_stale_release(const Trace& trace, const Setup& setup) {
+    const Beliefs beliefs(trace, setup);
+    for (const Hold& hold : trace.holds) {
+        if (hold.granted > trace.stale_release || hold.ended < trace.stale_release ||
+            beliefs.fault_of(hold.client, hold.asked, never) != nullptr)
+            continue;
+        const Hold* const next = beliefs.successor(hold);
+        const bool overtaken = next != nullptr && next->granted < hold.ended &&
+                               (setup.permits == 1 || !beliefs.rivals(*next).empty());
+        if (!overtaken && hold.ending != Hold::Ending::Told) continue;
+        const Time lost = overtaken ? next->granted : hold.ended;
+        // A library that does not renew loses its lock after one lease anyway.
+        const Duration age{lost - hold.granted};
+        if (lost < trace.stale_release || (age > setup.ttl * 4 / 5 && age < setup.lease * 6 / 5) ||
+            (!overtaken && beliefs.is_spent(hold, lost)))
+            continue;
+        // If the lock had been deleted, the client that waits for it would have got it soon.
+        if (!overtaken && next != nullptr &&
+            Duration{next->granted - trace.stale_release} > setup.ttl * 4 / 5)
+            return {Outcome::LostWithoutNeed,
+                    fmt::format("{} lost the lock after {}, although the lock stayed taken",
+                                client_name(hold.client), rough_text(age))};
+        return {Outcome::ReleasedAnothers,
+                fmt::format("{} lost the lock {} after the late release of {}",
+                            client_name(hold.client), rough_text({lost - trace.stale_release}),
+                            client_name(0))};
+    }
+    return {};
+}
+
+}  // namespace
+
+Verdict judge_holds(const Trace& trace, const Setup& setup) {
+    const Beliefs beliefs(trace, setup);
+    Verdict verdict;
+    if (trace.stale_release != never) verdict = harm_of_stale_release(trace, setup);
+    for (const Hold& next : trace.holds) {
+        const std::vector<const Hold*> rivals = beliefs.rivals(next);
+        if (rivals.empty()) continue;
+        // Of several holders, the one that a fault has hit is the one that should have stopped.
+        const auto hit = std::ranges::find_if(rivals, [&](const Hold* hold) {
+            return beliefs.fault_of(hold->client, hold->granted, next.granted) != nullptr;
+        });
+        verdict.add(overlap(trace, setup, hit == rivals.end() ? *rivals.front() : **hit, next));
+    }
+    return verdict;
+}
+
+bool has_moved(const Trace& trace) {
+    return trace.faults.empty() || std::ranges::any_of(trace.holds, [&](const Hold& hold) {
+               return hold.client < scripted_clients && hold.granted > trace.faults.front().from;
+           });
+}
+
+std::string fate_of_first_holder(const Trace& trace, const Setup& setup) {
+    const auto first = std::ranges::find(trace.holds, 0U, &Hold::client);
+    if (first == trace.holds.end() || trace.faults.empty()) return "";
+    const Hold& hold = *first;
+    const Fault& fault = trace.faults.front();
+    const Hold* const next = Beliefs(trace, setup).successor(hold);
+    const bool told = hold.ending == Hold::Ending::Told;
+    if (next == nullptr || hold.ended < next->granted)
+        return !told ? "kept the lock"
+               : next == nullptr || fault.kind != Fault::Kind::Cut
+                   ? fmt::format("told {} after the fault began",
+                                 rough_text({hold.ended - fault.from}))
+                   : fmt::format("told {} before the next grant",
+                                 rough_text({next->granted - hold.ended}));
+    const bool believed =
+        !hold.confirmations.empty() && hold.confirmations.back().asked > next->granted;
+    if (told && fault.kind == Fault::Kind::Pause)
+        return fmt::format("told {} after its pause{}", rough_text({hold.ended - fault.to}),
+                           believed ? "; only fencing covers that time" : "");
+    if (told && believed)
+        return fmt::format("told {} after the next grant; only fencing covers that time",
+                           rough_text({hold.ended - next->granted}));
+    return "did not confirm the lock after the next grant";
+}
+
+}  // namespace lockstep::adapter

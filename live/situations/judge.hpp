@@ -1,0 +1,20 @@
+#pragma once
+
+#include "live/situations/setup.hpp"
+#include "live/situations/trace.hpp"
+#include "live/situations/verdict.hpp"
+
+#include <string>
+
+namespace lockstep::adapter {
+
+/// Finds the clients that relied on the lock at the same time, and says which of them is to blame.
+Verdict judge_holds(const Trace& trace, const Setup& setup);
+
+/// False if there was a fault, and no client got the lock during or after it.
+bool has_moved(const Trace& trace);
+
+/// Says how and when the first holder stopped relying on the lock, for a situation that passed.
+std::string fate_of_first_holder(const Trace& trace, const Setup& setup);
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,109 @@
+// The scripts that take servers away.
+#include "live/situations/scripts.hpp"
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace lockstep::adapter::scripts {
+namespace {
+
+/// Returns the server other than the leader to which a, or else b, has sent the most.
+std::size_t busiest_server(Stage& stage, std::optional<std::size_t> leader) {
+    const auto load = [&](std::size_t server) {
+        return std::pair(stage.client(0).line().bytes_sent()[server],
+                         stage.client(1).line().bytes_sent()[server]);
+    };
+    std::size_t busiest = leader == 0U ? 1 : 0;
+    for (std::size_t server = 0; server < stage.setup().servers(); ++server)
+        if (server != leader && load(server) > load(busiest)) busiest = server;
+    return busiest;
+}
+
+void begin_outage(Stage& stage, Outage how) {
+    if (how == Outage::CutOff)
+        for (Client& client : stage.clients()) stage.cut(client);
+    else
+        stage.stop_server(std::nullopt,
+                          how == Outage::ServersKilled ? Signal::Kill : Signal::Pause);
+}
+
+}  // namespace
+
+Verdict restart(Stage& stage) {
+    const Client& a = stage.client(0);
+    hold_and_wait(stage);
+    stage.restart_servers();
+    // The old clients may never connect again.
+    stage.start_clients(3);
+    Client& c = stage.client(2);
+    c.acquire();
+    const auto has_moved = [&] { return !c.wants() || stage.client(1).grants() > 0; };
+    if (stage.wait(has_moved, stage.setup().lease * 3 / 2 + seconds(1)))
+        stage.observe(a, stage.setup().lease);
+    stage.finish(c);
+    return passed_by_holder(stage);
+}
+
+Verdict outage(Stage& stage, Outage how) {
+    Client& a = stage.client(0);
+    Client& b = stage.client(1);
+    const Setup& setup = stage.setup();
+    hold_and_wait(stage);
+    begin_outage(stage, how);
+    // As in a leader election, a client that has lost the lock wants it again.
+    a.insist(true);
+    const Duration span = std::max(setup.lease * 3, setup.past_lease());
+    stage.dwell(setup.lease);
+    for (Client& client : stage.clients()) client.line().acknowledge();
+    stage.dwell(span - setup.lease);
+    if (how == Outage::ServersKilled) stage.restart_servers();
+    stage.heal();
+    const Time over = stage.now();
+    const auto one_works = [&] { return a.confirmed_since(over) || b.confirmed_since(over); };
+    // A client may exit when it is told. Then its supervisor starts a new one.
+    if (!stage.wait([&] { return one_works() || (a.is_gone() && b.is_gone()); }, setup.patience))
+        return {Outcome::Stuck,
+                fmt::format("no client worked within {} after an outage of {}",
+                            rough_text(setup.patience), rough_text(span)),
+                b.last_lines()};
+    const Duration idle{stage.now() - over};
+    a.insist(false);
+    // The other one must not begin to work, too.
+    if (stage.wait([&] { return a.holds() && b.holds(); }, setup.past_lease()))
+        stage.observe(a.hold().granted < b.hold().granted ? a : b);
+    stage.start_clients(3);
+    stage.finish(stage.client(2));
+    return {Outcome::Passed, fmt::format("one client worked {} after an outage of {}",
+                                         rough_text(idle), rough_text(span))};
+}
+
+Verdict lose_server(Stage& stage, bool is_leader, Signal signal) {
+    Client& a = stage.client(0);
+    Client& b = stage.client(1);
+    const Setup& setup = stage.setup();
+    std::optional<std::size_t> leader;
+    if (setup.teamwork() != Teamwork::Independent) leader = stage.await_leader();
+    hold_and_wait(stage);
+    const std::size_t server = is_leader && leader ? *leader : busiest_server(stage, leader);
+    stage.stop_server(server, signal);
+    if (is_leader) stage.await_leader();
+    if (stage.is_granted(b, setup.past_lease())) stage.observe(a);
+    const bool was_told = a.hold().ending == Hold::Ending::Told;
+    stage.release(a);
+    stage.await_grant(b);
+    if (signal == Signal::Pause) {
+        // The server comes back with what it knew before, while b holds and a waits.
+        stage.queue(a);
+        if (is_leader) stage.expect_old_leader();
+        stage.heal();
+        if (stage.is_granted(a, setup.past_lease())) stage.observe(b);
+    }
+    stage.finish(a);
+    return {Outcome::Passed,
+            fmt::format("the holder {}, and the lock moved without {}",
+                        was_told ? "stopped" : "went on", live::node_name(*setup.server, server))};
+}
+
+}  // namespace lockstep::adapter::scripts

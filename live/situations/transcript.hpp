@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <map>
+#include <string>
+
+namespace lockstep::adapter {
+
+/// The log of one situation: all that its processes were asked and have printed, and the faults.
+class Transcript {
+public:
+    /// `clock` returns the time in ns.
+    Transcript(const std::filesystem::path& file, std::function<std::int64_t()> clock);
+
+    /// The line may contain any bytes.
+    void add(const std::string& speaker, const std::string& line);
+    /// Returns the speaker's last lines, under a heading, for an error message.
+    std::string last_lines(const std::string& speaker) const;
+
+private:
+    std::ofstream file_;
+    std::function<std::int64_t()> clock_;
+    std::int64_t began_;
+    std::map<std::string, std::size_t> bytes_;
+    std::map<std::string, std::deque<std::string>> last_;
+};
+
+}  // namespace lockstep::adapter

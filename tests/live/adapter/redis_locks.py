@@ -1,0 +1,267 @@
+"""Adapters for several kinds of lock on Redis, for the tests of `lockstep live --adapter`.
+
+    redis_locks.py KIND [FLAW...]
+
+Without flaws, each kind is correct. Each flaw is explained where it acts.
+"""
+import os
+import select
+import socket
+import sys
+import time
+
+KIND, FLAWS = sys.argv[1], sys.argv[2:]
+TTL_MS = int(os.environ["LOCK_TTL_MS"])
+TTL = TTL_MS / 1000
+SERVERS = os.environ["LOCK_SERVERS"].split(",")
+NOW = "local t = redis.call('time') local now = t[1] * 1000 + math.floor(t[2] / 1000) "
+
+
+class Redis:
+    def __init__(self, address, timeout=TTL / 2):
+        self.address, self.socket = address, None
+        self.timeout = None if "no-timeout" in FLAWS else timeout  # waits for a silent server for ever
+
+    def send(self, *words):
+        if self.socket is None:
+            host, port = self.address.split(":")
+            self.socket = socket.create_connection((host, int(port)), self.timeout)
+            self.file = self.socket.makefile("rb", 0)
+        words = [str(word).encode() for word in words]
+        self.socket.sendall(b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(w), w) for w in words))
+
+    def read(self):
+        line = self.file.readline().decode().strip()
+        if line[:1] in ("", "-"):
+            raise OSError(line or "the connection is closed")
+        if line[0] == "*":
+            return [self.read() for _ in range(int(line[1:]))]
+        if line[0] == "$":
+            return None if line == "$-1" else self.file.readline().decode().strip()
+        return int(line[1:]) if line[0] == ":" else line[1:]
+
+    def guarded(self, action, *words):
+        try:
+            return action(*words)
+        except OSError:
+            if "no-reconnect" not in FLAWS and self.socket:  # keeps a connection that is broken
+                self.file.close()
+                self.socket.close()
+                self.socket = None
+            raise
+
+    def ask(self, *words):
+        self.guarded(self.send, *words)
+        return self.guarded(self.read)
+
+    def run(self, script, *arguments):
+        return self.ask("EVAL", script, 1, "job", *arguments)
+
+
+class Mutex:
+    """One key that expires. Each check renews it."""
+    TAKE = "return redis.call('set', KEYS[1], ARGV[1], 'nx', 'px', ARGV[2]) and redis.call('incr', 'token') or 0"
+    RENEW = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('pexpire', KEYS[1], ARGV[2]) or 0"
+    DROP = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1]) or 0"
+
+    def __init__(self):
+        self.redis, self.me = Redis(SERVERS[0]), None
+
+    def call(self, script):
+        return self.redis.run(script, self.me, TTL_MS)
+
+    def acquire(self):
+        self.me = os.urandom(8).hex()
+        try:
+            token = self.call(self.TAKE)
+        except OSError:
+            if "cleans-up-any" in FLAWS:  # after an error, deletes the key without a look at its owner
+                self.redis.ask("DEL", "job")
+            raise
+        if token and "late-token" in FLAWS:  # draws the token in a second step
+            token = self.redis.ask("INCR", "token")
+        return token
+
+    def check(self):
+        return self.call(self.RENEW) > 0
+
+    def release(self):
+        return self.call(self.DROP) > 0
+
+
+class OneLease(Mutex):
+    """Never renews, and stops by its own clock."""
+
+    def acquire(self):
+        self.deadline = time.monotonic() + TTL * 0.9
+        token = super().acquire()
+        if "counts-from-reply" in FLAWS:
+            self.deadline = time.monotonic() + TTL * 0.9
+        return token
+
+    def check(self):
+        return time.monotonic() < self.deadline or "never-stops" in FLAWS
+
+
+class Resending(OneLease):
+    """Always wrong. While it has no reply, it asks again, and so keeps the lock taken without knowing it."""
+
+    def acquire(self):
+        self.me, asked = os.urandom(8).hex(), 0
+        while asked == 0 or not select.select([self.redis.socket], [], [], 0.3 if asked == 1 else 0.005)[0]:
+            self.redis.send("SET", "job", self.me, "NX", "PX", TTL_MS)
+            asked += 1
+        replies = [self.redis.read() for _ in range(asked)]
+        self.deadline = time.monotonic() + TTL * 0.9
+        return replies[0] == "OK"
+
+
+class Listening(Mutex):
+    """A waiter sleeps until it hears of the release."""
+    DROP = "redis.call('publish', KEYS[1], 1) " + Mutex.DROP
+
+    def acquire(self):
+        news = Redis(SERVERS[0])
+        if "listens-late" not in FLAWS:  # misses a release between its attempt and its subscription
+            news.ask("SUBSCRIBE", "job")
+        token = super().acquire()
+        if not token and "listens-late" in FLAWS:
+            news.ask("SUBSCRIBE", "job")
+        if not token:
+            select.select([news.socket], [], [], TTL * 1.5)
+        return token
+
+
+class ByClientClock(Mutex):
+    """Always wrong. One client's wall clock sets the end of the lease, and that of another judges it."""
+    TAKE = ("if tonumber(redis.call('hget', KEYS[1], 'end') or 0) > tonumber(ARGV[3]) then return 0 end "
+            "redis.call('hset', KEYS[1], 'who', ARGV[1], 'end', ARGV[3] + ARGV[2]) return redis.call('incr', 'token')")
+    MINE = "if redis.call('hget', KEYS[1], 'who') ~= ARGV[1] then return 0 end "
+    RENEW = MINE + "redis.call('hset', KEYS[1], 'end', ARGV[3] + ARGV[2]) return 1"
+    DROP = MINE + "return redis.call('del', KEYS[1])"
+
+    def call(self, script):
+        return self.redis.run(script, self.me, TTL_MS, int(time.time() * 1000))
+
+
+class Queue(Mutex):
+    """Each client draws a number, and keeps the key of that number alive. The lowest one holds the lock."""
+    number = None
+
+    def call(self, script):
+        return self.redis.ask("EVAL", script, 1, f"job{self.number}", self.me, TTL_MS)
+
+    def acquire(self):
+        if self.number is None:
+            self.me = os.urandom(8).hex()
+            self.number = self.redis.run("local n = redis.call('incr', KEYS[1]) "
+                                         "redis.call('set', KEYS[1] .. n, ARGV[1], 'px', ARGV[2]) return n",
+                                         self.me, TTL_MS)
+        first = self.number - 1 if "looks-at-one" in FLAWS else 0  # looks only at the entry before its own
+        is_first = self.redis.ask("EXISTS", *(f"job{n}" for n in range(first, self.number))) == 0
+        if not self.check():
+            self.number = None
+        return is_first and self.number
+
+    def release(self):
+        released = super().release()
+        self.number = None
+        return released
+
+
+class Semaphore(Mutex):
+    """A set of holders, each with the end of its lease by the server's clock."""
+    EXPIRE = NOW + "redis.call('zremrangebyscore', KEYS[1], 0, now) "
+    ADD = "redis.call('zadd', KEYS[1], now + ARGV[2], ARGV[1]) return 1"
+    RENEW = EXPIRE + "if not redis.call('zscore', KEYS[1], ARGV[1]) then return 0 end " + ADD
+    DROP = "return redis.call('zrem', KEYS[1], ARGV[1])"
+
+    def acquire(self):
+        self.me = os.urandom(8).hex()
+        permits = int(os.environ["LOCK_PERMITS"]) + ("one-too-many" in FLAWS)
+        return self.call(f"{self.EXPIRE} if redis.call('zcard', KEYS[1]) >= {permits} then return 0 end {self.ADD}") > 0
+
+
+class ReadWrite(Semaphore):
+    """The name of each holder begins with its mode."""
+
+    def acquire(self):
+        mode = os.environ["LOCK_MODE"]
+        self.me = mode + os.urandom(8).hex()
+        in_the_way = "true" if mode == "exclusive" else "other:sub(1, 1) == 'e'"
+        if "one-entry" in FLAWS and mode == "shared":  # the first reader that leaves takes all along
+            self.me = mode
+        if "ignores-readers" in FLAWS:
+            in_the_way = "other:sub(1, 1) == 'e'"
+        if "immortal-readers" in FLAWS and mode == "shared":  # a dead reader's entry never expires
+            self.ADD = Semaphore.ADD.replace("ARGV[2]", "1e9")
+            self.RENEW = "return 1"
+        return self.call(f"{self.EXPIRE} for _, other in ipairs(redis.call('zrange', KEYS[1], 0, -1)) do "
+                         f"if {in_the_way} then return 0 end end {self.ADD}") > 0
+
+
+class Redlock(Mutex):
+    """A majority of independent servers decides."""
+
+    def __init__(self):
+        self.servers = [Redis(address, TTL / 8) for address in SERVERS]
+
+    def call(self, script):
+        votes = 0
+        for server in self.servers:
+            try:
+                votes += server.run(script, self.me, TTL_MS) > 0
+            except OSError:
+                pass
+        return votes
+
+    def acquire(self):
+        self.me = os.urandom(8).hex()
+        if self.call(self.TAKE) >= (len(self.servers) if "needs-all" in FLAWS else len(self.servers) // 2 + 1):
+            return True
+        self.call(self.DROP)
+        return False
+
+    def check(self):
+        return self.call(self.RENEW) > (0 if "one-vote-renews" in FLAWS else len(self.servers) // 2)
+
+
+class Failover(Mutex):
+    """After each error, asks the sentinels for the primary."""
+
+    def __init__(self):
+        self.redis = None
+
+    def call(self, script):
+        for sentinel in SERVERS:
+            try:
+                self.redis = self.redis or Redis(":".join(Redis(sentinel, TTL / 4).ask(
+                    "SENTINEL", "get-master-addr-by-name", os.environ["LOCK_PRIMARY_NAME"])))
+            except OSError:
+                continue
+        if self.redis is None:
+            raise OSError("no sentinel answers")
+        try:
+            return super().call(script)
+        except OSError:
+            if "asks-once" not in FLAWS:  # stays with the first primary
+                self.redis = None
+            raise
+
+
+def main():
+    kinds = {"mutex": Mutex, "one-lease": OneLease, "resending": Resending, "listening": Listening,
+             "by-client-clock": ByClientClock, "queue": Queue, "semaphore": Semaphore, "read-write": ReadWrite,
+             "redlock": Redlock, "failover": Failover}
+    lock = kinds[KIND]()
+    print("lockstep: ready", flush=True)
+    for verb in map(str.strip, sys.stdin):
+        try:
+            result = getattr(lock, verb)()
+            answer = "ok" if result is True else f"ok {result}" if result else "no"
+        except OSError as error:
+            answer = f"unknown {error}"
+        print("lockstep:", verb, answer, flush=True)
+
+
+main()
