@@ -220,10 +220,17 @@ Survey take_survey(Stage& stage) {
         stage.await_grant(b);
         count(b, Phase::Wake);
         survey.hand_over = {std::max<Time>(0, b.hold().granted - a.hold().ended)};
-        b.kill();
+        // The faster of two, because one may have met the very race that the situations look for.
+        stage.queue(a, [&] { return a.refusals() > 0; });
+        b.release();
+        stage.await_grant(a);
+        survey.hand_over =
+            std::min(survey.hand_over, {std::max<Time>(0, a.hold().granted - b.hold().ended)});
+        stage.wait([&] { return !b.owes_release(); }, patience);
+        a.kill();
         const Time killed = stage.now();
-        a.acquire();
-        if (stage.is_granted(a, patience)) survey.takeover = {a.hold().granted - killed};
+        b.acquire();
+        if (stage.is_granted(b, patience)) survey.takeover = {b.hold().granted - killed};
     } catch (const Curtain&) {
         survey.takeover = {};  // the situations report what is wrong
     }

@@ -53,7 +53,7 @@ Verdict outage(Stage& stage, Outage how) {
     hold_and_wait(stage);
     begin_outage(stage, how);
     // As in a leader election, a client that has lost the lock wants it again.
-    a.insist(true);
+    for (Client* const client : {&a, &b}) client->insist(true);
     const Duration span = std::max(setup.lease * 3, setup.past_lease());
     stage.dwell(setup.lease);
     for (Client& client : stage.clients()) client.line().acknowledge();
@@ -69,7 +69,7 @@ Verdict outage(Stage& stage, Outage how) {
                             rough_text(setup.patience), rough_text(span)),
                 b.last_lines()};
     const Duration idle{stage.now() - over};
-    a.insist(false);
+    for (Client* const client : {&a, &b}) client->insist(false);
     // The other one must not begin to work, too.
     if (stage.wait([&] { return a.holds() && b.holds(); }, setup.past_lease()))
         stage.observe(a.hold().granted < b.hold().granted ? a : b);
