@@ -11,7 +11,7 @@ public class CuratorLock {
         Map<String, String> env = System.getenv();
         int ttl = Integer.parseInt(env.get("LOCK_TTL_MS"));
         CuratorFramework client = CuratorFrameworkFactory.newClient(
-                env.get("LOCK_HOST") + ":" + env.get("LOCK_PORT"), ttl, ttl, new ExponentialBackoffRetry(100, 3));
+                env.get("LOCK_SERVERS"), ttl, ttl, new ExponentialBackoffRetry(100, 3));
         client.getConnectionStateListenable().addListener((ignored, state) -> {
             if (List.of(stopAt).contains(state.name())) System.out.println("lockstep: lost");
         });

@@ -14,7 +14,7 @@ def say(text: str) -> None:
 
 
 env = os.environ
-client = KazooClient(f"{env['LOCK_HOST']}:{env['LOCK_PORT']}", timeout=int(env["LOCK_TTL_MS"]) / 1000)
+client = KazooClient(env["LOCK_SERVERS"], timeout=int(env["LOCK_TTL_MS"]) / 1000)
 client.add_listener(lambda state: say("lost") if state in sys.argv[1:] else None)
 client.start()
 lock = client.Lock("/" + env["LOCK_NAME"])
