@@ -151,7 +151,7 @@ Verdict wrong_clock(Stage& stage) {
     stage.queue(a);
     outlast_lease(stage, b);
     if (!a.wants()) stage.release(b);
-    const Verdict verdict = unless_lost(stage, {Outcome::Passed, "waited, held and died"});
+    Verdict verdict = unless_lost(stage, {Outcome::Passed, "waited, held and died"});
     stage.kill_all(b);
     if (!stage.is_granted(a, setup.patience)) return still_taken(stage);
     stage.finish(a);

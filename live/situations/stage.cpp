@@ -134,7 +134,8 @@ void Stage::queue(Client& client, const std::function<bool()>& enough) {
     if (setup_.servers() > 0)
         wait([&] { return client.bytes_sent() > bytes || !client.wants(); }, setup_.patience / 3);
     // Without renewals, all clients must have queued within one lease.
-    wait(enough, std::min(time_to_join_queue, setup_.ttl / (setup_.renews ? 4 : 10)));
+    wait([&] { return enough && enough(); },
+         std::min(time_to_join_queue, setup_.ttl / (setup_.renews ? 4 : 10)));
 }
 
 bool Stage::is_granted(Client& client, Duration longest) {

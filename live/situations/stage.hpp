@@ -51,7 +51,7 @@ public:
     void take(Client& client);
     /// Lets the client ask for a lock that is taken, and gives it time to join the queue.
     /// `enough` ends that time early.
-    void queue(Client& client, const std::function<bool()>& enough = [] { return false; });
+    void queue(Client& client, const std::function<bool()>& enough = {});
     /// Returns false if the client has no new grant after this time.
     bool is_granted(Client& client, Duration longest);
     /// The same for a grant that has to come.

@@ -4,6 +4,7 @@
 #include "text/plot/plot_labels.hpp"
 #include "text/plot/plot_scale.hpp"
 
+#include <cstdint>
 #include <string_view>
 
 namespace lockstep::lease {
@@ -35,7 +36,7 @@ void draw_axes(Canvas& canvas, const Frame& frame, std::string_view x_title,
 class Legend {
 public:
     explicit Legend(Canvas& canvas) : canvas_(canvas) {}
-    enum class Sign { Bar, Whisker, Dot, SmallDot, Tick, Dashes, Line, Diamond };
+    enum class Sign : std::uint8_t { Bar, Whisker, Dot, SmallDot, Tick, Dashes, Line, Diamond };
     void add(Sign sign, std::string_view text);
 
 private:

@@ -73,10 +73,11 @@ TEST_CASE("adapter: wrong clients fail, and correct ones pass") {
         {"adapter", "calm,holder-paused,holder-cut-off,late-release,server-restarted", "passed"},
         {"wrapper {job}", "calm,wrapper-killed", "passed"},
         {"adapter no-lock", "calm", "two-holders"},
-        {"adapter drops-any", "late-release", "released-anothers-lock"},
-        {"adapter trusts-old-grant", "reply-delayed:acquire-1", "two-holders"},
+        {"adapter drops-any", "late-release", "released-anothers-lock", "--expect late-release"},
+        {"adapter trusts-old-grant", "reply-delayed:acquire-1", "two-holders",
+         "--expect reply-delayed"},
         {"adapter direct", "calm", "did-not-hit"},
-        {"wrapper {job} orphan", "wrapper-killed", "never-told"},
+        {"wrapper {job} orphan", "wrapper-killed", "never-told", "--expect wrapper-killed"},
     });
 }
 
