@@ -123,6 +123,16 @@ constexpr std::array<Text, mark_count> texts{{
     {"http-session-renewed", "one call renewed several locks of a shared session"},
     {"http-bad-request", "a server refused a malformed or forbidden request"},
     {"server-left", "a server handed its work over and stopped, as after SIGTERM"},
+    {"dial-misdirected", "a server dialed the address of one member, and reached another"},
+    {"both-ends-moved", "of two running servers, neither had the other's address in its logs"},
+    {"link-busy", "large frames had to wait for their turn on a link between servers"},
+    {"restored-after-lower-limit",
+     "a cluster was restored from a backup after all its servers had lowered --lease-max"},
+    {"granted-after-restore", "a client got a lock from a cluster that replaced a lost one"},
+    {"http-listed-lock-used", "a client used a grant of which only a renewal or read had told it"},
+    {"http-lock-revoked", "a server took a lock from its holder at an operator's request"},
+    {"http-large-answer", "a renewal or read listed many long names"},
+    {"http-bystander-served", "a call succeeded while one lock or session crowded its server"},
 }};
 
 }  // namespace

@@ -2,7 +2,9 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/joined.hpp"
+#include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
+#include "harness/node_properties.hpp"
 #include "harness/server_names.hpp"
 #include "scenarios/known_systems.hpp"
 #include "scenarios/operations.hpp"
@@ -336,6 +338,7 @@ private:
     }
     void event(const std::string& name) {
         if (scenario_.repro) return;  // patterns of a swarm wait for any event, with any service
+        if (bound_raft(service_.name) != nullptr) return;
         const auto all = reported_events(service_);
         if (service_.name != "raft" && !is_lockstepd(service_) &&
             std::find(all.begin(), all.end(), name) == all.end())
@@ -351,15 +354,6 @@ private:
     const std::string key_;
     std::optional<scenario::Objection> objection_;
 };
-
-/// The events of `lockstepd` have a session for each acquire, as those of other services. So they
-/// show nothing of the leader's sessions, nor of the timers of core/client.
-bool has_evidence_of_node(properties::PropertyId id) {
-    using enum properties::PropertyId;
-    constexpr std::array without{Lock6, Grant2, Keep1, Quorum1, Time1, Time3, Time4,
-                                 Time5, Time6,  Time7, Cost2,   Cost3, Cost4, Cost5};
-    return std::ranges::find(without, id) == without.end();
-}
 
 /// If the scenario does not say how often to renew, a model does so as often as its library.
 void use_renewal_of_library(scenario::Resolved& resolved, const scenario::Scenario& scenario,
@@ -434,6 +428,8 @@ std::optional<scenario::Objection> check_service(const scenario::Scenario& scena
     if (auto wrong = check_drawn_settings(*entry, scenario)) return wrong;
     if (auto wrong = check_size(*entry, scenario)) return wrong;
     if (auto wrong = check_abilities(*entry, scenario)) return wrong;
+    if (const BoundRaft* bound = bound_raft(entry->name))
+        if (auto wrong = bound->check(scenario)) return wrong;
     for (std::size_t i = 0; i < scenario.faults.size(); ++i)
         if (auto wrong = FaultCheck(*entry, scenario, fmt::format("fault[{}]", i + 1))
                              .check(scenario.faults[i]))
@@ -470,9 +466,10 @@ scenario::Vocabulary message_names(const ServiceEntry& service) {
 
 bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
     using properties::PropertyId;
+    if (const BoundRaft* bound = bound_raft(service.name)) return bound->judges(id);
     if (id == PropertyId::Own1) return service.built_in_as.empty() && service.name != "raft";
     if (service.name == "raft") return id != PropertyId::Http1;
-    if (is_lockstepd(service)) return has_evidence_of_node(id);
+    if (is_lockstepd(service)) return why_not_for_node(id).empty();
     switch (id) {
         case PropertyId::Fence1:
             return service.face.gives_tokens;
@@ -541,6 +538,7 @@ scenario::Resolved resolve(const scenario::Scenario& scenario, std::uint64_t see
     LOCKSTEP_ASSERT(entry != nullptr, "service={}", scenario.service);
     scenario::Resolved resolved = scenario::resolve(scenario, seed, message_names(*entry));
     use_server_names(resolved, entry->face);
+    if (const BoundRaft* bound = bound_raft(entry->name)) bound->fit(resolved);
     resolved.has_tokens = entry->face.gives_tokens;
     // Without tokens, a resource has nothing to compare.
     if (!resolved.has_tokens) resolved.fencing = scenario::Fencing::None;

@@ -1,11 +1,14 @@
 #include "harness/simulation.hpp"
 
 #include "core/base/assert.hpp"
+#include "harness/bound_rafts.hpp"
 #include "harness/findings.hpp"
 #include "harness/group_properties.hpp"
+#include "harness/node_properties.hpp"
 #include "harness/observers.hpp"
 #include "harness/services.hpp"
 #include "scenarios/operations.hpp"
+#include "scenarios/services/lockstepd/restore.hpp"
 #include "scenarios/services/raft/operator.hpp"
 #include "scenarios/workloads/client_program.hpp"
 #include "scenarios/world/mailer_program.hpp"
@@ -121,15 +124,39 @@ Duration longest_request(const scenario::Resolved& settings) {
            settings.timer_resolution;
 }
 
+bool restores(const scenario::Resolved& settings) {
+    const ServiceEntry* service = find_service(settings.service);
+    return service != nullptr && service->built_in_as == "lockstepd" &&
+           services::lockstepd::lost_at.in(settings).ns > 0;
+}
+
+/// Audits follow a single cluster.
+scenario::Resolved with_possible_audits(scenario::Resolved settings) {
+    if (restores(settings)) settings.audits = false;
+    return settings;
+}
+
+/// A restored cluster forgets the log and the holders on purpose. These promises must still hold.
+bool survives_restore(properties::PropertyId id) {
+    using enum properties::PropertyId;
+    constexpr std::array kept{Belief1, Act1, Lock2, Lin1, Fence1, Fence2, Live2, Live4, Live5};
+    return std::ranges::find(kept, id) != kept.end();
+}
+
 /// Before `lockstepd` tells a waiter of its grant, it renews the lease. That takes five messages
-/// between servers, so on a slow network a prompt notice looks like a late one.
+/// between servers, so on a slow or lossy network a prompt notice looks like a late one.
 bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id) {
     const ServiceEntry& service = *find_service(settings.service);
+    if (restores(settings)) return survives_restore(id);
     if (service.built_in_as != "lockstepd" || id != properties::PropertyId::Wake2)
         return has_evidence(service, id);
     const Duration notice = settings.server_link.delay.max * 5 + settings.client_link.delay.max +
                             settings.disk.sync_max + settings.timer_resolution;
-    return notice <= properties::prompt + settings.renew_every / 10;
+    const auto held_up = [](const sim::LinkModel& link) {
+        return std::int64_t{link.loss_ppm} + link.delay.tail_ppm;
+    };
+    return notice <= properties::prompt + settings.renew_every / 10 &&
+           held_up(settings.server_link) * 5 + held_up(settings.client_link) <= million / 10;
 }
 
 sim::FaultInjector::Groups groups_of(const scenario::Resolved& settings) {
@@ -142,7 +169,7 @@ sim::FaultInjector::Groups groups_of(const scenario::Resolved& settings) {
 }  // namespace
 
 Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
-    : settings_(std::move(settings)),
+    : settings_(with_possible_audits(std::move(settings))),
       options_(options),
       world_(settings_.seed, stacks_, recorder_, limits_of(options)),
       marks_(settings_.servers.size(), probe_of(settings_)) {
@@ -167,6 +194,11 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     triggers_ = std::make_unique<Triggers>(*injector_);
     recorder_.add(*service_);
     recorder_.add(*properties_);
+    if (auto* source = dynamic_cast<properties::EvidenceSource*>(service_.get())) {
+        node_properties_ = std::make_unique<NodeProperties>(setup(), settings_, world_, recorder_);
+        source->give_evidence_to(*node_properties_);
+        recorder_.add(*node_properties_);
+    }
     recorder_.add(marks_);
     if (options_.keep_log) {
         log_ = std::make_unique<Log>(world_);
@@ -279,6 +311,7 @@ properties::Setup Simulation::setup() const {
         setup.request_time = longest_request(settings_);
     setup.tail_entries = settings_.tail_entries;
     setup.large_table = settings_.large_table;
+    setup.leaders_make_way = bound_raft(settings_.service) == nullptr;
     setup.vote_time = settings_.server_link.delay.max * 2 + settings_.disk.sync_max;
     setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
     setup.entry_time =
@@ -319,6 +352,7 @@ void Simulation::run() {
     if (settings_.recoverable && !probe()) return;
     if (!restart_servers()) return;
     properties_->finish(world_.now());
+    if (node_properties_) node_properties_->finish();
 }
 
 /// At the end of the run, cuts the power of every server and starts it again. So each run shows
@@ -452,7 +486,10 @@ void Simulation::report(Outcome& outcome) const {
             longest_settling().ns / 1'000'000'000);
     }
     outcome.reports = properties_->reports();
+    if (node_properties_) node_properties_->report(outcome.reports);
     add_findings(recorder_, outcome.reports);
+    if (const auto* judge = dynamic_cast<const JudgingService*>(service_.get()))
+        judge->amend(outcome.reports);
     for (properties::Report& report : outcome.reports)
         if (!can_be_judged(settings_, report.id))
             report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};

@@ -66,7 +66,7 @@ function(lockstep_tests name sources)
 endfunction()
 
 file(GLOB_RECURSE all_sources CONFIGURE_DEPENDS *.cpp)
-list(FILTER all_sources EXCLUDE REGEX "/tests/(support|fuzz|planted|core/node|released|serve)/")
+list(FILTER all_sources EXCLUDE REGEX "/tests/(support|fuzz|planted|core/node|released|serve|raft_kit)/")
 
 # take_sources(VARIABLE FOLDERS): moves the sources in these folders from all_sources to VARIABLE.
 macro(take_sources variable folders)
@@ -89,7 +89,8 @@ set(runs_sources ${all_sources} ${scenarios_sources})
 foreach(part IN ITEMS sim properties scenarios)
   set_source_files_properties(${${part}_sources} PROPERTIES UNITY_GROUP ${part})
 endforeach()
-lockstep_tests(tests_core "${core_sources};${sim_sources};${properties_sources}" lockstep::harness)
+lockstep_tests(tests_core "${core_sources};${sim_sources};${properties_sources}" lockstep::harness
+  lockstep::holder)
 # What the generators drive and the hand-written schedules drive, too.
 list(APPEND rapid_sources ${PROJECT_SOURCE_DIR}/tests/core/raft/random_cluster.cpp)
 lockstep_tests(tests_rapid "${rapid_sources}" lockstep::shrink lockstep::node rapidcheck)
@@ -118,6 +119,8 @@ add_dependencies(tests_cli crashing)
 file(GLOB node_sources CONFIGURE_DEPENDS core/node/*.cpp)
 lockstep_tests(tests_node "${node_sources}" lockstep::node nlohmann_json::nlohmann_json)
 
+include(raft_kit/tests.cmake)
+
 lockstep_tests(tests_adapter "${adapter_sources}" lockstep::adapter)
 add_dependencies(tests_adapter lockstep)
 
@@ -133,7 +136,10 @@ endif()
 if(TARGET lockstepd)
   add_library(bad_disk MODULE serve/daemon/bad_disk.cpp)
   target_compile_features(bad_disk PRIVATE cxx_std_20)
+  add_library(slow_names MODULE serve/slow_names.cpp)
+  target_compile_features(slow_names PRIVATE cxx_std_20)
   add_custom_target(tests_serve)
+  add_dependencies(tests_serve slow_names)
   add_dependencies(tests_serve lockstep lockstepd lockstepctl bad_disk)
   file(GLOB_RECURSE serve_tests CONFIGURE_DEPENDS serve/*_test.py released/*_test.py)
   foreach(source IN LISTS serve_tests)

@@ -32,6 +32,7 @@ enum class Verb : std::uint8_t {
     Remove,
     Transfer,
     Backup,
+    Revoke,
     Move,  ///< the node's own call, to correct its address
 };
 
@@ -50,6 +51,8 @@ struct Intent {
     NodeId member{};
     std::string address{};
     std::optional<std::uint32_t> group{};
+    bool immediately = false;  ///< a revocation does not wait for the lease
+    bool partial = false;      ///< see Ask::takes_partial
 };
 
 /// How a call ended.
@@ -65,6 +68,8 @@ struct Ending {
     std::vector<Reply> replies{};  ///< one for each group that the call concerns
     Duration lease_age{};          ///< the lease began at most this long ago
     Duration waited{};             ///< from the call's arrival until then, if it was queued
+    /// A group has done its part, or may still do so. Then no reply makes the call a refusal.
+    bool partial = false;
 };
 
 /// Returns the refusal unless the request is valid and its role allows it.
@@ -74,6 +79,7 @@ Response render(const Intent& intent, const Ending& ending, const Config& config
 /// Like error_response, but with the call's name and with `"acquired":false` or the like.
 Response refusal(Verb verb, int status, std::string_view message);
 Response render_health(std::string_view trouble);
-Response render_status(const Config& config, std::span<const server::Server* const> groups);
+Response render_status(const Config& config, std::span<const server::Server* const> groups,
+                       Duration quiet_for = {});
 
 }  // namespace lockstep::node

@@ -13,11 +13,12 @@ server::Config default_server_config() {
     // No client of a node repeats an Open command, so ended sessions need not be remembered.
     config.limits.ended_nonces = 1;
     config.snapshot_every = 10'000;
+    config.text_bytes = std::uint64_t{64} << 20;
     return config;
 }
 
-// The quiet time is the delay of a lock that no caller can name. So it is replicated, and each new
-// leader begins it again.
+// The quiet time is the delay of a lock that no caller can name. So it is replicated. QuietTime
+// keeps new leaders from beginning it again.
 raft::Stored restored_state(raft::Membership members, LogIndex first, Duration quiet) {
     if (quiet.ns <= 0) return server::first_state(std::move(members), first);
     lock::Table table = lock::Table::after(first);

@@ -24,6 +24,11 @@
 ///   Base     Vote, term and snapshot. Only at the start of a file, or after its Head.
 ///   Seal     The end of a rewritten file. It is written before the file is renamed into place.
 ///
+/// A file without a Head has no version. Version 0.1.0 wrote such files in an earlier layout, which
+/// recover() still reads. Today's Changes records for such a file have a type of their own, so they
+/// may follow the earlier ones. The commands and the snapshot's state come back as they were
+/// stored: lock::decode, lock::Table::decode and server::Server read those of 0.1.0.
+///
 /// After a power loss, any sector that was not synced may be missing. So valid records may follow a
 /// damaged record. The replica has sent no message that relied on data without a sync, so it
 /// truncates the file at the damaged record. Exception: a later valid record says that the damaged
@@ -64,6 +69,15 @@ void encode_file(const Head& head, const HardState& hard, const Snapshot& snapsh
 /// The same without a Head. recover_own() refuses such a file.
 void encode_file(const HardState& hard, const Snapshot& snapshot, std::span<const Entry> entries,
                  Writer& out);
+
+/// A whole file in three parts, so that a large state is not copied.
+struct FileParts {
+    Writer before;
+    Blob state;
+    Writer after;
+};
+/// In a row, the parts are what encode_file() writes.
+FileParts encode_parts(const Head& head, const Persist& rewrite);
 
 /// Reads a log file. Accepts any bytes.
 Recovery recover(std::span<const std::byte> file);

@@ -23,6 +23,8 @@ struct Options {
     std::string lease = "10s";
     std::optional<std::string> wait;
     std::optional<std::string> grace;
+    std::optional<std::string> at_least;
+    bool skip_if_held = false;
     std::optional<std::string> client_id;
     std::vector<std::string> command;
     std::span<char*> arguments;  ///< of main()
@@ -32,6 +34,7 @@ struct Options {
     std::optional<std::uint32_t> group;
     std::string file;
     bool force = false;
+    bool immediately = false;
 };
 
 /// Returns the exit code, which is usually the job's.
@@ -39,6 +42,7 @@ int run_under_lock(const Options& options);
 
 Exit show_status(const Options& options);
 void show_locks(const Options& options);
+void release_lock(const Options& options);
 void add_member(const Options& options);
 void remove_member(const Options& options);
 void transfer_leadership(const Options& options);

@@ -71,6 +71,13 @@ void add_lock_command(CLI::App& app, Options& options) {
     add_text(lock, "--grace", options.grace,
              "From SIGTERM to SIGKILL (default: a tenth of the lease, at most 5s)")
         ->type_name("TIME");
+    add_text(lock, "--at-least", options.at_least,
+             "Keep the lock so long after the grant, even if the job ends or fails; makes 0 the "
+             "default of --wait")
+        ->type_name("TIME");
+    lock.add_flag(
+        "--skip-if-held", options.skip_if_held,
+        "Exit with 0 and print nothing if the lock is held; makes 0 the default of --wait");
     add_text(lock, "--client-id", options.client_id, "The holder's label (default HOST:PID)");
     lock.footer(std::string("The job gets LOCKSTEP_FENCING_TOKEN and LOCKSTEP_LOCK. It is stopped "
                             "with all its children\nbefore the lease can end. For --server and "
@@ -85,6 +92,13 @@ void add_other_commands(CLI::App& app, Options& options) {
     CLI::Option* const name = locks.add_option("NAME", options.name, "Only this lock");
     locks.add_option("--prefix", options.prefix, "Only names that begin so")->excludes(name);
     locks.add_flag("--json", options.json, "Print JSON");
+
+    CLI::App& release = *app.add_subcommand("release", "Take a lock from its holder, with --force");
+    release.add_option("NAME", options.name, "The lock")->required();
+    release.add_flag("--force", options.force,
+                     "Refuse the holder's renewals; the next holder waits until its lease is over");
+    release.add_flag("--immediately", options.immediately,
+                     "Do not wait. Risk: the old holder may work on beside the next one");
 
     const auto add_id = [&](CLI::App* command) {
         add_number(*command, "ID", options.member, "The member, as `status` shows it")->required();
@@ -108,6 +122,8 @@ int run_command(const CLI::App& app, const Options& options) {
     if (app.got_subcommand("status")) return static_cast<int>(show_status(options));
     if (app.got_subcommand("locks"))
         show_locks(options);
+    else if (app.got_subcommand("release"))
+        release_lock(options);
     else if (app.got_subcommand("leader"))
         transfer_leadership(options);
     else if (app.got_subcommand("backup"))

@@ -5,6 +5,8 @@
 #include "text/text.hpp"
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -13,6 +15,11 @@ namespace lockstep::serve {
 namespace {
 
 constexpr Duration linger_for = seconds(1);
+/// Each check of a certificate verifies a signature, and thousands at once would stall the server.
+constexpr std::size_t checks_per_sweep = 100;
+/// Answers that their callers do not read share so many bytes for each allowed connection.
+constexpr std::size_t unread_room = 4'096;
+constexpr std::size_t least_unread_room = std::size_t{8} << 20;
 
 std::string_view path_of(std::string_view target) {
     return target.substr(0, target.find('?'));
@@ -20,8 +27,9 @@ std::string_view path_of(std::string_view target) {
 
 }  // namespace
 
-Callers::Callers(Owner& owner, Metrics& metrics, const CallerLimits& limits, bool tls)
-    : owner_(owner), metrics_(metrics), limits_(limits), tls_(tls) {}
+Callers::Callers(Owner& owner, Metrics& metrics, const CallerLimits& limits,
+                 const Certificates& certificates)
+    : owner_(owner), metrics_(metrics), limits_(limits), certificates_(certificates) {}
 
 void Callers::add(std::unique_ptr<Stream> stream) {
     const std::uint64_t id = ++last_number_;
@@ -48,10 +56,16 @@ void Callers::answer(node::CallId call, const node::Response& response) {
     const auto open = calls_.extract(call);
     if (!open) return;
     Connection& connection = connections_.at(open.mapped());
-    metrics_.count_call(response, boot_time() - connection.called);
+    const std::optional<node::Response> amended = certificates_.amend(response);
+    const node::Response& sent = amended ? *amended : response;
+    metrics_.count_call(sent, boot_time() - connection.called);
     connection.call = {};
-    respond(connection, response);
+    respond(connection, sent);
     advance(connection);
+    // The oldest goes first, so a caller that reads its answers keeps its connection.
+    const std::size_t room = std::max(limits_.connections * unread_room, least_unread_room);
+    while (unread_.size() > 1 && unread_bytes_ > room)
+        drop(connections_.at(unread_.begin()->second));
 }
 
 /// Goes through the stages until the connection must wait. May destroy it.
@@ -112,10 +126,19 @@ void Callers::read_request(Connection& connection) {
 }
 
 node::Role Callers::role_of(const Connection& connection) const {
-    if (!tls_) return node::Role::Admin;
-    const CertifiedRole role = connection.stream->role();
-    if (role == CertifiedRole::None) return node::Role::Stranger;
-    return role == CertifiedRole::Client ? node::Role::Client : node::Role::Admin;
+    if (!certificates_.in_use()) return node::Role::Admin;
+    switch (connection.stream->role()) {
+        case CertifiedRole::Monitor:
+            return node::Role::Monitor;
+        case CertifiedRole::Client:
+            return node::Role::Client;
+        case CertifiedRole::Admin:
+        case CertifiedRole::Server:
+            return node::Role::Admin;
+        case CertifiedRole::None:
+            break;
+    }
+    return node::Role::Stranger;
 }
 
 void Callers::take_request(Connection& connection) {
@@ -150,7 +173,7 @@ void Callers::take_request(Connection& connection) {
 }
 
 void Callers::upgrade(Connection& connection) {
-    if (tls_ && connection.stream->role() != CertifiedRole::Server)
+    if (certificates_.in_use() && connection.stream->role() != CertifiedRole::Server)
         return refuse(connection,
                       node::error_response(role_of(connection) == node::Role::Stranger ? 401 : 403,
                                            "/peer needs a certificate with OU=server"));
@@ -187,9 +210,18 @@ void Callers::respond(Connection& connection, const node::Response& response) {
     stream.flush();
     connection.stage = Stage::Sending;
     connection.deadline = boot_time() + limits_.request_timeout;
+    if (stream.unsent() == 0) return;
+    unread_bytes_ += connection.unread = stream.output().size();
+    unread_.emplace(connection.deadline, connection.id);
+}
+
+void Callers::forget_unread(Connection& connection) {
+    if (connection.unread > 0) unread_.erase({connection.deadline, connection.id});
+    unread_bytes_ -= std::exchange(connection.unread, 0);
 }
 
 void Callers::after_sending(Connection& connection) {
+    forget_unread(connection);
     if (!connection.framing.keep_alive) return linger(connection);
     connection.stage = Stage::Idle;
     connection.deadline = boot_time() + limits_.idle_timeout;
@@ -198,6 +230,7 @@ void Callers::after_sending(Connection& connection) {
 }
 
 void Callers::linger(Connection& connection) {
+    forget_unread(connection);
     hang_up(connection);
     calls_.erase(std::exchange(connection.call, {}));
     connection.stream->finish();
@@ -212,6 +245,7 @@ void Callers::hang_up(Connection& connection) {
 }
 
 void Callers::drop(Connection& connection) {
+    forget_unread(connection);
     hang_up(connection);
     const std::uint64_t id = connection.id;
     calls_.erase(connection.call);
@@ -221,8 +255,14 @@ void Callers::drop(Connection& connection) {
 
 void Callers::sweep(LocalTime now) {
     std::vector<std::uint64_t> late;
-    for (const auto& [id, connection] : connections_)
-        if (connection.deadline <= now) late.push_back(id);
+    std::vector<std::uint64_t> unchecked;
+    for (const auto& [id, connection] : connections_) {
+        if (connection.deadline <= now)
+            late.push_back(id);
+        else if (unchecked.size() < checks_per_sweep && connection.stream->trust_is_stale())
+            unchecked.push_back(id);
+    }
+    for (const std::uint64_t id : unchecked) attend(id);
     for (const std::uint64_t id : late) {
         Connection& connection = connections_.at(id);
         if (connection.stage != Stage::Reading || connection.stream->input().empty()) {

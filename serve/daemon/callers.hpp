@@ -4,6 +4,7 @@
 #include "core/node/effects.hpp"
 #include "core/node/http.hpp"
 
+#include "serve/daemon/certificates.hpp"
 #include "serve/daemon/http_request.hpp"
 #include "serve/daemon/http_response.hpp"
 #include "serve/daemon/logging.hpp"
@@ -16,6 +17,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 namespace lockstep::serve {
 
@@ -42,12 +44,13 @@ public:
         virtual std::string metrics_text() = 0;
     };
 
-    Callers(Owner& owner, Metrics& metrics, const CallerLimits& limits, bool tls);
+    Callers(Owner& owner, Metrics& metrics, const CallerLimits& limits,
+            const Certificates& certificates);
 
     void add(std::unique_ptr<Stream> stream);
     /// Sends the answer, unless the connection is gone. Then takes the connection's next request.
     void answer(node::CallId call, const node::Response& response);
-    /// Ends the connections whose time is over.
+    /// Ends the connections whose time is over, or whose authority was withdrawn.
     void sweep(LocalTime now);
     /// From now on, each answer ends its connection.
     void stop_keeping_alive() { keeping_alive_ = false; }
@@ -66,6 +69,7 @@ private:
         Framing framing;
         bool continued = false;  ///< "100 Continue" was sent for this request
         bool hung_up = false;
+        std::size_t unread = 0;  ///< the bytes of its answer, if the socket has not taken all
     };
 
     void attend(std::uint64_t id);
@@ -81,18 +85,21 @@ private:
     void linger(Connection& connection);
     void hang_up(Connection& connection);
     void drop(Connection& connection);
+    void forget_unread(Connection& connection);
     node::Role role_of(const Connection& connection) const;
 
     Owner& owner_;
     Metrics& metrics_;
     const CallerLimits limits_;
-    const bool tls_;
+    const Certificates& certificates_;
     bool keeping_alive_ = true;
     std::uint64_t last_number_ = 0;  ///< of a connection or a call
     std::map<std::uint64_t, Connection> connections_;
-    std::set<std::uint64_t> spare_;                ///< the connections beyond the limit
-    std::map<node::CallId, std::uint64_t> calls_;  ///< the connection of each open call
-    HttpRequest request_;                          ///< the last one that was parsed
+    std::set<std::uint64_t> spare_;                         ///< the connections beyond the limit
+    std::map<node::CallId, std::uint64_t> calls_;           ///< the connection of each open call
+    std::set<std::pair<LocalTime, std::uint64_t>> unread_;  ///< such connections, by deadline
+    std::size_t unread_bytes_ = 0;
+    HttpRequest request_;  ///< the last one that was parsed
     RareWarnings refusals_;
 };
 

@@ -31,6 +31,7 @@ struct DaemonSettings {
     std::vector<SocketAddress> listen;
     std::unique_ptr<TlsContext> accepting;  ///< null without TLS, like the next one
     std::unique_ptr<TlsContext> connecting;
+    TlsFiles tls;
     CallerLimits callers;
     std::size_t peer_links = 128;
     std::string events;  ///< a path, or empty
@@ -53,7 +54,7 @@ private:
     std::string metrics_text() override;
     std::string on_frame(std::span<const std::byte> bytes) override;
     void on_link_reset(NodeId member) override;
-    std::string address_of(NodeId member) override;
+    node::Addresses addresses() override { return node_->addresses(); }
 
     template <class Call>
     void step(const Call& call);
@@ -71,6 +72,7 @@ private:
     Watch terminate_;
     Watch interrupt_;
     Metrics metrics_;
+    Certificates certificates_;
     News news_;
     std::optional<EventFile> events_;
     std::vector<std::unique_ptr<GroupLog>> logs_;

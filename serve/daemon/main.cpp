@@ -1,4 +1,5 @@
 #include "core/base/assert.hpp"
+#include "core/node/backup.hpp"
 
 #include "serve/common/time.hpp"
 #include "serve/daemon/commands.hpp"
@@ -102,10 +103,10 @@ void add_restore(CLI::App& parent, RestoreOptions& options) {
         options.quiet = value_or_throw<WrongUsage>(parse_duration("--quiet", text));
     };
     add_value(app, "--quiet", take_quiet,
-              "Grant nothing for so long, until all old leases have ended (default: the old "
-              "cluster's --lease-max)")
+              "Grant nothing for so long, until all old leases have ended (default: the "
+              "longest lease that the backup names)")
         ->type_name("DURATION");
-    add_number(app, "--tokens-above", options.tokens_above, 0, highest_first_token,
+    add_number(app, "--tokens-above", options.tokens_above, 0, node::highest_first_token,
                "Begin above this token, if the clock cannot be trusted");
     app.callback([&options] { restore_cluster(options); });
 }
@@ -131,10 +132,13 @@ void add_limits(CLI::App& app, RunOptions& options) {
                "Acquires that wait for a lock on this server");
     add_number(app, "--max-leases", node.server.limits.sessions, 1, most,
                "In each shard: each session, and each holder or waiter without one");
+    add_number(app, "--max-name-bytes", node.server.text_bytes, 1, std::uint64_t{2} << 30,
+               "In each shard: the bytes of all resource keys and clientIds");
 }
 
 void add_run(CLI::App& parent, RunOptions& options) {
-    CLI::App& app = *parent.add_subcommand("run", "Serve locks until SIGTERM or Ctrl-C");
+    CLI::App& app = *parent.add_subcommand(
+        "run", "Serve locks until SIGTERM or Ctrl-C; SIGHUP reloads the TLS files");
     add_text(app, "--data", "DIR", options.data, "The folder from init, join or restore")
         ->required();
     add_text(app, "--listen", "HOST:PORT", options.listen,

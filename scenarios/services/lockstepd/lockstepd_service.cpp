@@ -3,8 +3,11 @@
 #include "scenarios/services/lockstepd/http_client.hpp"
 #include "scenarios/services/lockstepd/messages.hpp"
 #include "scenarios/services/lockstepd/node_server.hpp"
+#include "scenarios/services/lockstepd/restore.hpp"
 #include "scenarios/services/lockstepd/rude_caller.hpp"
+#include "scenarios/services/lockstepd/rude_settings.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
+#include "scenarios/services/lockstepd/wrapper_client.hpp"
 #include "scenarios/services/raft/deployment.hpp"
 #include "scenarios/world/guest_service.hpp"
 
@@ -15,17 +18,25 @@ namespace lockstep::services {
 namespace lockstepd {
 namespace {
 
-class NodeService final : public world::GuestService, public Deployment {
+class NodeService final : public world::GuestService,
+                          public Deployment,
+                          public properties::EvidenceSource {
 public:
     NodeService(const scenario::Resolved& settings, world::Recorder& recorder)
-        : GuestService(settings, recorder), scene_(std::make_unique<Scene>(settings, recorder)) {}
+        : GuestService(settings, recorder), scene_(std::make_unique<Scene>(settings, recorder)) {
+        if (lost_at.in(settings).ns > 0) restore_.emplace(*scene_);
+    }
 
     std::unique_ptr<sim::Program> make_server(sim::Process& process,
                                               std::size_t /*index*/) override {
+        if (restore_) return restore_->make_server(process);
         return std::make_unique<NodeServer>(process, *scene_);
     }
     std::unique_ptr<world::LockClient> make_client(sim::Process& process,
                                                    world::ClientSlot slot) override {
+        if (restore_) return restore_->make_client(process, slot);
+        if (style.in(scene_->settings) == Style::Wrapper)
+            return std::make_unique<WrapperClient>(process, *scene_, slot);
         return std::make_unique<HttpClient>(process, *scene_, slot);
     }
     std::unique_ptr<sim::Program> make_rude_client(sim::Process& process,
@@ -44,6 +55,7 @@ public:
     }
     void on_event(const world::Stamp& stamp, const events::Event& event) override {
         GuestService::on_event(stamp, event);
+        scene_->evidence.on_event(stamp, event);
         scene_->weather.on(stamp, event);
     }
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override {
@@ -52,6 +64,9 @@ public:
     }
     bool ignores_kind(std::size_t kind) const override { return world::is_replication(kind); }
 
+    void give_evidence_to(properties::EvidenceSink& sink) override {
+        scene_->evidence.give_to(sink);
+    }
     Groups* groups() const override { return &scene_->groups; }
     sim::ProcessId leader_of(std::uint32_t group) const override {
         return scene_->weather.leader_of(group);
@@ -63,12 +78,13 @@ public:
 
 private:
     std::unique_ptr<Scene> scene_;
+    std::optional<Restore> restore_;
 };
 
 /// A server may not notice that a waiting caller has died. It then takes the lock for that caller,
 /// until the call's wait is over. A restored cluster begins with its quiet time.
 Duration longest_recovery(const scenario::Resolved& settings) {
-    return Times(settings).poll + quiet.in(settings);
+    return Times(settings).poll + quiet.in(settings) + longest_restore(settings);
 }
 
 }  // namespace
@@ -85,6 +101,10 @@ world::ServiceFace lockstepd_face() {
     face.messages = lockstepd::message_kinds();
     face.settings = {lockstepd::style,       lockstepd::call_timeout, lockstepd::calls_max,
                      lockstepd::waiting_max, lockstepd::quiet,        lockstepd::leave_every};
+    face.settings.insert(face.settings.end(),
+                         {lockstepd::revokes, lockstepd::crowds, lockstepd::connections,
+                          lockstepd::moves, lockstepd::send_queue, lockstepd::address_length,
+                          lockstepd::lost_at, lockstepd::name_bytes});
     face.roles.assign(scenario::role_names.begin(), scenario::role_names.end());
     face.reports_leaders = true;
     face.reports_grants = true;

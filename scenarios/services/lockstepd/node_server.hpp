@@ -5,6 +5,7 @@
 #include "scenarios/services/lockstepd/messages.hpp"
 #include "scenarios/services/lockstepd/node_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
+#include "scenarios/services/lockstepd/sockets.hpp"
 #include "scenarios/world/raft_log.hpp"
 #include "sim/process.hpp"
 
@@ -17,10 +18,12 @@
 
 namespace lockstep::services::lockstepd {
 
+class Restore;
+
 /// Runs node::Node in a simulated process, as serve/daemon does on a real machine.
 class NodeServer final : public sim::Program {
 public:
-    NodeServer(sim::Process& process, Scene& scene);
+    NodeServer(sim::Process& process, Scene& scene, Restore* restore = nullptr);
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
@@ -28,7 +31,7 @@ public:
     void on_reset(sim::Process& process, sim::ProcessId peer) override;
 
 private:
-    enum Timer : std::uint8_t { Tick, Flush, Signal, Exit };
+    enum Timer : std::uint8_t { Tick, Flush, Signal, Exit, Links, Move };
     /// How much of `effects_` has been reported already.
     struct Seen {
         std::size_t frames = 0;
@@ -45,7 +48,10 @@ private:
     template <class Step>
     void step(const Step& step, bool ticks = false);
     void on_request(const HttpRequest& request);
-    void on_frame(const PeerFrame& frame);
+    bool is_first_copy(std::uint64_t number);
+    void on_frame(sim::ProcessId from, const PeerFrame& frame);
+    void report_resets();
+    void flush_links();
     void on_signal();
     void report(node::Node& node, bool ticked);
     void take(const node::Node& node, const node::Effects::Report& report);
@@ -58,6 +64,7 @@ private:
 
     sim::Process& process_;
     Scene& scene_;
+    const Restore* restore_;  ///< null unless the run loses its cluster
     AdminDesk desk_;
     node::Config config_;
     bool batches_ = false;  ///< it collects the effects of all steps of one instant
@@ -65,6 +72,7 @@ private:
     std::vector<raft::Stored> stored_;  ///< of the logs that are open, until the node begins
     std::optional<node::Node> node_;
     std::optional<NodeAudit> audit_;  ///< of `node_`; absent without run.audits
+    std::optional<Sockets> sockets_;  ///< of `node_`; absent if frames go by member id
     node::Effects effects_;
     Seen seen_;
     std::vector<std::pair<sim::ProcessId, HttpResponse>> responses_;
