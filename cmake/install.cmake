@@ -47,8 +47,8 @@ endif()
 if(TARGET lockstepd)
   set(server COMPONENT server EXCLUDE_FROM_ALL)
   install(TARGETS lockstepd lockstepctl RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} ${server})
-  install(FILES deploy/debian/lockstepd.service DESTINATION lib/systemd/system ${server})
-  install(FILES deploy/debian/lockstepd.default RENAME lockstepd DESTINATION /etc/default ${server})
+  install(FILES serve/debian/lockstepd.service DESTINATION lib/systemd/system ${server})
+  install(FILES serve/debian/lockstepd.default RENAME lockstepd DESTINATION /etc/default ${server})
   install(FILES docs/service.md docs/http.md docs/openapi.yaml
     DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/lockstep-server ${server})
   install(PROGRAMS examples/service/certificate

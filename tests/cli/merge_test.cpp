@@ -75,8 +75,9 @@ TEST_CASE("cli: GNU parallel runs the shards and merges them") {
     if (shell("command -v parallel").code != 0) return;
     const Folder folder;
     const Answer one = folder.lockstep_says("explore calm --seeds 20 --jobs 1 --no-out");
-    const Answer all = shell("cd " + folder.path() + " && SEEDS=20 LOCKSTEP=" + merge_program +
-                             " " + places::source_dir + "/deploy/parallel.sh calm 2>/dev/null");
+    const Answer all =
+        shell("cd " + folder.path() + " && SEEDS=20 LOCKSTEP=" + merge_program + " " +
+              places::source_dir + "/examples/ci/parallel.sh calm 2>/dev/null");
     INFO(all.out);
     CHECK(all.code == one.code);
     CHECK(says(all, without_rates(one.out)));

@@ -5,7 +5,7 @@ import unittest
 
 from cluster import ROOT, Cluster, must_run, until
 
-UNIT = dict(re.findall(r"^(\w+)=(.*)$", (ROOT / "deploy/debian/lockstepd.service").read_text(), re.MULTILINE))
+UNIT = dict(re.findall(r"^(\w+)=(.*)$", (ROOT / "serve/debian/lockstepd.service").read_text(), re.MULTILINE))
 
 
 class Unit(unittest.TestCase):

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Explores in several processes, or on hosts that share a file system, with GNU parallel:
 #
-#     deploy/parallel.sh [SCENARIO...]
-#     HOSTS=a,b,c SHARDS=12 SEEDS=100000 OUT=results deploy/parallel.sh chaos
+#     examples/ci/parallel.sh [SCENARIO...]
+#     HOSTS=a,b,c SHARDS=12 SEEDS=100000 OUT=results examples/ci/parallel.sh chaos
 #
 # Then merges the shards. The exit code is that of the merged result. If you stop the script and run
 # the same command again, it continues where it stopped.

@@ -1,4 +1,4 @@
-# Explores in many pods: kubectl apply -f deploy/kubernetes-job.yaml
+# Explores in many pods: kubectl apply -f examples/ci/kubernetes-job.yaml
 #
 # Each pod of an indexed job has its number in JOB_COMPLETION_INDEX and explores that part of the
 # seeds. Kubernetes does not tell a pod how many pods there are, so LOCKSTEP_SHARDS must equal

@@ -3,7 +3,7 @@
 #SBATCH --array=0-15
 #SBATCH --cpus-per-task=4
 #SBATCH --requeue
-# Explores in the tasks of a job array: sbatch deploy/slurm-array.sh [SCENARIO...]
+# Explores in the tasks of a job array: sbatch examples/ci/slurm-array.sh [SCENARIO...]
 #
 # SLURM_ARRAY_TASK_ID tells each task which part of the seeds to explore. A task that is requeued
 # continues where it stopped. When all tasks are done, run `lockstep merge "$OUT"`.
