@@ -40,7 +40,7 @@ Result<WorkFolder> WorkFolder::make() {
     std::error_code error;
     std::string name = (std::filesystem::temp_directory_path(error) / "lockstep-XXXXXX").string();
     if (::mkdtemp(name.data()) == nullptr) return failed("no folder for temporary files: " + name);
-    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+    posix::adopt_orphans();
     Pipe pipe;
     checked(::fcntl(pipe.writer.get(), F_SETFD, 0), "cannot pass a pipe on");
     Child remover = Child::survivor([&] {

@@ -52,14 +52,11 @@ Error error_of(const std::string& what) {
     ::dup2(launch.output < 0 ? nothing.get() : launch.output, STDOUT_FILENO);
     ::dup2(launch.errors < 0 ? nothing.get() : launch.errors, STDERR_FILENO);
     for (const std::string& entry : launch.environment) ::putenv(const_cast<char*>(entry.c_str()));
-    std::vector<char*> arguments;
-    for (const std::string& word : launch.command)
-        arguments.push_back(const_cast<char*>(word.c_str()));
-    arguments.push_back(nullptr);
-    if (!launch.user || (::chdir("/") == 0 && ::setgroups(0, nullptr) == 0 &&
-                         ::setgid(*launch.user) == 0 && ::setuid(*launch.user) == 0))
-        ::execvp(arguments.front(), arguments.data());
-    ::dprintf(STDERR_FILENO, "%s: %s\n", arguments.front(), std::strerror(errno));
+    const bool is_ready =
+        !launch.user || (::chdir("/") == 0 && ::setgroups(0, nullptr) == 0 &&
+                         ::setgid(*launch.user) == 0 && ::setuid(*launch.user) == 0);
+    const int reason = is_ready ? execute(launch.command) : errno;
+    ::dprintf(STDERR_FILENO, "%s: %s\n", launch.command.front().c_str(), std::strerror(reason));
     ::_exit(cannot_start);
 }
 
@@ -71,7 +68,7 @@ int keep(const std::function<int()>& body) {
     ::sigprocmask(SIG_BLOCK, &all, &before);
     std::signal(SIGCHLD, SIG_DFL);  // an ignored one would never come
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+    adopt_orphans();
     ::prctl(PR_SET_NAME, "live-keeper");  // so that it outlives `killall -9 lockstep`
     const std::time_t began = std::time(nullptr);
     Child worker = Child::function([&] {
@@ -126,6 +123,15 @@ std::optional<std::string> installed(const std::string& program) {
         if (::access(file.c_str(), X_OK) == 0) return file;
     }
     return std::nullopt;
+}
+
+int execute(const std::vector<std::string>& command) {
+    std::vector<char*> arguments;
+    arguments.reserve(command.size() + 1);
+    for (const std::string& word : command) arguments.push_back(const_cast<char*>(word.c_str()));
+    arguments.push_back(nullptr);
+    ::execvp(arguments.front(), arguments.data());
+    return errno;
 }
 
 int wait_for(pid_t process) {

@@ -11,6 +11,9 @@
 
 namespace lockstep::posix {
 
+/// Replaces this process by the program, which is looked up in PATH. Returns errno if that fails.
+int execute(const std::vector<std::string>& command);
+
 /// Waits until the process has ended. Returns its status, as waitpid does.
 int wait_for(pid_t process);
 

@@ -42,7 +42,7 @@ serve_library(common lockstep::text nlohmann_json::nlohmann_json OpenSSL::SSL CU
   Threads::Threads)
 serve_library(daemon serve_common lockstep::node ${LOCKSTEP_EVENT} ${LOCKSTEP_PROMETHEUS}
   spdlog::spdlog Boost::headers Threads::Threads)
-serve_library(ctl serve_common lockstep::holder Threads::Threads)
+serve_library(ctl serve_common lockstep::holder lockstep::posix Threads::Threads)
 target_compile_options(serve_ctl PRIVATE ${lockstep_rarely_run})
 serve_program(lockstepd daemon)
 serve_program(lockstepctl ctl)

@@ -1,9 +1,10 @@
 #include "serve/ctl/guardian.hpp"
 
+#include "posix/process_tree.hpp"
 #include "serve/common/time.hpp"
-#include "serve/ctl/descendants.hpp"
 #include "serve/ctl/failure.hpp"
 #include "serve/ctl/output.hpp"
+#include "serve/ctl/own_process.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -18,8 +19,8 @@
 namespace lockstep::ctl {
 
 Guardian::Guardian(const Job& job, const Waker& waker) : waker_(waker) {
-    adopt_orphans();
-    spared_ = signal_descendants(0).found;
+    become_reaper();
+    spared_ = posix::signal_descendants(0).found;
     std::array<int, 2> ends{};
     checked(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()), "socketpair");
     socket_ = posix::Descriptor(ends[0]);
@@ -67,10 +68,10 @@ void Guardian::kill_all() {
     const LocalTime began = serve::boot_time();
     bool has_warned = false;
     while (!outcome_) {
-        const Descendants left = signal_descendants(SIGKILL, spared_, process_);
+        const posix::Descendants left = posix::signal_descendants(SIGKILL, spared_, process_);
         out_of_reach_ = out_of_reach_ || left.out_of_reach;
         // Each descendant is below one of our children, and the kernel knows whether we have any.
-        if (left.found.empty() && (!spared_.empty() || !has_children())) return;
+        if (left.found.empty() && (!spared_.empty() || !posix::has_children())) return;
         const LocalTime now = serve::boot_time();
         if (now - began > seconds(5) && !left.found.empty() && !std::exchange(has_warned, true))
             note(fmt::format("cannot kill process {} of the job; it may run without the lock",

@@ -1,7 +1,8 @@
 // The guardian is the job's parent. It uses no network and prints nothing, so nothing can keep it
 // from its deadline.
+#include "posix/child.hpp"
+#include "posix/process_tree.hpp"
 #include "serve/common/time.hpp"
-#include "serve/ctl/descendants.hpp"
 #include "serve/ctl/failure.hpp"
 #include "serve/ctl/guardian_protocol.hpp"
 #include "serve/ctl/output.hpp"
@@ -28,9 +29,6 @@ constexpr Duration between_kills = milliseconds(5);
 constexpr Duration time_for_leftovers = seconds(1);
 
 [[noreturn]] void become_job(const Job& job, const Order& start, int gate) {
-    std::vector<std::string> words = job.command;
-    std::vector<char*> pointers(words.size() + 1);
-    std::ranges::transform(words, pointers.begin(), [](std::string& word) { return word.data(); });
     char go = 0;
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || read(gate, &go, 1) != 1 ||
         setenv("LOCKSTEP_FENCING_TOKEN", std::to_string(start.token).c_str(), 1) != 0 ||
@@ -39,9 +37,8 @@ constexpr Duration time_for_leftovers = seconds(1);
         _exit(static_cast<int>(Exit::System));
     // This process may have been paused since the grant.
     if (serve::boot_time() >= start.schedule.terminate) _exit(static_cast<int>(Exit::Lost));
-    execvp(pointers.front(), pointers.data());
-    const int reason = errno;
-    note(serve::system_failure("cannot run " + words.front(), reason).message);
+    const int reason = posix::execute(job.command);
+    note(serve::system_failure("cannot run " + job.command.front(), reason).message);
     _exit(reason == ENOENT ? 127 : 126);
 }
 
@@ -136,12 +133,13 @@ private:
             (job_ != 0 ? outcome_.ran_out : outcome_.left_processes) = true;
             kill_at_ = std::min(now + grace_, schedule_.kill);
             if (now < *kill_at_) {
-                signal_descendants(SIGTERM, {}, job_);
-                signal_descendants(SIGCONT, {}, job_);  // a stopped process cannot handle SIGTERM
+                posix::signal_descendants(SIGTERM, {}, job_);
+                // A stopped process cannot handle SIGTERM.
+                posix::signal_descendants(SIGCONT, {}, job_);
             }
         }
         if (now < *kill_at_) return *kill_at_;
-        if (signal_descendants(SIGKILL, {}, job_).out_of_reach) outcome_.out_of_reach = true;
+        if (posix::signal_descendants(SIGKILL, {}, job_).out_of_reach) outcome_.out_of_reach = true;
         // A process that cannot be killed must not keep the guardian busy.
         return now + std::clamp(now - *kill_at_, between_kills, seconds(1));
     }
@@ -164,7 +162,7 @@ void guard(const Job& job, posix::Descriptor& wrapper) {
     const Waker waker(all);
     // A `pkill` or `pkill -f` of the wrapper or of the job must spare the guardian.
     rename_process("lock-guardian", job.arguments);
-    adopt_orphans();
+    become_reaper();
     Order start;
     if (recv(wrapper.get(), &start, sizeof start, 0) != sizeof start) return;
     const Outcome outcome = Watch(job, wrapper, waker, start).until_all_are_gone();
@@ -179,7 +177,7 @@ void run_guardian(const Job& job, posix::Descriptor wrapper) {
         guard(job, wrapper);
         _exit(0);
     } catch (const std::exception& error) {
-        signal_descendants(SIGKILL);
+        posix::signal_descendants(SIGKILL);
         note(error.what());
         _exit(static_cast<int>(Exit::System));
     }

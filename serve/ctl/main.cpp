@@ -12,6 +12,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <system_error>
 #include <string_view>
 #include <system_error>
 #include <unistd.h>
@@ -194,6 +195,9 @@ int main(int count, char** arguments) {
     } catch (const ctl::Failure& failure) {
         ctl::note(failure.what());
         return static_cast<int>(failure.code());
+    } catch (const std::system_error& error) {
+        ctl::note(error.what());
+        return static_cast<int>(ctl::Exit::System);
     } catch (const std::exception& error) {
         // What is left comes from reading JSON that lacks a member.
         ctl::note(std::string("unexpected answer; check that --server names a lockstepd: ") +

@@ -1,5 +1,6 @@
 #include "serve/ctl/own_process.hpp"
 
+#include "posix/process_tree.hpp"
 #include "serve/ctl/failure.hpp"
 
 #include <algorithm>
@@ -19,6 +20,14 @@ void rename_process(const char* name, std::span<char*> arguments) {
     const std::size_t room = std::strlen(arguments.front());
     for (char* const word : arguments) std::memset(word, 0, std::strlen(word));
     std::memcpy(arguments.front(), name, std::min(room, std::strlen(name)));
+}
+
+void become_reaper() {
+    if (!posix::proc_shows_this_process())
+        throw Failure(Exit::System,
+                      "/proc does not show this process, so the job's children could not be "
+                      "stopped; mount it with: mount -t proc proc /proc");
+    checked(posix::adopt_orphans(), "prctl");
 }
 
 void drop_descriptors(int kept) {

@@ -13,4 +13,7 @@ void rename_process(const char* name, std::span<char*> arguments);
 /// standard streams become /dev/null.
 void drop_descriptors(int kept = -1);
 
+/// Keeps all descendants in the tree of this process. Throws if /proc cannot show that tree.
+void become_reaper();
+
 }  // namespace lockstep::ctl
