@@ -323,7 +323,8 @@ class Faults(unittest.TestCase):
             holder = state_of(name)["holder"]
             first.flowing.clear()
             until(lambda: b"".join(second.requests).count(b"/renew") >= 3, "renewals beyond the first lease")
-            self.assertEqual(state_of(name)["holder"], holder)
+            moving = dict.fromkeys(["heldForMs", "heldSince", "remainingMs"])
+            self.assertEqual(state_of(name)["holder"] | moving, holder | moving)
             wrapper.process.stdin.write("\n")
             self.assertEqual(wrapper.end(), 0)
 
