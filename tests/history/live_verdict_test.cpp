@@ -2,10 +2,10 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 
-#include "history/live/client_news.hpp"
-#include "history/live/clock.hpp"
-#include "history/live/strength.hpp"
-#include "history/live/versions.hpp"
+#include "live/client_news.hpp"
+#include "live/clock.hpp"
+#include "live/servers/versions.hpp"
+#include "live/strength.hpp"
 
 #include <array>
 #include <cerrno>
@@ -56,7 +56,7 @@ std::string doubt_about(const TestResult& result) {
 class SlowStarter final : public Cluster {
 public:
     SlowStarter(const std::string& folder, const Network& network) : Cluster(folder, network) {
-        add_server("n1");
+        servers_.push_back({"n1", {}, 1});
         servers_.back().command = {"sleep", "600"};
         problem_ = "the port is not open";
     }

@@ -37,7 +37,8 @@ const std::vector<Arrows>& arrows() {
          {"scenarios/services", "core/node", "core/holder", "properties"}},
         {"scenarios/workloads", {"scenarios/world"}},
         {"text", {"core/base"}},
-        {"posix", {}},
+        {"text/plot", {"text"}},
+        {"posix", {"core/base"}},
         {"serve/common", {"text", "posix"}},
         {"serve/daemon", {"serve/common", "core/node"}},
         {"serve/ctl", {"serve/common", "core/holder"}},
@@ -47,18 +48,21 @@ const std::vector<Arrows>& arrows() {
         {"repro/explain", {"repro"}},
         {"repro/timeline", {"repro/explain"}},
         {"lease/logs", {"harness"}},
-        {"lease", {"lease/logs"}},
+        {"lease", {"lease/logs", "text/plot"}},
         {"lease/known", {"lease"}},
         {"history", {"repro/timeline"}},
-        {"history/live", {"history", "posix"}},
+        {"live/servers", {"posix"}},
+        {"live", {"history", "live/servers"}},
         {"gate", {"repro/shrink", "repro/explain"}},
-        {"history/adapter", {"history/live", "gate"}},
-        {"compare", {"repro/shrink", "repro/timeline", "lease"}},
-        {"cli", {"history/adapter", "repro/timeline", "gate", "compare", "lease/known"}},
+        {"live/situations", {"live/servers", "text"}},
+        {"live/real", {"live/situations", "live"}},
+        {"live/adapter", {"live/real"}},
+        {"compare", {"repro/shrink", "repro/timeline", "text/plot"}},
+        {"cli", {"live/adapter", "repro/timeline", "gate", "compare", "lease/known"}},
         {"raft_kit", {"cli"}},
         {"bench", {"cli", "lease/known"}},
         {"bench/simgrid", {}},
-        {"bench/service", {"history/live"}},
+        {"bench/service", {"posix"}},
         {"tests", {"serve/daemon", "serve/ctl", "raft_kit", "lease/known"}},
     };
     return all;
@@ -89,7 +93,7 @@ const std::vector<Guest>& guests() {
         {"nlohmann/",
          {"core/node/parse", "core/node/render", "harness/export_json", "repro/timeline/",
           "gate/gate_json", "gate/baseline", "lease/report_json", "compare/compare_json",
-          "history/live/etcd", "history/live/lockstepd", "input/json_wrappers",
+          "live/etcd", "live/lockstepd", "input/json_wrappers",
           "lease/logs/format_prometheus_range", "scenarios/services/lockstepd/answers", "tests/"}},
         {"rapidcheck", {"tests/rapid/", "tests/support/rapid.hpp"}},
         {"yaml-cpp/", {"tests/released/"}},
@@ -103,30 +107,26 @@ const std::vector<Guest>& guests() {
         {"pcre2.h", {"lease/logs/line_pattern.cpp"}},
         {"simdjson.h", {"history/json_members.cpp"}},
         {"xxhash.h", {"core/base/blob.cpp"}},
-        {"curl/", {"history/live/http"}},
-        {"hiredis/", {"history/live/redis"}},
-        {"zookeeper/", {"history/live/zookeeper"}},
-        {"linux/", {"history/live/network"}},
-        {"net/", {"history/live/network"}},
-        {"netinet/",
-         {"history/live/cluster", "history/live/network", "history/adapter/loopback",
-          "tests/history/live"}},
+        {"curl/", {"live/http"}},
+        {"hiredis/", {"live/redis"}},
+        {"zookeeper/", {"live/zookeeper"}},
+        {"linux/", {"live/network", "live/real/loopback"}},
+        {"net/", {"live/network"}},
+        {"netinet/", {"live/cluster", "live/network", "live/real/loopback", "tests/history/live"}},
         {"malloc.h", {"tests/raft_kit/"}},
-        {"grp.h", {"history/live/child"}},
-        {"sched.h", {"history/live/network"}},
+        {"grp.h", {"posix/child"}},
+        {"sched.h", {"live/network"}},
         // Worker processes, terminals and clocks are the business of what runs the runs.
         {"unistd.h",
-         {"sim/fiber", "posix/", "text/", "input/", "harness/", "gate/", "lease/", "history/live/",
-          "history/adapter/", "cli/", "tests/", "bench/"}},
+         {"sim/fiber", "posix/", "text/", "input/", "harness/", "gate/", "lease/", "live/", "cli/",
+          "tests/", "bench/"}},
         {"sys/",
-         {"text/", "input/", "harness/", "gate/", "lease/", "history/live/", "history/adapter/",
-          "cli/", "tests/", "bench/"}},
-        {"fcntl.h",
-         {"input/", "harness/", "gate/", "lease/", "history/live/", "history/adapter/", "cli/",
-          "tests/"}},
+         {"posix/", "text/", "input/", "harness/", "gate/", "lease/", "live/", "cli/", "tests/",
+          "bench/"}},
+        {"fcntl.h", {"posix/", "input/", "harness/", "gate/", "lease/", "live/", "cli/", "tests/"}},
         {"fnmatch.h", {"input/file", "repro/former_fingerprints"}},
-        {"netdb.h", {"cli/probe", "history/live/zookeeper"}},
-        {"poll.h", {"harness/", "gate/", "history/live/", "history/adapter/", "cli/", "tests/"}},
+        {"netdb.h", {"cli/probe", "live/zookeeper"}},
+        {"poll.h", {"harness/", "gate/", "live/", "cli/", "tests/"}},
     };
     return all;
 }
@@ -198,6 +198,13 @@ bool arrow_allowed(std::string_view from_room, std::string_view to_room) {
 std::optional<std::string> objection(std::string_view path, const Include& include) {
     const std::string room = room_of(path);
     if (room.empty()) return "a file in no room";
+    // Situations reach clocks, processes and sockets only through their engine.
+    if (room == "live/situations" &&
+        (include.quoted ? include.name.starts_with("posix/")
+                        : (!is_standard(include.name) && include.name != "fmt/core.h") ||
+                              include.name == "chrono" || include.name == "thread" ||
+                              include.name == "csignal" || include.name == "ctime"))
+        return "situations know the world through their engine alone";
     if (!include.quoted) return objection_to_guest(path, include.name);
     const std::string to = room_of(include.name);
     if (to.empty()) return "not a path from the root";

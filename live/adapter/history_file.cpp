@@ -1,0 +1,187 @@
+#include "live/adapter/history_file.hpp"
+
+#include "history/json_writer.hpp"
+#include "history/judge_file.hpp"
+#include "history/timeline.hpp"
+#include "live/situations/beliefs.hpp"
+#include "live/situations/engine.hpp"
+#include "posix/pipe.hpp"
+#include "text/paths.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <fcntl.h>
+#include <fstream>
+#include <map>
+#include <unistd.h>
+#include <utility>
+#include <vector>
+
+namespace lockstep::adapter {
+namespace {
+
+using history::JsonObject;
+
+const char* fault_name(Fault::Kind kind) {
+    switch (kind) {
+        case Fault::Kind::Pause:
+        case Fault::Kind::ServerPause:
+            return "pause";
+        case Fault::Kind::Cut:
+            return "cut";
+        case Fault::Kind::Kill:
+        case Fault::Kind::Restart:
+        case Fault::Kind::ServerKill:
+            return "crash-kill";
+        case Fault::Kind::KillWrapper:
+            return "wrapper killed";
+        case Fault::Kind::Reset:
+            return "connection reset";
+        case Fault::Kind::Delay:
+            return "delayed message";
+        case Fault::Kind::Loss:
+            break;
+    }
+    return "lost message";
+}
+
+const char* answer_name(Answer answer) {
+    return answer == Answer::Ok ? "ok" : answer == Answer::No ? "no" : "unknown";
+}
+
+class HistoryLines {
+public:
+    HistoryLines(const Trace& trace, const Setup& setup)
+        : trace_(trace), setup_(setup), beliefs_(trace, setup) {
+        for (const Fault& fault : trace.faults) {
+            const std::string process = fault.is_of_server() ? "server" : client_name(fault.client);
+            add_call(process, "fault", {fault.from, std::min(fault.to, trace.end)}, "ok",
+                     JsonObject().text("fault", fault_name(fault.kind)), {});
+        }
+        for (const Call& call : trace.calls)
+            add_call(client_name(call.client), name_of(call.verb), {call.asked, call.answered},
+                     answer_name(call.answer), lock(), {});
+        for (const Hold& hold : trace.holds) add_hold(hold);
+        add_updates();
+    }
+
+    std::string text() const {
+        JsonObject header = JsonObject().raw("lockstep_history", "1").raw("self_renewing", "true");
+        if (setup_.permits > 1) header.number("permits", std::uint64_t{setup_.permits});
+        std::string all = header.str() + '\n';
+        for (const auto& [time, line] : lines_) all += line + '\n';
+        return all;
+    }
+
+private:
+    static JsonObject lock() { return JsonObject().text("lock", lock_name); }
+
+    void add(Time time, const std::string& process, std::string_view op, const JsonObject& rest) {
+        lines_.emplace(time, JsonObject()
+                                 .number("time", time)
+                                 .text("process", process)
+                                 .text("op", op)
+                                 .members(rest)
+                                 .str());
+    }
+
+    void add_call(const std::string& process, std::string_view op, std::pair<Time, Time> span,
+                  const char* type, const JsonObject& question, const JsonObject& answer) {
+        const JsonObject id = JsonObject().number("id", ++calls_);
+        add(span.first, process, op, JsonObject(id).text("type", "call").members(question));
+        if (span.second != never)
+            add(span.second, process, op, JsonObject(id).text("type", type).members(answer));
+    }
+
+    void add_hold(const Hold& hold) {
+        const std::string process = client_name(hold.client);
+        if (!beliefs_.is_real(hold))
+            return add_call(process, "acquire", {hold.asked, hold.granted}, "unknown", lock(),
+                            JsonObject().text("note", "answered ok, but never confirmed"));
+        add_call(process, "acquire", {hold.asked, hold.granted}, "ok",
+                 hold.is_shared ? lock().text("mode", "shared") : lock(),
+                 hold.token ? JsonObject().number("token", *hold.token) : JsonObject());
+        // The belief ends before the first grant for which it is no evidence.
+        const auto later = std::ranges::find_if(trace_.holds, [&](const Hold& other) {
+            return other.granted > hold.granted && other.granted < hold.ended &&
+                   compete(hold, other) && beliefs_.is_real(other) &&
+                   !beliefs_.relies_at(hold, other.granted);
+        });
+        if (later != trace_.holds.end())
+            add(later->granted - 1, process, "lost",
+                lock().text("note",
+                            "did not confirm the lock after the next grant, or only while it could "
+                            "not know"));
+        else if (hold.ending == Hold::Ending::Told || hold.ending == Hold::Ending::Died)
+            add(hold.ended, process, "lost", lock());
+        // Holders that may work side by side protect no counter.
+        if (setup_.permits > 1 || hold.is_shared) return;
+        const Hold* const next = beliefs_.successor(hold);
+        const Time next_grant = next == nullptr ? never : next->granted;
+        updates_.emplace(hold.granted, &hold);
+        for (const Call& check : beliefs_.counted(hold))
+            if (check.answered < next_grant || check.asked > next_grant)
+                updates_.emplace(check.answered, &hold);
+    }
+
+    void add_updates() {
+        std::uint64_t version = 0;
+        std::map<const Hold*, std::uint64_t> seen;
+        for (const auto& [time, hold] : updates_) {
+            const std::uint64_t read = seen.try_emplace(hold, version).first->second;
+            seen[hold] = ++version;
+            add_call(client_name(hold->client), "write", {time, time}, "ok",
+                     lock().text("resource", "store").number("read_version", read),
+                     JsonObject().number("version", version));
+        }
+    }
+
+    const Trace& trace_;
+    const Setup& setup_;
+    const Beliefs beliefs_;
+    std::multimap<Time, std::string> lines_;  ///< those of one time stay in their order
+    std::multimap<Time, const Hold*> updates_;
+    std::uint64_t calls_ = 0;
+};
+
+void write_whole(const std::string& path, const std::string& text) {
+    if (!(std::ofstream(path) << text).flush()) throw Refusal(path + ": " + std::strerror(errno));
+}
+
+}  // namespace
+
+std::string history_text(const Trace& trace, const Setup& setup) {
+    return HistoryLines(trace, setup).text();
+}
+
+Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem) {
+    const std::string path = stem + ".jsonl";
+    write_whole(path, history_text(trace, setup));
+    const posix::Descriptor file(
+        posix::checked(::open(path.c_str(), O_RDONLY | O_CLOEXEC), "open"));
+    const auto report = history::judge_file(file.get(), path, {});
+    if (!report) throw Refusal(path + ": " + report.error().message);
+    posix::checked(static_cast<int>(::lseek(file.get(), 0, SEEK_SET)), "lseek");
+    const auto page = history::timeline_page({{file.get(), path}}, report.value(),
+                                             "lockstep check " + harness::shell_path(path));
+    if (!page) throw Refusal(path + ": " + page.error().message);
+    write_whole(stem + ".html", page.value());
+
+    for (const auto id : {history::PropertyId::Fence2, history::PropertyId::Belief1})
+        if (const history::Finding& finding = report.value().of(id); finding.violations > 0)
+            return {Outcome::TwoHolders, finding.violation.text};
+    // A server that has forgotten its locks has forgotten its counters, too.
+    const bool restarted = std::ranges::any_of(trace.faults, [](const Fault& fault) {
+        return fault.kind == Fault::Kind::Restart ||
+               (fault.kind == Fault::Kind::ServerKill && fault.to != never);
+    });
+    const history::Finding& tokens = report.value().of(history::PropertyId::Lock2);
+    if (tokens.violations == 0) return {};
+    if (restarted) return {Outcome::Passed, "the tokens began anew with the server"};
+    if (trace.old_leader_back != never)
+        return {Outcome::ServerLimit, "a token fell: " + trace.old_leader_limit};
+    return {Outcome::BadToken, tokens.violation.text};
+}
+
+}  // namespace lockstep::adapter
