@@ -156,7 +156,6 @@ paths:
         "401": {$ref: "#/components/responses/NoCertificate"}
         "403": {$ref: "#/components/responses/NotAdmin"}
         "413": {$ref: "#/components/responses/TooLarge"}
-        "429": {$ref: "#/components/responses/Limit"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/Unknown"}
         4XX: {$ref: "#/components/responses/BadHttp"}

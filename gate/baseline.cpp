@@ -2,6 +2,7 @@
 
 #include "harness/isolated.hpp"
 
+#include "posix/child.hpp"
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
@@ -32,19 +33,6 @@ struct Answer {
     std::string trouble;  ///< why the program could not run or did not finish
 };
 
-/// Replaces this process with the program. Its standard output goes to `out`.
-[[noreturn]] void exec_program(const std::vector<std::string>& words, int out) {
-    std::vector<char*> arguments;
-    for (const auto& word : words) arguments.push_back(const_cast<char*>(word.c_str()));
-    arguments.push_back(nullptr);
-    const int null = ::open("/dev/null", O_RDWR);
-    ::dup2(null, STDIN_FILENO);
-    ::dup2(out, STDOUT_FILENO);
-    ::dup2(null, STDERR_FILENO);
-    ::execv(arguments.front(), arguments.data());
-    ::_exit(127);
-}
-
 Answer run_program(const std::vector<std::string>& words, std::chrono::milliseconds patience) {
     Answer answer;
     std::array<int, 2> pipe{};
@@ -52,11 +40,10 @@ Answer run_program(const std::vector<std::string>& words, std::chrono::milliseco
         answer.trouble = std::strerror(errno);
         return answer;
     }
-    const pid_t pid = ::fork();
-    if (pid == 0) exec_program(words, pipe[1]);
+    Result<posix::Child> child = posix::Child::program({.command = words, .output = pipe[1]});
     ::close(pipe[1]);
-    if (pid < 0) {
-        answer.trouble = std::strerror(errno);
+    if (!child) {
+        answer.trouble = child.error().message;
         ::close(pipe[0]);
         return answer;
     }
@@ -75,10 +62,8 @@ Answer run_program(const std::vector<std::string>& words, std::chrono::milliseco
         if (answer.out.size() > longest_answer) answer.trouble = "its output is too long";
     }
     ::close(pipe[0]);
-    if (!answer.trouble.empty()) ::kill(pid, SIGKILL);
-    int status = 0;
-    while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
+    if (!answer.trouble.empty()) child.value().signal(SIGKILL);
+    const int status = child.value().wait();
     if (WIFEXITED(status)) answer.exit_code = WEXITSTATUS(status);
     if (WIFSIGNALED(status)) answer.signal = WTERMSIG(status);
     if (answer.exit_code == 127) answer.trouble = "it cannot be started";

@@ -20,7 +20,7 @@ std::uint64_t hash_joined(std::initializer_list<std::span<const std::byte>> part
                           std::uint64_t seed) {
     const std::unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> state(XXH3_createState(),
                                                                          XXH3_freeState);
-    if (!state) throw std::bad_alloc();
+    LOCKSTEP_ASSERT(state != nullptr, "no memory for a hash of {} parts", parts.size());
     XXH3_64bits_reset_withSeed(state.get(), seed);
     for (const auto part : parts) XXH3_64bits_update(state.get(), part.data(), part.size());
     return XXH3_64bits_digest(state.get());

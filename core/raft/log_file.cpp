@@ -50,6 +50,7 @@ void LogFile::open(std::optional<Stored> first) {
         disk_.truncate(file_, recovery.valid_bytes);  // makes room for the copy
     }
     recovered_ = std::move(recovery.stored);
+    if (!disk_.may_cache_lost_writes()) return disk_.sync(file_, Sync::Recovered);
     if (!disk_.append(new_file_, std::span(content).first(recovery.valid_bytes)))
         return storage_failed(true);
     disk_.sync(new_file_, Sync::Recovered);
@@ -64,7 +65,7 @@ void LogFile::on_synced(Sync purpose, bool ok) {
     if (!ok) return storage_failed(false);
     switch (purpose) {
         case Sync::Recovered:
-            disk_.rename(new_file_, file_);
+            if (disk_.may_cache_lost_writes()) disk_.rename(new_file_, file_);
             return disk_.sync_folder(Sync::RecoveredName);
         case Sync::RecoveredName:
             return begin(std::exchange(recovered_, {}));

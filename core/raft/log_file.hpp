@@ -54,6 +54,8 @@ public:
         /// Both lead to on_synced(), but never before they have returned.
         virtual void sync(const std::string& file, Sync purpose) = 0;
         virtual void sync_folder(Sync purpose) = 0;
+        /// False if a sync saves all that a new process can read, also after a sync has failed.
+        virtual bool may_cache_lost_writes() const { return true; }
         /// A disk that writes later can keep these bytes, and need not copy them.
         virtual bool append_shared(const std::string& file, const Blob& bytes) {
             return append(file, bytes.bytes());

@@ -32,6 +32,7 @@ public:
 
     raft::LogFile log;
     std::function<void(raft::Stored)> ready;
+    bool caches_lost_writes = true;
 
 private:
     using Sync = raft::LogFile::Sync;
@@ -41,8 +42,9 @@ private:
     std::vector<std::byte> read(const std::string& file) override { return disk().read(file); }
     void install(const std::string& file, std::span<const std::byte> bytes) override {
         disk().install(file, bytes);
-        disk().outlive_process(file);
+        if (caches_lost_writes) disk().outlive_process(file);
     }
+    bool may_cache_lost_writes() const override { return caches_lost_writes; }
     std::uint64_t size(const std::string& file) override { return disk().size(file); }
     bool append(const std::string& file, std::span<const std::byte> bytes) override {
         return disk().append(file, bytes);
@@ -55,7 +57,7 @@ private:
     }
     void remove(const std::string& file) override { disk().remove(file); }
     void sync(const std::string& file, Sync purpose) override {
-        if (purpose != Sync::Appended) disk().outlive_process(file);
+        if (purpose != Sync::Appended && caches_lost_writes) disk().outlive_process(file);
         // With a third capture, std::function would allocate.
         disk().sync(file, [this, purpose](bool ok) { log.on_synced(purpose, ok); });
     }
@@ -112,6 +114,10 @@ RaftLog::RaftLog(sim::Process& process, Report report, OnDurable on_durable,
           std::make_unique<Adapter>(process, std::move(report), std::move(on_durable), identity)) {}
 
 RaftLog::~RaftLog() = default;
+
+void RaftLog::forget_lost_writes() {
+    adapter_->caches_lost_writes = false;
+}
 
 void RaftLog::open(std::function<void(raft::Stored)> ready) {
     open(std::move(ready), raft::Stored());

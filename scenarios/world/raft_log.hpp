@@ -40,6 +40,9 @@ public:
     RaftLog(const RaftLog&) = delete;
     RaftLog& operator=(const RaftLog&) = delete;
 
+    /// For models of other products: what a failed sync has lost does not stay in the cache, so a
+    /// start needs no copy of the file. Call this before open().
+    void forget_lost_writes();
     /// Reads the file. Calls `ready` when everything that was read is durable. Never calls it if
     /// the file is refused because it is damaged. Call this once, at the start of the process.
     void open(std::function<void(raft::Stored)> ready);

@@ -270,6 +270,7 @@ const std::vector<Exception>& exceptions() {
          "an assertion that fails is a mistake of this program's"},
         {"core/base/hash_map.hpp", "unordered", "it shows its keys only sorted"},
         {"core/base/hash_map.hpp", "sort", "the keys are distinct"},
+        {"core/node/backup.cpp", "wall-clock", "it uses the calendar, and reads no clock"},
         {"core/node/parse.cpp", "floating-point", "it only asks whether a JSON number is whole"},
         {"core/node/render.cpp", "wall-clock", "it uses the calendar, and reads no clock"},
         {"sim/fiber.cpp", "catch-all",

@@ -149,7 +149,7 @@ class Interface(unittest.TestCase):
             if "413" in documented:
                 self.call(server, name, 413, {"padding": "x" * 4096})
             if "429" in documented:
-                self.call(server, name, 429, body, **({"resourceKey": "the%20only%20lease"} if name == "revoke" else {}))
+                self.call(server, name, 429, body)
         for method, path, status, name in (("GET", "/lock", 404, "NotFound"), ("PUT", "/locks/a", 405, "WrongMethod")):
             response = self.send(server, method, path)
             self.assertEqual(response.status, status)

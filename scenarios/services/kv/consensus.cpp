@@ -45,6 +45,7 @@ ConsensusMember::ConsensusMember(sim::Process& process, ConsensusOptions options
           [this](PersistId id) { step(raft::Persisted{id}); }) {}
 
 void ConsensusMember::start(sim::Process&) {
+    log_.forget_lost_writes();
     log_.open([this](raft::Stored stored) { begin(std::move(stored)); });
 }
 

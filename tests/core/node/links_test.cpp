@@ -19,12 +19,14 @@ using node::LinkId;
 /// Member 2 of cluster 7 with one group, at b:1, as release 67e10b6 greets.
 constexpr std::string_view released_hello{"\1\0\0\0\7\0\0\0\0\0\0\0\1\0\0\0\2\3b:1", 21};
 
-struct LinkedMember {
+struct LinkedMember : node::AddressBook {
     LinkedMember(std::uint32_t id, std::string at, node::Addresses in_log,
                  node::LinkSettings settings = {})
         : address(std::move(at)),
           logged(std::move(in_log)),
-          links({7, 1, NodeId(id), address}, settings, [this] { return logged; }) {}
+          links({7, 1, NodeId(id), address}, settings, *this) {}
+
+    node::Addresses addresses() const override { return logged; }
 
     bool hear(LinkId link, std::string_view frame) {
         return links.on_frame(link, std::as_bytes(std::span(frame)), {}, effects);

@@ -91,9 +91,10 @@ TEST_CASE("node: a revoked lock passes on when its promised time is over") {
     while (!nodes.answered(next)) {
         REQUIRE(nodes.now().local < promised + seconds(change == "election" ? 15 : 1));
         CHECK(nodes.call(at, "POST", "/locks/job/renew", holding("a", token)).status == 409);
-        const Json listed =
-            nodes.call(at, "POST", "/sessions/" + session + "/renew", {{"clientId", "a"}})
-                .body["locks"];
+        const Json listed = nodes
+                                .call(at, "POST", "/sessions/" + session + "/renew",
+                                      {{"clientId", "a"}, {"partial", true}})
+                                .body["locks"];
         REQUIRE(listed.size() == 1);
         CHECK(listed[0]["resourceKey"] == "other");
         nodes.pass(milliseconds(250));

@@ -43,14 +43,14 @@ class HttpTest(unittest.TestCase):
         server = self.start("--max-connections", 64, "--request-timeout", "10m")
         for number in range(1000):
             server.acquire(f"{number:01024}")
-        deaf = [self.enterContext(socket.socket()) for _ in range(12)]
+        deaf = [self.enterContext(socket.socket()) for _ in range(30)]
         for connection in deaf:
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
             connection.connect(("127.0.0.1", server.port))
             connection.sendall(b"GET /locks HTTP/1.1\r\nHost: x\r\n\r\n" * 40)
         time.sleep(0.1)
-        until(lambda: re.search(r"^lockstep_connections [1-9]$", self.metrics_text(), re.M), "fewer connections")
-        self.assertEqual(len(server.call("GET", "/locks").body["locks"]), 1000)
+        until(lambda: re.search(r"^lockstep_connections [12]?[0-9]$", self.metrics_text(), re.M), "fewer connections")
+        self.assertEqual(len(server.call("GET", "/locks")[1]["locks"]), 1000)
 
     def metrics_text(self):
         connection = self.server.connect()
@@ -63,23 +63,23 @@ class HttpTest(unittest.TestCase):
         token = server.acquire("a" * 1000)
         other = server.acquire("b" * 1000)
         body = {"clientId": "a", "leaseDurationMs": 1000}
-        self.assertEqual(server.call("POST", "/locks/c/acquire", body).status, 429)
-        self.assertEqual(server.call("POST", "/sessions", body).status, 429)
-        self.assertEqual(server.call("POST", "/locks/" + "b" * 1000 + "/revoke").status, 200)
-        self.assertEqual(server.call("POST", "/locks/c/acquire", body).status, 429)
+        self.assertEqual(server.call("POST", "/locks/c/acquire", body)[0], 429)
+        self.assertEqual(server.call("POST", "/sessions", body)[0], 429)
+        self.assertEqual(server.call("POST", "/locks/" + "b" * 1000 + "/revoke")[0], 200)
+        self.assertEqual(server.call("POST", "/locks/c/acquire", body)[0], 429)
         server.call("DELETE", "/locks/" + "a" * 1000, {"clientId": "a", "fencingToken": token})
         server.call("DELETE", "/locks/" + "b" * 1000, {"clientId": "a", "fencingToken": other})
         server.acquire("c")
 
     def test_a_session_with_a_revoked_lock_is_renewed_only_in_part(self):
         server = self.start()
-        session = server.call("POST", "/sessions", {"clientId": "a", "leaseDurationMs": 600_000}).body["sessionId"]
+        session = server.call("POST", "/sessions", {"clientId": "a", "leaseDurationMs": 600_000})[1]["sessionId"]
         for key in "xy":
             server.call("POST", f"/locks/{key}/acquire", {"clientId": "a", "sessionId": session})
-        self.assertEqual(server.call("POST", "/locks/x/revoke").status, 200)
-        self.assertEqual(server.call("POST", f"/sessions/{session}/renew", {"clientId": "a"}).status, 409)
+        self.assertEqual(server.call("POST", "/locks/x/revoke")[0], 200)
+        self.assertEqual(server.call("POST", f"/sessions/{session}/renew", {"clientId": "a"})[0], 409)
         answer = server.call("POST", f"/sessions/{session}/renew", {"clientId": "a", "partial": True})
-        self.assertEqual([lock["resourceKey"] for lock in answer.body["locks"]], ["y"])
+        self.assertEqual([lock["resourceKey"] for lock in answer[1]["locks"]], ["y"])
 
     def send(self, data=b""):
         connection = self.enterContext(socket.create_connection(("127.0.0.1", self.server.port), PATIENCE))

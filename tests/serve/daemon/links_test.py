@@ -7,7 +7,7 @@ import unittest
 
 from cluster import PATIENCE, Cluster, until
 
-UPGRADE = b"GET /peer HTTP/1.1\r\nUpgrade: lockstep-peer\r\n\r\n"
+UPGRADE = b"GET /peer HTTP/1.1\r\nHost: x\r\nUpgrade: lockstep-peer\r\n\r\n"
 
 
 def start_at(server, address):
