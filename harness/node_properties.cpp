@@ -1,5 +1,6 @@
 #include "harness/node_properties.hpp"
 
+#include "scenarios/services/lockstepd/hosts.hpp"
 #include "sim/process.hpp"
 
 #include <fmt/core.h>
@@ -20,7 +21,15 @@ void NodeProperties::on_world_event(const world::Stamp& stamp, const sim::WorldE
     if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
         of_callers_.broken({stamp.at, stamp.process, stamp.ordinal},
                            {broken->assumption, broken->kind});
-    of_servers_.on_world_event(stamp, event);
+    const auto* counted = std::get_if<sim::MessagesCounted>(&event);
+    if (counted == nullptr || !services::lockstepd::connections.in(settings_))
+        return of_servers_.on_world_event(stamp, event);
+    // Followers are connected too, and each link may have heartbeats of its own. COST-4 does not
+    // count messages in flight against the idle second.
+    const std::uint64_t links = settings_.servers.size() * (settings_.servers.size() - 1);
+    const auto beats = static_cast<std::uint64_t>(seconds(1).ns / settings_.heartbeat.ns + 1);
+    of_servers_.on_world_event(
+        stamp, sim::MessagesCounted{counted->sent, counted->in_flight + 2 * links * beats});
 }
 
 void NodeProperties::object(properties::PropertyId id, const char* kind, sim::ProcessId client,

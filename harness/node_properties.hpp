@@ -22,7 +22,7 @@ class NodeProperties final : public world::Observer, public properties::Evidence
 public:
     NodeProperties(const properties::Setup& setup, const scenario::Resolved& settings,
                    const sim::World& world, const world::Recorder& recorder)
-        : of_servers_(setup, settings), world_(world), recorder_(recorder) {}
+        : of_servers_(setup, settings), settings_(settings), world_(world), recorder_(recorder) {}
 
     bool ignores_kind(std::size_t /*kind*/) const override { return true; }
     void on_event(const world::Stamp& /*stamp*/, const events::Event& /*event*/) override {}
@@ -44,6 +44,7 @@ public:
 private:
     GroupProperties of_servers_;
     properties::Ledger of_callers_;
+    const scenario::Resolved& settings_;
     const sim::World& world_;
     const world::Recorder& recorder_;
 };

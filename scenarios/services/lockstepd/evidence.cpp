@@ -116,7 +116,8 @@ void Evidence::on_event(const world::Stamp& stamp, const events::Event& event) {
 void Evidence::check_repeated_acquire(const Exchange& exchange) {
     const auto& [caller, call, answer, sent] = exchange;
     const Claim* holder = scene_.claims[call.lock].holder();
-    if (call.key.empty() || holder == nullptr || holder->ask != call.ask || holder->granted >= sent)
+    if (call.key.empty() || holder == nullptr || holder->ask != call.ask ||
+        holder->granted >= sent || scene_.audit.may_be_revoked(*holder))
         return;
     scene_.hit("answer-repeated");
     sink_->checked(PropertyId::Lock6);
