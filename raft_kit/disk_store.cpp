@@ -118,6 +118,20 @@ void DiskStore::install_snapshot(Snapshot snapshot) {
     write(Write::Install, snapshot);
 }
 
+template <class Done>
+void DiskStore::begin_sync(Done done) {
+    auto on_synced = [this, done = std::move(done), complete = !failed_, mark = witness_.mark(),
+                      votes = std::exchange(new_votes_, {})](bool ok) mutable {
+        sync_failed_ = sync_failed_ || !ok;
+        if (!ok) fail(false);
+        if (sync_failed_ || !complete) return done(false);
+        for (const auto& [term, vote] : votes) witness_.vote_durable(term, vote);
+        witness_.durable(mark);
+        done(true);
+    };
+    host_.process().disk().sync(store_file, std::move(on_synced));
+}
+
 bool DiskStore::sync() {
     synced_snapshot_ = snapshot_.index;
     std::optional<bool> result;
@@ -143,19 +157,6 @@ void DiskStore::sync(std::function<void(bool ok)> done) {
             if (done) done(ok);
         });
     });
-}
-
-void DiskStore::begin_sync(std::function<void(bool ok)> done) {
-    auto on_synced = [this, done = std::move(done), complete = !failed_, mark = witness_.mark(),
-                      votes = std::exchange(new_votes_, {})](bool ok) {
-        sync_failed_ = sync_failed_ || !ok;
-        if (!ok) fail(false);
-        if (sync_failed_ || !complete) return done(false);
-        for (const auto& [term, vote] : votes) witness_.vote_durable(term, vote);
-        witness_.durable(mark);
-        done(true);
-    };
-    host_.process().disk().sync(store_file, std::move(on_synced));
 }
 
 void DiskStore::fail(bool full) {

@@ -44,7 +44,8 @@ private:
     template <class... Values>
     void write(Write what, const Values&... values);
     void play(std::span<const std::byte> record);
-    void begin_sync(std::function<void(bool ok)> done);
+    template <class Done>
+    void begin_sync(Done done);
     void fail(bool full);
 
     Host& host_;

@@ -57,8 +57,11 @@ private:
     [[gnu::noinline]] void save(Key key) {
         if (key < from_ || saved_.contains(key)) return;
         Writer bytes;
-        if (const Value* value = map_.find(key)) encode_(key, *value, bytes);
+        write_if_present(key, bytes);
         saved_[key] = Blob::copy_of(bytes.bytes());
+    }
+    void write_if_present(Key key, Writer& out) {
+        if (const Value* value = map_.find(key)) encode_(key, *value, out);
     }
 
     // A key of `upcoming_` that is not saved still has its frozen value. A key that the map has

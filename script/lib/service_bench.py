@@ -117,7 +117,7 @@ class Bench:
             follower.send(signal.SIGCONT)
             slowest = max(slowest, self.load(cluster, 64, 70_000, "pairs-long")["max_ms"])
             committed = shard_of(cluster.leader())["commitIndex"]
-            wait_for("the follower", lambda: shard_of(follower)["commitIndex"] >= committed)
+            wait_for("the follower", lambda: bool(shard_of(follower)["commitIndex"] >= committed))
             peak = max(server.megabytes("VmHWM") for server in cluster.servers)
             self.row(f"{HELD:,} held locks, longest names")
             self.row("  slowest pair, ms", f"{slowest:.1f}")

@@ -29,7 +29,9 @@ int no_passphrase(char*, int, int, void*) {
 /// the first one, where it stops once partial chains are trusted.
 void complete_chain(SSL_CTX* context) {
     STACK_OF(X509)* issuers = nullptr;
-    if (SSL_CTX_get0_chain_certs(context, &issuers) != 1 || sk_X509_num(issuers) > 0) return;
+    if (SSL_CTX_get0_chain_certs(context, static_cast<void*>(&issuers)) != 1 ||
+        sk_X509_num(issuers) > 0)
+        return;
     (void)SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR);
     ERR_clear_error();
 }

@@ -126,7 +126,8 @@ std::int64_t expiry_of(const X509* certificate) {
 CertificateReview review_certificate(SSL_CTX* context) {
     X509* const own = SSL_CTX_get0_certificate(context);
     STACK_OF(X509)* intermediates = nullptr;
-    (void)SSL_CTX_get0_chain_certs(context, &intermediates);  // without them, the check fails
+    // Without them, the check fails.
+    (void)SSL_CTX_get0_chain_certs(context, static_cast<void*>(&intermediates));
     const Verification timeless = verify(context, own, intermediates, Dates::Ignored);
     const auto allows = [&](int purpose) {
         if (timeless.error != X509_V_OK) return X509_check_purpose(own, purpose, 0) == 1;

@@ -7,6 +7,7 @@
 #include "tests/support/catch.hpp"
 
 #include "gate/junit.hpp"
+#include <fmt/core.h>
 
 #include <set>
 #include <string>

@@ -124,7 +124,8 @@ class Operating(Case):
             self.assertEqual(call_on(connection, "POST", f"/locks/a%2B%20{number:04}/acquire", body)[0], 200)
         listed = json.loads(self.expect(0, ".", ctl(server.url, "locks", "--prefix", "a+ ", "--json")))["locks"]
         self.assertEqual([lock["resourceKey"] for lock in listed], [f"a+ {number:04}" for number in range(1002)])
-        self.expect(0, rf"\Alock .*\nbackup +worker-7 +{token} +600 s +0 +[\d.]+ s +since \S+Z\n\Z", ctl(server.url, "locks", "backup"))
+        self.expect(0, rf"\Alock .*\nbackup +worker-7 +{token} +600 s +0 +[\d.]+ s +since \S+Z\n\Z",
+                    ctl(server.url, "locks", "backup"))
 
     def test_a_backup_replaces_nothing_silently_and_can_be_restored(self):
         cluster = Cluster(self)

@@ -36,6 +36,7 @@ Bytes released(const std::string& name) {
 
 std::vector<std::string> commands_in(const raft::Stored& stored) {
     std::vector<std::string> commands;
+    commands.reserve(stored.entries.size());
     for (const raft::Entry& entry : stored.entries) commands.emplace_back(entry.command.text());
     return commands;
 }
