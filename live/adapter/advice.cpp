@@ -120,6 +120,9 @@ std::string for_missed_fault(const Situation& situation, const Setup& setup) {
     if (situation.needs == Needs::Clock)
         return "This is not a pass. Wrong clocks need a client that works under libfaketime.";
     std::string text = "This is not a pass. ";
+    if (const std::string_view name = situation.name;
+        !setup.renews && (name == "waiter-killed" || name == "waiter-expired"))
+        return text + "This situation needs a holder that renews. Try waiter-gives-up.";
     if (setup.servers() > 0)
         text += setup.servers() > 1 ? "Connect only to LOCK_SERVERS. "
                                     : "Connect only to LOCK_HOST and LOCK_PORT. ";
@@ -146,6 +149,9 @@ std::string advice_for(const Situation& situation, Outcome outcome, const Setup&
         case Outcome::DidNotHit:
             return for_missed_fault(situation, setup);
         case Outcome::LeftUnused:
+            if (std::string_view(situation.name) == "calm")
+                return "A release must free the lock at the server, and a waiter must hear of it "
+                       "or ask often. If this wait is acceptable, set --max-idle.";
             return "Begin to listen for the release before the last look at the lock, and look "
                    "again after each reconnect. "
                    "If this wait is acceptable, set --max-idle.";

@@ -73,6 +73,10 @@ Result<Setup> setup_of(const Request& request) {
     if (auto error = choose_server(request, setup)) return *error;
     if (arguments.read_write && arguments.permits > 1)
         return usage_error("found --permits and --read-write; expected one kind of lock");
+    if (arguments.no_renewal && arguments.permits > 1)
+        return usage_error(
+            "found --permits and --no-renewal; expected only one, because further clients must "
+            "keep their permits. Test this semaphore with one permit, without --permits");
     setup.permits = arguments.permits;
     setup.has_readers = arguments.read_write;
     setup.renews = !arguments.no_renewal;

@@ -21,14 +21,17 @@ bool needs_attention(const Row& row) {
 }
 
 Tone tone_of(const Row& row) {
-    if (row.verdict.outcome == Outcome::Passed && !row.misses_expected) return Tone::Good;
+    if (row.verdict.outcome == Outcome::Passed && !row.misses_expected && !row.repeats.has_value())
+        return Tone::Good;
     return is_failure(row.verdict.outcome) && !row.is_expected ? Tone::Bad : Tone::Warn;
 }
 
 std::string result_words(const Row& row) {
     std::string words(words_of(row.verdict.outcome));
     if (row.runs > 1) words += fmt::format(" in {} of {}", row.runs_alike, row.runs);
-    if (row.repeats == false) words += ", but not in a second try";
+    if (row.repeats == false)
+        words += is_failure(row.verdict.outcome) ? ", but not in a second try"
+                                                 : ", but only in a second try";
     if (row.is_expected) words += ", as expected";
     if (row.misses_expected) words += ", but expected to fail";
     return words;

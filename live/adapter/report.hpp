@@ -35,6 +35,7 @@ struct Row {
     std::size_t runs_alike = 0;   ///< that had the outcome of the verdict
     std::optional<bool> repeats;  ///< see FinishedTrial
     std::vector<FinishedTrial> trials;
+    std::vector<std::string> missed = {};  ///< the messages that were not disturbed
 };
 
 struct Report {

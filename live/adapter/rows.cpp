@@ -1,4 +1,6 @@
 // Sums up the trials of each situation.
+#include "core/base/joined.hpp"
+
 #include "live/adapter/advice.hpp"
 #include "live/adapter/report.hpp"
 #include <fmt/core.h>
@@ -31,12 +33,31 @@ void name_messages(Row& row, const FinishedTrial& worst) {
     const std::string all = fmt::format("{} message{}", hit.size(), hit.size() == 1 ? "" : "s");
     if (hit.empty())
         row.verdict = {Outcome::DidNotHit, "no such message went through the proxy"};
-    else if (row.verdict.outcome == Outcome::Passed)
+    else if (row.verdict.outcome == Outcome::Passed && !worst.repeats.has_value())
         row.verdict.text = all;
     else if (worst.trial.play.target)
         row.verdict.text =
             fmt::format("{}: {}", name_of(*worst.trial.play.target), row.verdict.text);
     if (!failed.empty()) row.verdict.text += fmt::format(" ({} of {} failed)", failed.size(), all);
+}
+
+/// Names the messages that came in no run.
+std::vector<std::string> missed_messages(const Row& row, const Setup& setup) {
+    std::vector<std::string> names;
+    for (const FinishedTrial& one : row.trials) {
+        const Play& play = one.trial.play;
+        const auto hits = [&](const FinishedTrial& other) {
+            return other.trial.play.target == play.target &&
+                   other.trial.play.reader == play.reader &&
+                   other.verdict.outcome != Outcome::NoSuchMessage;
+        };
+        if (!play.target || !misses_message(play, one.verdict, setup) ||
+            std::ranges::any_of(row.trials, hits))
+            continue;
+        if (std::string name = name_of(*play.target); std::ranges::find(names, name) == names.end())
+            names.push_back(std::move(name));
+    }
+    return names;
 }
 
 void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expectations,
@@ -87,6 +108,9 @@ std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& re
             if (one.choice == choice) row.trials.push_back(one);
         if (row.trials.empty()) continue;
         sum_up(row, setup, expectations, command);
+        row.missed = missed_messages(row, setup);
+        if (std::ranges::find(results.cut_short, choice) != results.cut_short.end())
+            row.missed.push_back(fmt::format("those after the first {}", most_messages));
         // Half a situation can fail, but it cannot pass.
         if (results.is_complete[choice] || is_failure(row.verdict.outcome))
             rows.push_back(std::move(row));
@@ -107,10 +131,15 @@ std::vector<std::string> not_tested(const Report& report, bool has_tokens) {
         else if (row == report.rows.end())
             left_out.emplace_back(situation.name);
         else if (row->verdict.outcome == Outcome::NotTested)
-            add("wrong clocks (" + row->verdict.text + ")");
+            add(fmt::format("{} ({})",
+                            situation.topic == Topic::Clock ? "wrong clocks" : situation.name,
+                            row->verdict.text));
         else if (row->verdict.outcome == Outcome::DidNotHit)
             add(row->name + " (the fault did not hit)");
     }
+    for (const Row& row : report.rows)
+        if (!row.missed.empty() && row.verdict.outcome != Outcome::DidNotHit)
+            add(fmt::format("messages of {} ({})", row.name, joined(row.missed, ", ")));
     constexpr std::size_t most_named = 5;
     if (left_out.size() > most_named)
         gaps.insert(gaps.begin(), fmt::format("{} other situations", left_out.size()));

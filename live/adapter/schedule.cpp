@@ -21,6 +21,12 @@ namespace {
 /// How often a trial is run if its result may be chance.
 constexpr std::size_t most_tries = 3;
 
+/// True if what a client did with a wrong clock is explained by what it did with the right time.
+bool is_explained_by(Outcome control, Outcome shifted) {
+    if (is_unsafe(shifted)) return control == shifted;
+    return is_failure(shifted) ? is_failure(control) : control >= Outcome::DidNotHit;
+}
+
 class Scheduler {
 public:
     Scheduler(const Plan& plan, Setup setup, std::filesystem::path work)
@@ -42,12 +48,13 @@ public:
         } catch (const std::system_error& error) {
             error_ = error.what();
         }
-        Results results{{}, version_, setup_.lease, {}, has_tokens_, error_};
+        Results results{{}, version_, setup_.lease, {}, has_tokens_, error_, cut_short_};
         for (std::size_t i = 0; i < plan_.choices.size(); ++i)
             results.is_complete.push_back(is_complete(i));
         for (const Slot& slot : slots_)
             if (slot.situation() != nullptr &&
-                (slot.state == State::Done || slot.purpose == Purpose::Repeat))
+                (slot.state == State::Done || slot.purpose == Purpose::Repeat ||
+                 is_unsafe(slot.work.verdict.outcome)))
                 results.trials.push_back(slot.work);
         return results;
     }
@@ -177,6 +184,9 @@ private:
             version_ = result.version;
             has_tokens_ = has_tokens_ || result.has_tokens;
         }
+        if (result.error.empty() && slot.tries == 1 &&
+            misses_message(slot.work.trial.play, result.verdict, setup_))
+            return false;
         // A command that has never worked is more likely wrong than unlucky.
         if (result.may_be_chance && slot.tries < (has_worked_ ? most_tries : most_tries - 1)) {
             fmt::print(stderr, "live: trying {} again: {}\n",
@@ -201,6 +211,20 @@ private:
         setup_.hand_over = survey.hand_over;
         surveyed_ = true;
         add_trials(&survey);
+        for (std::size_t i = 0; i < plan_.choices.size(); ++i)
+            if (!plan_.choices[i].target && has_more_messages(survey, *plan_.choices[i].situation))
+                cut_short_.push_back(i);
+    }
+
+    static void take_second_try(Slot& slot, const Verdict& second) {
+        FinishedTrial& work = slot.work;
+        work.repeats = is_failure(second.outcome);
+        if (work.verdict.outcome != Outcome::LeftUnused) return;
+        if (second.outcome > Outcome::LeftUnused)
+            work = {slot.trial(), work.choice, work.run, second};
+        // One slow hand-over may be the machine's doing. It keeps its text and its mark.
+        else if (second.outcome == Outcome::Passed)
+            work.verdict.outcome = Outcome::Passed;
     }
 
     /// Keeps the verdict, and decides whether it needs another trial.
@@ -208,15 +232,10 @@ private:
         Verdict& verdict = slot.work.verdict;
         const Choice& choice = plan_.choices[slot.work.choice];
         const bool is_bad = result.verdict.outcome >= Outcome::DidNotHit;
-        if (slot.purpose == Purpose::Repeat) {
-            slot.work.repeats = is_failure(result.verdict.outcome);
-            // One slow hand-over may be the machine's doing.
-            if (verdict.outcome != Outcome::LeftUnused || is_bad) return;
-            slot.work = {slot.trial(), slot.work.choice, slot.work.run, result.verdict};
-            return;
-        }
+        if (slot.purpose == Purpose::Repeat) return take_second_try(slot, result.verdict);
         if (slot.purpose == Purpose::Verdict) verdict = result.verdict;
-        if (slot.purpose == Purpose::Control && is_bad)
+        if (slot.purpose == Purpose::Control &&
+            is_explained_by(result.verdict.outcome, verdict.outcome))
             verdict = {Outcome::NotTested, "under libfaketime, it also fails with the right time",
                        result.verdict.details};
         if (result.needs_force) {
@@ -260,6 +279,7 @@ private:
     const std::filesystem::path work_;
     const std::size_t cores_ = std::max(2U, std::thread::hardware_concurrency());
     std::deque<Slot> slots_;
+    std::vector<std::size_t> cut_short_;
     std::size_t choices_done_ = 0;
     bool surveyed_ = false;
     bool lease_is_unknown_ = false;
@@ -270,6 +290,11 @@ private:
 };
 
 }  // namespace
+
+bool misses_message(const Play& play, const Verdict& verdict, const Setup& setup) {
+    return verdict.outcome == Outcome::NoSuchMessage && play.target &&
+           (play.target->phase != Phase::Renew || setup.expiry != Expiry::Connection);
+}
 
 Results run_plan(const Plan& plan, const Setup& setup) {
     const auto work = live::WorkFolder::make();

@@ -44,8 +44,13 @@ struct Results {
     Duration lease;                     ///< Setup::lease in the end
     std::vector<bool> is_complete;      ///< for each choice; false after a signal or an error
     bool has_tokens = false;
-    std::string error = {};  ///< why the test has ended early
+    std::string error = {};                   ///< why the test has ended early
+    std::vector<std::size_t> cut_short = {};  ///< the choices that have more than `most_messages`
 };
+
+/// True if the trial should have met its message. Renewals are not surveyed, and a lock without a
+/// lease needs none.
+bool misses_message(const Play& play, const Verdict& verdict, const Setup& setup);
 
 /// Runs the trials in processes of their own, several at once, because they mostly wait. Prints the
 /// progress. Ends at the first error, or when harness::StopSignals has caught a signal.

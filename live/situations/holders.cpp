@@ -19,10 +19,14 @@ Verdict calm(Stage& stage) {
         stage.await_grant(to);
         slowest = std::max(slowest, {to.hold().granted - from.hold().ended});
     }
-    stage.release(stage.client(0));
     const bool is_slow = slowest > stage.setup().max_idle.value_or(slowest);
-    return unless_lost(stage, {is_slow ? Outcome::LeftUnused : Outcome::Passed,
-                               "the lock moved within " + rough_text(slowest)});
+    Verdict verdict{is_slow ? Outcome::LeftUnused : Outcome::Passed,
+                    "the lock moved within " + rough_text(slowest)};
+    // A slow hand-over may come from rare polls, or from a release that frees nothing.
+    if (!stage.client(0).is_gone() && !stage.client(1).is_gone())
+        verdict.add(take_after_release(stage, stage.client(0), stage.client(1)));
+    for (const std::size_t number : {0U, 1U}) stage.release(stage.client(number));
+    return unless_lost(stage, verdict);
 }
 
 Verdict long_hold(Stage& stage) {

@@ -26,10 +26,21 @@ Verdict two_holders(const Setup& setup, const Hold& hold, const Hold& next) {
                               first, mode(hold))};
 }
 
+/// True if the client was seen to stop relying on the hold by this time, without being asked to.
+bool stops_by(const Trace& trace, const Hold& hold, Time time) {
+    if (!hold.confirmations.empty() && hold.confirmations.back().asked > time) return false;
+    return hold.ending == Hold::Ending::Told || hold.ending == Hold::Ending::Died ||
+           hold.is_in_doubt || std::min(hold.ended, trace.end) > time;
+}
+
 /// Judges a hold on which its client still relied when `next` was granted.
 Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const Hold& next) {
     const Beliefs beliefs(trace, setup);
-    if (next.granted >= trace.old_leader_back)
+    // The server may take a lock away, but the library must still notice that.
+    const Time noticed =
+        next.granted + (longest_server_overlap(setup) + std::min(trace.stall, setup.lease)).ns;
+    if (next.granted >= trace.old_leader_back &&
+        (stops_by(trace, hold, noticed) || stops_by(trace, next, noticed)))
         return {Outcome::ServerLimit, "two holders: " + trace.old_leader_limit};
     const bool was_hit = beliefs.fault_of(next.client, next.asked, next.granted) != nullptr;
     if (was_hit && beliefs.outranked_by(next) == &hold && beliefs.counted(next).empty())
@@ -117,9 +128,17 @@ Verdict judge_holds(const Trace& trace, const Setup& setup) {
     return verdict;
 }
 
+Duration longest_server_overlap(const Setup& setup) {
+    // An old primary renews locks until it is demoted. Sentinels watch it for 8 s before they do
+    // that, and ask for its role only every 10 s.
+    const Duration demotion = seconds(setup.teamwork() == Teamwork::Failover ? 20 : 0);
+    return demotion + setup.lease + time_to_notice;
+}
+
 bool has_moved(const Trace& trace) {
     return trace.faults.empty() || std::ranges::any_of(trace.holds, [&](const Hold& hold) {
-               return hold.client < scripted_clients && hold.granted > trace.faults.front().from;
+               return hold.client < scripted_clients && hold.granted > trace.faults.front().from &&
+                      hold.granted < trace.witness_called;
            });
 }
 

@@ -11,7 +11,10 @@ namespace lockstep::adapter {
 /// Finds the clients that relied on the lock at the same time, and says which of them is to blame.
 Verdict judge_holds(const Trace& trace, const Setup& setup);
 
-/// False if there was a fault, and no client got the lock during or after it.
+/// For how long a replaced leader that comes back can keep two correct clients at work.
+Duration longest_server_overlap(const Setup& setup);
+
+/// False if there was a fault, and after it no scripted client but the witness got the lock.
 bool has_moved(const Trace& trace);
 
 /// Says how and when the first holder stopped relying on the lock, for a situation that passed.

@@ -4,16 +4,17 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 namespace lockstep::adapter {
 namespace {
 
 constexpr std::array<std::string_view, all_phases.size()> phase_names{
     "acquire", "check", "renew", "release", "wait", "handover", "wake"};
-/// The most messages of one phase and direction that are disturbed.
-constexpr std::size_t most_messages = 16;
 /// The first renewal often differs from the later ones, because it loads a script.
 constexpr std::size_t renewals_disturbed = 2;
+constexpr std::size_t hand_overs_timed = 5;
 
 /// Makes client a go through the phase. Returns when the trap has caught its message, or when that
 /// cannot happen any more.
@@ -75,6 +76,13 @@ bool move_lock(Stage& stage, Client& slow, Client& next, const Trap& trap, bool 
     return stage.is_granted(next, setup.past_lease());
 }
 
+Verdict unmoved_by_delay(Stage& stage, bool is_forced) {
+    if (!scripts::has_lease(stage))
+        return {Outcome::Blocks, "no lease: the others waited for the whole delay"};
+    stage.trace().needs_force = !is_forced;
+    return {Outcome::DidNotHit, "the lock never moved during the delay"};
+}
+
 /// The end of a trial in which `slow` has or is about to get the lock when its message is caught.
 Verdict overtake(Stage& stage, Client& slow, Client& next, const Trap& trap, Phase phase,
                  bool is_forced) {
@@ -99,15 +107,11 @@ Verdict overtake(Stage& stage, Client& slow, Client& next, const Trap& trap, Pha
         if (slow.holds() && slow.hold().granted < next.hold().granted) stage.observe(slow);
     }
     stage.finish(next);
-    if (moved || trap.loses) return {};
-    if (!scripts::has_lease(stage))
-        return {Outcome::Blocks, "no lease: the others waited for the whole delay"};
-    stage.trace().needs_force = !is_forced;
-    return {Outcome::DidNotHit, "the lock never moved during the delay"};
+    return moved || trap.loses ? Verdict{} : unmoved_by_delay(stage, is_forced);
 }
 
 /// Disturbs a message with which b asks for the lock that a holds.
-Verdict disturb_attempt(Stage& stage, const Trap& trap, Phase phase) {
+Verdict disturb_attempt(Stage& stage, const Trap& trap, Phase phase, bool is_forced) {
     Client& a = stage.client(0);
     Client& b = stage.client(1);
     const Setup& setup = stage.setup();
@@ -115,7 +119,8 @@ Verdict disturb_attempt(Stage& stage, const Trap& trap, Phase phase) {
     stage.settle(a);
     b.line().set(trap);
     stage.queue(b, [&] { return b.line().caught_at().has_value(); });
-    if (!stage.wait([&] { return b.line().caught_at().has_value(); }, setup.ttl / 4))
+    if (!stage.wait([&] { return b.line().caught_at().has_value(); },
+                    setup.renews ? setup.ttl : setup.ttl / 4))
         return {Outcome::NoSuchMessage};
     stage.record_trap(b, trap);
     if (!a.holds()) return {Outcome::DidNotHit, "client-a did not hold the lock until the fault"};
@@ -127,7 +132,7 @@ Verdict disturb_attempt(Stage& stage, const Trap& trap, Phase phase) {
         scripts::outlast_lease(stage, a);
         if (c.grants() == 0) c.acquire();
         stage.release(a);
-        stage.is_granted(c, time_to_notice + setup.hand_over);
+        if (!move_lock(stage, b, c, trap, is_forced)) verdict = unmoved_by_delay(stage, is_forced);
         stage.heal();
         stage.is_granted(b, time_to_notice);
     } else if (trap.loses) {
@@ -162,6 +167,46 @@ Verdict disturb_waking(Stage& stage, const Trap& trap, bool is_forced) {
     Verdict verdict = scripts::hand_over(stage, a, 2);
     stage.finish(a);
     return verdict;
+}
+
+/// Goes on from a first hand-over to b, and times more of them, and then a takeover.
+void time_moves(Stage& stage, Survey& survey) {
+    Client* holder = &stage.client(1);
+    Client* other = &stage.client(0);
+    const Duration patience = stage.setup().patience;
+    std::vector<Duration> spans;
+    for (;;) {
+        spans.push_back({std::max<Time>(0, holder->hold().granted - other->hold().ended)});
+        // The median, because a poll may be lucky, and a hand-over may meet the very race that the
+        // situations look for.
+        std::ranges::sort(spans);
+        survey.hand_over = spans[(spans.size() - 1) / 2];
+        stage.wait([&] { return !other->owes_release(); }, patience);
+        if (spans.size() == hand_overs_timed) break;
+        stage.queue(*other);
+        holder->release();
+        stage.await_grant(*other);
+        std::swap(holder, other);
+    }
+    if (is_failure(scripts::take_after_release(stage, *holder, *other).outcome))
+        survey.hand_over = {};
+    other->kill();
+    const Time killed = stage.now();
+    holder->acquire();
+    if (stage.is_granted(*holder, patience)) survey.takeover = {holder->hold().granted - killed};
+}
+
+/// How many messages of the phase the situation is about.
+std::size_t messages_in(const Survey& survey, const Situation& situation, Phase phase) {
+    if (!situation.trap || Target{phase}.is_of_waiter() != (situation.topic == Topic::Waiter))
+        return 0;
+    const auto direction = static_cast<std::size_t>(situation.trap->direction);
+    const auto of = [&](Phase one) {
+        return survey.messages[static_cast<std::size_t>(one)][direction];
+    };
+    // A waiter that polls fast may make many attempts until the release is carried out.
+    return phase == Phase::Wake ? std::min(of(phase), of(Phase::Wait) + of(Phase::Acquire))
+                                : of(phase);
 }
 
 }  // namespace
@@ -219,18 +264,7 @@ Survey take_survey(Stage& stage) {
         a.hush(0);
         stage.await_grant(b);
         count(b, Phase::Wake);
-        survey.hand_over = {std::max<Time>(0, b.hold().granted - a.hold().ended)};
-        // The faster of two, because one may have met the very race that the situations look for.
-        stage.queue(a, [&] { return a.refusals() > 0; });
-        b.release();
-        stage.await_grant(a);
-        survey.hand_over =
-            std::min(survey.hand_over, {std::max<Time>(0, a.hold().granted - b.hold().ended)});
-        stage.wait([&] { return !b.owes_release(); }, patience);
-        a.kill();
-        const Time killed = stage.now();
-        b.acquire();
-        if (stage.is_granted(b, patience)) survey.takeover = {b.hold().granted - killed};
+        time_moves(stage, survey);
     } catch (const Curtain&) {
         survey.takeover = {};  // the situations report what is wrong
     }
@@ -239,30 +273,28 @@ Survey take_survey(Stage& stage) {
 
 std::vector<Target> targets_in(const Survey& survey, const Situation& situation) {
     if (!situation.trap) return {};
-    const auto direction = static_cast<std::size_t>(situation.trap->direction);
-    const auto count = [&](Phase phase) {
-        const auto of = [&](Phase one) {
-            return survey.messages[static_cast<std::size_t>(one)][direction];
-        };
-        // A waiter that polls fast may make many attempts until the release is carried out.
-        return phase == Phase::Wake ? std::min(of(phase), of(Phase::Wait) + of(Phase::Acquire))
-                                    : of(phase);
-    };
     const bool of_waiter = situation.topic == Topic::Waiter;
     std::vector<Target> targets;
-    for (const Phase phase : all_phases)
-        for (Target target{phase}; target.number <= std::min(count(phase), most_messages);
-             ++target.number)
-            if (target.is_of_waiter() == of_waiter) targets.push_back(target);
+    for (const Phase phase : all_phases) {
+        const std::size_t count = std::min(messages_in(survey, situation, phase), most_messages);
+        for (Target target{phase}; target.number <= count; ++target.number)
+            targets.push_back(target);
+    }
     // Without any message, one trial reports that the fault did not hit.
     if (targets.empty()) targets.push_back({of_waiter ? Phase::Wait : Phase::Acquire});
     return targets;
 }
 
+bool has_more_messages(const Survey& survey, const Situation& situation) {
+    return std::ranges::any_of(all_phases, [&](Phase phase) {
+        return messages_in(survey, situation, phase) > most_messages;
+    });
+}
+
 Verdict scripts::disturb_message(Stage& stage, Trap trap, const Target& target, bool is_forced) {
     trap.number = target.number;
     if (target.phase == Phase::Wake) return disturb_waking(stage, trap, is_forced);
-    if (target.is_of_waiter()) return disturb_attempt(stage, trap, target.phase);
+    if (target.is_of_waiter()) return disturb_attempt(stage, trap, target.phase, is_forced);
     Client& a = stage.client(0);
     run_into(stage, trap, target.phase);
     if (!a.line().caught_at()) return {Outcome::NoSuchMessage};

@@ -1,4 +1,5 @@
 // The scripts that take servers away.
+#include "live/situations/judge.hpp"
 #include "live/situations/scripts.hpp"
 #include <fmt/core.h>
 
@@ -27,6 +28,22 @@ void begin_outage(Stage& stage, Outage how) {
     else
         stage.stop_server(std::nullopt,
                           how == Outage::ServersKilled ? Signal::Kill : Signal::Pause);
+}
+
+/// Waits until a or b confirms the lock, and returns how long that took.
+Duration await_work(Stage& stage, Duration outage) {
+    const Client& a = stage.client(0);
+    const Client& b = stage.client(1);
+    const Duration patience = stage.setup().patience;
+    const Time from = stage.now();
+    const auto one_works = [&] { return a.confirmed_since(from) || b.confirmed_since(from); };
+    // A client may exit when it is told. Then its supervisor starts a new one.
+    if (!stage.wait([&] { return one_works() || (a.is_gone() && b.is_gone()); }, patience))
+        throw Curtain{{Outcome::Stuck,
+                       fmt::format("no client worked within {} after an outage of {}",
+                                   rough_text(patience), rough_text(outage)),
+                       b.last_lines()}};
+    return {stage.now() - from};
 }
 
 }  // namespace
@@ -60,21 +77,23 @@ Verdict outage(Stage& stage, Outage how) {
     stage.dwell(span - setup.lease);
     if (how == Outage::ServersKilled) stage.restart_servers();
     stage.heal();
-    const Time over = stage.now();
-    const auto one_works = [&] { return a.confirmed_since(over) || b.confirmed_since(over); };
-    // A client may exit when it is told. Then its supervisor starts a new one.
-    if (!stage.wait([&] { return one_works() || (a.is_gone() && b.is_gone()); }, setup.patience))
-        return {Outcome::Stuck,
-                fmt::format("no client worked within {} after an outage of {}",
-                            rough_text(setup.patience), rough_text(span)),
-                b.last_lines()};
-    const Duration idle{stage.now() - over};
-    for (Client* const client : {&a, &b}) client->insist(false);
-    // The other one must not begin to work, too.
-    if (stage.wait([&] { return a.holds() && b.holds(); }, setup.past_lease()))
-        stage.observe(a.hold().granted < b.hold().granted ? a : b);
+    const Duration idle = await_work(stage, span);
+    // The one that works may only remember its lock, and the other may never connect again.
     stage.start_clients(3);
-    stage.finish(stage.client(2));
+    Client& c = stage.client(2);
+    c.acquire();
+    if (stage.wait([&] { return c.grants() > 0 || (a.holds() && b.holds()); },
+                   setup.past_lease())) {
+        const bool is_a_older = a.holds() && (!b.holds() || a.hold().granted < b.hold().granted);
+        stage.observe(is_a_older ? a : b);
+    }
+    if (c.grants() > 0) {
+        // So the work of the old client has not shown that it can reach a server.
+        stage.release(c);
+        await_work(stage, span);
+    }
+    for (Client* const client : {&a, &b}) client->insist(false);
+    stage.finish(c);
     return {Outcome::Passed, fmt::format("one client worked {} after an outage of {}",
                                          rough_text(idle), rough_text(span))};
 }
@@ -98,7 +117,9 @@ Verdict lose_server(Stage& stage, bool is_leader, Signal signal) {
         stage.queue(a);
         if (is_leader) stage.expect_old_leader();
         stage.heal();
-        if (stage.is_granted(a, setup.past_lease())) stage.observe(b);
+        if (stage.is_granted(a, setup.past_lease()))
+            stage.wait([&] { return !a.holds() || !b.holds(); },
+                       std::max(setup.ttl * 4, longest_server_overlap(setup) + setup.past_lease()));
     }
     stage.finish(a);
     return {Outcome::Passed,

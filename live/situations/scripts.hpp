@@ -55,6 +55,9 @@ Verdict passed_by_holder(Stage& stage);
 Verdict unless_lost(Stage& stage, Verdict verdict);
 /// Lets the holder keep the lock until the leases of silent clients are over, or the lock moves.
 void outlast_lease(Stage& stage, const Client& holder);
+/// Lets the holder release while nobody waits, and then `next` take the lock. Its first attempt
+/// must succeed, however rarely it polls.
+Verdict take_after_release(Stage& stage, Client& holder, Client& next);
 /// Lets the holder release, ends all faults, and judges how long the lock then stays unused.
 /// `leases` is the number of leases for which the fault may have left an entry in the way.
 Verdict hand_over(Stage& stage, Client& holder, std::int64_t leases);

@@ -40,6 +40,8 @@ struct Target {
     bool is_of_waiter() const { return phase >= Phase::Wait; }
     bool operator==(const Target&) const = default;
 };
+/// The most messages of one phase and direction that are disturbed.
+inline constexpr std::size_t most_messages = 16;
 /// "acquire-2"
 std::string name_of(const Target& target);
 std::optional<Target> target_named(std::string_view name);
@@ -49,7 +51,7 @@ struct Survey {
     /// How many messages there are, by Phase and Direction.
     std::array<std::array<std::size_t, 2>, all_phases.size()> messages{};
     Duration takeover;   ///< from the death of a holder to the next grant; zero if none came
-    Duration hand_over;  ///< from a release to the next grant
+    Duration hand_over;  ///< from a release to the next grant; zero if a release frees nothing
 };
 
 /// What a situation needs besides a lock.
@@ -79,6 +81,8 @@ std::string title_of(const Situation& situation, bool is_wrapper);
 std::string what_is_missing(const Situation& situation, const Setup& setup);
 /// The messages that a situation with a trap disturbs, one after another.
 std::vector<Target> targets_in(const Survey& survey, const Situation& situation);
+/// True if these are not all, because a phase has too many.
+bool has_more_messages(const Survey& survey, const Situation& situation);
 
 /// One way to play a situation.
 struct Play {

@@ -1,6 +1,7 @@
 #include "live/situations/stage.hpp"
 
 #include "live/situations/beliefs.hpp"
+#include "live/situations/judge.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -210,6 +211,14 @@ void Stage::finish(Client& witness) {
     heal();
     has_direct_connection_ = engine_.is_bypassed();
     drain();
+    // A waiter that has given up after errors may only be slow to connect again.
+    for (Client& client : clients_) {
+        if (client.unknowns() < most_unknowns || has_moved(trace_)) continue;
+        client.acquire();
+        is_granted(client, setup_.patience);
+        drain();
+    }
+    trace_.witness_called = now();
     witness.acquire();
     drain();
 }

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <string_view>
 
 namespace lockstep::adapter::scripts {
 
@@ -68,6 +69,26 @@ void outlast_lease(Stage& stage, const Client& holder) {
                stage.setup().past_lease());
 }
 
+Verdict take_after_release(Stage& stage, Client& holder, Client& next) {
+    const Setup& setup = stage.setup();
+    stage.release(holder);
+    stage.dwell(milliseconds(200));  // an adapter may answer before the release is carried out
+    const Time asked = stage.now();
+    next.acquire();
+    stage.await_grant(next);
+    const Duration took{next.hold().granted - asked};
+    // The first grant shows what a free lock costs, such as the start of a wrapper.
+    const Hold& first = stage.trace().holds.front();
+    // A library may release by ending its session, after which Consul's lock delay begins.
+    const bool delays = setup.server != nullptr && std::string_view(setup.server->name) == "consul";
+    const Duration usual = Duration{first.granted - first.asked} +
+                           std::max(setup.ttl / 2, milliseconds(500)) + seconds(delays ? 15 : 0);
+    if (took <= std::max(usual, setup.max_idle.value_or(usual)) + stage.trace().stall) return {};
+    return {Outcome::LeftUnused,
+            fmt::format("the lock stayed taken for {} after the release of {}",
+                        rough_text({next.hold().granted - holder.hold().ended}), holder.name())};
+}
+
 Verdict hand_over(Stage& stage, Client& holder, std::int64_t leases) {
     const Setup& setup = stage.setup();
     stage.release(holder);
@@ -83,8 +104,8 @@ Verdict hand_over(Stage& stage, Client& holder, std::int64_t leases) {
     if (idle <= allowed + stage.trace().stall)
         return {Outcome::Passed, "the lock moved within " + rough_text(idle)};
     return {Outcome::LeftUnused,
-            fmt::format("{} waited {} for a free lock; without a fault, it takes {}",
-                        client_name(next->client), rough_text(idle), rough_text(setup.hand_over))};
+            fmt::format("{} waited {} for a free lock; the limit is {}", client_name(next->client),
+                        rough_text(idle), rough_text(allowed))};
 }
 
 }  // namespace lockstep::adapter::scripts

@@ -82,7 +82,8 @@ struct Trace {
     /// When a leader came back that is known to give the lock to a second client, and how it does.
     Time old_leader_back = never;
     std::string old_leader_limit;
-    bool needs_force = false;  ///< see Play::is_forced
+    Time witness_called = never;  ///< see Stage::finish()
+    bool needs_force = false;     ///< see Play::is_forced
     Time end = 0;
     /// The longest time for which the machine did not let the test run.
     Duration stall;

@@ -31,6 +31,10 @@ enum class Outcome : std::uint8_t {
 inline bool is_failure(Outcome outcome) {
     return outcome > Outcome::DidNotHit;
 }
+/// True if two clients could have written, or one with the wrong token.
+inline bool is_unsafe(Outcome outcome) {
+    return outcome >= Outcome::BadToken;
+}
 /// For people: "never told".
 std::string_view words_of(Outcome outcome);
 /// For options and JSON: "never-told".

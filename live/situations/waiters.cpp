@@ -45,6 +45,8 @@ Verdict waiter_leaves(Stage& stage, Leaving how) {
     Verdict verdict = hand_over(stage, a, 1);
     if (needed_signal && !stage.setup().is_wrapper)
         verdict.text += "; ended by SIGTERM, as it ignores LOCK_WAIT_MS";
+    if (how != Leaving::GivesUp && !stage.setup().renews && has_lease(stage))
+        verdict.add({Outcome::NotTested, "the holder's one lease ends before the waiter's entry"});
     stage.finish(a);
     return unless_lost(stage, verdict);
 }
