@@ -9,6 +9,7 @@
 #include "live/real/shell.hpp"
 #include "live/situations/protocol.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -256,10 +257,25 @@ TEST_CASE("adapter-rules: the server is blamed only after its old leader has com
     story.trace.old_leader_back = at_ms(4'000);
     story.grant(1, 200, 5'000);
     story.confirm(0, 5'001, 5'002);
-    story.confirm(1, 5'001, 5'002);
-    CHECK(judge_holds(story.trace, story.setup).outcome == Outcome::ServerLimit);
-    story.trace.holds[1].granted = at_ms(3'000);
-    CHECK(judge_holds(story.trace, story.setup).outcome == Outcome::TwoHolders);
+    story.confirm(1, 15'001, 15'002);
+    const auto outcome = [&] { return judge_holds(story.trace, story.setup).outcome; };
+    SECTION("one holder stops") {
+        story.end(0, 6'000);
+        CHECK(outcome() == Outcome::ServerLimit);
+        story.trace.holds[1].granted = at_ms(3'000);
+        CHECK(is_failure(outcome()));
+    }
+    SECTION("neither is ever told") {
+        story.confirm(0, 15'001, 15'002);
+        CHECK(outcome() == Outcome::TwoHolders);
+    }
+    SECTION("one is told late, which only an old primary excuses") {
+        story.confirm(0, 14'001, 14'002);
+        story.end(0, 14'100);
+        CHECK(outcome() == Outcome::ToldLate);
+        story.setup.server = live::server_kind("redis-failover");
+        CHECK(outcome() == Outcome::ServerLimit);
+    }
 }
 
 TEST_CASE("adapter-rules: the lock has moved only by a grant after the fault") {
@@ -269,6 +285,27 @@ TEST_CASE("adapter-rules: the lock has moved only by a grant after the fault") {
     CHECK_FALSE(has_moved(story.trace));
     story.grant(1, 600, 800);
     CHECK(has_moved(story.trace));
+    story.trace.witness_called = at_ms(750);
+    CHECK_FALSE(has_moved(story.trace));
+}
+
+TEST_CASE("adapter-rules: messages that were not disturbed are named") {
+    const Situation* const situation = situation_named("reply-lost");
+    Survey survey;
+    survey.messages[0].fill(most_messages);
+    CHECK_FALSE(has_more_messages(survey, *situation));
+    survey.messages[0].fill(most_messages + 1);
+    CHECK(has_more_messages(survey, *situation));
+    CHECK_FALSE(has_more_messages(survey, *situation_named("waiter-reply-lost")));
+
+    Results results{{}, "", {}, {true}, false, "", {0}};
+    for (const Outcome outcome : {Outcome::Passed, Outcome::NoSuchMessage})
+        results.trials.push_back(
+            {{{situation, Target{Phase::Acquire, results.trials.size() + 1}}}, 0, 1, {outcome}});
+    const Plan plan{{{situation}}, 1, 1, ""};
+    const auto gaps = not_tested({"", {}, "", rows_of(plan, {}, results, {}, "")}, true);
+    CHECK(std::ranges::count(gaps,
+                             "messages of reply-lost (acquire-2, those after the first 16)") == 1);
 }
 
 TEST_CASE("adapter-rules: lines of the protocol, of the log, and of neither") {

@@ -99,6 +99,7 @@ TEST_CASE("adapter-kinds: semaphores, readers and files are judged by their own 
         {"redis", "semaphore one-too-many", "calm", "two-holders", "--permits 2"},
         {"file", "flock", "calm", "passed", "--read-write"},
         {"redis", "read-write ignores-readers", "calm", "two-holders", "--read-write"},
+        {"redis", "mutex lazy-release", "calm", "left-unused", "", "must free the lock"},
         {"redlock", "redlock", "calm", "passed"},
         {"redis-failover", "failover", "calm", "passed"},
     });
@@ -119,6 +120,10 @@ TEST_CASE("adapter-kinds: each situation with waiters or clocks catches a flaw",
         {"redis", "mutex late-token no-timeout", "request-delayed:acquire-2", "bad-token"},
         {"redis", "one-lease never-stops", "long-hold", "two-holders", "--no-renewal"},
         {"redis", "by-client-clock", "clock-ahead,clock-behind", "two-holders", "", "wall clocks"},
+        {"redis", "one-lease", "waiter-killed,waiter-expired", "did-not-hit", "--no-renewal",
+         "a holder that renews"},
+        {"redis", "queue immortal-waiters no-timeout", "waiter-reply-delayed:wait-1", "did-not-hit",
+         "--patience 5s"},
         {"redis", "read-write one-entry", "readers-share", robbed, "--read-write"},
         {"redis", "read-write immortal-readers", "reader-killed", "stuck",
          "--read-write --patience 5s"},
@@ -132,6 +137,8 @@ TEST_CASE("adapter-kinds: each situation with outages or clusters catches a flaw
     require_lock_results({
         {"redis", "mutex no-reconnect", "outage-cut-off,outage-killed,outage-paused", "stuck",
          soon},
+        {"redis", "remembering", "outage-cut-off,outage-killed,outage-paused",
+         "never-told two-holders", soon},
         {"redis-failover", "failover asks-once", "leader-killed,leader-paused", "stuck",
          "--patience 15s", "sentinels"},
         {"redlock", "redlock needs-all", "minority-killed", "stuck", soon, "majority"},
@@ -149,6 +156,7 @@ TEST_CASE("adapter-kinds: correct locks of each kind pass", "[long]") {
          "outage-cut-off,outage-killed,outage-paused,two-waiters,reply-delayed:check-1", "passed"},
         {"redis", "mutex", "clock-ahead,clock-behind", "passed"},
         {"redis", "queue", waiters, "passed"},
+        {"redis", "mutex backs-off", "calm,waiter-reply-delayed", "passed"},
         {"redis", "listening",
          "waiter-request-delayed:handover-2,waiter-reply-delayed:handover-1,waiter-reply-lost:wake-"
          "1",
@@ -163,6 +171,58 @@ TEST_CASE("adapter-kinds: correct locks of each kind pass", "[long]") {
         {"file", "flock", "waiter-killed,holder-killed", "passed"},
         {"postgres", "keepalive", "holder-cut-off", "passed"},
     });
+}
+
+TEST_CASE("adapter-kinds: a lock moves in clusters of etcd and ZooKeeper", "[long]") {
+    const Folder folder;
+    const auto passes = [&](const std::string& needs, const std::string& arguments) {
+        if (shell(needs).code != 0) {
+            WARN("not tested, because this fails: " << needs);
+            return;
+        }
+        const Answer answer = folder.lockstep_says("live " + arguments + " --situation calm");
+        INFO(answer.out);
+        CHECK((says(answer, "1 passed") || says(answer, "the machine stalled")));
+    };
+    passes("command -v etcd && command -v etcdctl",
+           "etcd-cluster --wrapper 'etcdctl --endpoints {servers} lock {lock} -- {job}'");
+    passes(
+        "command -v java && ls /usr/share/java/zookeeper.jar && /usr/bin/python3 -c 'import kazoo'",
+        "zookeeper-cluster --ttl 6s --adapter '/usr/bin/python3 " +
+            std::string(places::source_dir) + "/examples/adapters/kazoo_lock.py SUSPENDED LOST'");
+}
+
+TEST_CASE("adapter-kinds: a control that does not start excuses no second holder", "[long]") {
+    if (!can_run_python()) return;
+    const Folder folder;
+    folder.write("client", "case $FAKETIME in +0 | +0.0* | +0s) exit 1;; esac\nexec " +
+                               adapter_of("redis", "by-client-clock") + "\n");
+    const Answer answer =
+        folder.lockstep_says("live redis --adapter 'sh client' --situation clock-ahead");
+    INFO(answer.out);
+    if (says(answer, "is not installed") || says(answer, "cannot be run here")) {
+        WARN("not tested: " << answer.out);
+        return;
+    }
+    CHECK(says(answer, "trying clock-ahead again"));
+    CHECK(answer.code == 1);
+    CHECK(says(answer, "two holders"));
+}
+
+TEST_CASE("adapter-kinds: a slow hand-over that does not repeat is marked", "[long]") {
+    if (!can_run_python()) return;
+    const Folder folder;
+    // In the first try, one client hears each word late.
+    const Answer answer = live_with_starts(
+        folder,
+        "[ $n = 4 ] && { while read verb; do [ $verb = acquire ] && sleep 3; echo $verb; done | " +
+            adapter_of("file", "flock") + "; exit; }",
+        "calm --max-idle 1s");
+    INFO(answer.out);
+    CHECK(answer.code == 0);
+    CHECK(says(answer, "passed, but only in a second try"));
+    CHECK(nlohmann::json::parse(folder.read("r.json")).at("situations").at(0).at("repeats") ==
+          false);
 }
 
 TEST_CASE("adapter-kinds: a failed start is tried again, and the result says what was not tested") {
@@ -244,6 +304,7 @@ TEST_CASE("adapter-kinds: Consul gets no fixed port, and no setting that it does
 
 TEST_CASE("adapter-kinds: options that do not fit together are refused") {
     refuses("live file --adapter cat --permits 2 --read-write", "expected one kind of lock");
+    refuses("live file --adapter cat --permits 2 --no-renewal", "without --permits");
     refuses("live file --adapter cat --permits 0", "--permits");
     refuses("live file --adapter cat --situation holder-cut-off", "cannot be run here");
     refuses("live file --adapter cat --situation readers-share", "--read-write");

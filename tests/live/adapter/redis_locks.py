@@ -5,6 +5,7 @@
 Without flaws, each kind is correct. Each flaw is explained where it acts.
 """
 import os
+import random
 import select
 import socket
 import sys
@@ -80,12 +81,16 @@ class Mutex:
             raise
         if token and "late-token" in FLAWS:  # draws the token in a second step
             token = self.redis.ask("INCR", "token")
+        if not token and "backs-off" in FLAWS:  # no flaw: polls rarely, and at random
+            time.sleep(random.uniform(0, 3))
         return token
 
     def check(self):
         return self.call(self.RENEW) > 0
 
     def release(self):
+        if "lazy-release" in FLAWS:  # only stops renewing
+            return True
         return self.call(self.DROP) > 0
 
 
@@ -114,6 +119,25 @@ class Resending(OneLease):
         replies = [self.redis.read() for _ in range(asked)]
         self.deadline = time.monotonic() + TTL * 0.9
         return replies[0] == "OK"
+
+
+class Remembering(Mutex):
+    """Always wrong. After an error it never connects again, and a holder answers from memory."""
+    is_broken = False
+
+    def call(self, script):
+        if self.is_broken:
+            raise OSError("the connection is closed")
+        self.is_broken = True
+        answer = super().call(script)
+        self.is_broken = False
+        return answer
+
+    def check(self):
+        try:
+            return super().check()
+        except OSError:
+            return True
 
 
 class Listening(Mutex):
@@ -154,9 +178,10 @@ class Queue(Mutex):
     def acquire(self):
         if self.number is None:
             self.me = os.urandom(8).hex()
+            lease = 10**9 if "immortal-waiters" in FLAWS else TTL_MS  # a new entry does not expire
             self.number = self.redis.run("local n = redis.call('incr', KEYS[1]) "
                                          "redis.call('set', KEYS[1] .. n, ARGV[1], 'px', ARGV[2]) return n",
-                                         self.me, TTL_MS)
+                                         self.me, lease)
         first = self.number - 1 if "looks-at-one" in FLAWS else 0  # looks only at the entry before its own
         is_first = self.redis.ask("EXISTS", *(f"job{n}" for n in range(first, self.number))) == 0
         if not self.check():
@@ -252,7 +277,7 @@ class Failover(Mutex):
 def main():
     kinds = {"mutex": Mutex, "one-lease": OneLease, "resending": Resending, "listening": Listening,
              "by-client-clock": ByClientClock, "queue": Queue, "semaphore": Semaphore, "read-write": ReadWrite,
-             "redlock": Redlock, "failover": Failover}
+             "remembering": Remembering, "redlock": Redlock, "failover": Failover}
     lock = kinds[KIND]()
     print("lockstep: ready", flush=True)
     for verb in map(str.strip, sys.stdin):
