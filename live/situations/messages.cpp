@@ -158,6 +158,7 @@ Verdict disturb_waking(Stage& stage, const Trap& trap, bool is_forced) {
     Client& a = stage.client(0);
     Client& b = stage.client(1);
     scripts::hold_and_wait(stage);
+    stage.settle(a);  // or the trap may catch a poll while the release waits for this
     b.line().set(trap);
     stage.release(a);
     stage.wait([&] { return b.line().caught_at() || !b.wants(); }, stage.setup().patience);
