@@ -9,6 +9,7 @@
 #include "harness/services.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/services/lockstepd/restore.hpp"
+#include "scenarios/services/lockstepd/rude_settings.hpp"
 #include "scenarios/services/raft/operator.hpp"
 #include "scenarios/workloads/client_program.hpp"
 #include "scenarios/world/mailer_program.hpp"
@@ -150,6 +151,7 @@ bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id
     if (restores(settings)) return survives_restore(id);
     if (service.built_in_as != "lockstepd" || id != properties::PropertyId::Wake2)
         return has_evidence(service, id);
+    if (services::lockstepd::crowds.in(settings)) return false;  // they disturb each waiter
     const Duration notice = settings.server_link.delay.max * 5 + settings.client_link.delay.max +
                             settings.disk.sync_max + settings.timer_resolution;
     const auto held_up = [](const sim::LinkModel& link) {

@@ -79,7 +79,10 @@ void Effort::on(const Stamp& stamp, const sim::ProcessStarted&) {
 // COST-2. A server may spread its snapshots, so it has a factor of two in both directions.
 
 void Effort::log_was_short(const Stamp& stamp, const Server& server) {
-    const sim::SimTime due = later(server.long_since, prompt);
+    // The snapshot of a large table must not stop the server, so it takes its time.
+    const bool large = opened_ + context_.setup.locks.size() > context_.setup.large_table;
+    const sim::SimTime due =
+        later(server.long_since, large ? prompt + context_.setup.election_timeout_max : prompt);
     if (stamp.at <= due) return;
     context_.ledger.checked(PropertyId::Cost2);
     context_.ledger.object(
