@@ -45,13 +45,7 @@ std::map<std::uint64_t, Json> members_in(const Json& groups) {
 }
 
 /// Adds the member's own `view` of the cluster, or an `error`.
-void ask_member(Service& service, const Json& first, Json& member) {
-    const Json& cluster = first.at("cluster");
-    // A sole server has no address at its first start, or if it listens on all of them.
-    if (member.at("address") == "" && member.at("id") == first.at("member")) {
-        member["view"] = first;
-        return;
-    }
+void ask_member(Service& service, const Json& cluster, Json& member) {
     const auto servers =
         serve::parse_servers(member.at("address").get<std::string>(), service.access().tls);
     if (!servers) {
@@ -78,7 +72,11 @@ Json survey(Service& service, const Json& first) {
         Json members = Json::array();
         for (auto& [id, member] : members_in(newest)) {
             const auto [answer, is_new] = asked.emplace(id, member);
-            if (is_new) ask_member(service, first, answer->second);
+            // A sole server has no address at its first start, or if it listens on all of them.
+            if (member.at("address") == "" && member.at("id") == first.at("member"))
+                answer->second["view"] = first;
+            else if (is_new)
+                ask_member(service, first.at("cluster"), answer->second);
             for (const char* name : {"voter", "memberIn", "voterIn"})
                 answer->second[name] = member.at(name);
             members.push_back(answer->second);

@@ -40,7 +40,8 @@ TEST_CASE("cli: bash completes commands, options, scenarios, keys and groups", "
     CHECK(offered("lockstep explore --watch") == std::set<std::string>{"--watchdog"});
     CHECK(offers("lockstep --config x run --se", "--seed"));
     CHECK_FALSE(offers("lockstep run --", "--jobs"));
-    CHECK(offered("lockstep run pause-past") == std::set<std::string>{"pause-past-lease"});
+    CHECK(offered("lockstep run pause-past") ==
+          std::set<std::string>{"pause-past-lease", "pause-past-lease-on-lockstepd"});
     CHECK(offered("lockstep run ./mi") == std::set<std::string>{"./mine.toml"});
     CHECK_FALSE(offers("lockstep run ''", "notes.txt"));
     CHECK(offered("lockstep explore calm --set lease.tt") == std::set<std::string>{"lease.ttl="});

@@ -44,6 +44,7 @@ void HttpAudit::check_bytes(const Record& record, const sim::Process& server, st
     if (verb != Verb::RenewSession && verb != Verb::Show && verb != Verb::List &&
         verb != Verb::Crowd)
         return;
+    if (bytes <= 1'024) return;  // each connection may have a short answer, such as a refusal
     const Duration moment = std::min(scene_.settings.server_link.delay.min, microseconds(500));
     auto& lists = servers_[record.server].lists;
     while (!lists.empty() && lists.front().first + moment < server.true_now()) lists.pop_front();
