@@ -129,17 +129,18 @@ TEST_CASE("properties: COST-2 objects to a log that grows on") {
 }
 
 TEST_CASE("properties: COST-2 allows a large table one entry for each session and lock") {
-    const auto verdict = [](std::size_t locks, std::uint64_t entries) {
+    const auto verdict = [](std::size_t locks, std::uint64_t entries, std::int64_t wait = 3) {
         Setup setup = cast();
         setup.snapshot_every = 10;
         setup.locks.resize(locks);
         Story story(setup);
         story.by(n1, applies(12, 12));
         story.by(n1, SessionOpened{SessionId(12), Nonce(1), seconds(10), NodeId(9)});
-        story.by(n1, applies(entries, entries)).at(seconds(1));
+        story.by(n1, applies(entries, entries)).at(seconds(wait));
         return story.by(n1, Compacted{LogIndex(entries)}).end(Cost2).verdict;
     };
-    CHECK(verdict(4'095, 21) == Verdict::Violated);
+    CHECK(verdict(4'096, 8'195, 1) == Verdict::Held);  // it is taken in slices
+    CHECK(verdict(4'095, 21, 1) == Verdict::Violated);
     CHECK(verdict(4'096, 8'194) == Verdict::Held);
     CHECK(verdict(4'096, 8'195) == Verdict::Violated);
 }

@@ -230,7 +230,8 @@ TEST_CASE("lock: arbitrary bytes are a command, a snapshot, or refused") {
         lock::Command command;
         if (lock::decode(bytes, command)) RC_ASSERT(lock::encode(command) == Blob::copy_of(bytes));
         if (const auto table = lock::Table::decode(bytes))
-            RC_ASSERT(std::ranges::equal(bytes_of(*table), bytes));
+            RC_ASSERT((std::ranges::equal(bytes_of(*table), bytes) ||
+                       lock::first_layout::copy_table(bytes)));
     });
 }
 

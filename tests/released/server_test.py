@@ -22,7 +22,9 @@ class StoredServerTest(unittest.TestCase):
             self.assertEqual(server.call("GET", "/cluster")[1]["cluster"], then["cluster"])
             for lock in then["locks"]:
                 now = server.lock(lock["resourceKey"])
-                self.assertEqual(now, now | lock | {"holder": now["holder"] | lock["holder"]})  # keys may be added
+                if "holder" in lock:  # it may have more keys now
+                    lock["holder"] = now["holder"] | lock["holder"]
+                self.assertEqual(now, now | lock)
             status, session = server.settled("POST", f"/sessions/{then['session']}/renew", {"clientId": "batch"})
             self.assertEqual((status, session["locks"]), (200, then["sessionLocks"]))
 

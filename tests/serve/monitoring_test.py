@@ -88,6 +88,7 @@ class Healthy(Case):
                 scrapes = Scrapes(cluster)
                 for number in range(10):
                     cluster[number % size].acquire(f"job{number}")
+                    self.expect_status(cluster, 0, r" ok\n\Z")  # a lag of a moment would count as three minutes
                     scrapes.take(3)
                 for server in cluster.servers:
                     server.kill()

@@ -47,10 +47,10 @@ class HttpTest(unittest.TestCase):
         for connection in deaf:
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
             connection.connect(("127.0.0.1", server.port))
-            connection.sendall(b"GET /locks HTTP/1.1\r\nHost: x\r\n\r\n" * 40)
+            connection.sendall(b"GET /locks?limit=1000 HTTP/1.1\r\nHost: x\r\n\r\n" * 40)
         time.sleep(0.1)
         until(lambda: re.search(r"^lockstep_connections [12]?[0-9]$", self.metrics_text(), re.M), "fewer connections")
-        self.assertEqual(len(server.call("GET", "/locks")[1]["locks"]), 1000)
+        self.assertEqual(len(server.call("GET", "/locks?limit=1000")[1]["locks"]), 1000)
 
     def metrics_text(self):
         connection = self.server.connect()
