@@ -12,7 +12,6 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <system_error>
 #include <string_view>
 #include <system_error>
 #include <unistd.h>
