@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,8 @@ constexpr std::array<std::string_view, all_phases.size()> phase_names{
 /// The first renewal often differs from the later ones, because it loads a script.
 constexpr std::size_t renewals_disturbed = 2;
 constexpr std::size_t hand_overs_timed = 5;
+/// Enough for a message that was sent to reach the line.
+constexpr Duration time_in_flight = milliseconds(30);
 
 /// Makes client a go through the phase. Returns when the trap has caught its message, or when that
 /// cannot happen any more.
@@ -153,14 +156,47 @@ Verdict disturb_attempt(Stage& stage, const Trap& trap, Phase phase, bool is_for
     return scripts::unless_lost(stage, verdict);
 }
 
+/// Sets the trap for b, and lets a release. Meanwhile b stands still, because a poll that overtakes
+/// the release is refused, and would take the place of the message that is to be disturbed. Ends
+/// the situation if that may have happened all the same.
+void release_into_trap(Stage& stage, const Trap& trap) {
+    Client& a = stage.client(0);
+    Client& b = stage.client(1);
+    Line& line = b.line();
+    const Duration ttl = stage.setup().ttl;
+    const auto replies = [&] { return line.messages(Direction::Reply); };
+    stage.settle(a);
+    line.count_anew();
+    stage.wait([&] { return !b.open_call(); }, b.refusals() > 0 ? ttl / 8 : time_in_flight);
+    b.pause();
+    stage.dwell(time_in_flight);
+    if (!stage.wait([&] { return replies() >= line.messages(Direction::Request); }, ttl / 4))
+        throw Curtain{{Outcome::DidNotHit, "a request of client-b was under way at the release"}};
+    if (!a.holds() || !b.wants())
+        throw Curtain{{Outcome::DidNotHit, "client-a did not hold the lock until the fault"}};
+    line.set(trap);
+    const std::uint64_t bytes = a.bytes_sent();
+    a.release();
+    // What b gets unasked is the news of the release. A longer pause could cost b its session.
+    stage.wait([&] { return replies() > 0 || !a.owes_release(); }, ttl / 3);
+    // An adapter may answer before the release is carried out.
+    stage.wait([&] { return replies() > 0; }, milliseconds(50));
+    b.resume();
+    const auto is_sent = [&] { return a.bytes_sent() > bytes || !a.owes_release(); };
+    if (replies() == 0 && !is_sent()) {
+        stage.wait(is_sent, stage.setup().patience);
+        if (is_sent() && line.messages(Direction::Request) > 0 && line.caught_at())
+            throw Curtain{{Outcome::DidNotHit, "client-b asked again before the release was sent"}};
+    }
+    stage.release(a);
+}
+
 /// Disturbs a message by which b learns of the release, or takes the lock after it.
 Verdict disturb_waking(Stage& stage, const Trap& trap, bool is_forced) {
     Client& a = stage.client(0);
     Client& b = stage.client(1);
     scripts::hold_and_wait(stage);
-    stage.settle(a);  // or the trap may catch a poll while the release waits for this
-    b.line().set(trap);
-    stage.release(a);
+    release_into_trap(stage, trap);
     stage.wait([&] { return b.line().caught_at() || !b.wants(); }, stage.setup().patience);
     if (!b.line().caught_at()) return {Outcome::NoSuchMessage};
     stage.record_trap(b, trap);

@@ -100,6 +100,9 @@ class OneLease(Mutex):
     def acquire(self):
         self.deadline = time.monotonic() + TTL * 0.9
         token = super().acquire()
+        while not token and "spins" in FLAWS:  # no flaw: polls without a pause, and without being asked
+            self.deadline = time.monotonic() + TTL * 0.9
+            token = super().acquire()
         if "counts-from-reply" in FLAWS:
             self.deadline = time.monotonic() + TTL * 0.9
         return token
