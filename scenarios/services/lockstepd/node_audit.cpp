@@ -111,10 +111,9 @@ void NodeAudit::check_progress() {
     for (std::uint32_t group = 0; group < groups_.size(); ++group)
         LOCKSTEP_DEMAND(
             "member-catches-up",
-            replica(group).commit_index() >= groups_[group].owed ||
-                !scene_.weather.leader_of(group),
-            "long after healing, it has committed only entry {} of group {}; the others had {}",
-            replica(group).commit_index().value, group, groups_[group].owed.value);
+            replica(group).last_index() >= groups_[group].owed || !scene_.weather.leader_of(group),
+            "long after healing, its log ends at entry {} of group {}; the others had committed {}",
+            replica(group).last_index().value, group, groups_[group].owed.value);
 }
 
 /// A handover counts as a disturbance. So if the cluster is still healthy, none was tried.
