@@ -21,7 +21,7 @@ public:
     CRuntime(const CRuntime&) = delete;
     CRuntime& operator=(const CRuntime&) = delete;
 
-    /// Between these calls, new blocks belong to this server. Leave before another fiber runs.
+    /// From enter() to leave(), new memory belongs to this server. No other fiber may run then.
     void enter();
     static void leave();
 

@@ -20,7 +20,7 @@ struct Node {
     /// The last entry up to here that changed the members, or the empty log.
     const Node* change = nullptr;
     const Members* members = nullptr;  ///< after this entry
-    /// An ancestor, chosen as in a skew-binary list, so that `at` takes logarithmic time.
+    /// A shortcut to an earlier entry, with which `at` takes logarithmic time.
     const Node* jump = nullptr;
     std::uint64_t depth = 0;
 

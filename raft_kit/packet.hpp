@@ -8,7 +8,7 @@
 
 namespace lockstep::raft_kit {
 
-/// A message of a library.
+/// A message between two servers of the library under test.
 struct Packet {
     std::uint16_t kind = 0;  ///< counts from the Binding::first_kind of its library
     Blob bytes;

@@ -15,8 +15,8 @@ namespace lockstep::lock::first_layout {
 /// Reads the commands that have got another field since. Returns false for all other bytes.
 bool decode(std::span<const std::byte> bytes, Command& command);
 
-/// Returns the table in today's layout, for Table::decode to judge. The result is one byte longer
-/// at the start, so no bytes can be copied more than three times in a row.
+/// Returns the table in today's layout, for Table::decode to judge. That function may try this
+/// again on the result, which fails after at most three rounds.
 std::optional<Blob> copy_table(std::span<const std::byte> bytes);
 
 /// If `state` is such a table and has this hash, replaces both by today's.
