@@ -228,7 +228,15 @@ TEST_CASE("lock: arbitrary bytes are a command, a snapshot, or refused") {
     check_property("arbitrary bytes", [](const std::vector<std::uint8_t>& raw) {
         const auto bytes = std::as_bytes(std::span(raw));
         lock::Command command;
-        if (lock::decode(bytes, command)) RC_ASSERT(lock::encode(command) == Blob::copy_of(bytes));
+        if (lock::decode(bytes, command)) {
+            // A command of the first layout is written in today's, and means the same.
+            const Blob written = lock::encode(command);
+            lock::Command again;
+            RC_ASSERT(
+                (written == Blob::copy_of(bytes) || lock::first_layout::decode(bytes, again)));
+            RC_ASSERT(lock::decode(written.bytes(), again));
+            RC_ASSERT(lock::encode(again) == written);
+        }
         if (const auto table = lock::Table::decode(bytes))
             RC_ASSERT((std::ranges::equal(bytes_of(*table), bytes) ||
                        lock::first_layout::copy_table(bytes)));

@@ -34,12 +34,26 @@ class Flock:
 class Marker:
     path = os.environ.get("LOCK_FILE")
 
+    def is_old(self):
+        try:
+            return time.time() - os.stat(self.path).st_mtime > TTL
+        except FileNotFoundError:
+            return None
+
+    def take_turns(self):
+        """Both waiters have seen the old file. The second goes on when the first has replaced it."""
+        try:
+            os.mkdir(self.path + ".first")
+            while not os.path.exists(self.path + ".second"):
+                time.sleep(0.005)
+        except FileExistsError:
+            os.makedirs(self.path + ".second", exist_ok=True)
+            while self.is_old() is not False:
+                time.sleep(0.005)
+
     def acquire(self):
-        if KIND == "stale" and os.path.exists(self.path) and time.time() - os.stat(self.path).st_mtime > TTL:
-            # Each waiter needs its own time until it removes the file.
-            with open(self.path + ".order", "a") as order:
-                order.write("x")
-            time.sleep(0.3 * os.stat(self.path + ".order").st_size)
+        if KIND == "stale" and self.is_old():
+            self.take_turns()
             os.unlink(self.path)
         try:
             open(self.path, "x").close()
