@@ -122,7 +122,11 @@ lockstep_library(live live lockstep::history lockstep::live_servers Threads::Thr
 target_link_libraries(lockstep_live PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(live_situations live/situations lockstep::live_servers lockstep::text)
 lockstep_library(live_real live/real lockstep::live_situations lockstep::live)
-lockstep_library(adapter live/adapter lockstep::live_real)
+include(sandbox/sandbox.cmake)
+lockstep_library(live_simulated live/simulated lockstep::live_situations lockstep::live lockstep::sandbox)
+lockstep_library(adapter live/adapter lockstep::live_real lockstep::live_simulated)
+lockstep_library(live_explore live/explore lockstep::adapter)
+lockstep_library(live_seeds live/seeds lockstep::live_explore lockstep::shrink)
 # The pages and reports of `lease` are compiled apart from its simulation, which must be fast.
 file(GLOB reports CONFIGURE_DEPENDS lease/answer*.cpp lease/emit.cpp lease/page*.cpp
   lease/plot*.cpp lease/report*.cpp)
@@ -144,7 +148,7 @@ file(GLOB command_line cli/cli_main.cpp cli/completion.cpp cli/option_checks.cpp
 set_source_files_properties(${command_line} PROPERTIES UNITY_GROUP command_line)
 
 # The whole program except main(), for programs that test your own service.
-lockstep_library(cli cli lockstep::adapter lockstep::timeline lockstep::gate lockstep::compare
+lockstep_library(cli cli lockstep::live_seeds lockstep::timeline lockstep::gate lockstep::compare
   lockstep::lease_known lockstep::services_lockstepd)
 target_compile_definitions(lockstep_cli PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lockstep_cli PRIVATE $<BUILD_INTERFACE:CLI11::CLI11>)

@@ -66,6 +66,19 @@ void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
     add("--junit", arguments.junit, "FILE", "Writes the results as JUnit XML; - for stdout");
 }
 
+void add_simulation_options(CLI::App& command, LiveArguments& arguments) {
+    constexpr const char* group = "From a seed";
+    CLI::Option* const simulate = command
+                                      .add_flag("--simulate", arguments.library.simulate,
+                                                "Runs servers and clients under simulated time")
+                                      ->group(group);
+    command.add_option("--seed", arguments.library.seed, "Runs this seed")
+        ->type_name("N")
+        ->check(whole_number())
+        ->needs(simulate)
+        ->group(group);
+}
+
 }  // namespace
 
 void add_live(CLI::App& app, LiveArguments& arguments) {
@@ -144,6 +157,7 @@ void add_live(CLI::App& app, LiveArguments& arguments) {
     command->add_flag("--yes", arguments.yes, "Also if the service has data of others")
         ->needs(endpoints);
     add_library_options(*command, arguments.library);
+    add_simulation_options(*command, arguments);
     command->footer(
         "Starts the servers and clients on this machine, causes faults, and judges what the\n"
         "clients saw. Everything that was started ends with the command.\n"

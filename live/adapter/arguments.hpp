@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ struct Arguments {
     std::string max_idle;  ///< empty: fits the library
     std::string json;      ///< file; "-": standard output
     std::string junit;
+    bool simulate = false;
+    std::optional<std::uint64_t> seed = {};
 };
 
 }  // namespace lockstep::adapter
