@@ -16,6 +16,7 @@ target_compile_definitions(places PRIVATE
 # The name of each entry begins with the target that builds all that it needs: script/test relies on
 # that.
 function(lockstep_tests name sources)
+  list(REMOVE_ITEM sources "")
   if(NOT sources)
     return()
   endif()
@@ -38,6 +39,9 @@ function(lockstep_tests name sources)
   endif()
   if(name STREQUAL "tests_node")
     set(first base events wire raft lock server node)
+  endif()
+  if(name STREQUAL "tests_sandbox")
+    set(first base)
   endif()
   list(TRANSFORM first REPLACE "(.+)" "$<TARGET_FILE:lockstep_\\1>")
   target_link_options(${name} PRIVATE -Wl,--whole-archive ${first} -Wl,--no-whole-archive)
@@ -66,7 +70,8 @@ function(lockstep_tests name sources)
 endfunction()
 
 file(GLOB_RECURSE all_sources CONFIGURE_DEPENDS *.cpp)
-list(FILTER all_sources EXCLUDE REGEX "/tests/(support|fuzz|planted|core/node|released|serve|raft_kit)/")
+list(FILTER all_sources EXCLUDE REGEX
+  "/tests/(support|fuzz|planted|core/node|released|serve|raft_kit|sandbox)/")
 
 # take_sources(VARIABLE FOLDERS): moves the sources in these folders from all_sources to VARIABLE.
 macro(take_sources variable folders)
@@ -75,6 +80,9 @@ macro(take_sources variable folders)
   list(FILTER all_sources EXCLUDE REGEX "/tests/(${folders})/")
 endmacro()
 take_sources(rapid_sources "rapid")
+take_sources(simulated_sources "live/simulated")
+take_sources(explore_sources "live/explore")
+take_sources(seeds_sources "live/seeds")
 take_sources(adapter_sources "live")
 take_sources(core_sources "core")
 take_sources(sim_sources "sim|layout|text|scenarios/workloads")
@@ -86,7 +94,7 @@ take_sources(scenarios_sources "scenarios")
 set(runs_sources ${all_sources} ${scenarios_sources})
 
 # These are compiled apart from the rest of their binary, which would need too much memory.
-foreach(part IN ITEMS sim properties scenarios)
+foreach(part IN ITEMS sim properties scenarios simulated explore seeds)
   set_source_files_properties(${${part}_sources} PROPERTIES UNITY_GROUP ${part})
 endforeach()
 lockstep_tests(tests_core "${core_sources};${sim_sources};${properties_sources}" lockstep::harness
@@ -123,6 +131,14 @@ include(raft_kit/tests.cmake)
 
 lockstep_tests(tests_adapter "${adapter_sources}" lockstep::adapter)
 add_dependencies(tests_adapter lockstep)
+
+lockstep_tests(tests_simulate "${simulated_sources};${explore_sources};${seeds_sources}"
+  lockstep::live_seeds)
+foreach(program IN ITEMS lockstep lockstepd lockstepctl)
+  if(TARGET tests_simulate AND TARGET ${program})
+    add_dependencies(tests_simulate ${program})
+  endif()
+endforeach()
 
 file(GLOB released_sources CONFIGURE_DEPENDS released/*_test.cpp)
 lockstep_tests(tests_released "${released_sources}" lockstep::repro lockstep::services_lockstepd)

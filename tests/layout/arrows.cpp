@@ -39,6 +39,10 @@ const std::vector<Arrows>& arrows() {
         {"text", {"core/base"}},
         {"text/plot", {"text"}},
         {"posix", {"core/base"}},
+        {"sandbox", {"posix"}},
+        {"sandbox/absent", {"sandbox"}},
+        {"sandbox/kernel", {"sandbox"}},
+        {"sandbox/calls", {"sandbox/kernel"}},
         {"serve/common", {"text", "posix"}},
         {"serve/daemon", {"serve/common", "core/node"}},
         {"serve/ctl", {"serve/common", "core/holder"}},
@@ -55,10 +59,14 @@ const std::vector<Arrows>& arrows() {
         {"live", {"history", "live/servers"}},
         {"gate", {"repro/shrink", "repro/explain", "posix"}},
         {"live/situations", {"live/servers", "text"}},
-        {"live/real", {"live/situations", "live"}},
-        {"live/adapter", {"live/real"}},
+        {"live/drivers", {"live/situations", "live"}},
+        {"live/real", {"live/drivers"}},
+        {"live/simulated", {"live/drivers", "sandbox"}},
+        {"live/adapter", {"live/real", "live/simulated"}},
+        {"live/explore", {"live/adapter"}},
+        {"live/seeds", {"live/explore", "gate"}},
         {"compare", {"repro/shrink", "repro/timeline", "text/plot"}},
-        {"cli", {"live/adapter", "repro/timeline", "gate", "compare", "lease/known"}},
+        {"cli", {"live/seeds", "repro/timeline", "gate", "compare", "lease/known"}},
         {"raft_kit", {"cli"}},
         {"bench", {"cli", "lease/known"}},
         {"bench/simgrid", {}},
@@ -110,6 +118,7 @@ const std::vector<Guest>& guests() {
         {"curl/", {"live/http"}},
         {"hiredis/", {"live/redis"}},
         {"zookeeper/", {"live/zookeeper"}},
+        {"seccomp.h", {"sandbox/"}},
         {"linux/", {"live/network", "live/real/loopback"}},
         {"net/", {"live/network"}},
         {"netinet/", {"live/cluster", "live/network", "live/real/loopback", "tests/history/live"}},
@@ -135,6 +144,17 @@ const std::vector<Guest>& guests() {
 /// Headers of the standard library look like none of the others.
 bool is_standard(std::string_view name) {
     return name.find_first_of("/.") == std::string_view::npos;
+}
+
+/// A header of the kernel or of the C library.
+bool is_of_system(std::string_view name) {
+    constexpr std::array<std::string_view, 6> folders = {"sys/", "linux/",   "asm/",
+                                                         "net/", "netinet/", "arpa/"};
+    constexpr std::array<std::string_view, 14> files = {
+        "cpuid.h", "dirent.h",  "elf.h",   "fcntl.h",     "grp.h",   "ifaddrs.h", "netdb.h",
+        "poll.h",  "pthread.h", "sched.h", "semaphore.h", "spawn.h", "termios.h", "unistd.h"};
+    return std::ranges::find(files, name) != files.end() ||
+           std::ranges::any_of(folders, [name](std::string_view f) { return name.starts_with(f); });
 }
 
 const Arrows* arrows_of(std::string_view room) {
@@ -163,6 +183,9 @@ std::optional<std::string> objection_to_guest(std::string_view path, std::string
     if (path.starts_with("bench/service/")) return std::nullopt;  // a client of real servers
     // Sockets, files and clocks are the whole job of serve/.
     if (path.starts_with("serve/") && !name.starts_with("fmt/")) return std::nullopt;
+    // The sandbox imitates the kernel, so it and its tests need all headers of the system.
+    if ((path.starts_with("sandbox/") || path.starts_with("tests/sandbox/")) && is_of_system(name))
+        return std::nullopt;
     for (const Guest& guest : guests()) {
         if (!name.starts_with(guest.header)) continue;
         if (std::ranges::any_of(guest.rooms,

@@ -90,6 +90,10 @@ TEST_CASE("layout: arrows go down, all the way, and nowhere else") {
     CHECK_FALSE(arrow_allowed("lease", "gate"));
     CHECK_FALSE(arrow_allowed("compare", "lease"));
     CHECK_FALSE(arrow_allowed("live/adapter", "gate"));
+    CHECK_FALSE(arrow_allowed("sandbox/calls", "core/events"));
+    CHECK_FALSE(arrow_allowed("sandbox/calls", "text"));
+    CHECK_FALSE(arrow_allowed("live/simulated", "sandbox/kernel"));
+    CHECK_FALSE(arrow_allowed("live/situations", "sandbox"));
     CHECK_FALSE(arrow_allowed("bench", "tests"));
     CHECK_FALSE(arrow_allowed("harness", "tests"));
     CHECK_FALSE(arrow_allowed("core/unheard", "core/base"));
@@ -132,6 +136,9 @@ TEST_CASE("layout: a library stays in its room") {
     CHECK(angled("core/lock/table.cpp", "xxhash.h"));
     CHECK(angled("core/lock/table.cpp", "unistd.h"));
     CHECK(angled("sim/disk.cpp", "sys/stat.h"));
+    CHECK_FALSE(angled("sandbox/calls/time.cpp", "linux/futex.h"));
+    CHECK(angled("sandbox/calls/time.cpp", "hiredis/hiredis.h"));
+    CHECK(angled("live/simulated/engine.cpp", "seccomp.h"));
     CHECK(angled("harness/run.cpp", "nobody/knows.hpp"));
     CHECK(angled("core/lock/table.cpp", "core/base/time.hpp"));
 }

@@ -24,9 +24,10 @@ std::vector<SourceFile> read_tree() {
     namespace fs = std::filesystem;
     const fs::path root = places::source_dir;
     std::vector<SourceFile> files;
-    for (const char* folder : {"text", "posix", "input", "core", "sim", "properties", "scenarios",
-                               "harness", "gate", "repro", "lease", "history", "live", "compare",
-                               "cli", "raft_kit", "serve", "tests", "bench"}) {
+    for (const char* folder :
+         {"text",    "posix",    "input",   "core",  "sim",     "properties", "scenarios",
+          "harness", "gate",     "repro",   "lease", "history", "live",       "compare",
+          "cli",     "raft_kit", "sandbox", "serve", "tests",   "bench"}) {
         if (!fs::exists(root / folder)) continue;
         for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
             const std::string extension = entry.path().extension().string();
