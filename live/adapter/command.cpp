@@ -57,42 +57,6 @@ std::optional<Error> choose_server(const Request& request, Setup& setup) {
     return std::nullopt;
 }
 
-Result<Setup> setup_of(const Request& request) {
-    const Arguments& arguments = request.arguments;
-    if (arguments.adapter.empty() == arguments.wrapper.empty())
-        return usage_error(
-            "these options test a library; expected either --adapter COMMAND or "
-            "--wrapper COMMAND");
-    Setup setup;
-    setup.is_wrapper = !arguments.wrapper.empty();
-    setup.command = setup.is_wrapper ? arguments.wrapper : arguments.adapter;
-    if (setup.is_wrapper && setup.command.find("{job}") == std::string::npos)
-        return usage_error(
-            "--wrapper: found no {job}; expected a command such as 'etcdctl "
-            "--endpoints {host}:{port} lock {lock} -- {job}'");
-    if (auto error = choose_server(request, setup)) return *error;
-    if (arguments.read_write && arguments.permits > 1)
-        return usage_error("found --permits and --read-write; expected one kind of lock");
-    if (arguments.no_renewal && arguments.permits > 1)
-        return usage_error(
-            "found --permits and --no-renewal; expected only one, because further clients must "
-            "keep their permits. Test this semaphore with one permit, without --permits");
-    setup.permits = arguments.permits;
-    setup.has_readers = arguments.read_write;
-    setup.renews = !arguments.no_renewal;
-    setup.can_shift_clocks = find_libfaketime().has_value();
-    setup.max_idle = request.max_idle;
-    setup.ttl = setup.lease = request.ttl;
-    const Duration slowness = setup.server == nullptr ? Duration{} : setup.server->slowness;
-    setup.patience =
-        request.patience != Duration{} ? request.patience : request.ttl * 3 + seconds(9) + slowness;
-    if (setup.patience < setup.ttl * 2)
-        return usage_error(fmt::format("--patience: found {}; expected at least two TTLs, {}",
-                                       harness::span_text(setup.patience),
-                                       harness::span_text(setup.ttl * 2)));
-    return setup;
-}
-
 /// Splits "a=b" at the mark. The second part is missing if there is no mark.
 std::pair<std::string, std::optional<std::string>> split_at(const std::string& text, char mark) {
     const std::size_t at = text.find(mark);
@@ -178,7 +142,44 @@ Result<std::vector<Expectation>> expectations_of(const std::vector<std::string>&
     return expectations;
 }
 
-/// Creates .lockstep/live/SERVICE-1, or -2 if that exists, and so on.
+}  // namespace
+
+Result<Setup> setup_of(const Request& request) {
+    const Arguments& arguments = request.arguments;
+    if (arguments.adapter.empty() == arguments.wrapper.empty())
+        return usage_error(
+            "these options test a library; expected either --adapter COMMAND or "
+            "--wrapper COMMAND");
+    Setup setup;
+    setup.is_wrapper = !arguments.wrapper.empty();
+    setup.command = setup.is_wrapper ? arguments.wrapper : arguments.adapter;
+    if (setup.is_wrapper && setup.command.find("{job}") == std::string::npos)
+        return usage_error(
+            "--wrapper: found no {job}; expected a command such as 'etcdctl "
+            "--endpoints {host}:{port} lock {lock} -- {job}'");
+    if (auto error = choose_server(request, setup)) return *error;
+    if (arguments.read_write && arguments.permits > 1)
+        return usage_error("found --permits and --read-write; expected one kind of lock");
+    if (arguments.no_renewal && arguments.permits > 1)
+        return usage_error(
+            "found --permits and --no-renewal; expected only one, because further clients must "
+            "keep their permits. Test this semaphore with one permit, without --permits");
+    setup.permits = arguments.permits;
+    setup.has_readers = arguments.read_write;
+    setup.renews = !arguments.no_renewal;
+    setup.can_shift_clocks = arguments.simulate || find_libfaketime().has_value();
+    setup.max_idle = request.max_idle;
+    setup.ttl = setup.lease = request.ttl;
+    const Duration slowness = setup.server == nullptr ? Duration{} : setup.server->slowness;
+    setup.patience =
+        request.patience != Duration{} ? request.patience : request.ttl * 3 + seconds(9) + slowness;
+    if (setup.patience < setup.ttl * 2)
+        return usage_error(fmt::format("--patience: found {}; expected at least two TTLs, {}",
+                                       harness::span_text(setup.patience),
+                                       harness::span_text(setup.ttl * 2)));
+    return setup;
+}
+
 Result<std::filesystem::path> new_results_folder(const Setup& setup) {
     const std::filesystem::path parent = ".lockstep/live";
     std::error_code error;
@@ -212,17 +213,15 @@ std::string command_line_of(const Request& request) {
         if (!value.empty()) line += fmt::format(" {} {}", option, harness::shell_word(value));
     return line + (arguments.no_lease ? " --no-lease" : "") +
            (arguments.read_write ? " --read-write" : "") +
-           (arguments.no_renewal ? " --no-renewal" : "");
+           (arguments.no_renewal ? " --no-renewal" : "") +
+           (arguments.simulate ? " --simulate" : "");
 }
 
-/// An empty path means no file, and "-" means standard output.
 std::optional<Error> write_report(const std::string& path, const std::string& text) {
     if (path == "-") fmt::print("{}", text);
     if (path.empty() || path == "-" || (std::ofstream(path) << text).flush()) return std::nullopt;
     return Error{std::strerror(errno), path};
 }
-
-}  // namespace
 
 bool is_about_library(const Arguments& arguments) {
     return !arguments.adapter.empty() || !arguments.wrapper.empty() ||

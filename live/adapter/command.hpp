@@ -5,8 +5,10 @@
 #include "harness/judge.hpp"
 
 #include "live/adapter/arguments.hpp"
+#include "live/situations/setup.hpp"
 
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,6 +31,16 @@ bool is_about_library(const Arguments& arguments);
 /// Runs the situations, prints their results, and writes the reports. Ends early if
 /// harness::StopSignals has caught a signal.
 Result<harness::ExitCode> test_library(const Request& request);
+
+/// Checks the options that describe the library and its server, and finds the server's program.
+Result<Setup> setup_of(const Request& request);
+/// The command that tests the same library in the same way. It has --simulate if the request has,
+/// but no option that chooses situations, seeds or reports.
+std::string command_line_of(const Request& request);
+/// Creates .lockstep/live/SERVICE-1, or -2 if that exists, and so on.
+Result<std::filesystem::path> new_results_folder(const Setup& setup);
+/// An empty path means no file, and "-" means standard output.
+std::optional<Error> write_report(const std::string& path, const std::string& text);
 
 /// The servers that Lockstep can start for a library.
 std::vector<std::string> server_names();
