@@ -78,6 +78,20 @@ struct ExploreArguments {
 };
 ExitCode explore(const ExploreArguments& arguments);
 
+/// The options of `lockstep live --simulate --seeds`. They mean the same as for `explore`.
+struct SeedsArguments {
+    std::optional<std::uint64_t> seeds = {};
+    std::uint64_t first_seed = 1;
+    std::uint64_t jobs = 0;
+    bool fail_fast = false;
+    std::string budget;
+    std::string watchdog = "10m";
+    std::string shard;
+    bool verbose = false;
+    bool no_shrink = false;
+    std::string shrink_for = "2m";
+};
+
 struct LiveArguments {
     std::string service;                 ///< empty: all that are installed, under all faults
     std::string server;                  ///< path of the server program; empty: look for it
@@ -102,6 +116,8 @@ struct LiveArguments {
     std::string history;   ///< file; empty: in .lockstep/live
     std::string markdown;  ///< file for the table
     adapter::Arguments library;
+    SeedsArguments exploring = {};
+    bool names_fault = false;  ///< --faults or --aim is on the command line
 };
 ExitCode live(const LiveArguments& arguments);
 

@@ -3,7 +3,10 @@
 #include "cli/input.hpp"
 #include "cli/option_checks.hpp"
 
+#include <fmt/core.h>
+
 #include <chrono>
+#include <initializer_list>
 #include <string>
 
 namespace lockstep::cli {
@@ -25,19 +28,11 @@ void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
     };
     adapter->check(not_empty);
     wrapper->check(not_empty)->excludes(adapter);
-    // Option::excludes would list all of these in the help.
-    command.final_callback([&command, adapter, wrapper] {
-        const CLI::Option* const given = adapter->count() > 0 ? adapter : wrapper;
-        for (const char* other : {"--faults", "--aim", "--fault-for", "--extra", "--run-for",
-                                  "--workload", "--clients", "--careful", "--fencing",
-                                  "--against-model", "--history", "--markdown", "--endpoints"})
-            if (given->count() > 0 && command.count(other) > 0)
-                throw CLI::ExcludesError(given->get_name(), other);
-    });
     add("--situation", arguments.situations, "NAME,...", "Runs only these situations")
         ->delimiter(',')
         ->allow_extra_args(false);
-    add("--expect", arguments.expected, "NAME[=RESULT],...", "Situations that are known to fail")
+    add("--expect", arguments.expected, "NAME[=RESULT],...",
+        "Situations that are known to fail; with seeds, their results")
         ->delimiter(',')
         ->allow_extra_args(false);
     add("--patience", arguments.patience, "SPAN",
@@ -68,15 +63,74 @@ void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
 
 void add_simulation_options(CLI::App& command, LiveArguments& arguments) {
     constexpr const char* group = "From a seed";
-    CLI::Option* const simulate = command
-                                      .add_flag("--simulate", arguments.library.simulate,
-                                                "Runs servers and clients under simulated time")
-                                      ->group(group);
-    command.add_option("--seed", arguments.library.seed, "Runs this seed")
-        ->type_name("N")
-        ->check(whole_number())
-        ->needs(simulate)
-        ->group(group);
+    SeedsArguments& exploring = arguments.exploring;
+    const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
+        return command.add_option(name, value, help)->type_name(type)->group(group);
+    };
+    const auto flag = [&](const char* name, bool& value, const char* help) {
+        command.add_flag(name, value, help)->group(group);
+    };
+    flag("--simulate", arguments.library.simulate, "Runs servers and clients under simulated time");
+    add("--seeds", exploring.seeds, "N", "Explores: each seed draws its own faults")
+        ->check(whole_number());
+    add("--seed", arguments.library.seed, "N", "Runs this seed, and tells its story")
+        ->check(whole_number());
+    add("--first-seed", exploring.first_seed, "N", "First seed (default 1)")->check(whole_number());
+    add_jobs(&command, exploring.jobs);
+    command.get_option("--jobs")->group(group);
+    flag("--fail-fast", exploring.fail_fast, "Ends at the first failure");
+    add("--budget", exploring.budget, "SPAN", "Starts no new runs after this time: 90s, 5m, 2h")
+        ->check(wall_time());
+    add("--watchdog", exploring.watchdog, "SPAN", "Stops a run that takes longer (default 10m)")
+        ->check(wall_time());
+    add("--shard", exploring.shard, "i/n", "Runs only one part of the seeds: 2/4");
+    flag("--no-shrink", exploring.no_shrink, "Does not shrink failures");
+    add("--shrink-for", exploring.shrink_for, "SPAN",
+        "Time to shrink each kind of failure (default 2m)")
+        ->check(wall_time());
+    flag("-v,--verbose", exploring.verbose, "A row for each seed, and the whole story");
+}
+
+/// Refuses options that make no sense together. Option::excludes would list them all in the help.
+void refuse_mixtures(const CLI::App& command) {
+    using Names = std::initializer_list<const char*>;
+    const auto has = [&](const char* name) { return command.count(name) > 0; };
+    const auto refuse = [&](const char* given, Names others, const char* why) {
+        for (const char* other : others)
+            if (has(given) && has(other))
+                throw CLI::ValidationError(fmt::format("found {} and {}; {}", given, other, why));
+    };
+    for (const char* given : {"--adapter", "--wrapper"})
+        for (const char* other : {"--faults", "--aim", "--fault-for", "--extra", "--run-for",
+                                  "--workload", "--clients", "--careful", "--fencing",
+                                  "--against-model", "--history", "--markdown", "--endpoints"})
+            if (has(given) && has(other)) throw CLI::ExcludesError(given, other);
+    for (const char* name : {"--seeds", "--seed"})
+        if (has(name) && !has("--simulate"))
+            throw CLI::ValidationError(
+                fmt::format("{} needs --simulate: in real time, no seed decides a run", name));
+    refuse("--simulate", {"--endpoints"},
+           "a service that runs already is not under simulated time. Leave one out");
+    refuse("--seeds", {"--seed"}, "expected only one. --first-seed N says where --seeds begins");
+    for (const char* name : {"--first-seed", "--jobs", "--fail-fast", "--budget", "--shard",
+                             "--no-shrink", "--shrink-for"})
+        if (has(name) && !has("--seeds"))
+            throw CLI::ValidationError(fmt::format("{} needs --simulate --seeds N", name));
+    refuse("--seeds", {"--situation", "--faults", "--aim"},
+           "each seed draws its own faults. Leave one out");
+    const bool draws = has("--seeds") ||
+                       (has("--seed") && !has("--situation") && !has("--faults") && !has("--aim"));
+    for (const char* name : {"--watchdog", "--verbose"})
+        if (has(name) && !draws)
+            throw CLI::ValidationError(
+                fmt::format("{} needs --simulate with --seeds N, or with --seed N alone", name));
+    if (!draws) return;
+    const char* const drawing = has("--seeds") ? "--seeds" : "--seed";
+    refuse(drawing, {"--fault-for", "--extra", "--run-for", "--clients"},
+           "a seed draws its own clients, faults and times. Leave one out");
+    refuse(drawing, {"--runs", "--parallel"},
+           "a seed always gives the same run. Use --seeds N and --jobs N");
+    refuse(drawing, {"--against-model", "--history", "--markdown"}, "expected only one of them");
 }
 
 }  // namespace
@@ -158,6 +212,10 @@ void add_live(CLI::App& app, LiveArguments& arguments) {
         ->needs(endpoints);
     add_library_options(*command, arguments.library);
     add_simulation_options(*command, arguments);
+    command->final_callback([command, &arguments] {
+        refuse_mixtures(*command);
+        arguments.names_fault = command->count("--faults") + command->count("--aim") > 0;
+    });
     command->footer(
         "Starts the servers and clients on this machine, causes faults, and judges what the\n"
         "clients saw. Everything that was started ends with the command.\n"
@@ -169,6 +227,8 @@ void add_live(CLI::App& app, LiveArguments& arguments) {
         "  lockstep live redis --faults crash-kill\n"
         "  lockstep live zookeeper --faults cut --aim holder\n"
         "  lockstep live redis --adapter 'node my-lock.js'\n"
+        "  lockstep live redis --adapter 'node my-lock.js' --simulate --seeds 200\n"
+        "  lockstep live etcd --simulate --seed 108\n"
         "  lockstep live etcd --wrapper 'etcdctl --endpoints {host}:{port} lock {lock} -- {job}'\n"
         "  lockstep live etcd --server ./my-etcd --runs 10\n"
         "  lockstep live etcd --endpoints https://etcd.staging:2379 --cacert ca.pem");

@@ -102,6 +102,8 @@ Result<std::vector<CLI::Option*>> options_for(CLI::App& app, const Setting& sett
             // A repro already contains the settings with which it was found.
             const std::string& name = command->get_name();
             if (key == "set" && (name == "replay" || name == "confirm")) continue;
+            // Seeds change what `live` does, so they count only in [live].
+            if (name == "live" && (key == "seeds" || key == "seed")) continue;
             if (CLI::Option* option = option_of(*command, key)) options.push_back(option);
         }
         if (options.empty()) return refuse(unknown(app, key));
