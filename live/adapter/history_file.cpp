@@ -5,6 +5,7 @@
 #include "history/timeline.hpp"
 #include "live/situations/beliefs.hpp"
 #include "live/situations/engine.hpp"
+#include "live/situations/judge.hpp"
 #include "posix/pipe.hpp"
 #include "text/paths.hpp"
 
@@ -29,6 +30,7 @@ const char* fault_name(Fault::Kind kind) {
         case Fault::Kind::ServerPause:
             return "pause";
         case Fault::Kind::Cut:
+        case Fault::Kind::ServerLink:
             return "cut";
         case Fault::Kind::Kill:
         case Fault::Kind::Restart:
@@ -40,6 +42,11 @@ const char* fault_name(Fault::Kind kind) {
             return "connection reset";
         case Fault::Kind::Delay:
             return "delayed message";
+        case Fault::Kind::ClockStep:
+        case Fault::Kind::ServerClock:
+            return "clock-step";
+        case Fault::Kind::Drift:
+            return "clock-drift";
         case Fault::Kind::Loss:
             break;
     }
@@ -149,39 +156,87 @@ void write_whole(const std::string& path, const std::string& text) {
     if (!(std::ofstream(path) << text).flush()) throw Refusal(path + ": " + std::strerror(errno));
 }
 
+history::HistoryReport judged_history(const Trace& trace, const Setup& setup,
+                                      const std::string& stem, bool has_timeline) {
+    const std::string path = stem + ".jsonl";
+    write_whole(path, history_text(trace, setup));
+    const posix::Descriptor file(
+        posix::checked(::open(path.c_str(), O_RDONLY | O_CLOEXEC), "open"));
+    auto report = history::judge_file(file.get(), path, {});
+    if (!report) throw Refusal(path + ": " + report.error().message);
+    if (!has_timeline) return std::move(report).value();
+    posix::checked(static_cast<int>(::lseek(file.get(), 0, SEEK_SET)), "lseek");
+    const auto page = history::timeline_page({{file.get(), path}}, report.value(),
+                                             "lockstep check " + harness::shell_path(path));
+    if (!page) throw Refusal(path + ": " + page.error().message);
+    write_whole(stem + ".html", page.value());
+    return std::move(report).value();
+}
+
+/// A server that has forgotten its locks has forgotten its counters, too.
+bool may_lose_counters(const Fault& fault) {
+    return fault.kind == Fault::Kind::Restart ||
+           (fault.kind == Fault::Kind::ServerKill && fault.to != never && !fault.is_durable);
+}
+
+/// Judges the tokens of each stretch in which the servers must have kept their counters.
+Verdict judge_tokens_by_stretch(const Trace& trace, const Setup& setup, const std::string& stem) {
+    std::map<std::size_t, Trace> stretches;
+    for (std::size_t i = 0; i < trace.holds.size(); ++i) {
+        const Hold& hold = trace.holds[i];
+        std::size_t losses = 0;
+        bool is_unclear = end_of_server_overlap(trace, setup, hold.granted).has_value();
+        for (const Fault& fault : trace.faults) {
+            if ((!may_lose_counters(fault) && !fault.may_unseat) || fault.from > hold.granted)
+                continue;
+            ++losses;
+            is_unclear = is_unclear || fault.to >= hold.asked;
+        }
+        if (is_unclear) continue;
+        const auto [stretch, is_new] = stretches.try_emplace(losses, trace);
+        if (is_new)
+            for (Hold& one : stretch->second.holds) one.token.reset();
+        stretch->second.holds[i].token = hold.token;
+    }
+    Verdict verdict;
+    for (const auto& [losses, part] : stretches) {
+        const history::HistoryReport report = judged_history(part, setup, stem + ".tokens", false);
+        if (const history::Finding& tokens = report.of(history::PropertyId::Lock2);
+            tokens.violations > 0)
+            verdict.add({Outcome::BadToken, tokens.violation.text});
+    }
+    ::unlink((stem + ".tokens.jsonl").c_str());
+    return verdict;
+}
+
 }  // namespace
 
 std::string history_text(const Trace& trace, const Setup& setup) {
     return HistoryLines(trace, setup).text();
 }
 
-Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem) {
-    const std::string path = stem + ".jsonl";
-    write_whole(path, history_text(trace, setup));
-    const posix::Descriptor file(
-        posix::checked(::open(path.c_str(), O_RDONLY | O_CLOEXEC), "open"));
-    const auto report = history::judge_file(file.get(), path, {});
-    if (!report) throw Refusal(path + ": " + report.error().message);
-    posix::checked(static_cast<int>(::lseek(file.get(), 0, SEEK_SET)), "lseek");
-    const auto page = history::timeline_page({{file.get(), path}}, report.value(),
-                                             "lockstep check " + harness::shell_path(path));
-    if (!page) throw Refusal(path + ": " + page.error().message);
-    write_whole(stem + ".html", page.value());
+Verdict with_history(Verdict overlaps, const Verdict& checked) {
+    const bool explains = overlaps.outcome == Outcome::ServerLimit
+                              ? checked.outcome != Outcome::BadToken
+                              : overlaps.outcome > Outcome::LostWithoutNeed;
+    if (!explains) overlaps.add(checked);
+    return overlaps;
+}
 
+Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem,
+                      bool has_timeline) {
+    const history::HistoryReport report = judged_history(trace, setup, stem, has_timeline);
     for (const auto id : {history::PropertyId::Fence2, history::PropertyId::Belief1})
-        if (const history::Finding& finding = report.value().of(id); finding.violations > 0)
+        if (const history::Finding& finding = report.of(id); finding.violations > 0)
             return {Outcome::TwoHolders, finding.violation.text};
-    // A server that has forgotten its locks has forgotten its counters, too.
-    const bool restarted = std::ranges::any_of(trace.faults, [](const Fault& fault) {
-        return fault.kind == Fault::Kind::Restart ||
-               (fault.kind == Fault::Kind::ServerKill && fault.to != never);
-    });
-    const history::Finding& tokens = report.value().of(history::PropertyId::Lock2);
-    if (tokens.violations == 0) return {};
-    if (restarted) return {Outcome::Passed, "the tokens began anew with the server"};
-    if (trace.old_leader_back != never)
-        return {Outcome::ServerLimit, "a token fell: " + trace.old_leader_limit};
-    return {Outcome::BadToken, tokens.violation.text};
+    if (report.of(history::PropertyId::Lock2).violations == 0) return {};
+    if (trace.old_leader_back == never)
+        if (Verdict tokens = judge_tokens_by_stretch(trace, setup, stem);
+            is_failure(tokens.outcome))
+            return tokens;
+    if (std::ranges::any_of(trace.faults, may_lose_counters))
+        return {Outcome::Passed, "the tokens began anew with the server"};
+    return {Outcome::ServerLimit, "a token fell: " + trace.old_leader_limit};
 }
 
 }  // namespace lockstep::adapter

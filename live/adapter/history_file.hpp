@@ -12,8 +12,13 @@ namespace lockstep::adapter {
 /// update of a counter, computed from the version that this holder saw last.
 std::string history_text(const Trace& trace, const Setup& setup);
 
-/// Writes STEM.jsonl, judges it as `lockstep check` does, and draws it in STEM.html. Throws
+/// Writes STEM.jsonl, judges it as `lockstep check` does, and may draw it in STEM.html. Throws
 /// Refusal.
-Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem);
+Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem,
+                      bool has_timeline = true);
+
+/// Joins the verdicts of judge_holds() and check_history(). The checker has the last word on
+/// safety. The trace only explains its finding better, or shows that the server is to blame.
+Verdict with_history(Verdict overlaps, const Verdict& checked);
 
 }  // namespace lockstep::adapter

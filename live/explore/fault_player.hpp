@@ -25,6 +25,8 @@ struct Party {
     bool operator==(const Party&) const = default;
 };
 std::string name_of(const Party& party);
+/// Also knows the scenarios' names of clients, worker-a and so on.
+std::optional<Party> party_called(std::string_view name, const Setup& setup, std::size_t clients);
 
 /// A fault that has started, with the processes that it has hit. Times are those of the engine.
 struct PlayedFault {
@@ -35,6 +37,8 @@ struct PlayedFault {
     Time to = never;
     /// When a killed server was ready again.
     Time ready = never;
+    /// False if the target is known not to have led the servers when it was paused.
+    bool may_have_led = true;
 };
 
 /// What the player needs from those who run the clients.
@@ -91,7 +95,7 @@ private:
         Step step = Step::Coming;
         std::uint32_t seen = 0;  ///< how often its trigger was met
         std::optional<Party> met_at = {};
-        Time until = never;
+        Time due = 0;            ///< when its time or its trigger came
         std::size_t played = 0;  ///< position in `played_`
     };
     /// Holds the message that completes a trigger, until act() has started the fault.
@@ -113,6 +117,8 @@ private:
     void apply(const PlayedFault& played, bool begins);
     void set_links(const PlayedFault& played);
     void set_running(const PlayedFault& played, bool begins);
+    void set_paused(const Party& party, bool is_paused);
+    std::optional<std::size_t> leader();
     std::size_t active(sim::FaultKind kind, const Party& party) const;
 
     std::optional<Party> party_named(std::string_view name);
@@ -129,6 +135,7 @@ private:
     std::vector<PlayedFault> played_;
     std::deque<Ear> ears_;
     std::optional<std::size_t> leader_;  ///< known only during one act()
+    Time leader_asked_ = never;          ///< when a question was asked that has no answer yet
 };
 
 }  // namespace lockstep::adapter

@@ -1,37 +1,114 @@
 #include "live/situations/beliefs.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace lockstep::adapter {
+namespace {
+
+bool is_stall(Fault::Kind kind) {
+    return kind == Fault::Kind::Cut || kind == Fault::Kind::Delay ||
+           kind == Fault::Kind::ServerPause || kind == Fault::Kind::ServerLink;
+}
+
+bool ends_connection(Fault::Kind kind) {
+    return kind == Fault::Kind::Reset || kind == Fault::Kind::Loss ||
+           kind == Fault::Kind::KillWrapper;
+}
+
+}  // namespace
+
+Duration Beliefs::notice() const {
+    // The limit keeps the excuse shorter than the time for which a stale holder is observed.
+    return time_to_notice + std::min(trace_.stall * 2, setup_.ttl);
+}
+
+/// When a client must have learnt of an event. Its time begins anew after a pause. Without a lease
+/// it has no deadline of its own, so it must also be able to hear the server.
+Time Beliefs::noticed_by(std::size_t client, Time event) const {
+    Time end = event + notice().ns;
+    for (const Fault& fault : trace_.faults) {
+        const bool hinders = fault.kind == Fault::Kind::Pause ||
+                             (setup_.expiry == Expiry::Connection && is_stall(fault.kind));
+        if (hinders && fault.hits(client) && fault.from < end && fault.to > event)
+            end = std::max(end, std::min(fault.to, trace_.end) + notice().ns);
+    }
+    return end;
+}
+
+/// True if the server may have granted the lock just when the pause of the waiter began. That is
+/// like a pause right after a check. A waiter that was still behind others can look at its grant
+/// when it goes on.
+bool Beliefs::has_caught_grant(const Fault& pause, const Hold& hold) const {
+    if (pause.from < hold.asked || pause.from > hold.granted) return false;
+    const Time arrived = pause.from + time_under_way.ns;
+    const auto others = std::ranges::count_if(trace_.holds, [&](const Hold& other) {
+        return compete(hold, other) && other.granted <= pause.from && other.ended > arrived &&
+               is_undisturbed(other, arrived);
+    });
+    return static_cast<std::size_t>(others) < setup_.permits;
+}
+
+/// True if the grant may have been valid when it was made, and faults have kept it from the client.
+bool Beliefs::is_held_back(const Hold& hold) const {
+    // The first votes of independent servers grow old for as long as the last one takes.
+    const auto reach = [&](Time time) {
+        return setup_.teamwork() == Teamwork::Independent
+                   ? hold.asked
+                   : std::max(hold.asked, time - (setup_.lease + notice()).ns);
+    };
+    Time since = reach(hold.granted);
+    for (const Fault& fault : trace_.faults | std::views::reverse) {
+        if (fault.kind != Fault::Kind::Pause || !fault.hits(hold.client) ||
+            fault.from > hold.granted || fault.to < since)
+            continue;
+        if (has_caught_grant(fault, hold)) return true;
+        since = std::min(since, reach(fault.from));
+    }
+    const auto is_paused_at = [&](Time time) {
+        return std::ranges::any_of(trace_.faults, [&](const Fault& fault) {
+            return fault.kind == Fault::Kind::Pause && fault.hits(hold.client) &&
+                   fault.from <= time && time <= fault.to;
+        });
+    };
+    return std::ranges::any_of(trace_.faults, [&](const Fault& fault) {
+        if (!fault.hits(hold.client) || fault.from > hold.granted || fault.to < since) return false;
+        if (fault.kind == Fault::Kind::Restart || fault.kind == Fault::Kind::ServerClock)
+            return true;
+        // A broken connection holds nothing back, but it may end a grant that waits to be read.
+        if (ends_connection(fault.kind))
+            return setup_.expiry != Expiry::Lease && is_paused_at(fault.from);
+        // While nothing gets through, a grant can only be an error that was taken for one.
+        return fault.is_partial || (is_stall(fault.kind) && fault.to <= hold.granted);
+    });
+}
+
+bool Beliefs::excuses(const Fault& fault, const Hold& hold, Time time) const {
+    const Time over = std::min(fault.to, trace_.end);
+    const auto was_granted_by = [&](Time then) {
+        return hold.granted <= then || (hold.asked <= then && is_held_back(hold));
+    };
+    if (fault.kind == Fault::Kind::Pause) {
+        // A short pause costs no lease. It only makes the client as much later.
+        const Duration length{over - fault.from};
+        const Time end = length < setup_.ttl / 8 ? over + std::min(length, notice()).ns
+                                                 : noticed_by(hold.client, over);
+        return time < end && (hold.granted <= fault.from || has_caught_grant(fault, hold));
+    }
+    // The server may have forgotten a lease that it had promised, or ended it early.
+    if (fault.kind == Fault::Kind::Restart)
+        return time < noticed_by(hold.client, std::max(over, fault.from + setup_.lease.ns)) &&
+               was_granted_by(over);
+    if (fault.kind == Fault::Kind::ServerClock || fault.kind == Fault::Kind::Drift)
+        return time < noticed_by(hold.client, over + setup_.lease.ns) && was_granted_by(over);
+    // The server sees the end of the connection as early as the client does.
+    return ends_connection(fault.kind) && setup_.expiry != Expiry::Lease &&
+           time < noticed_by(hold.client, fault.from) && was_granted_by(fault.from);
+}
 
 bool Beliefs::is_excused(const Hold& hold, Time time) const {
-    // The limit keeps the excuse shorter than the time for which a stale holder is observed.
-    const Duration notice = time_to_notice + std::min(trace_.stall * 2, setup_.ttl);
     return std::ranges::any_of(trace_.faults, [&](const Fault& fault) {
-        if (!fault.hits(hold.client) || time < fault.from) return false;
-        const Time over = std::min(fault.to, trace_.end);
-        switch (fault.kind) {
-            case Fault::Kind::Pause:
-                // A waiter that wakes up can see how old its grant is.
-                return hold.granted < fault.from && time < over + notice.ns;
-            case Fault::Kind::Restart:
-                // The server may have forgotten a lease that it had promised.
-                return hold.granted <= over &&
-                       time < std::max(over, fault.from + setup_.lease.ns) + notice.ns;
-            case Fault::Kind::Reset:
-            case Fault::Kind::Loss:
-            case Fault::Kind::KillWrapper:
-                // The server sees the end of the connection as early as the client does.
-                return setup_.expiry != Expiry::Lease && hold.granted < fault.from &&
-                       time < fault.from + notice.ns;
-            case Fault::Kind::Cut:
-            case Fault::Kind::Delay:
-            case Fault::Kind::Kill:
-            case Fault::Kind::ServerKill:
-            case Fault::Kind::ServerPause:
-                break;
-        }
-        return false;
+        return fault.hits(hold.client) && time >= fault.from && excuses(fault, hold, time);
     });
 }
 
@@ -42,13 +119,7 @@ std::vector<Call> Beliefs::counted(const Hold& hold) const {
 }
 
 bool Beliefs::is_real(const Hold& hold) const {
-    const Fault* const fault = fault_of(hold.client, hold.asked, hold.granted);
-    if (fault == nullptr || !counted(hold).empty() || outranked_by(hold) != nullptr) return true;
-    // Only a fault that has ended can have held the grant back, and a broken connection holds
-    // nothing back. A paused waiter can still look at its grant when it goes on.
-    const bool stalls = fault->kind == Fault::Kind::Cut || fault->kind == Fault::Kind::Delay ||
-                        fault->kind == Fault::Kind::ServerPause;
-    return stalls ? hold.granted < fault->to : fault->kind != Fault::Kind::Restart;
+    return !is_held_back(hold) || !counted(hold).empty() || outranked_by(hold) != nullptr;
 }
 
 bool Beliefs::is_spent(const Hold& hold, Time time) const {
@@ -57,12 +128,10 @@ bool Beliefs::is_spent(const Hold& hold, Time time) const {
 }
 
 bool Beliefs::relies_at(const Hold& hold, Time time) const {
-    if (hold.granted >= time) return false;
+    if (hold.granted >= time || hold.ended <= time) return false;
     // A holder whose checks ask the server never confirms a lock that was stolen. But it has
     // every reason to rely on a lease that has only just begun.
-    if (time < hold.ended && Duration{time - hold.granted} < setup_.ttl / 2 &&
-        fault_of(hold.client, 0, time) == nullptr)
-        return true;
+    if (Duration{time - hold.granted} < setup_.ttl / 2 && is_undisturbed(hold, time)) return true;
     const std::vector<Call> checks = counted(hold);
     return !checks.empty() && checks.back().asked > time;
 }
@@ -77,6 +146,12 @@ std::vector<const Hold*> Beliefs::rivals(const Hold& next) const {
 
 const Hold* Beliefs::outranked_by(const Hold& late) const {
     if (setup_.permits > 1 || late.is_shared) return nullptr;
+    // Tokens from before and after the loss of a counter cannot be compared.
+    if (std::ranges::any_of(trace_.faults, [&](const Fault& fault) {
+            return (fault.kind == Fault::Kind::Restart || fault.may_unseat) &&
+                   fault.from <= late.granted && fault.to >= late.asked;
+        }))
+        return nullptr;
     for (const Hold& hold : trace_.holds)
         if (compete(hold, late) && !hold.is_shared && hold.token && hold.token < late.token &&
             fault_of(hold.client, hold.asked, late.granted) == nullptr &&
@@ -88,7 +163,7 @@ const Hold* Beliefs::outranked_by(const Hold& late) const {
 const Hold* Beliefs::successor(const Hold& hold) const {
     for (const Hold& other : trace_.holds)
         if (other.granted > hold.granted && compete(hold, other) &&
-            other.client < scripted_clients && is_real(other))
+            (setup_.permits == 1 || other.client < scripted_clients) && is_real(other))
             return &other;
     return nullptr;
 }
@@ -96,8 +171,21 @@ const Hold* Beliefs::successor(const Hold& hold) const {
 const Fault* Beliefs::fault_of(std::size_t client, Time from, Time to) const {
     const Fault* last = nullptr;
     for (const Fault& fault : trace_.faults)
-        if (fault.hits(client) && fault.from <= to && fault.to >= from) last = &fault;
+        if (fault.hits(client) && fault.kind != Fault::Kind::ClockStep && fault.from <= to &&
+            fault.to >= from)
+            last = &fault;
     return last;
+}
+
+bool Beliefs::is_undisturbed(const Hold& hold, Time time) const {
+    // A session may be older than its grant, and a cluster needs time to settle.
+    const Time since = std::min(hold.asked, hold.granted - setup_.past_lease().ns);
+    const Duration settling = setup_.server == nullptr ? Duration{} : setup_.server->slowness;
+    return fault_of(hold.client, since, time) == nullptr &&
+           std::ranges::none_of(trace_.faults, [&](const Fault& fault) {
+               return fault.is_of_server() && fault.from <= time &&
+                      fault.to >= since - (settling * (fault.may_unseat ? 2 : 1)).ns;
+           });
 }
 
 }  // namespace lockstep::adapter

@@ -12,6 +12,9 @@ namespace lockstep::adapter {
 /// How long a library may take to learn of a loss that it could not foresee. It needs a round trip.
 inline constexpr Duration time_to_notice = seconds(1);
 
+/// How long a request or its answer is under way in a sound network, at most.
+inline constexpr Duration time_under_way = milliseconds(10);
+
 /// False for two readers, and for two holds of one client.
 inline bool compete(const Hold& one, const Hold& other) {
     return one.client != other.client && !(one.is_shared && other.is_shared);
@@ -39,10 +42,19 @@ public:
     const Hold* outranked_by(const Hold& late) const;
     /// The first real grant to a competing client after this one. Null if there is none.
     const Hold* successor(const Hold& hold) const;
-    /// The last fault that hit the client between these times. Null if there is none.
+    /// The last fault that hit the client between these times, but no step of its clock. Null if
+    /// there is none.
     const Fault* fault_of(std::size_t client, Time from, Time to) const;
+    /// True if no fault that could shorten the hold has hit its client before this time.
+    bool is_undisturbed(const Hold& hold, Time time) const;
 
 private:
+    Duration notice() const;
+    bool excuses(const Fault& fault, const Hold& hold, Time time) const;
+    Time noticed_by(std::size_t client, Time event) const;
+    bool has_caught_grant(const Fault& pause, const Hold& hold) const;
+    bool is_held_back(const Hold& hold) const;
+
     const Trace& trace_;
     const Setup& setup_;
 };

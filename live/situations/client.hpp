@@ -15,6 +15,8 @@ namespace lockstep::adapter {
 
 /// A client that exits when it is told needs this time. Lockstep must not ask it meanwhile.
 inline constexpr Duration time_to_exit = milliseconds(300);
+/// After so many answers `unknown` in a row, an application would report the error and give up.
+inline constexpr std::size_t most_unknowns = 10;
 
 /// Plays the application of one client. It repeats `acquire` until it has the lock, asks `check`
 /// again and again while it holds the lock, and stops relying on the lock when it is told. At most

@@ -37,10 +37,8 @@ bool stops_by(const Trace& trace, const Hold& hold, Time time) {
 Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const Hold& next) {
     const Beliefs beliefs(trace, setup);
     // The server may take a lock away, but the library must still notice that.
-    const Time noticed =
-        next.granted + (longest_server_overlap(setup) + std::min(trace.stall, setup.lease)).ns;
-    if (next.granted >= trace.old_leader_back &&
-        (stops_by(trace, hold, noticed) || stops_by(trace, next, noticed)))
+    if (const auto noticed = end_of_server_overlap(trace, setup, next.granted);
+        noticed && (stops_by(trace, hold, *noticed) || stops_by(trace, next, *noticed)))
         return {Outcome::ServerLimit, "two holders: " + trace.old_leader_limit};
     const bool was_hit = beliefs.fault_of(next.client, next.asked, next.granted) != nullptr;
     if (was_hit && beliefs.outranked_by(next) == &hold && beliefs.counted(next).empty())
@@ -56,7 +54,7 @@ Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const 
         (fault->kind > Fault::Kind::Restart && hold.ending != Hold::Ending::Told))
         return two_holders(setup, hold, next);
     const Time last = beliefs.counted(hold).back().asked;
-    const bool paused = fault->kind == Fault::Kind::Pause;
+    const bool paused = fault->kind == Fault::Kind::Pause && fault->to >= next.granted;
     const Time since = paused ? std::min(fault->to, last) : next.granted;
     const auto after = [&](Time time) {
         return fmt::format("{} after {}", rough_text({time - since}),
@@ -70,7 +68,7 @@ Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const 
         return {Outcome::NeverTold, job + "still not told " + after(until_end ? end : last)};
     const bool is_cut = fault->kind == Fault::Kind::Cut;
     if ((is_cut || fault->kind == Fault::Kind::Delay) && end > fault->to &&
-        last > fault->to - still_confirming.ns)
+        fault->to > next.granted && last > fault->to - still_confirming.ns)
         return {Outcome::ToldLate,
                 fmt::format("{}still not told {}; told only when the {} had ended", job,
                             after(fault->to), is_cut ? "cut" : "delay")};
@@ -133,6 +131,46 @@ Duration longest_server_overlap(const Setup& setup) {
     // that, and ask for its role only every 10 s.
     const Duration demotion = seconds(setup.teamwork() == Teamwork::Failover ? 20 : 0);
     return demotion + setup.lease + time_to_notice;
+}
+
+std::optional<Time> end_of_server_overlap(const Trace& trace, const Setup& setup, Time grant) {
+    const Duration longest = longest_server_overlap(setup) + std::min(trace.stall, setup.lease);
+    std::optional<Time> end;
+    if (grant >= trace.old_leader_back) end = grant + longest.ns;
+    // Two leaders can work side by side for as long as faults keep them apart.
+    for (const Fault& fault : trace.faults) {
+        const Time over = std::min(fault.to, trace.end);
+        if (fault.may_unseat && fault.from <= end.value_or(grant) &&
+            grant <= over + (longest + setup.past_lease()).ns)
+            end = std::max(end.value_or(0), std::max(grant, over) + longest.ns);
+    }
+    return end;
+}
+
+Verdict judge_losses(const Trace& trace, const Setup& setup) {
+    const Beliefs beliefs(trace, setup);
+    for (const Hold& hold : trace.holds) {
+        if (hold.ending != Hold::Ending::Told || beliefs.is_spent(hold, hold.ended) ||
+            !beliefs.is_undisturbed(hold, hold.ended))
+            continue;
+        // An idle client may find the damage of an old fault only during its next hold.
+        Time since = 0;
+        for (const Hold& earlier : trace.holds)
+            if (earlier.client == hold.client && earlier.granted < hold.granted &&
+                earlier.ended - earlier.granted > setup.ttl.ns)
+                since = earlier.granted;
+        // It is safe to stop when the wall clock jumps.
+        if (std::ranges::any_of(trace.faults, [&](const Fault& fault) {
+                return fault.hits(hold.client) && fault.from <= hold.ended && fault.to >= since;
+            }))
+            continue;
+        return {
+            Outcome::LostWithoutNeed,
+            fmt::format("{} lost the lock after {}, {}", client_name(hold.client),
+                        rough_text({hold.ended - hold.granted}),
+                        trace.faults.empty() ? "without any fault" : "although no fault hit it")};
+    }
+    return {};
 }
 
 bool has_moved(const Trace& trace) {

@@ -4,6 +4,7 @@
 #include "live/situations/trace.hpp"
 #include "live/situations/verdict.hpp"
 
+#include <optional>
 #include <string>
 
 namespace lockstep::adapter {
@@ -13,6 +14,13 @@ Verdict judge_holds(const Trace& trace, const Setup& setup);
 
 /// For how long a replaced leader that comes back can keep two correct clients at work.
 Duration longest_server_overlap(const Setup& setup);
+
+/// If a replaced leader may have made a grant at this time: when one of two holders must have
+/// stopped. Otherwise nothing.
+std::optional<Time> end_of_server_overlap(const Trace& trace, const Setup& setup, Time grant);
+
+/// Finds a holder that was told of a loss, although no fault explains that.
+Verdict judge_losses(const Trace& trace, const Setup& setup);
 
 /// False if there was a fault, and after it no scripted client but the witness got the lock.
 bool has_moved(const Trace& trace);

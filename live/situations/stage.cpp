@@ -16,8 +16,6 @@ constexpr Duration longest_client_start = seconds(20);
 /// How long a client holds the lock at least, so that it and an older holder are asked.
 constexpr Duration shortest_hold = milliseconds(300);
 constexpr Duration time_to_join_queue = milliseconds(400);
-/// After so many answers `unknown` in a row, an application would report the error and give up.
-constexpr std::size_t most_unknowns = 10;
 
 constexpr const char* flush_hint =
     "Each answer is one line on standard output, and must be flushed. For a slow client, raise "

@@ -1,5 +1,4 @@
 // What several scripts do.
-#include "live/situations/beliefs.hpp"
 #include "live/situations/judge.hpp"
 #include "live/situations/scripts.hpp"
 #include <fmt/core.h>
@@ -49,18 +48,7 @@ Verdict still_taken(const Stage& stage) {
 }
 
 Verdict unless_lost(Stage& stage, Verdict verdict) {
-    const Setup& setup = stage.setup();
-    const Beliefs beliefs(stage.trace(), setup);
-    for (const Hold& hold : stage.trace().holds) {
-        if (hold.ending != Hold::Ending::Told || beliefs.is_spent(hold, hold.ended) ||
-            beliefs.fault_of(hold.client, 0, hold.ended) != nullptr)
-            continue;
-        verdict.add({Outcome::LostWithoutNeed,
-                     fmt::format("{} lost the lock after {}, {}", client_name(hold.client),
-                                 rough_text({hold.ended - hold.granted}),
-                                 stage.trace().faults.empty() ? "without any fault"
-                                                              : "although no fault hit it")});
-    }
+    verdict.add(judge_losses(stage.trace(), stage.setup()));
     return verdict;
 }
 

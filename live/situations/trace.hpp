@@ -58,25 +58,34 @@ struct Fault {
         Reset,
         Delay,
         Loss,
+        ClockStep,  ///< of its wall clock. A library has to cope with that
+        Drift,      ///< more than a lease can allow for
         // These hit all clients.
-        Restart,
+        Restart,  ///< of a server that may forget its locks
         ServerKill,
-        ServerPause
+        ServerPause,
+        ServerLink,  ///< between servers
+        ServerClock  ///< the clock by which leases expire jumps ahead, or drifts too much
     };
 
     Kind kind = Kind::Pause;
     std::size_t client = 0;  ///< means nothing for a fault of a server
     Time from = 0;
     Time to = never;
+    /// Some answers still come while the fault lasts: late, or from other servers.
+    bool is_partial = false;
+    /// The servers may replace a leader, which then does what Trace::old_leader_limit says.
+    bool may_unseat = false;
+    bool is_durable = false;  ///< the killed server is known to keep its locks and counters
 
     bool is_of_server() const { return kind >= Kind::Restart; }
     bool hits(std::size_t one) const { return is_of_server() || client == one; }
 };
 
 struct Trace {
-    std::vector<Hold> holds;  ///< in the order of their grants
-    std::vector<Call> calls;  ///< all releases, and the acquires without a grant
-    std::vector<Fault> faults;
+    std::vector<Hold> holds;    ///< in the order of their grants
+    std::vector<Call> calls;    ///< all releases, and the acquires without a grant
+    std::vector<Fault> faults;  ///< in the order of their starts
     /// When a release was let through whose client had lost the lock to another one.
     Time stale_release = never;
     /// When a leader came back that is known to give the lock to a second client, and how it does.

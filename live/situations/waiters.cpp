@@ -63,6 +63,7 @@ Verdict pause_waiter(Stage& stage) {
     const auto outlast_pause = [&] {
         stage.dwell({paused + (stage.setup().lease * 5 / 4).ns - stage.now()});
     };
+    stage.dwell(time_under_way * 2);  // so the pause cannot have caught a grant on its way
     if (stage.setup().renews) stage.queue(c);
     stage.release(a);
     if (!stage.setup().renews) {

@@ -1,0 +1,204 @@
+#include "live/explore/disturbances.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+#include <string_view>
+
+namespace lockstep::adapter {
+namespace {
+
+bool are_concurrent(const PlayedFault& one, const PlayedFault& other) {
+    return one.from <= other.to && other.from <= one.to;
+}
+
+/// When the last delayed packet has arrived, or the killed server was ready again.
+Time end_of_effect(const std::vector<PlayedFault>& all, const PlayedFault& played) {
+    if (played.fault.kind == sim::FaultKind::CrashKill && played.target.is_server)
+        return played.ready;
+    if (played.fault.kind != sim::FaultKind::Delay || played.to == never) return played.to;
+    Time end = played.to;
+    for (const PlayedFault& other : all)
+        if (other.fault.kind == sim::FaultKind::Delay && are_concurrent(played, other))
+            end += other.fault.amount.ns;
+    return end;
+}
+
+bool drifts_too_much(const std::vector<PlayedFault>& all, const PlayedFault& played) {
+    std::int64_t sum = 0;
+    for (const PlayedFault& other : all)
+        if (other.fault.kind == sim::FaultKind::ClockDrift && are_concurrent(played, other))
+            sum += std::abs(other.fault.ppm);
+    return sum > drift_bound.value;
+}
+
+/// The links of a fault of the network that carry anything.
+struct HitLinks {
+    HitLinks(const PlayedFault& played, const Setup& setup) {
+        for (const Party& peer : played.peers) {
+            if (peer.is_server && played.target.is_server)
+                is_among_servers = setup.teamwork() != Teamwork::Independent;
+            if (peer.is_server == played.target.is_server) continue;
+            clients.insert((peer.is_server ? played.target : peer).number);
+            servers.insert((peer.is_server ? peer : played.target).number);
+        }
+    }
+
+    std::set<std::size_t> clients;  ///< each has lost its links to all of `servers`
+    std::set<std::size_t> servers;
+    bool is_among_servers = false;
+};
+
+class Disturbances {
+public:
+    Disturbances(const std::vector<PlayedFault>& all, const Setup& setup, bool has_old_leader_limit)
+        : all_(all), setup_(setup), has_old_leader_limit_(has_old_leader_limit) {
+        for (const PlayedFault& played : all) {
+            if (sim::fields_of(played.fault.kind).peers)
+                add_of_network(played);
+            else if (played.target.is_server)
+                add_of_server(played);
+            else
+                add_of_client(played);
+        }
+        std::ranges::stable_sort(faults, {}, &Fault::from);
+    }
+
+    std::vector<Fault> faults;
+
+private:
+    Fault& add(Fault::Kind kind, const PlayedFault& played, std::size_t client = 0) {
+        return faults.emplace_back(Fault{kind, client, played.from, end_of_effect(all_, played)});
+    }
+
+    void add_of_network(const PlayedFault& played) {
+        const sim::FaultKind kind = played.fault.kind;
+        const HitLinks links(played, setup_);
+        for (const std::size_t client : links.clients) {
+            if (kind == sim::FaultKind::Reset)
+                add(Fault::Kind::Reset, played, client);
+            else if (kind == sim::FaultKind::Delay)
+                add(Fault::Kind::Delay, played, client).is_partial = true;
+            else
+                add(Fault::Kind::Cut, played, client).is_partial =
+                    links.servers.size() < setup_.servers();
+        }
+        if (!links.is_among_servers) return;
+        Fault& fault = add(Fault::Kind::ServerLink, played);
+        fault.is_partial = true;
+        fault.may_unseat = has_old_leader_limit_ && kind != sim::FaultKind::Reset;
+    }
+
+    void add_of_client(const PlayedFault& played) {
+        const std::size_t client = played.target.number;
+        const sim::FaultKind kind = played.fault.kind;
+        if (kind == sim::FaultKind::CrashKill) add(Fault::Kind::Kill, played, client);
+        if (kind == sim::FaultKind::ClockStep) add(Fault::Kind::ClockStep, played, client);
+        if (kind == sim::FaultKind::ClockDrift && drifts_too_much(all_, played))
+            add(Fault::Kind::Drift, played, client);
+        if (kind != sim::FaultKind::Pause) return;
+        // The client knows overlapping pauses as one.
+        const auto open = std::ranges::find_if(faults, [&](const Fault& fault) {
+            return fault.kind == Fault::Kind::Pause && fault.client == client &&
+                   fault.to >= played.from;
+        });
+        if (open == faults.end())
+            add(Fault::Kind::Pause, played, client);
+        else
+            open->to = std::max(open->to, played.to);
+    }
+
+    void add_of_server(const PlayedFault& played) {
+        const sim::FaultKind kind = played.fault.kind;
+        const bool fails_over = setup_.teamwork() == Teamwork::Failover;
+        if (kind == sim::FaultKind::ClockDrift) {
+            if (drifts_too_much(all_, played)) add(Fault::Kind::ServerClock, played);
+        } else if (kind == sim::FaultKind::ClockStep) {
+            // Only the jump ahead ends a lease early.
+            const Time ahead = played.fault.amount > Duration{} ? played.from : played.to;
+            if (expires_by_wall_clock(setup_) && ahead != never)
+                faults.push_back({Fault::Kind::ServerClock, 0, ahead, ahead});
+        } else {
+            const bool is_sentinel = fails_over && played.target.number >= live::first_sentinel;
+            const bool forgets = forgets_when_killed(setup_) && !is_sentinel;
+            Fault& fault = add(kind == sim::FaultKind::Pause ? Fault::Kind::ServerPause
+                               : forgets                     ? Fault::Kind::Restart
+                                                             : Fault::Kind::ServerKill,
+                               played);
+            fault.is_partial = setup_.servers() > 1;
+            fault.is_durable = !forgets;
+            fault.may_unseat =
+                has_old_leader_limit_ &&
+                (fails_over ? !is_sentinel : kind == sim::FaultKind::Pause && played.may_have_led);
+        }
+    }
+
+    const std::vector<PlayedFault>& all_;
+    const Setup& setup_;
+    const bool has_old_leader_limit_;
+};
+
+/// True for the servers that keep leases on their disks, and time them by a monotonic clock.
+bool is_built_for_leases(const Setup& setup) {
+    return setup.server != nullptr && setup.expiry == Expiry::Lease &&
+           std::string_view(setup.server->product) != "Redis";
+}
+
+}  // namespace
+
+bool expires_by_wall_clock(const Setup& setup) {
+    return !is_built_for_leases(setup);
+}
+
+bool forgets_when_killed(const Setup& setup) {
+    return !is_built_for_leases(setup);
+}
+
+std::vector<Fault> disturbances(const std::vector<PlayedFault>& played, const Setup& setup,
+                                bool has_old_leader_limit) {
+    return Disturbances(played, setup, has_old_leader_limit).faults;
+}
+
+Time able_since(const std::vector<PlayedFault>& played, const Setup& setup, std::size_t client,
+                Time now) {
+    Time since = 0;
+    std::set<std::size_t> lost;
+    for (const PlayedFault& one : played) {
+        const sim::FaultKind kind = one.fault.kind;
+        if (kind == sim::FaultKind::ClockDrift || kind == sim::FaultKind::ClockStep) continue;
+        const Time end = end_of_effect(played, one);
+        since = std::max(since, end <= now ? end : one.from);
+        if (end <= now) continue;
+        if (sim::fields_of(kind).peers) {
+            // Another client may take the lock again and again, and never hear of it.
+            const HitLinks links(one, setup);
+            if (kind == sim::FaultKind::Delay || links.is_among_servers ||
+                links.clients.size() > links.clients.count(client))
+                return never;
+            lost.insert(links.servers.begin(), links.servers.end());
+        } else if (one.target.is_server) {
+            lost.insert(one.target.number);
+        } else if (one.target.number == client || setup.expiry != Expiry::Lease) {
+            return never;
+        }
+    }
+    // Sentinels cannot promote a replica that was out of date when the primary went.
+    const bool has_enough = lost.empty() || (setup.teamwork() != Teamwork::Failover &&
+                                             lost.size() * 2 < setup.servers());
+    return has_enough ? since : never;
+}
+
+Duration patience_after(const std::vector<PlayedFault>& played, const Setup& setup) {
+    Duration patience = setup.patience;
+    bool has_hit_server = false;
+    for (const PlayedFault& one : played) {
+        if (!one.target.is_server) continue;
+        has_hit_server = true;
+        if (one.fault.kind == sim::FaultKind::ClockStep && expires_by_wall_clock(setup))
+            patience += {std::abs(one.fault.amount.ns)};
+    }
+    // A sentinel that was paused, or whose clock has jumped, does nothing for 30 s.
+    return patience + seconds(has_hit_server && setup.teamwork() == Teamwork::Failover ? 30 : 0);
+}
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,64 @@
+#include "live/explore/episode.hpp"
+
+#include "live/explore/disturbances.hpp"
+#include "live/explore/fault_player.hpp"
+#include "live/explore/library_run.hpp"
+#include "live/explore/own_episode.hpp"
+#include "live/situations/situations.hpp"
+#include "live/situations/stage.hpp"
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <exception>
+#include <memory>
+
+namespace lockstep::adapter {
+
+Subject surveyed(const Subject& subject, const EpisodeFiles& files) {
+    if (subject.own) return own_surveyed(subject, files);
+    const auto engine =
+        make_simulated_engine(subject.setup, {1, files.folder, files.stem + ".log", files.trace});
+    Stage stage(subject.setup, *engine);
+    Subject measured = subject;
+    try {
+        begin(stage, Play{});
+        const Survey survey = take_survey(stage);
+        measured.setup.lease = std::max(subject.setup.ttl, survey.takeover);
+        measured.setup.hand_over = survey.hand_over;
+    } catch (const Curtain& curtain) {
+        throw Refusal(curtain.verdict.text + " at its first grant\n" + curtain.verdict.details);
+    }
+    return measured;
+}
+
+std::string why_unplayable(const Subject& subject, const Episode& episode) {
+    if (episode.clients < 2 || episode.clients > most_clients)
+        return fmt::format("found {} clients; expected 2 to {}", episode.clients, most_clients);
+    if (episode.length < Duration{}) return "found a negative length of the run";
+    return why_unplayable(episode.faults, subject.setup, episode.clients);
+}
+
+EpisodeResult play_episode(const Subject& subject, const Episode& episode,
+                           const EpisodeFiles& files) {
+    EpisodeResult result;
+    result.error = why_unplayable(subject, episode);
+    if (!result.error.empty()) return result;
+    std::unique_ptr<SimulatedEngine> engine;
+    try {
+        if (subject.own) return play_own_episode(subject, episode, files);
+        engine = make_simulated_engine(
+            subject.setup, {episode.seed, files.folder, files.stem + ".log", files.trace});
+        result = run_library(subject.setup, episode, files, *engine);
+    } catch (const std::exception& error) {
+        result.error = error.what();
+    }
+    if (engine == nullptr) return result;
+    const sandbox::World& world = engine->world();
+    result.digest = world.digest();
+    result.calls = world.calls();
+    result.lacks = world.lacks();
+    result.inputs = world.inputs();
+    return result;
+}
+
+}  // namespace lockstep::adapter

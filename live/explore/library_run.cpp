@@ -1,0 +1,328 @@
+#include "live/explore/library_run.hpp"
+
+#include "live/adapter/history_file.hpp"
+#include "live/explore/actor.hpp"
+#include "live/explore/disturbances.hpp"
+#include "live/explore/fault_player.hpp"
+#include "live/situations/beliefs.hpp"
+#include "live/situations/judge.hpp"
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <deque>
+#include <optional>
+
+namespace lockstep::adapter {
+namespace {
+
+constexpr Duration longest_wait_of_run = milliseconds(20);
+constexpr Duration judge_every = milliseconds(100);
+constexpr Duration longest_start = seconds(20);
+
+class LibraryRun final : public Cast {
+public:
+    LibraryRun(const Setup& setup, const Episode& episode, const EpisodeFiles& files,
+               SimulatedEngine& engine)
+        : setup_(setup), episode_(episode), files_(files), engine_(engine) {}
+
+    EpisodeResult run() {
+        start();
+        FaultPlayer& player =
+            player_.emplace(engine_, setup_, episode_.faults, episode_.clients, *this);
+        while (!is_over_) {
+            if (healed_ == never && now() >= began_ + episode_.length.ns) heal(player);
+            player.act();
+            turn(player.next_time());
+            if (now() >= judged_ + judge_every.ns) judge();
+        }
+        result_.faults = player.counts();
+        conclude();
+        return result_;
+    }
+
+    std::optional<std::size_t> holder() const override {
+        const Client* latest = nullptr;
+        for (const Actor& actor : actors_)
+            if (const Client& one = actor.client();
+                one.holds() && (latest == nullptr || one.hold().granted > latest->hold().granted))
+                latest = &one;
+        return latest == nullptr ? std::nullopt : std::optional(latest->number());
+    }
+
+    std::optional<std::size_t> next_waiter() const override {
+        const Client* first = nullptr;
+        for (const Actor& actor : actors_)
+            if (const Client& one = actor.client();
+                one.wants() && (first == nullptr || one.wanted_since() < first->wanted_since()))
+                first = &one;
+        return first == nullptr ? std::nullopt : std::optional(first->number());
+    }
+
+    void set_paused(std::size_t client, bool is_paused) override {
+        actors_[client].set_paused(is_paused);
+    }
+    void kill(std::size_t client) override { actors_[client].kill(); }
+    void restart(std::size_t client) override { actors_[client].restart(); }
+    void tell(const std::string& text) override {
+        if (began_ != never) result_.story.push_back({{now() - began_}, text});
+        has_news_ = true;
+    }
+
+private:
+    Time now() const { return engine_.now(); }
+    const std::vector<PlayedFault>& played() const {
+        static const std::vector<PlayedFault> none;
+        return player_ ? player_->played() : none;
+    }
+
+    void start() {
+        engine_.start_servers();
+        while (!engine_.are_servers_ready()) turn(never);
+        result_.version = engine_.version();
+        if (setup_.server != nullptr && setup_.servers() > 1)
+            trace_.old_leader_limit = live::old_leader_limit(*setup_.server, result_.version);
+        for (std::size_t i = 0; i < episode_.clients; ++i) {
+            const auto reach = [this, i](std::string_view point) {
+                if (player_) player_->reach(i, point);
+            };
+            const auto must_stay = [this] {
+                judge();
+                return suspected_ != never;
+            };
+            actors_.emplace_back(
+                i, episode_.seed, setup_, engine_, trace_,
+                Actor::Hooks{reach, [this](const auto& text) { tell(text); }, must_stay});
+        }
+        const Time limit = now() + std::max(longest_start, setup_.patience).ns;
+        for (const Actor& actor : actors_)
+            for (const Client& one = actor.client(); !one.is_ready(); turn(never))
+                if (one.is_gone() || now() > limit)
+                    throw FailedStart(fmt::format("{} has not printed `lockstep: ready`\n{}",
+                                                  one.name(), one.last_lines()));
+        began_ = now();
+        engine_.transcript().add("run", "begins");
+        for (Actor& actor : actors_) actor.begin();
+    }
+
+    void heal(FaultPlayer& player) {
+        healed_ = now();
+        player.heal();
+        if (!episode_.faults.empty()) tell("all faults are over");
+        for (Actor& actor : actors_) actor.wind_up();
+    }
+
+    void turn(Time latest) {
+        for (Actor& actor : actors_) actor.act();
+        if (is_over_) return;
+        for (const Engine::Heard& heard :
+             engine_.wait_until(std::min(latest, now() + longest_wait_of_run.ns))) {
+            if (std::exchange(has_news_, false)) update_trace();
+            Actor& actor = actors_.at(heard.client);
+            const bool was_gone = actor.client().is_gone();
+            actor.hear(heard.message);
+            if (!was_gone && !actor.client().crash().empty()) judge_crash(actor);
+        }
+    }
+
+    void update_trace() {
+        trace_.faults = disturbances(played(), setup_, !trace_.old_leader_limit.empty());
+        trace_.end = now();
+    }
+
+    void fail(const Verdict& verdict, Time time) {
+        if (is_over_) return;
+        result_.verdict = verdict;
+        result_.failed_at = {time - began_};
+        is_over_ = true;
+    }
+
+    void judge_crash(const Actor& actor) {
+        const Client& one = actor.client();
+        update_trace();
+        // A program may refuse to start without its server. It is started again.
+        if (began_ == never ||
+            (!one.is_ready() && std::ranges::any_of(trace_.faults, [&](const Fault& fault) {
+                return fault.hits(one.number()) && fault.kind != Fault::Kind::Kill &&
+                       fault.to >= actor.started() - setup_.patience.ns;
+            })))
+            return;
+        fail({Outcome::Crashed, fmt::format("{} ended with {}", one.name(), one.crash()),
+              one.last_lines()},
+             now());
+    }
+
+    void judge() {
+        if (is_over_) return;
+        judged_ = now();
+        update_trace();
+        Verdict verdict = judge_holds(trace_, setup_);
+        verdict.add(judge_losses(trace_, setup_));
+        if (!is_failure(verdict.outcome)) {
+            suspected_ = never;
+            judge_tokens();
+            judge_progress();
+            return;
+        }
+        suspected_ = std::min(suspected_, now());
+        if (!is_worth_watching()) fail(verdict, suspected_);
+    }
+
+    /// What an overtaken holder does next decides between the verdicts, and whether it was the
+    /// server's fault.
+    bool is_worth_watching() const {
+        const Beliefs beliefs(trace_, setup_);
+        const Time usual = suspected_ + std::max(setup_.ttl * 4, time_to_notice * 3).ns;
+        for (const Hold& next : trace_.holds)
+            for (const Hold* const hold : beliefs.rivals(next)) {
+                const auto end = end_of_server_overlap(trace_, setup_, next.granted);
+                if (end ? (hold->ended == never || next.ended == never) &&
+                              now() < *end + time_to_notice.ns
+                        : hold->ended == never && now() < usual &&
+                              !beliefs.is_undisturbed(*hold, next.granted))
+                    return true;
+            }
+        return false;
+    }
+
+    /// Reading the history takes time, so that waits for a token that has not risen.
+    void judge_tokens() {
+        bool has_fallen = false;
+        for (; tokens_seen_ < trace_.holds.size(); ++tokens_seen_)
+            if (const Hold& hold = trace_.holds[tokens_seen_]; hold.token && !hold.is_shared) {
+                has_fallen = has_fallen || hold.token <= last_token_;
+                last_token_ = hold.token;
+            }
+        if (!has_fallen || setup_.permits > 1) return;
+        if (const Verdict verdict = check_history(trace_, setup_, files_.stem, false);
+            verdict.outcome == Outcome::BadToken)
+            fail(verdict, now());
+    }
+
+    /// When a client last had the use of the lock.
+    Time last_use() const {
+        Time last = began_;
+        for (const Hold& hold : trace_.holds) {
+            last =
+                std::max(last, hold.ending == Hold::Ending::Released ? hold.ended : hold.granted);
+            if (!hold.confirmations.empty()) last = std::max(last, hold.confirmations.back().asked);
+        }
+        return last;
+    }
+
+    /// True if an application would have reported the errors of its library, and given up.
+    bool has_reported_errors(const Client& one) const {
+        return one.unknowns() >= most_unknowns &&
+               Beliefs(trace_, setup_).fault_of(one.number(), 0, never) != nullptr;
+    }
+
+    Verdict unless_stuck(const Actor& actor, Time able, bool may_report) const {
+        const Client& one = actor.client();
+        const Duration patience = patience_after(played(), setup_);
+        const auto is_overdue = [&](Time since) {
+            return now() - std::max(since, able) > patience.ns;
+        };
+        const auto stuck = [&](const std::string& what) {
+            return Verdict{Outcome::Stuck,
+                           fmt::format("{} {} within {}", one.name(), what, rough_text(patience)),
+                           one.last_lines()};
+        };
+        if (one.is_gone()) return {};
+        if (!one.is_ready())
+            return is_overdue(actor.started()) ? stuck("was not ready") : Verdict{};
+        if (const std::optional<Call>& call = one.open_call();
+            call && call->verb != Verb::Acquire && is_overdue(call->asked))
+            return stuck(fmt::format("did not answer `{}`", name_of(call->verb)));
+        if (one.wants() && is_overdue(std::max(one.wanted_since(), last_use())) &&
+            !(may_report && has_reported_errors(one)))
+            return stuck("did not get the unused lock");
+        return {};
+    }
+
+    void judge_progress() {
+        const auto reports = [&](const Actor& actor) {
+            return has_reported_errors(actor.client());
+        };
+        // One client may give up after errors, but somebody has to work again.
+        const bool may_report = !std::ranges::all_of(actors_, reports);
+        bool is_finished = healed_ != never && may_report;
+        for (const Actor& actor : actors_) {
+            is_finished = is_finished && (actor.is_done() || reports(actor));
+            const Time able = able_since(played(), setup_, actor.client().number(), now());
+            if (able == never) continue;
+            if (const Verdict verdict = unless_stuck(actor, able, may_report);
+                is_failure(verdict.outcome))
+                return fail(verdict, now());
+        }
+        if (is_finished) is_over_ = true;
+        if (healed_ == never || now() - std::max(healed_, last_use()) <
+                                    (patience_after(played(), setup_) * 3 + longest_start).ns)
+            return;
+        if (!engine_.are_servers_ready())
+            return fail({Outcome::DidNotHit, "the servers did not recover from the faults"}, now());
+        fail({Outcome::Stuck, "not all clients got the lock after the faults were over"}, now());
+    }
+
+    /// True if the lock has changed hands while there were faults.
+    bool has_changed_hands() const {
+        const Time from = played().empty() ? began_ : played().front().from;
+        const std::vector<Hold>& holds = trace_.holds;
+        for (std::size_t i = 1; i < holds.size(); ++i)
+            if (holds[i].client != holds[i - 1].client && holds[i].granted > from &&
+                holds[i].granted < healed_)
+                return true;
+        return false;
+    }
+
+    void conclude() {
+        for (const Actor& actor : actors_)
+            if (const auto& call = actor.client().open_call(); call && call->verb != Verb::Check)
+                trace_.calls.push_back(*call);
+        update_trace();
+        Verdict& verdict = result_.verdict;
+        const bool has_failed = is_failure(verdict.outcome);
+        verdict.add(with_history(judge_holds(trace_, setup_),
+                                 check_history(trace_, setup_, files_.stem, files_.has_timeline)));
+        if (verdict.outcome == Outcome::Passed && !has_changed_hands())
+            verdict = {Outcome::DidNotHit, "the lock never moved during the faults"};
+        result_.grants = trace_.holds.size();
+        result_.simulated = {now() - began_};
+        if (!is_failure(verdict.outcome)) {
+            result_.failed_at = {};
+            return;
+        }
+        if (!has_failed) result_.failed_at = result_.simulated;
+        result_.kind = name_of(verdict.outcome);
+        const auto after =
+            std::ranges::upper_bound(result_.story, result_.failed_at, {}, &StoryLine::at);
+        result_.story.insert(
+            after,
+            {result_.failed_at, fmt::format("{}: {}", words_of(verdict.outcome), verdict.text)});
+    }
+
+    const Setup& setup_;
+    const Episode& episode_;
+    const EpisodeFiles& files_;
+    SimulatedEngine& engine_;
+    Trace trace_;
+    std::deque<Actor> actors_;
+    std::optional<FaultPlayer> player_;
+    EpisodeResult result_;
+
+    Time began_ = never;
+    Time healed_ = never;
+    Time judged_ = 0;
+    Time suspected_ = never;  ///< since when the trace shows a failure
+    bool has_news_ = false;   ///< the faults in the trace may be out of date
+    bool is_over_ = false;
+    std::size_t tokens_seen_ = 0;
+    std::optional<std::uint64_t> last_token_;
+};
+
+}  // namespace
+
+EpisodeResult run_library(const Setup& setup, const Episode& episode, const EpisodeFiles& files,
+                          SimulatedEngine& engine) {
+    return LibraryRun(setup, episode, files, engine).run();
+}
+
+}  // namespace lockstep::adapter
