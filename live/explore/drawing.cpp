@@ -36,7 +36,7 @@ public:
         episode_.length = in_whole_ms(std::clamp(seconds(36), setup_.lease * 8, setup_.lease * 18));
         while (kinds_.empty() || kinds_.front() == sim::FaultKind::ClockDrift) draw_kinds();
         if (setup_.servers() > 0)
-            server_share_ = subject.own ? pick({3U, 5U, 8U}) : pick({0U, 2U, 2U, 5U});
+            server_share_ = subject.own ? pick({5U, 7U, 9U}) : pick({0U, 2U, 2U, 5U});
         trigger_share_ = setup_.servers() == 0 ? 0 : pick({0U, 3U, 7U});
     }
 

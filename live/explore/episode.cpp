@@ -48,7 +48,7 @@ EpisodeResult play_episode(const Subject& subject, const Episode& episode,
         if (subject.own) return play_own_episode(subject, episode, files);
         engine = make_simulated_engine(
             subject.setup, {episode.seed, files.folder, files.stem + ".log", files.trace});
-        result = run_library(subject.setup, episode, files, *engine);
+        result = run_library(subject, episode, files, *engine);
     } catch (const std::exception& error) {
         result.error = error.what();
     }

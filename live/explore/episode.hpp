@@ -26,6 +26,9 @@ struct Subject {
     /// under test. Faults and times of these options mean nothing.
     std::optional<live::TestOptions> own = {};
     std::string own_service = {};
+    /// Kinds of failure that do not end an episode. Its result is the first failure of another
+    /// kind, or else the first of these.
+    std::vector<std::string> known = {};
 };
 
 /// One run, with its faults written out. Times count from when servers and clients are ready.

@@ -11,6 +11,8 @@
 #include <algorithm>
 #include <deque>
 #include <optional>
+#include <set>
+#include <utility>
 
 namespace lockstep::adapter {
 namespace {
@@ -21,9 +23,13 @@ constexpr Duration longest_start = seconds(20);
 
 class LibraryRun final : public Cast {
 public:
-    LibraryRun(const Setup& setup, const Episode& episode, const EpisodeFiles& files,
+    LibraryRun(const Subject& subject, const Episode& episode, const EpisodeFiles& files,
                SimulatedEngine& engine)
-        : setup_(setup), episode_(episode), files_(files), engine_(engine) {}
+        : setup_(subject.setup),
+          known_(subject.known),
+          episode_(episode),
+          files_(files),
+          engine_(engine) {}
 
     EpisodeResult run() {
         start();
@@ -129,11 +135,17 @@ private:
         trace_.end = now();
     }
 
+    bool is_known(const Verdict& verdict) const {
+        return std::ranges::find(known_, name_of(verdict.outcome)) != known_.end();
+    }
+
+    /// Ends the run, unless the failure is known.
     void fail(const Verdict& verdict, Time time) {
         if (is_over_) return;
+        is_over_ = !is_known(verdict);
+        if (!is_over_ && is_failure(result_.verdict.outcome)) return;
         result_.verdict = verdict;
         result_.failed_at = {time - began_};
-        is_over_ = true;
     }
 
     void judge_crash(const Actor& actor) {
@@ -155,33 +167,43 @@ private:
         if (is_over_) return;
         judged_ = now();
         update_trace();
-        Verdict verdict = judge_holds(trace_, setup_);
-        verdict.add(judge_losses(trace_, setup_));
-        if (!is_failure(verdict.outcome)) {
-            suspected_ = never;
-            judge_tokens();
-            judge_progress();
-            return;
+        judge_grants();
+        if (suspected_ != never) return;
+        if (const Verdict verdict = judge_losses(trace_, setup_); is_failure(verdict.outcome))
+            fail(verdict, now());
+        judge_tokens();
+        judge_progress();
+    }
+
+    void judge_grants() {
+        bool watches = false;
+        for (std::size_t i = 0; i < trace_.holds.size(); ++i) {
+            const Verdict verdict = judge_grant(trace_, setup_, trace_.holds[i]);
+            if (!is_failure(verdict.outcome) || settled_.contains(i)) continue;
+            suspected_ = std::min(suspected_, now());
+            if (is_worth_watching(trace_.holds[i])) {
+                watches = true;
+                continue;
+            }
+            settled_.insert(i);
+            fail(verdict, suspected_);
         }
-        suspected_ = std::min(suspected_, now());
-        if (!is_worth_watching()) fail(verdict, suspected_);
+        if (!watches) suspected_ = never;
     }
 
     /// What an overtaken holder does next decides between the verdicts, and whether it was the
     /// server's fault.
-    bool is_worth_watching() const {
+    bool is_worth_watching(const Hold& next) const {
         const Beliefs beliefs(trace_, setup_);
         const Time usual = suspected_ + std::max(setup_.ttl * 4, time_to_notice * 3).ns;
-        for (const Hold& next : trace_.holds)
-            for (const Hold* const hold : beliefs.rivals(next)) {
-                const auto end = end_of_server_overlap(trace_, setup_, next.granted);
-                if (end ? (hold->ended == never || next.ended == never) &&
-                              now() < *end + time_to_notice.ns
-                        : hold->ended == never && now() < usual &&
-                              !beliefs.is_undisturbed(*hold, next.granted))
-                    return true;
-            }
-        return false;
+        const std::optional<Time> end = end_of_server_overlap(trace_, setup_, next.granted);
+        return std::ranges::any_of(beliefs.rivals(next), [&](const Hold* hold) {
+            if (end)
+                return (hold->ended == never || next.ended == never) &&
+                       now() < *end + time_to_notice.ns;
+            return hold->ended == never && now() < usual &&
+                   !beliefs.is_undisturbed(*hold, next.granted);
+        });
     }
 
     /// Reading the history takes time, so that waits for a token that has not risen.
@@ -250,8 +272,11 @@ private:
             const Time able = able_since(played(), setup_, actor.client().number(), now());
             if (able == never) continue;
             if (const Verdict verdict = unless_stuck(actor, able, may_report);
-                is_failure(verdict.outcome))
-                return fail(verdict, now());
+                is_failure(verdict.outcome)) {
+                fail(verdict, now());
+                is_over_ = is_over_ || healed_ != never;
+                return;
+            }
         }
         if (is_finished) is_over_ = true;
         if (healed_ == never || now() - std::max(healed_, last_use()) <
@@ -260,6 +285,7 @@ private:
         if (!engine_.are_servers_ready())
             return fail({Outcome::DidNotHit, "the servers did not recover from the faults"}, now());
         fail({Outcome::Stuck, "not all clients got the lock after the faults were over"}, now());
+        is_over_ = true;
     }
 
     /// True if the lock has changed hands while there were faults.
@@ -279,9 +305,16 @@ private:
                 trace_.calls.push_back(*call);
         update_trace();
         Verdict& verdict = result_.verdict;
-        const bool has_failed = is_failure(verdict.outcome);
-        verdict.add(with_history(judge_holds(trace_, setup_),
-                                 check_history(trace_, setup_, files_.stem, files_.has_timeline)));
+        const Verdict last =
+            with_history(judge_holds(trace_, setup_),
+                         check_history(trace_, setup_, files_.stem, files_.has_timeline));
+        const bool is_first = !is_failure(verdict.outcome);
+        if (last.outcome != Outcome::Passed &&
+            (is_first ? last.outcome > verdict.outcome
+                      : is_failure(last.outcome) && is_known(verdict) && !is_known(last))) {
+            verdict = last;
+            result_.failed_at = {now() - began_};
+        }
         if (verdict.outcome == Outcome::Passed && !has_changed_hands())
             verdict = {Outcome::DidNotHit, "the lock never moved during the faults"};
         result_.grants = trace_.holds.size();
@@ -290,7 +323,6 @@ private:
             result_.failed_at = {};
             return;
         }
-        if (!has_failed) result_.failed_at = result_.simulated;
         result_.kind = name_of(verdict.outcome);
         const auto after =
             std::ranges::upper_bound(result_.story, result_.failed_at, {}, &StoryLine::at);
@@ -300,6 +332,7 @@ private:
     }
 
     const Setup& setup_;
+    const std::vector<std::string>& known_;
     const Episode& episode_;
     const EpisodeFiles& files_;
     SimulatedEngine& engine_;
@@ -314,15 +347,16 @@ private:
     Time suspected_ = never;  ///< since when the trace shows a failure
     bool has_news_ = false;   ///< the faults in the trace may be out of date
     bool is_over_ = false;
+    std::set<std::size_t> settled_;  ///< the grants whose failure has its last verdict
     std::size_t tokens_seen_ = 0;
     std::optional<std::uint64_t> last_token_;
 };
 
 }  // namespace
 
-EpisodeResult run_library(const Setup& setup, const Episode& episode, const EpisodeFiles& files,
+EpisodeResult run_library(const Subject& subject, const Episode& episode, const EpisodeFiles& files,
                           SimulatedEngine& engine) {
-    return LibraryRun(setup, episode, files, engine).run();
+    return LibraryRun(subject, episode, files, engine).run();
 }
 
 }  // namespace lockstep::adapter

@@ -7,7 +7,7 @@ namespace lockstep::adapter {
 
 /// Plays an episode with the user's adapter or wrapper, on an engine that has started nothing yet.
 /// Fills in all but what the world knows. Throws Refusal.
-EpisodeResult run_library(const Setup& setup, const Episode& episode, const EpisodeFiles& files,
+EpisodeResult run_library(const Subject& subject, const Episode& episode, const EpisodeFiles& files,
                           SimulatedEngine& engine);
 
 }  // namespace lockstep::adapter

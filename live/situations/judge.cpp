@@ -110,19 +110,21 @@ Verdict harm_of_stale_release(const Trace& trace, const Setup& setup) {
 
 }  // namespace
 
-Verdict judge_holds(const Trace& trace, const Setup& setup) {
+Verdict judge_grant(const Trace& trace, const Setup& setup, const Hold& next) {
     const Beliefs beliefs(trace, setup);
+    const std::vector<const Hold*> rivals = beliefs.rivals(next);
+    if (rivals.empty()) return {};
+    // Of several holders, the one that a fault has hit is the one that should have stopped.
+    const auto hit = std::ranges::find_if(rivals, [&](const Hold* hold) {
+        return beliefs.fault_of(hold->client, hold->granted, next.granted) != nullptr;
+    });
+    return overlap(trace, setup, hit == rivals.end() ? *rivals.front() : **hit, next);
+}
+
+Verdict judge_holds(const Trace& trace, const Setup& setup) {
     Verdict verdict;
     if (trace.stale_release != never) verdict = harm_of_stale_release(trace, setup);
-    for (const Hold& next : trace.holds) {
-        const std::vector<const Hold*> rivals = beliefs.rivals(next);
-        if (rivals.empty()) continue;
-        // Of several holders, the one that a fault has hit is the one that should have stopped.
-        const auto hit = std::ranges::find_if(rivals, [&](const Hold* hold) {
-            return beliefs.fault_of(hold->client, hold->granted, next.granted) != nullptr;
-        });
-        verdict.add(overlap(trace, setup, hit == rivals.end() ? *rivals.front() : **hit, next));
-    }
+    for (const Hold& next : trace.holds) verdict.add(judge_grant(trace, setup, next));
     return verdict;
 }
 

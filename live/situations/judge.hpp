@@ -11,6 +11,8 @@ namespace lockstep::adapter {
 
 /// Finds the clients that relied on the lock at the same time, and says which of them is to blame.
 Verdict judge_holds(const Trace& trace, const Setup& setup);
+/// The same for one grant of the trace, and the holds before it.
+Verdict judge_grant(const Trace& trace, const Setup& setup, const Hold& next);
 
 /// For how long a replaced leader that comes back can keep two correct clients at work.
 Duration longest_server_overlap(const Setup& setup);
