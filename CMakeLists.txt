@@ -118,15 +118,16 @@ set_source_files_properties(history/json_lines.cpp history/json_members.cpp
 lockstep_library(history history lockstep::timeline)
 include(cmake/simdjson.cmake)
 lockstep_library(live_servers live/servers lockstep::posix)
-lockstep_library(live live lockstep::history lockstep::live_servers Threads::Threads)
+include(sandbox/sandbox.cmake)
+lockstep_library(live live lockstep::history lockstep::live_servers lockstep::sandbox Threads::Threads)
 target_link_libraries(lockstep_live PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(live_situations live/situations lockstep::live_servers lockstep::text)
-lockstep_library(live_real live/real lockstep::live_situations lockstep::live)
-include(sandbox/sandbox.cmake)
-lockstep_library(live_simulated live/simulated lockstep::live_situations lockstep::live lockstep::sandbox)
+lockstep_library(live_drivers live/drivers lockstep::live_situations lockstep::live)
+lockstep_library(live_real live/real lockstep::live_drivers)
+lockstep_library(live_simulated live/simulated lockstep::live_drivers lockstep::sandbox)
 lockstep_library(adapter live/adapter lockstep::live_real lockstep::live_simulated)
 lockstep_library(live_explore live/explore lockstep::adapter)
-lockstep_library(live_seeds live/seeds lockstep::live_explore lockstep::shrink)
+lockstep_library(live_seeds live/seeds lockstep::live_explore lockstep::gate)
 # The pages and reports of `lease` are compiled apart from its simulation, which must be fast.
 file(GLOB reports CONFIGURE_DEPENDS lease/answer*.cpp lease/emit.cpp lease/page*.cpp
   lease/plot*.cpp lease/report*.cpp)
@@ -176,7 +177,7 @@ endif()
 # Optimising instrumented code takes minutes, and these builds hardly run the libraries below.
 if(LOCKSTEP_SANITIZE)
   set(cold cli compare gate shrink explain timeline repro live adapter lease lease_known
-    live_servers live_situations live_real)
+    live_servers live_situations live_drivers live_real live_simulated)
   if(LOCKSTEP_FUZZ)
     list(APPEND cold harness world workloads services_kv services_raft services_redis sim)
   else()
@@ -189,7 +190,7 @@ endif()
 
 # A run spends no time in these libraries, so the everyday build optimises them less.
 foreach(name IN ITEMS cli compare gate repro shrink explain timeline live adapter lease_known
-    plot posix live_servers live_situations live_real)
+    plot posix live_servers live_situations live_drivers live_real live_simulated)
   target_compile_options(lockstep_${name} PRIVATE ${lockstep_rarely_run})
 endforeach()
 # These must be fast, but a debugger rarely needs their line numbers.

@@ -9,7 +9,7 @@
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 
-#include "live/real/job.hpp"
+#include "live/drivers/job.hpp"
 #include "text/text.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/core.h>

@@ -14,7 +14,6 @@ namespace {
 constexpr std::array both_directions{Direction::Request, Direction::Reply};
 /// Beyond this, the proxy stops reading, and TCP slows the sender down.
 constexpr std::size_t most_waiting = 1 << 20;
-constexpr Duration gap_between_messages = milliseconds(30);
 
 bool would_block() {
     return errno == EAGAIN || errno == EINTR;
@@ -23,9 +22,9 @@ bool would_block() {
 }  // namespace
 
 Proxy::Proxy(const std::vector<std::uint16_t>& server_ports, std::size_t first_announcer)
-    : server_ports_(server_ports),
-      first_announcer_(first_announcer),
-      bytes_sent_(server_ports.size()) {
+    : CountingLine(server_ports.size()),
+      server_ports_(server_ports),
+      first_announcer_(first_announcer) {
     while (listeners_.size() < server_ports.size())
         listeners_.push_back(listen_on(reserved_.emplace_back(reserve_port())));
 }
@@ -57,7 +56,7 @@ void Proxy::pump(const Poller& poller) {
     for (std::size_t server = 0; server < listeners_.size(); ++server)
         if (poller.is_ready(listeners_[server].socket))
             while (Descriptor client = accept_from(listeners_[server]))
-                links_.push_back({{std::move(client), Descriptor()}, server});
+                links_.push_back({{std::move(client), Descriptor()}, server, ++links_made_});
     for (Link& link : links_) {
         if (!link.dialled && !is_cut(link)) {
             link.dialled = true;
@@ -107,28 +106,14 @@ void Proxy::receive(Link& link, Direction direction) {
         return;
     }
     std::string bytes(block.data(), static_cast<std::size_t>(size));
-    if (direction == Direction::Request) bytes_sent_[link.server] += bytes.size();
     if (direction == Direction::Reply && link.server >= first_announcer_) put_in_own_ports(bytes);
     flow.waiting += bytes;
-    const std::int64_t now = live::now_ns();
-    const bool after_silence =
-        now - std::exchange(link.last_bytes_at, now) > gap_between_messages.ns;
-    if (std::exchange(link.last_speaker, direction) == direction && !after_silence) return;
-    if (direction == Direction::Request)
-        repeated_requests_ =
-            requests_seen_.emplace(link.server, bytes.size()).second ? 0 : repeated_requests_ + 1;
-    begin_message(link, direction);
-}
-
-void Proxy::begin_message(Link& link, Direction direction) {
-    const std::size_t number = ++messages_[index(direction)];
-    if (!trap_ || trap_->direction != direction || trap_->number != number) return;
-    caught_at_ = link.last_bytes_at;
-    if (trap_->loses)
+    const std::optional<Trap> trap =
+        count({link.number, link.server, direction, bytes.size(), live::now_ns()});
+    if (trap && trap->loses)
         tear_down(link);
-    else
-        link.flows[index(direction)].delayed = true;
-    trap_.reset();
+    else if (trap)
+        flow.delayed = true;
 }
 
 void Proxy::deliver(Link& link, Direction direction) const {
@@ -162,7 +147,7 @@ void Proxy::acknowledge() {
 void Proxy::heal() {
     acknowledge();
     first_cut_ = SIZE_MAX;
-    trap_.reset();
+    remove_trap();
     for (Link& link : links_)
         for (Flow& flow : link.flows) flow.delayed = false;
     pump({});
@@ -181,19 +166,6 @@ void Proxy::abandon() {
         reset_connection(link.sender[index(Direction::Reply)]);
         link.flows[index(Direction::Reply)] = {.waiting = "", .ended = true, .broken = true};
     }
-}
-
-void Proxy::count_anew() {
-    messages_ = {};
-    requests_seen_.clear();
-    repeated_requests_ = 0;
-    for (Link& link : links_) link.last_speaker.reset();
-}
-
-void Proxy::set(const Trap& trap) {
-    count_anew();
-    trap_ = trap;
-    caught_at_.reset();
 }
 
 }  // namespace lockstep::adapter

@@ -1,15 +1,14 @@
 #include "live/real/real_engine.hpp"
 
 #include "live/clock.hpp"
-#include "live/real/driver.hpp"
+#include "live/drivers/driver.hpp"
+#include "live/drivers/server_group.hpp"
 #include "live/real/proxy.hpp"
-#include "live/real/server.hpp"
-#include "live/real/shell.hpp"
+#include "live/real/real_host.hpp"
 #include "live/real/wrong_clock.hpp"
 
 #include <algorithm>
 #include <deque>
-#include <map>
 #include <utility>
 
 namespace lockstep::adapter {
@@ -21,18 +20,17 @@ public:
         : setup_(setup),
           folder_(std::move(folder)),
           transcript_(log, live::now_ns),
-          place_{setup.server_program, {}} {
+          // A server without SO_REUSEADDR can use neither a reserved port nor its former one.
+          servers_(setup, transcript_, [] { return reserve_port().number; }) {
         std::filesystem::create_directories(folder_ / "shared");
+        // PostgreSQL gives its shared memory back only if it may end by itself.
+        const bool ends_gently =
+            setup.server != nullptr && setup.server->expiry == Expiry::Connection;
         for (std::size_t i = 0; i < setup.servers(); ++i) {
-            const std::string name =
-                setup.servers() == 1 ? "server" : live::node_name(*setup.server, i);
-            live::Node node{loopback_host, {}, folder_ / name};
-            std::filesystem::create_directories(node.folder);
+            live::Node node{loopback_host, {}, folder_ / server_name(setup, i)};
             for (std::uint16_t& port : node.ports)
                 port = reserved_.emplace_back(reserve_port()).number;
-            ports_.push_back(node.ports.front());
-            place_.nodes.push_back(node);
-            servers_.emplace_back(setup, name, transcript_);
+            servers_.add(node, server_hosts_.emplace_back(ends_gently));
         }
     }
 
@@ -41,23 +39,19 @@ public:
 
     std::vector<Heard> wait_until(Time time) override {
         Poller poller;
-        for (const Server& server : servers_) server.watch(poller);
-        for (const auto& [server, prober] : leader_probes_) prober.watch(poller);
+        for (const RealHost& host : server_hosts_) host.watch(poller);
         for (const RealClient& client : clients_) {
             client.proxy->watch(poller);
-            client.driver->watch(poller);
+            client.host->watch(poller);
         }
         poller.wait({std::max<Time>(0, time - now())});
-        start_due_servers();
-        for (std::size_t i = 0; i < servers_.size(); ++i) {
-            servers_[i].pump();
-            for (const RealClient& client : clients_)
-                client.proxy->set_down(i, !servers_[i].is_started());
-        }
+        servers_.pump();
         std::vector<Heard> heard;
         for (const RealClient& client : clients_) {
+            for (std::size_t i = 0; i < setup_.servers(); ++i)
+                client.proxy->set_down(i, !servers_.at(i).is_started());
             client.proxy->pump(poller);
-            for (Message& message : client.driver->receive(poller))
+            for (Message& message : client.driver->receive())
                 heard.push_back({client.number, std::move(message)});
         }
         return heard;
@@ -65,107 +59,58 @@ public:
 
     Machine start_client(std::size_t client, const Role& role) override {
         auto proxy = std::make_unique<Proxy>(
-            ports_, setup_.teamwork() == Teamwork::Failover ? live::first_sentinel : ports_.size());
+            servers_.ports(),
+            setup_.teamwork() == Teamwork::Failover ? live::first_sentinel : setup_.servers());
         std::vector<live::Node> entrances;
-        entrances.reserve(ports_.size());
-        for (std::size_t i = 0; i < ports_.size(); ++i)
+        entrances.reserve(setup_.servers());
+        for (std::size_t i = 0; i < setup_.servers(); ++i)
             entrances.push_back({loopback_host, {proxy->port(i)}});
+        const std::filesystem::path folder = folder_ / client_name(client);
         DriverOptions options{setup_.command,
-                              environment_of(setup_, role, entrances, folder_ / "shared"),
-                              folder_ / client_name(client)};
-        std::filesystem::create_directories(options.folder);
+                              environment_of(setup_, role, entrances, folder_ / "shared"), folder,
+                              folder};
+        std::filesystem::create_directories(folder);
         if (role.clock_ahead)
-            for (std::string& entry : wrong_clock_variables(*role.clock_ahead, options.folder))
+            for (std::string& entry : wrong_clock_variables(*role.clock_ahead, folder))
                 options.environment.variables.push_back(std::move(entry));
-        clients_.push_back({client, std::move(proxy),
-                            setup_.is_wrapper ? start_wrapper(options) : start_adapter(options)});
+        auto host = std::make_unique<RealHost>();
+        auto driver = setup_.is_wrapper ? make_wrapper_driver(*host) : make_adapter_driver(*host);
+        driver->start(options);
+        clients_.push_back({client, std::move(proxy), std::move(host), std::move(driver)});
         return {*clients_.back().driver, *clients_.back().proxy};
     }
 
     bool is_bypassed() const override {
         std::set<std::string> suspects;
         for (const RealClient& client : clients_)
-            if (auto sockets = tcp_sockets_of(client.driver->processes());
+            if (auto sockets = tcp_sockets_of(client.host->processes());
                 sockets.size() > client.proxy->connections())
                 suspects.merge(sockets);
-        return !suspects.empty() && is_connected_to(ports_, suspects);
+        return !suspects.empty() && is_connected_to(servers_.ports(), suspects);
     }
 
-    void start_servers() override {
-        for (std::size_t i = 0; i < servers_.size(); ++i) signal_server(i, Signal::Kill);
-        started_ = 0;
-        start_due_servers();
-    }
-
-    bool are_servers_ready() const override {
-        return std::ranges::all_of(servers_, &Server::is_ready);
-    }
-
+    void start_servers() override { servers_.start_all(); }
+    bool are_servers_ready() const override { return servers_.are_ready(); }
     void signal_server(std::size_t server, Signal signal) override {
-        servers_.at(server).signal(signal);
-        // The port of a user's server is not reserved, so another test may take it meanwhile.
-        if (signal == Signal::Kill) ports_[server] = place_.nodes[server].ports.front();
+        servers_.signal(server, signal);
     }
-
-    std::optional<std::size_t> leader() override {
-        for (std::size_t i = 0; i < servers_.size(); ++i)
-            if (servers_[i].is_running())
-                leader_probes_.try_emplace(i, ports_[i], setup_.server->leads);
-        for (auto& [server, prober] : leader_probes_) {
-            if (!prober.is_answered()) continue;
-            const std::size_t found = server;
-            leader_probes_.clear();
-            return found;
-        }
-        return std::nullopt;
-    }
-
-    std::string version() const override {
-        return servers_.empty() ? "" : servers_.front().version();
-    }
+    std::optional<std::size_t> leader() override { return servers_.leader(); }
+    std::string version() const override { return servers_.version(); }
 
 private:
     struct RealClient {
         std::size_t number;
         std::unique_ptr<Proxy> proxy;
-        std::unique_ptr<RealDriver> driver;
+        std::unique_ptr<RealHost> host;
+        std::unique_ptr<HostedDriver> driver;
     };
-
-    void start_due_servers() {
-        for (; started_ < servers_.size(); ++started_) {
-            // Sentinels would replace a primary that starts late.
-            if (setup_.teamwork() == Teamwork::Failover && started_ > 0 &&
-                !servers_[std::min(started_, live::first_sentinel) - 1].is_ready())
-                return;
-            place_.self = started_;
-            if (setup_.server != nullptr)
-                servers_[started_].start(setup_.server->steps(place_));
-            else
-                start_users_server();
-        }
-    }
-
-    void start_users_server() {
-        // A server without SO_REUSEADDR can use neither a reserved port nor its former one.
-        ports_.front() = reserve_port().number;
-        const auto filled = [&](const std::string& command) {
-            return filled_in(command, {{"host", loopback_host},
-                                       {"port", std::to_string(ports_.front())},
-                                       {"dir", place_.node().folder.string()}});
-        };
-        servers_.front().start({{in_shell(filled(setup_.server_command)), ports_.front()}},
-                               filled(setup_.server_ready));
-    }
 
     const Setup& setup_;
     const std::filesystem::path folder_;
     Transcript transcript_;
     std::vector<Port> reserved_;  ///< so that nobody takes the ports during a restart
-    live::ServerPlace place_;
-    std::vector<std::uint16_t> ports_;  ///< at which each server listens now
-    std::deque<Server> servers_;
-    std::size_t started_ = SIZE_MAX;  ///< the servers from this position on wait for their start
-    std::map<std::size_t, Prober> leader_probes_;
+    std::deque<RealHost> server_hosts_;
+    ServerGroup servers_;
     std::vector<RealClient> clients_;
 };
 

@@ -1,6 +1,6 @@
 #include "live/real/wrong_clock.hpp"
 
-#include "live/real/job.hpp"
+#include "live/drivers/job.hpp"
 #include <fmt/core.h>
 
 #include <cstdlib>

@@ -22,15 +22,16 @@ std::string http_get(std::string_view path) {
     return fmt::format("GET {} HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n", path);
 }
 
-std::string settings_file(const std::filesystem::path& path, const std::string& text) {
-    std::ofstream(path) << text;  // if this fails, the server says so
-    return path.string();
+/// Returns the path of the file for the node's programs.
+std::string settings_file(const Node& node, const char* name, const std::string& text) {
+    std::ofstream(node.folder / name) << text;  // if this fails, the server says so
+    return node.seen(name);
 }
 
 Steps redis_steps(const ServerPlace& place) {
     const Node& node = place.node();
     return {{{{place.program, "--port", std::to_string(node.ports[0]), "--bind", node.host,
-               "--save", "", "--dir", node.folder.string(), "--protected-mode", "no"}},
+               "--save", "", "--dir", node.seen(), "--protected-mode", "no"}},
              node.ports[0],
              {"INFO\r\n", "loading:0", "redis_version:"}}};
 }
@@ -46,13 +47,12 @@ Steps sentinel_steps(const ServerPlace& place) {
         "bind {0}\nport {1}\nprotected-mode no\ndir \"{2}\"\nsentinel myid {3:040x}\n"
         "sentinel monitor {4} {5} 2\nsentinel known-replica {4} {6}\n"
         "sentinel down-after-milliseconds {4} 2000\nsentinel failover-timeout {4} 3000\n",
-        node.host, node.ports[0], node.folder.string(), place.self, primary_name, where(0),
-        where(1));
+        node.host, node.ports[0], node.seen(), place.self, primary_name, where(0), where(1));
     for (std::size_t i = first_sentinel; i < place.nodes.size(); ++i)
         if (i != place.self)
             text +=
                 fmt::format("sentinel known-sentinel {} {} {:040x}\n", primary_name, where(i), i);
-    return {{{{place.program, settings_file(node.folder / "sentinel.conf", text), "--sentinel"}},
+    return {{{{place.program, settings_file(node, "sentinel.conf", text), "--sentinel"}},
              node.ports[0],
              {"INFO\r\n", "status=ok"}}};
 }
@@ -81,7 +81,7 @@ Steps etcd_steps(const ServerPlace& place) {
     const std::string peers = "http://" + node.address(1);
     std::vector<std::string> command{place.program,
                                      fmt::format("--name=n{}", place.self + 1),
-                                     "--data-dir=" + (node.folder / "data").string(),
+                                     "--data-dir=" + node.seen("data"),
                                      "--listen-client-urls=" + clients,
                                      "--advertise-client-urls=" + clients,
                                      "--listen-peer-urls=" + peers,
@@ -102,17 +102,34 @@ Steps etcd_steps(const ServerPlace& place) {
 /// A node that joins does not vote until the caller promotes it.
 Steps lockstepd_steps(const ServerPlace& place) {
     const Node& node = place.node();
-    const std::string data = (node.folder / "data").string();
+    const std::string data = node.seen("data");
     Steps steps;
-    if (!std::filesystem::exists(data) && place.self == 0)
+    const bool is_new = !std::filesystem::exists(node.folder / "data");
+    if (is_new && place.self == 0)
         steps.push_back({{{place.program, "init", "--data", data}}});
-    else if (!std::filesystem::exists(data))
+    else if (is_new)
         steps.push_back(
             {{{place.program, "join", "--data", data, "--server",
                "http://" + place.nodes.front().address(), "--address", node.address()}}});
     steps.push_back({{{place.program, "run", "--data", data, "--listen", node.address()}},
                      node.ports[0],
                      {http_get("/health"), R"("healthy":true)"}});
+    return steps;
+}
+
+/// Each node records its events, so that the properties can judge it.
+Steps lockstepd_cluster_steps(const ServerPlace& place) {
+    Steps steps = lockstepd_steps(place);
+    std::vector<std::string>& run = steps.back().launch.command;
+    run.insert(run.end(), {"--events", place.node().seen("events")});
+    const bool joins = place.self > 0 && steps.size() > 1;
+    if (!joins) return steps;
+    // A new cluster numbers its members in the order in which they join.
+    const std::string promote = fmt::format(
+        "POST /cluster/members/{}/promote HTTP/1.1\r\nHost: 127.0.0.1\r\n"
+        "Content-Type: application/json\r\nContent-Length: 2\r\n\r\n{{}}",
+        place.self + 1);
+    steps.push_back({{}, place.node().ports[0], {promote, R"("done":true)"}});
     return steps;
 }
 
@@ -123,17 +140,17 @@ Steps zookeeper_steps(const ServerPlace& place) {
         "tickTime={}\ninitLimit=20\nsyncLimit=4\nminSessionTimeout=100\n"
         "maxSessionTimeout=2000000000\ndataDir={}\nclientPort={}\nclientPortAddress={}\n"
         "admin.enableServer=false\npreAllocSize=64\n4lw.commands.whitelist=srvr\n",
-        is_alone ? 200 : 500, node.folder.string(), node.ports[0], node.host);
+        is_alone ? 200 : 500, node.seen(), node.ports[0], node.host);
     for (std::size_t i = 0; !is_alone && i < place.nodes.size(); ++i)
         text += fmt::format("server.{}={}:{}\n", i + 1, place.nodes[i].address(1),
                             place.nodes[i].ports[2]);
-    settings_file(node.folder / "myid", fmt::format("{}\n", place.self + 1));
+    settings_file(node, "myid", fmt::format("{}\n", place.self + 1));
     // Without performance data, a killed JVM leaves no file in /tmp.
     return {{{{"java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
                "-XX:-UsePerfData", "-cp", place.program,
                is_alone ? "org.apache.zookeeper.server.ZooKeeperServerMain"
                         : "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-               settings_file(node.folder / "zoo.cfg", text)}},
+               settings_file(node, "zoo.cfg", text)}},
              node.ports[0],
              {"srvr", "Mode: ", "Zookeeper version: "}}};
 }
@@ -141,14 +158,14 @@ Steps zookeeper_steps(const ServerPlace& place) {
 Steps consul_steps(const ServerPlace& place) {
     const Node& node = place.node();
     const std::string settings = settings_file(
-        node.folder / "consul.json",
+        node, "consul.json",
         fmt::format(R"({{"server": true, "bootstrap": true, "node_name": "n1", "bind_addr": "{0}",
             "client_addr": "{0}", "disable_update_check": true, "session_ttl_min": "100ms",
             "performance": {{"raft_multiplier": 1}},
             "ports": {{"http": {1}, "server": {2}, "serf_lan": {3}, "serf_wan": -1, "dns": -1}}}})",
                     node.host, node.ports[0], node.ports[1], node.ports[2]));
     // Since 1.14, a server also listens on port 8503. Older versions refuse the setting for it.
-    const std::string newer = (node.folder / "ports.json").string();
+    const std::string newer = node.seen("ports.json");
     constexpr const char* choose_ports = R"(version=$("$0" version) || exit
         case $version in
             "Consul v0."* | "Consul v1."[0-9].* | "Consul v1.1"[0-3].*) echo '{}' ;;
@@ -157,7 +174,7 @@ Steps consul_steps(const ServerPlace& place) {
     // A session needs a node that is registered and healthy.
     return {{{{"/bin/sh", "-c", choose_ports, place.program, newer}}},
             {{{place.program, "agent", "-config-file=" + settings, "-config-file=" + newer,
-               "-data-dir=" + (node.folder / "data").string()}},
+               "-data-dir=" + node.seen("data")}},
              node.ports[0],
              {http_get("/v1/agent/self") + http_get("/v1/health/node/n1"), R"("Status":"passing")",
               R"("Version":")"}}};
@@ -178,16 +195,15 @@ std::optional<uid_t> unprivileged_user(const std::filesystem::path& folder) {
 
 Steps postgres_at(const ServerPlace& place, std::uint16_t port) {
     const std::optional<uid_t> user = unprivileged_user(place.node().folder);
-    const std::filesystem::path data = place.node().folder / "data";
+    const std::string data = place.node().seen("data");
     const std::filesystem::path programs = std::filesystem::canonical(place.program).parent_path();
     Steps steps;
-    if (!std::filesystem::exists(data))
-        steps.push_back(
-            {{.command = {(programs / "initdb").string(), "--no-sync", "--auth=trust",
-                          "--username=postgres", "--locale=C", "--encoding=UTF8", data.string()},
-              .user = user}});
+    if (!std::filesystem::exists(place.node().folder / "data"))
+        steps.push_back({{.command = {(programs / "initdb").string(), "--no-sync", "--auth=trust",
+                                      "--username=postgres", "--locale=C", "--encoding=UTF8", data},
+                          .user = user}});
     // Killing a process loses nothing that it has written, so there is no need to sync.
-    steps.push_back({{.command = {place.program, "-D", data.string(), "-h", place.node().host, "-p",
+    steps.push_back({{.command = {place.program, "-D", data, "-h", place.node().host, "-p",
                                   std::to_string(port), "-F", "--unix_socket_directories=",
                                   "--shared_buffers=16MB", "--dynamic_shared_memory_type=mmap"},
                       .user = user},
@@ -209,12 +225,13 @@ std::optional<std::string> pgbouncer_program() {
 Steps pgbouncer_steps(const ServerPlace& place) {
     Steps steps = postgres_at(place, place.node().ports[1]);
     const std::string settings = settings_file(
-        place.node().folder / "pgbouncer.ini",
+        place.node(), "pgbouncer.ini",
         fmt::format("[databases]\n* = host={0} port={2} user=postgres\n[pgbouncer]\n"
                     "listen_addr = {0}\nlisten_port = {1}\nunix_socket_dir =\nauth_type = any\n"
                     "pool_mode = transaction\nignore_startup_parameters = extra_float_digits\n",
                     place.node().host, place.node().ports[0], place.node().ports[1]));
-    std::filesystem::permissions(settings, std::filesystem::perms::others_read,
+    std::filesystem::permissions(place.node().folder / "pgbouncer.ini",
+                                 std::filesystem::perms::others_read,
                                  std::filesystem::perm_options::add);
     steps.push_back({{.command = {pgbouncer_program().value_or("pgbouncer"), settings},
                       .user = steps.back().launch.user},
@@ -244,11 +261,18 @@ std::string Node::address(std::size_t port) const {
     return fmt::format("{}:{}", host, ports[port]);
 }
 
+std::string Node::seen(const std::string& file) const {
+    const std::filesystem::path& top = seen_folder.empty() ? folder : seen_folder;
+    return file.empty() ? top : top / file;
+}
+
 const std::vector<ServerKind>& server_kinds() {
     static const std::vector<std::string> login{"PGUSER=postgres", "PGDATABASE=postgres"};
+    static const std::vector<std::string> no_variables;
     constexpr const char* get_redis = "apt-get install redis-server";
     constexpr const char* get_etcd = "apt-get install etcd-server";
     constexpr const char* get_zookeeper = "apt-get install zookeeper";
+    constexpr const char* get_lockstepd = "script/bootstrap --serve && script/build dev lockstepd";
     constexpr const char* zookeeper_jar = "/usr/share/java/zookeeper.jar";
     static const std::vector<ServerKind> all{
         {"redis", "Redis", "redis-server", get_redis, Expiry::Lease, Duration{}, redis_steps},
@@ -264,9 +288,11 @@ const std::vector<ServerKind>& server_kinds() {
          zookeeper_steps},
         {"zookeeper-cluster", "ZooKeeper", zookeeper_jar, get_zookeeper, Expiry::Lease, seconds(15),
          zookeeper_steps, 3, Teamwork::Consensus, Probe{"srvr", "Mode: leader"}},
-        {"lockstepd", "lockstepd", "lockstepd",
-         "script/bootstrap --serve && script/build dev lockstepd", Expiry::Lease, seconds(10),
+        {"lockstepd", "lockstepd", "lockstepd", get_lockstepd, Expiry::Lease, seconds(10),
          lockstepd_steps},
+        {"lockstepd-cluster", "lockstepd", "lockstepd", get_lockstepd, Expiry::Lease, seconds(15),
+         lockstepd_cluster_steps, 3, Teamwork::Consensus,
+         Probe{http_get("/metrics"), "\nlockstep_is_leader{shard=\"0\"} 1"}, no_variables, true},
         // A session of 15 s lasts twice as long, and a lock delay of 15 s follows.
         {"consul", "Consul", "consul", "micromamba install -c conda-forge consul", Expiry::Lease,
          seconds(45), consul_steps},

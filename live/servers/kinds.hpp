@@ -44,7 +44,7 @@ struct Probe {
 
 /// One process of a node.
 struct ServerStep {
-    posix::Launch launch;
+    posix::Launch launch;    ///< without a command, the step only asks an earlier process
     std::uint16_t port = 0;  ///< zero: the step prepares files, and has to end with exit code 0
     Probe probe = {};
 };
@@ -53,9 +53,13 @@ struct Node {
     std::string host;
     std::array<std::uint16_t, 3> ports{};  ///< clients connect to the first
     std::filesystem::path folder = {};     ///< exists, and survives a restart
+    /// Where the node's programs see that folder. Empty: at its own path.
+    std::filesystem::path seen_folder = {};
 
     /// "10.0.0.2:6379"
     std::string address(std::size_t port = 0) const;
+    /// The path of the folder, or of a file in it, for the node's programs.
+    std::string seen(const std::string& file = "") const;
 };
 
 /// One node among all nodes of its service.
@@ -81,6 +85,8 @@ struct ServerKind {
     Teamwork teamwork = Teamwork::Alone;
     Probe leads = {};  ///< only the leader answers this
     std::vector<std::string> client_environment = {};
+    /// At the first start, each node joins those before it, so they have to be ready.
+    bool grows_by_joining = false;
 };
 
 const std::vector<ServerKind>& server_kinds();

@@ -6,7 +6,7 @@
 
 #include "live/adapter/history_file.hpp"
 #include "live/adapter/report.hpp"
-#include "live/real/shell.hpp"
+#include "live/drivers/shell.hpp"
 #include "live/situations/protocol.hpp"
 
 #include <algorithm>

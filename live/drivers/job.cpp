@@ -1,4 +1,4 @@
-#include "live/real/job.hpp"
+#include "live/drivers/job.hpp"
 
 #include "live/store.hpp"
 #include "posix/pipe.hpp"

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "live/situations/engine.hpp"
 #include "posix/child.hpp"
 
 #include <map>
@@ -13,12 +12,6 @@ namespace lockstep::adapter {
 std::string filled_in(std::string command, const std::map<std::string, std::string>& values);
 
 posix::Launch in_shell(const std::string& command);
-/// Throws Refusal.
-posix::Child started(const posix::Launch& launch);
-
-int number_of(Signal signal);
-/// Sends the signal to the process group, and to the descendants that have left that group.
-void signal_tree(const posix::Child& child, int signal);
 
 /// Describes a status of waitpid: "exit code 1", "signal 9".
 std::string ending_text(int status);

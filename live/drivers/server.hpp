@@ -1,13 +1,11 @@
 #pragma once
 
-#include "live/real/loopback.hpp"
-#include "live/real/output.hpp"
-#include "live/real/prober.hpp"
+#include "live/drivers/host.hpp"
+#include "live/drivers/prober.hpp"
 #include "live/servers/kinds.hpp"
 #include "live/situations/engine.hpp"
 #include "live/situations/setup.hpp"
 #include "live/situations/transcript.hpp"
-#include "posix/child.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -19,16 +17,15 @@ namespace lockstep::adapter {
 /// One node of a service. No function waits for its start, so the clients go on meanwhile.
 class Server {
 public:
-    Server(const Setup& setup, std::string name, Transcript& transcript);
-    ~Server();
-    Server(const Server&) = delete;
-    Server& operator=(const Server&) = delete;
+    Server(const Setup& setup, std::string name, std::string address, Host& host,
+           Transcript& transcript);
 
     /// Begins to start a server that does not run. If `ready_test` is not empty, it is a command
     /// that replaces the probes.
     void start(std::vector<live::ServerStep> steps, std::string ready_test = "");
+    /// Lets the start that has begun take any time.
+    void lift_time_limit() { began_.reset(); }
     void signal(Signal signal);
-    void watch(Poller& poller) const;
     /// Goes on with the start. Throws FailedStart if the server has ended or takes too long.
     void pump();
     bool is_started() const { return !steps_.empty(); }
@@ -39,24 +36,26 @@ public:
     const std::string& version() const { return version_; }
 
 private:
-    void kill();
+    void read_output();
     bool has_answered(const live::ServerStep& step);
     bool passes_users_test();
     [[noreturn]] void fail(const std::string& why) const;
 
     const Setup& setup_;
     const std::string name_;
+    const std::string address_;
+    Host& host_;
     Transcript& transcript_;
-    Output output_;
+    LineBuffer output_;
     std::vector<live::ServerStep> steps_;  ///< empty while the server is killed
-    std::vector<posix::Child> processes_;  ///< of the steps that were started
+    std::vector<pid_t> processes_;  ///< of the steps that have begun; zero: the step only asks
     std::size_t ready_steps_ = 0;
     bool is_paused_ = false;
-    std::int64_t began_ = 0;
+    std::optional<Time> began_;
     std::optional<Prober> prober_;
     std::string ready_test_;
-    std::int64_t tested_at_ = 0;
-    posix::Child users_test_;
+    Time tested_at_ = INT64_MIN;
+    pid_t users_test_ = 0;  ///< zero: it does not run
     std::string version_;
 };
 

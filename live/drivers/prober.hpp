@@ -1,9 +1,10 @@
 #pragma once
 
-#include "live/real/loopback.hpp"
+#include "live/drivers/host.hpp"
 #include "live/servers/kinds.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -12,18 +13,19 @@ namespace lockstep::adapter {
 /// Asks a server the same question until it gives the right answer. Never waits.
 class Prober {
 public:
-    Prober(std::uint16_t port, live::Probe probe) : port_(port), probe_(std::move(probe)) {}
+    Prober(Host& host, std::uint16_t port, live::Probe probe)
+        : host_(host), port_(port), probe_(std::move(probe)) {}
 
-    void watch(Poller& poller) const { poller.watch(connection_); }
     /// Goes on asking.
     bool is_answered();
     const std::string& answer() const { return answer_; }
 
 private:
+    Host& host_;
     std::uint16_t port_;
     live::Probe probe_;
-    Descriptor connection_;
-    std::int64_t asked_at_ = 0;
+    std::unique_ptr<Stream> connection_;
+    Time asked_at_ = INT64_MIN;
     std::string unsent_;
     std::string answer_;
 };
