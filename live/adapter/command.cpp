@@ -9,6 +9,7 @@
 #include "live/real/wrong_clock.hpp"
 #include "live/servers/kinds.hpp"
 #include "live/situations/situations.hpp"
+#include "sandbox/world.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -142,6 +143,25 @@ Result<std::vector<Expectation>> expectations_of(const std::vector<std::string>&
     return expectations;
 }
 
+Report report_of(const Request& request, const Plan& plan, const Setup& setup,
+                 const Results& results, const std::vector<Expectation>& expectations) {
+    Report report{results.version,
+                  setup,
+                  plan.folder.string(),
+                  rows_of(plan, setup, results, expectations, command_line_of(request)),
+                  harness::StopSignals::caught(),
+                  results.error};
+    report.not_tested = not_tested(report, results.has_tokens);
+    report.setup.lease = results.lease;
+    if (plan.seed) report.simulated = results.simulated;
+    report.lacks = results.lacks;
+    if (report.server.empty())
+        report.server = request.service.empty() ? "your server" : request.service;
+    else if (report.setup.servers() > 1)
+        report.server += fmt::format(" ({})", request.service);
+    return report;
+}
+
 }  // namespace
 
 Result<Setup> setup_of(const Request& request) {
@@ -239,6 +259,8 @@ Result<harness::ExitCode> test_library(const Request& request) {
     if (!expectations) return expectations.error();
     if (!arguments.json.empty() && arguments.json == arguments.junit)
         return usage_error("--json and --junit name the same file; expected two");
+    if (arguments.seed && !arguments.simulate)
+        return usage_error("--seed: real time has no seed; add --simulate, or leave it out");
     const auto setup = setup_of(request);
     if (!setup) return setup.error();
     const auto fit = fitting(choices.value(), expectations.value(), setup.value());
@@ -246,27 +268,17 @@ Result<harness::ExitCode> test_library(const Request& request) {
     // A wrong path fails at once, and the report of an earlier test does not outlive an error.
     for (const std::string& path : {arguments.json, arguments.junit})
         if (auto error = write_report(path, "")) return *error;
+    if (const std::string why = arguments.simulate ? sandbox::why_unavailable() : ""; !why.empty())
+        return Error{why, {}};
     const auto folder = new_results_folder(setup.value());
     if (!folder) return folder.error();
 
-    const Plan plan{fit.value(), request.runs, arguments.parallel, folder.value()};
+    Plan plan{fit.value(), request.runs, arguments.parallel, folder.value()};
+    if (arguments.simulate) plan.seed = arguments.seed.value_or(1);
     fmt::print(stderr, "live: testing {} situation{}; the logs are in {}\n", plan.choices.size(),
                plan.choices.size() == 1 ? "" : "s", plan.folder.string());
-    const Results results = run_plan(plan, setup.value());
-    Report report{
-        results.version,
-        setup.value(),
-        plan.folder.string(),
-        rows_of(plan, setup.value(), results, expectations.value(), command_line_of(request)),
-        harness::StopSignals::caught(),
-        results.error};
-    report.not_tested = not_tested(report, results.has_tokens);
-    report.setup.lease = results.lease;
-    if (report.server.empty())
-        report.server = request.service.empty() ? "your server" : request.service;
-    else if (report.setup.servers() > 1)
-        report.server += fmt::format(" ({})", request.service);
-
+    const Report report = report_of(request, plan, setup.value(), run_plan(plan, setup.value()),
+                                    expectations.value());
     if (arguments.json != "-" && arguments.junit != "-" &&
         (report.error.empty() || !report.rows.empty()))
         fmt::print("{}", report_text(report, harness::printing_for(STDOUT_FILENO, false)));

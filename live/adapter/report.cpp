@@ -29,7 +29,9 @@ Tone tone_of(const Row& row) {
 std::string result_words(const Row& row) {
     std::string words(words_of(row.verdict.outcome));
     if (row.runs > 1) words += fmt::format(" in {} of {}", row.runs_alike, row.runs);
-    if (row.repeats == false)
+    if (!row.difference.empty())
+        words += ", but a second run differed";
+    else if (row.repeats == false)
         words += is_failure(row.verdict.outcome) ? ", but not in a second try"
                                                  : ", but only in a second try";
     if (row.is_expected) words += ", as expected";
@@ -41,12 +43,15 @@ std::string result_words(const Row& row) {
 std::string next_steps(const Row& row, std::size_t width) {
     constexpr std::size_t column = 13;
     std::string text;
-    std::istringstream details(row.verdict.details);
-    for (std::string line; std::getline(details, line);) text += "  " + line + "\n";
+    for (const std::string& lines : {row.verdict.details, row.difference}) {
+        std::istringstream details(lines);
+        for (std::string line; std::getline(details, line);) text += "  " + line + "\n";
+    }
     if (!row.advice.empty())
         text += "  change     " + harness::wrapped(row.advice, column, width) + "\n";
-    return text + fmt::format("  timeline   {0}.html\n  log        {0}.log\n  reproduce  {1}\n",
-                              row.stem, harness::printable(row.again));
+    return text + fmt::format("  timeline   {0}.html\n  log        {0}.log\n  {1}  {2}\n", row.stem,
+                              row.difference.empty() ? "reproduce" : "try again",
+                              harness::printable(row.again));
 }
 
 std::string summary_of(const Report& report) {
@@ -65,9 +70,16 @@ std::string summary_of(const Report& report) {
     for (const auto& [what, count] : counts) parts.push_back(fmt::format("{} {}", count, what));
     if (report.interrupted) parts.emplace_back("the others were interrupted");
     if (!report.error.empty()) parts.emplace_back("an error ended the others");
-    return fmt::format("{} situation{}: {}. All timelines, histories and logs are in {}\n",
-                       report.rows.size(), report.rows.size() == 1 ? "" : "s", joined(parts, ", "),
-                       report.folder);
+    std::string text = fmt::format(
+        "{} situation{}{}: {}. All timelines, histories and logs are in {}\n", report.rows.size(),
+        report.rows.size() == 1 ? "" : "s",
+        report.simulated ? " in " + rough_text(*report.simulated) + " of simulated time" : "",
+        joined(parts, ", "), report.folder);
+    if (!report.lacks.empty())
+        text +=
+            "The programs needed what the sandbox lacks, so they may act otherwise without it:\n";
+    for (const std::string& lack : report.lacks) text += "  " + harness::printable(lack) + "\n";
+    return text;
 }
 
 history::JsonObject verdict_json(const Verdict& verdict, const std::string& stem) {
@@ -79,6 +91,14 @@ history::JsonObject verdict_json(const Verdict& verdict, const std::string& stem
         .text("log", stem + ".log");
 }
 
+std::string texts_json(const std::vector<std::string>& texts) {
+    std::vector<std::string> objects;
+    objects.reserve(texts.size());
+    for (const std::string& text : texts)
+        objects.push_back(history::JsonObject().text("text", harness::printable(text)).str());
+    return "[" + joined(objects, ",") + "]";
+}
+
 std::string row_json(const Row& row) {
     std::vector<std::string> trials;
     for (const FinishedTrial& one : row.trials) {
@@ -86,6 +106,10 @@ std::string row_json(const Row& row) {
         trial.number("run", std::uint64_t{one.run});
         if (one.trial.play.target) trial.text("message", name_of(*one.trial.play.target));
         if (one.trial.play.reader) trial.text("reader", client_name(*one.trial.play.reader));
+        if (one.trial.seed)
+            trial.number("seed", *one.trial.seed)
+                .text("digest", fmt::format("{:016x}", one.digest));
+        if (!one.difference.empty()) trial.text("difference", one.difference);
         trials.push_back(trial.members(verdict_json(one.verdict, one.trial.stem)).str());
     }
     return history::JsonObject()
@@ -133,10 +157,6 @@ std::string report_json(const Report& report) {
     std::vector<std::string> rows;
     rows.reserve(report.rows.size());
     for (const Row& row : report.rows) rows.push_back(row_json(row));
-    std::vector<std::string> gaps;
-    gaps.reserve(report.not_tested.size());
-    for (const std::string& gap : report.not_tested)
-        gaps.push_back(history::JsonObject().text("text", harness::printable(gap)).str());
     return history::JsonObject()
                .text("server", harness::printable(report.server))
                .text(report.setup.is_wrapper ? "wrapper" : "adapter",
@@ -146,7 +166,10 @@ std::string report_json(const Report& report) {
                .number("exit_code", static_cast<std::int64_t>(exit_code_of(report)))
                .raw("interrupted", report.interrupted ? "true" : "false")
                .text("error", harness::printable(report.error))
-               .raw("not_tested", "[" + joined(gaps, ",") + "]")
+               .raw("not_tested", texts_json(report.not_tested))
+               .raw("simulated", report.simulated ? "true" : "false")
+               .number("simulated_ns", report.simulated.value_or(Duration{}).ns)
+               .raw("lacks", texts_json({report.lacks.begin(), report.lacks.end()}))
                .raw("situations", "[" + joined(rows, ",") + "]")
                .str() +
            "\n";

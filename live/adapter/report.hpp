@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,7 @@ struct Row {
     std::optional<bool> repeats;  ///< see FinishedTrial
     std::vector<FinishedTrial> trials;
     std::vector<std::string> missed = {};  ///< the messages that were not disturbed
+    std::string difference = {};           ///< see FinishedTrial
 };
 
 struct Report {
@@ -46,6 +48,8 @@ struct Report {
     bool interrupted = false;
     std::string error = {};  ///< why the test has ended early
     std::vector<std::string> not_tested = {};
+    std::optional<Duration> simulated = {};  ///< given: so much time has passed in the sandbox
+    std::set<std::string> lacks = {};        ///< see sandbox::World
 };
 
 /// `command` is the user's command line without the options that choose situations.

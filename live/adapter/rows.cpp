@@ -87,6 +87,8 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
     const bool one_message = worst.trial.play.target && worst.verdict.outcome > Outcome::Passed;
     row.again = fmt::format("{} --situation {}{}", command, row.name,
                             one_message ? ":" + name_of(*worst.trial.play.target) : "");
+    if (worst.trial.seed) row.again += fmt::format(" --seed {}", *worst.trial.seed);
+    row.difference = worst.difference;
     std::set<std::size_t> runs;
     std::set<std::size_t> alike;
     for (const FinishedTrial& one : row.trials) {

@@ -7,8 +7,10 @@
 #include "live/situations/situations.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,6 +29,8 @@ struct Plan {
     std::size_t runs = 1;
     std::size_t parallel = 1;
     std::filesystem::path folder;  ///< for histories, timelines and logs
+    /// Given: the trials run in the sandbox. Each further run has the next seed.
+    std::optional<std::uint64_t> seed = {};
 };
 
 struct FinishedTrial {
@@ -35,7 +39,9 @@ struct FinishedTrial {
     std::size_t run = 0;
     Verdict verdict = {};
     std::optional<bool> repeats =
-        {};  ///< whether a second try failed, too; nothing: there was none
+        {};                       ///< whether a second try failed, too; nothing: there was none
+    std::uint64_t digest = 0;     ///< of a simulated trial
+    std::string difference = {};  ///< why a second run of its seed had another digest
 };
 
 struct Results {
@@ -46,14 +52,16 @@ struct Results {
     bool has_tokens = false;
     std::string error = {};                   ///< why the test has ended early
     std::vector<std::size_t> cut_short = {};  ///< the choices that have more than `most_messages`
+    Duration simulated = {};                  ///< in all trials, without those that only repeat one
+    std::set<std::string> lacks = {};         ///< see sandbox::World
 };
 
 /// True if the trial should have met its message. Renewals are not surveyed, and a lock without a
 /// lease needs none.
 bool misses_message(const Play& play, const Verdict& verdict, const Setup& setup);
 
-/// Runs the trials in processes of their own, several at once, because they mostly wait. Prints the
-/// progress. Ends at the first error, or when harness::StopSignals has caught a signal.
+/// Runs the trials in processes of their own, several at once, because real ones mostly wait.
+/// Prints the progress. Ends at the first error, or when harness::StopSignals has caught a signal.
 Results run_plan(const Plan& plan, const Setup& setup);
 
 }  // namespace lockstep::adapter

@@ -2,6 +2,7 @@
 
 #include "live/adapter/history_file.hpp"
 #include "live/real/real_engine.hpp"
+#include "live/simulated/simulated_engine.hpp"
 #include "live/situations/judge.hpp"
 #include "live/situations/stage.hpp"
 #include <fmt/core.h>
@@ -11,6 +12,8 @@
 #include <exception>
 #include <fstream>
 #include <iomanip>
+#include <memory>
+#include <utility>
 
 namespace lockstep::adapter {
 namespace {
@@ -58,13 +61,35 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
         result.may_be_chance = true;
 }
 
+/// A call that the sandbox lacks may be the reason for an error or a crash.
+void add_findings_of(const sandbox::World& world, TrialResult& result) {
+    result.digest = world.digest();
+    result.simulated = {world.now()};
+    result.lacks = world.lacks();
+    if (result.error.empty() && result.verdict.outcome != Outcome::Crashed) return;
+    std::string& text = result.error.empty() ? result.verdict.details : result.error;
+    if (!result.lacks.empty())
+        text += "\nThe cause may be what the sandbox lacks; try it without --simulate:";
+    for (const std::string& lack : result.lacks) text += "\n    " + lack;
+}
+
 }  // namespace
 
 TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesystem::path& folder) {
     std::signal(SIGPIPE, SIG_IGN);
     TrialResult result;
+    std::unique_ptr<Engine> engine;
+    const sandbox::World* world = nullptr;
     try {
-        const auto engine = make_real_engine(setup, folder, trial.stem + ".log");
+        if (trial.seed) {
+            std::filesystem::create_directory(folder / "world");
+            auto simulated = make_simulated_engine(
+                setup, {*trial.seed, folder / "world", trial.stem + ".log", trial.trace});
+            world = &simulated->world();
+            engine = std::move(simulated);
+        } else {
+            engine = make_real_engine(setup, folder, trial.stem + ".log");
+        }
         Stage stage(setup, *engine);
         begin(stage, trial.play);
         result.version = engine->version();
@@ -81,6 +106,7 @@ TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesys
     } catch (const std::exception& error) {
         result.error = error.what();
     }
+    if (world != nullptr) add_findings_of(*world, result);
     return result;
 }
 
@@ -93,6 +119,8 @@ bool save_result(const TrialResult& result, const std::filesystem::path& file) {
         << result.needs_force << ' ' << result.has_tokens << ' ' << result.survey.takeover.ns << ' '
         << result.survey.hand_over.ns;
     for (const auto& counts : result.survey.messages) out << ' ' << counts[0] << ' ' << counts[1];
+    out << ' ' << result.digest << ' ' << result.simulated.ns << ' ' << result.lacks.size();
+    for (const std::string& lack : result.lacks) out << ' ' << std::quoted(lack);
     return static_cast<bool>((out << '\n').flush());
 }
 
@@ -106,6 +134,9 @@ std::optional<TrialResult> load_result(const std::filesystem::path& file) {
     in >> name >> result.may_be_chance >> result.needs_force >> result.has_tokens >>
         result.survey.takeover.ns >> result.survey.hand_over.ns;
     for (auto& counts : result.survey.messages) in >> counts[0] >> counts[1];
+    std::size_t lacks = 0;
+    in >> result.digest >> result.simulated.ns >> lacks;
+    while (in && result.lacks.size() < lacks) in >> std::quoted(result.lacks.emplace_back());
     const std::optional<Outcome> outcome = outcome_named(name);
     if (!in || !outcome) return std::nullopt;
     result.verdict.outcome = *outcome;

@@ -4,9 +4,11 @@
 #include "live/situations/situations.hpp"
 #include "live/situations/verdict.hpp"
 
+#include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace lockstep::adapter {
 
@@ -14,6 +16,8 @@ namespace lockstep::adapter {
 struct Trial {
     Play play;
     std::string stem = {};  ///< the path of its files, without .jsonl, .html and .log
+    std::optional<std::uint64_t> seed = {};  ///< given: the trial runs in the sandbox
+    std::filesystem::path trace = {};        ///< see sandbox::Options
 };
 
 struct TrialResult {
@@ -25,6 +29,11 @@ struct TrialResult {
     bool has_tokens = false;
     std::string version;  ///< of the server
     Survey survey;
+
+    // Only from the sandbox.
+    std::uint64_t digest = 0;
+    Duration simulated;
+    std::vector<std::string> lacks;  ///< see sandbox::World
 };
 
 /// Runs the trial. Call this below a posix::Child::keeper, which removes what the clients leave.
