@@ -43,4 +43,13 @@ Result<Duration> parse_duration(std::string_view option, std::string_view text) 
         option, harness::printable(text)));
 }
 
+std::string option_text(Duration duration) {
+    constexpr std::array<std::pair<std::string_view, std::int64_t>, 3> units = {
+        {{"h", 3'600'000}, {"m", 60'000}, {"s", 1'000}}};
+    const std::int64_t ms = duration.ns / million;
+    for (const auto& [name, unit] : units)
+        if (ms % unit == 0) return fmt::format("{}{}", ms / unit, name);
+    return fmt::format("{}ms", ms);
+}
+
 }  // namespace lockstep::serve

@@ -3,6 +3,9 @@
 #include "serve/common/time.hpp"
 
 #include <algorithm>
+#include <charconv>
+#include <memory>
+#include <system_error>
 #include <utility>
 
 namespace lockstep::ctl {
@@ -59,7 +62,25 @@ holder::Answer answer_in(const Reply& reply, Verb verb) {
                                                                 : Kind::Rejected};
 }
 
+std::optional<Duration> milliseconds_after(std::string_view word, std::string_view text) {
+    const std::size_t place = text.find(word);
+    if (place == std::string_view::npos) return std::nullopt;
+    const std::string_view rest = text.substr(place + word.size());
+    std::uint32_t count = 0;
+    if (std::from_chars(std::to_address(rest.begin()), std::to_address(rest.end()), count).ec !=
+        std::errc{})
+        return std::nullopt;
+    return milliseconds(count);
+}
+
 }  // namespace
+
+std::optional<LeaseLimits> lease_limits_in(std::string_view reason) {
+    const std::optional<Duration> shortest = milliseconds_after(" from ", reason);
+    const std::optional<Duration> longest = milliseconds_after(" to ", reason);
+    if (!reason.starts_with("leaseDurationMs") || !shortest || !longest) return std::nullopt;
+    return LeaseLimits{*shortest, *longest};
+}
 
 Lease::Lease(Access access, LockNames names)
     : access_(std::move(access)), names_(std::move(names)), client_(client_for(access_)) {}

@@ -8,7 +8,9 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
+#include <string_view>
 
 namespace lockstep::ctl {
 
@@ -16,6 +18,14 @@ struct LockNames {
     std::string lock;
     std::string client_id;
 };
+
+struct LeaseLimits {
+    Duration shortest;
+    Duration longest;
+};
+
+/// The limits that a server names when it refuses the length of a lease; none for other reasons.
+std::optional<LeaseLimits> lease_limits_in(std::string_view reason);
 
 /// Carries the calls of a holder::Holder to the servers, and their answers back. It decides
 /// nothing.

@@ -18,9 +18,7 @@ namespace {
 
 /// A server's refusal names parts of the HTTP call, which our user has not typed.
 std::string in_our_words(std::string reason) {
-    constexpr std::array<std::pair<std::string_view, std::string_view>, 6> words = {{
-        {"leaseDurationMs is invalid; expected a whole number",
-         "the server refuses this --lease; expected milliseconds"},
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 5> words = {{
         {"clientId is invalid", "--client-id is invalid"},
         {"the resource key is invalid", "the lock's name is invalid"},
         {"group is invalid", "--shard is invalid"},

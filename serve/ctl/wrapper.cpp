@@ -12,6 +12,7 @@
 #include <climits>
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <array>
 #include <csignal>
 #include <cstdint>
@@ -239,16 +240,21 @@ private:
     }
 
     Failure rejection(const Reply& cause) const {
+        const std::optional<LeaseLimits> limits = lease_limits_in(cause.reason);
+        if (!limits) return cause.failure();
         const holder::Terms& terms = holder_.terms();
-        const std::size_t range = cause.reason.find(" from ");
-        if (terms.at_least <= terms.lease || !cause.reason.starts_with("leaseDurationMs") ||
-            range == std::string::npos)
-            return cause.failure();
-        return {
-            Exit::Usage,
-            fmt::format("{}: the server refuses --at-least {}; expected milliseconds{}; choose "
-                        "a shorter time, or raise --lease-max of `lockstepd run`",
-                        cause.server, options_.at_least.value_or(""), cause.reason.substr(range))};
+        const bool at_least = terms.at_least > terms.lease;
+        const std::string typed =
+            at_least ? "--at-least " + options_.at_least.value_or("") : "--lease " + options_.lease;
+        const std::string advice =
+            std::max(terms.at_least, terms.lease) < limits->shortest
+                ? "at least " + serve::option_text(limits->shortest)
+                : fmt::format(
+                      "at most {}; choose a shorter time, or raise --lease-max of "
+                      "`lockstepd run`",
+                      serve::option_text(limits->longest));
+        return {Exit::Usage,
+                fmt::format("{}: the server refuses {}; expected {}", cause.server, typed, advice)};
     }
 
     static std::string told(const Reply& reply) {

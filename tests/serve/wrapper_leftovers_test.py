@@ -148,9 +148,14 @@ class AtLeast(unittest.TestCase):
         self.assertGreaterEqual(time.monotonic() - began, 5)
 
     def test_a_time_beyond_the_servers_limit_is_refused(self):
-        done = self.lock("--at-least", "2h", "x", "--", "echo", "started")
-        self.assertEqual((done.returncode, done.stdout), (USAGE, ""))
-        self.assertRegex(done.stderr, "refuses --at-least 2h; expected .* 3600000; .*--lease-max")
+        for options, complaint in (("--at-least 2h", "--at-least 2h; expected at most 1h; .*--lease-max"),
+                                   ("--at-least 2h --lease 3h", "--lease 3h; expected at most 1h; .*--lease-max"),
+                                   ("--lease 61m", "--lease 61m; expected at most 1h; .*--lease-max"),
+                                   ("--lease 50ms", "--lease 50ms; expected at least 100ms$")):
+            with self.subTest(options):
+                done = self.lock(*options.split(), "x", "--", "echo", "started")
+                self.assertEqual((done.returncode, done.stdout), (USAGE, ""))
+                self.assertRegex(done.stderr, "the server refuses " + complaint)
 
     def test_an_outage_is_no_reason_to_skip(self):
         done = ctl(DEAD_URL, "--timeout", "300ms", "lock", "--skip-if-held", "x", "--", "echo", "started")
