@@ -63,10 +63,28 @@ std::string cluster_name(const Config& config) {
     return fmt::format("{:016x}", config.cluster);
 }
 
+struct LeaseShown {
+    std::string expires_at;
+    std::int64_t valid_for_ms;
+};
+
+LeaseShown lease_shown(const Ending& ending, Now now) {
+    const Duration ttl = std::ranges::min_element(ending.replies, {}, &Reply::ttl)->ttl;
+    return {timestamp(now.unix_ms + (ttl - ending.lease_age).ns / million),
+            (ending.waited + ttl).ns / million};
+}
+
 void add_lease(const char* expiry, const Ending& ending, Now now, Body& body) {
-    const Duration ttl = std::ranges::min(ending.replies, {}, &Reply::ttl).ttl;
-    body[expiry] = timestamp(now.unix_ms + (ttl - ending.lease_age).ns / million);
-    body["validForMs"] = (ending.waited + ttl).ns / million;
+    const LeaseShown lease = lease_shown(ending, now);
+    body[expiry] = lease.expires_at;
+    body["validForMs"] = lease.valid_for_ms;
+}
+
+std::string acquired_text(const Ending& ending, Now now) {
+    const LeaseShown lease = lease_shown(ending, now);
+    return fmt::format(R"({{"acquired":true,"fencingToken":{},"expiresAt":"{}","validForMs":{}}})"
+                       "\n",
+                       ending.replies.front().token.value, lease.expires_at, lease.valid_for_ms);
 }
 
 Body describe(const LockView& lock, Now now) {
@@ -127,14 +145,13 @@ std::string session_name(const Ending& ending) {
 
 Response success(const Intent& intent, const Ending& ending, const Config& config, Now now) {
     const Naming name = naming(intent.verb);
+    // The two most frequent answers have nothing to escape, so they save the cost of a document.
+    if (intent.verb == Verb::Acquire) return {200, acquired_text(ending, now), {}, name.call};
+    if (intent.verb == Verb::Release) return {200, "{\"released\":true}\n", {}, name.call};
     Body body = Body::object();
     body.get_ref<Body::object_t&>().reserve(4);
     if (name.flag != nullptr) body[name.flag] = true;
     switch (intent.verb) {
-        case Verb::Acquire:
-            body["fencingToken"] = ending.replies.front().token.value;
-            add_lease("expiresAt", ending, now, body);
-            break;
         case Verb::OpenSession:
             body["sessionId"] = session_name(ending);
             add_lease("expiresAt", ending, now, body);

@@ -38,8 +38,9 @@ void Appender::append(const File& file, std::span<const std::byte> bytes) {
         std::uint64_t stop = start_of_block(end + block_size - 1);
         if (stop > padded_size_)
             stop = padded_size_ = start_of_block(stop + std::min(stop / 2, most_padding));
-        const std::span<std::byte> blocks = zeroed_blocks(stop - start);
+        const std::span<std::byte> blocks = aligned_room(stop - start);
         std::ranges::copy(last_block_, blocks.begin());
+        std::ranges::fill(blocks.subspan(last_block_.size()), std::byte{0});
         write_blocks(file, start, blocks);
     }
     last_block_.erase(last_block_.begin(),
@@ -48,8 +49,8 @@ void Appender::append(const File& file, std::span<const std::byte> bytes) {
 }
 
 /// A direct write needs memory that begins at a multiple of the block size.
-std::span<std::byte> Appender::zeroed_blocks(std::size_t bytes) {
-    room_.assign(bytes + block_size, std::byte{0});
+std::span<std::byte> Appender::aligned_room(std::size_t bytes) {
+    room_.resize(bytes + block_size);
     void* start = room_.data();
     std::size_t space = room_.size();
     return {static_cast<std::byte*>(std::align(block_size, bytes, start, space)), bytes};

@@ -22,7 +22,7 @@ public:
     void append(const File& file, std::span<const std::byte> bytes);
 
 private:
-    std::span<std::byte> zeroed_blocks(std::size_t bytes);
+    std::span<std::byte> aligned_room(std::size_t bytes);
     void write_blocks(const File& file, std::uint64_t offset, std::span<const std::byte> blocks);
 
     posix::Descriptor direct_;  ///< none if the file system has no direct writes
