@@ -10,6 +10,7 @@
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 
 #include "live/drivers/job.hpp"
+#include "live/guest.hpp"
 #include "text/text.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/core.h>
@@ -189,6 +190,11 @@ int lockstep::cli_main(int argc, char** argv) {
     try {
         const std::string_view path = argc > 0 ? argv[0] : "";
         if (adapter::is_job(path)) return adapter::run_job(path);
+        if (argc == 3 && argv[1] == live::guest_option) {
+            if (const auto error = cli::hand_over_live(argv))
+                return static_cast<int>(cli::bad_input(*error));
+            return live::run_guest(argv[2]);
+        }
         harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
         harness::begin_program(std::string(path.substr(path.rfind('/') + 1)));
         const int code = dispatch(argc, argv);

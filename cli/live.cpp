@@ -1,24 +1,24 @@
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "cli/live_common.hpp"
+#include "cli/live_own.hpp"
+#include "cli/live_seeds.hpp"
 #include "core/base/joined.hpp"
 #include "harness/stop_signals.hpp"
 
-#include "history/timeline.hpp"
 #include "live/adapter/command.hpp"
+#include "live/merged_history.hpp"
 #include "text/paths.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -51,18 +51,6 @@ Result<std::string> new_live_history(const std::string& name) {
     }
 }
 
-std::string write_live_page(const live::TestResult& result) {
-    std::FILE* const file = std::fopen(result.history.c_str(), "re");
-    if (file == nullptr) return "";
-    const auto page =
-        history::timeline_page({{::fileno(file), result.history}}, result.report,
-                               "lockstep check " + harness::shell_path(result.history));
-    std::fclose(file);
-    const std::string path = std::filesystem::path(result.history).replace_extension("html");
-    if (!page || !(std::ofstream(path) << page.value()).flush()) return "";
-    return path;
-}
-
 ExitCode live_error(const Error& error) {
     if (harness::StopSignals::caught()) return ExitCode::Undecided;
     std::istringstream lines(error.message);
@@ -81,25 +69,6 @@ ExitCode live_code(const live::Score& score) {
 namespace {
 
 using harness::seconds_text;
-
-/// Returns the value with this name. The parser has checked that there is one.
-template <class Value, std::size_t count>
-Value named(const std::string& name, const std::array<Value, count>& values) {
-    return *std::find_if(values.begin(), values.end(),
-                         [&](Value value) { return live::name_of(value) == name; });
-}
-
-constexpr std::array fault_kinds{live::FaultKind::None, live::FaultKind::Pause,
-                                 live::FaultKind::CrashKill, live::FaultKind::Cut,
-                                 live::FaultKind::Delay};
-constexpr std::array aims{live::Aim::Leader, live::Aim::Server, live::Aim::Holder,
-                          live::Aim::Client};
-constexpr std::array workloads{live::Workload::Counter, live::Workload::Election,
-                               live::Workload::Cron};
-
-Duration span_of(const std::string& text) {
-    return milliseconds(parse_wall_time("", text).value().count());  // the parser has checked it
-}
 
 const char* past_tense(live::FaultKind fault) {
     switch (fault) {
@@ -132,7 +101,8 @@ std::string describe(const live::TestOptions& options) {
 }
 
 /// Prints what happened: the faults, the broken promises, and what the store's own log says.
-void tell(const live::TestResult& result, const std::string& page, const harness::Paint& paint) {
+void tell(const live::TestResult& result, const std::string& page, const std::string& more_lines,
+          const harness::Paint& paint) {
     const std::int64_t began = result.report.first_time;
     const auto tone = result.culprit != live::Culprit::Nobody ? harness::Tone::Bad
                       : !result.inconclusive.empty()          ? harness::Tone::Warn
@@ -176,6 +146,7 @@ void tell(const live::TestResult& result, const std::string& page, const harness
     fmt::print("  the store's log      {}\n  what clients saw     {}\n", result.store_log,
                result.history);
     if (!page.empty()) fmt::print("  timeline             {}\n", page);
+    fmt::print("{}", more_lines);
     if (result.events)
         fmt::print("  the servers' events  {}\n\n{}", joined(result.event_files, " "),
                    result.events->text());
@@ -190,25 +161,10 @@ struct Target {
 };
 
 Result<Target> find_target(const LiveArguments& arguments) {
-    const auto& services = live::services();
-    const auto service =
-        std::find_if(services.begin(), services.end(),
-                     [&](const live::Service& one) { return one.name == arguments.service; });
-    if (service == services.end() && adapter::knows_server(arguments.service))
-        return error_of(fmt::format(
-            "Lockstep has no client of its own for {}; add --adapter COMMAND or --wrapper COMMAND",
-            arguments.service));
-    if (service == services.end())
-        return error_of(
-            fmt::format("found service '{}'; expected etcd, redis, redis-failover or zookeeper, or "
-                        "lockstepd",
-                        arguments.service));
-    if (service->make.local == nullptr)
-        return error_of(
-            fmt::format("this program was built without a client for {}. Install {} and build it "
-                        "again",
-                        service->name, service->library));
-    Target target{&*service, {}, {}};
+    const auto known = own_service(arguments.service);
+    if (!known) return known.error();
+    const live::Service* const service = known.value();
+    Target target{service, {}, {}};
     if (!arguments.endpoints.empty()) {
         live::Access& access = target.access;
         access.endpoints = arguments.endpoints;
@@ -331,11 +287,11 @@ ExitCode test_one(const LiveArguments& arguments, const live::TestOptions& optio
         if (!file) return live_error(file.error());
         fmt::print(stderr, "live: testing {} for {}\n", target.service->name,
                    harness::span_text(options.run_for));
-        const auto stop = harness::StopSignals::caught;
-        const auto result =
-            target.program.empty()
-                ? live::run(*target.service, target.access, options, file.value(), stop)
-                : live::run(*target.service, target.program, options, file.value(), stop);
+        const auto result = target.program.empty()
+                                ? live::run(*target.service, target.access, options, file.value(),
+                                            harness::StopSignals::caught)
+                                : run_own_test(arguments, *target.service, target.program, options,
+                                               run, file.value());
         if (!result) {
             if (score.runs() > 0) fmt::print("{}", score.text());
             return live_error(result.error());
@@ -345,10 +301,12 @@ ExitCode test_one(const LiveArguments& arguments, const live::TestOptions& optio
         if (run == 1)
             fmt::print("{} {}: {}\n\n", last.version,
                        target.program.empty() ? "at " + target.access.endpoints.front()
+                       : last.sandbox         ? "under simulated time"
                                               : "on this machine",
                        describe(last.options));
         if (runs > 1) fmt::print("run {}: ", run);
-        tell(last, write_live_page(last), paint);
+        tell(last, live::write_timeline(last.history, last.report), sandbox_lines(arguments, last),
+             paint);
         score.add(last);
     }
     if (runs > 1) fmt::print("{}", score.text());
@@ -363,31 +321,26 @@ ExitCode test_one(const LiveArguments& arguments, const live::TestOptions& optio
 ExitCode test_library(const LiveArguments& arguments) {
     const harness::StopSignals signals;
     const auto code = adapter::test_library(
-        {arguments.library, arguments.service, arguments.server, span_of(arguments.ttl),
-         arguments.library.patience.empty() ? Duration{} : span_of(arguments.library.patience),
+        {arguments.library, arguments.service, arguments.server, live_span(arguments.ttl),
+         arguments.library.patience.empty() ? Duration{} : live_span(arguments.library.patience),
          arguments.runs.value_or(1),
-         arguments.library.max_idle.empty() ? std::nullopt
-                                            : std::optional(span_of(arguments.library.max_idle))});
+         arguments.library.max_idle.empty()
+             ? std::nullopt
+             : std::optional(live_span(arguments.library.max_idle))});
     return code ? code.value() : live_error(code.error());
 }
 
 }  // namespace
 
 ExitCode live(const LiveArguments& arguments) {
+    if (draws_episodes(arguments)) return live_seeds(arguments);
     if (adapter::is_about_library(arguments.library)) return test_library(arguments);
     // A settings file may name these reports for all commands.
     if (!arguments.library.json.empty() || !arguments.library.junit.empty())
         fmt::print(stderr,
                    "live: --json and --junit write nothing without --adapter or --wrapper\n");
-    live::TestOptions options;
-    options.fault = named(arguments.faults, fault_kinds);
+    const live::TestOptions options = test_options_of(arguments);
     const bool elsewhere = !arguments.endpoints.empty();
-    options.aim = named(!arguments.aim.empty() ? arguments.aim
-                        : elsewhere            ? "holder"
-                                               : "leader",
-                        aims);
-    if (!arguments.fault_for.empty()) options.fault_for = span_of(arguments.fault_for);
-    if (!arguments.extra.empty()) options.extra = span_of(arguments.extra);
     const bool all = arguments.service.empty();
     if (all && (elsewhere || !arguments.server.empty() || !arguments.history.empty()))
         return live_error(error_of(
@@ -398,17 +351,6 @@ ExitCode live(const LiveArguments& arguments) {
         return live_error(
             error_of("--history: found an .html file; expected .jsonl. The timeline "
                      "gets the same name with .html"));
-    const bool calm = options.fault == live::FaultKind::None;
-    options.run_for = span_of(!arguments.run_for.empty() ? arguments.run_for
-                              : all                      ? "10s"
-                              : calm                     ? "20s"
-                                                         : "50s");
-    options.clients = arguments.clients;
-    options.workload = named(arguments.workload, workloads);
-    // A staging cluster is tested, and not what careless clients do.
-    const bool careful = arguments.careful || elsewhere;
-    options.lock = {span_of(arguments.ttl), careful};
-    options.fencing = arguments.fencing.empty() ? careful : arguments.fencing == "fenced";
     if (arguments.against_model &&
         (options.aim == live::Aim::Server || options.workload == live::Workload::Cron))
         return live_error(error_of(

@@ -17,8 +17,6 @@ using posix::installed;
 Result<std::string> live_folder();
 /// Creates a new file in that folder: NAME-1.jsonl, NAME-2.jsonl and so on. Returns its path.
 Result<std::string> new_live_history(const std::string& name);
-/// Writes the timeline beside the history. Returns its path, or an empty string if that failed.
-std::string write_live_page(const live::TestResult& result);
 /// Prints the error, which may have several lines, and returns BadInput. After Ctrl-C, prints
 /// nothing and returns Undecided.
 ExitCode live_error(const Error& error);

@@ -1,7 +1,10 @@
 #include "cli/live_common.hpp"
+#include "cli/live_own.hpp"
 #include "cli/output.hpp"
+#include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
+#include "live/merged_history.hpp"
 #include "live/strength.hpp"
 #include "text/markdown.hpp"
 #include "text/text.hpp"
@@ -60,9 +63,10 @@ struct Runs {
     live::TestResult last;
 };
 
-Result<Runs> test(const live::Service& service, const std::string& program,
-                  const FaultCase& fault_case, const live::TestOptions& options,
-                  std::uint64_t count) {
+Result<Runs> test(const LiveArguments& arguments, const live::Service& service,
+                  const std::string& program, const FaultCase& fault_case,
+                  const live::TestOptions& options) {
+    const std::uint64_t count = arguments.runs.value_or(3);
     std::string name = fmt::format("{}-{}", service.name, fault_case.title);
     std::replace(name.begin(), name.end(), ' ', '-');
     Runs runs;
@@ -71,11 +75,11 @@ Result<Runs> test(const live::Service& service, const std::string& program,
                    count);
         const auto history = new_live_history(name);
         if (!history) return history.error();
-        auto result =
-            live::run(service, program, options, history.value(), harness::StopSignals::caught);
+        auto result = run_own_test(arguments, service, program, options, run, history.value());
         if (!result) return result.error();
         runs.last = std::move(result).value();
-        (void)write_live_page(runs.last);
+        fmt::print(stderr, "{}", sandbox_warnings(runs.last));
+        (void)live::write_timeline(runs.last.history, runs.last.report);
         runs.score.add(runs.last);
     }
     return runs;
@@ -86,7 +90,7 @@ Result<Runs> test(const live::Service& service, const std::string& program,
 ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
     auto markdown = OutputFile::open("--markdown", arguments.markdown);
     if (!markdown) return live_error(markdown.error());
-    const std::string no_networks = live::why_no_networks();
+    const std::string no_networks = arguments.library.simulate ? "" : live::why_no_networks();
     if (!no_networks.empty())
         fmt::print(stderr, "live: skipping cuts and delays: {}\n", no_networks);
     // One row for each case, and one for its models.
@@ -116,8 +120,7 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
             options.fault_for = {};
             ++row;
             if (!live::needs_networks(fault_case.fault) || no_networks.empty()) {
-                const auto runs =
-                    test(service, *program, fault_case, options, arguments.runs.value_or(3));
+                const auto runs = test(arguments, service, *program, fault_case, options);
                 if (!runs) {
                     failure = runs.error();
                     break;
@@ -145,6 +148,13 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
         for (const Cells& one : rows) table.row(one);
         fmt::print("{}\n{}\nHistories and timelines are in .lockstep/live\n",
                    table.text(harness::paint_for(STDOUT_FILENO), ""), all.agreement());
+        if (arguments.library.simulate)
+            fmt::print(
+                "The runs of each cell have the seeds from {} on. To see one again: {} live "
+                "SERVICE "
+                "--simulate --seed N --faults NAME --aim WHO --run-for {}ms\n",
+                arguments.library.seed.value_or(1), harness::program_name(),
+                options.run_for.ns / milliseconds(1).ns);
     }
     if (!why.empty()) return live_error({why, {}});
     return failure ? live_error(*failure) : live_code(all);

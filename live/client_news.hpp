@@ -15,12 +15,19 @@ struct ClientNews {
         Waits,  ///< it holds the lock, has read, and waits at the WorkGate before it writes
         Wrote,  ///< the store has accepted its write
         ServerError,
+        // Only with WorkerOptions::tells_steps:
+        Asks,  ///< it begins to try for the lock
+        Granted,
+        Lost,  ///< it learned that the lock is gone, or gave it up for that reason
+        Releases,
     };
     Kind kind = Kind::Wrote;
+    std::array<char, 3> padding{};  ///< has a value, because a sandbox digests all bytes of a pipe
     std::uint32_t client = 0;
     std::int64_t time = 0;
     std::int64_t granted = 0;       ///< when it last got the lock
     Duration lease{};               ///< as the service granted it
+    std::uint64_t token = 0;        ///< of Kind::Granted; zero: none
     std::array<char, 256> error{};  ///< ends with a zero
 
     /// Waits a moment for the next news.

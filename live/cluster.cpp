@@ -66,9 +66,12 @@ std::vector<Node> Cluster::add_servers(const std::string& kind, const std::strin
                                        std::size_t count) {
     const ServerKind& described = *server_kind(kind);
     ServerPlace place{program, {}};
+    constexpr std::uint16_t first_simulated_port = 7'001;
+    std::uint16_t next = first_simulated_port;
+    const auto port = [&] { return network_->is_simulated() ? next++ : free_port(); };
     for (std::size_t i = 0; i < count; ++i) {
         place.nodes.push_back({network_->address(i + 1),
-                               {free_port(), free_port(), free_port()},
+                               {port(), port(), port()},
                                folder_ / node_name(described, i)});
         std::filesystem::create_directory(place.nodes.back().folder);
     }
@@ -79,6 +82,11 @@ std::vector<Node> Cluster::add_servers(const std::string& kind, const std::strin
         if (steps.size() > 1) servers_.back().preparation = steps.front().launch.command;
     }
     return place.nodes;
+}
+
+void Cluster::assume_nearby(std::string version) {
+    version_ = std::move(version);
+    access_.least_timeout = Access().least_timeout;
 }
 
 std::optional<Error> Cluster::restart(std::size_t server) {
@@ -129,6 +137,11 @@ std::optional<Error> Cluster::start(const std::function<bool()>& stop, Duration 
     for (std::size_t i = 0; i < servers_.size(); ++i)
         if (auto error = launch(i, wait_until)) return error;
     return wait_until([this] { return leader().has_value(); });
+}
+
+const Service* service_named(const std::string& name) {
+    const auto found = std::ranges::find(services(), name, &Service::name);
+    return found == services().end() ? nullptr : &*found;
 }
 
 std::uint16_t free_port() {

@@ -23,6 +23,8 @@ namespace lockstep::live {
 struct LockOptions {
     Duration ttl = seconds(2);
     bool careful = false;  ///< they apply the known repairs of the service's library
+    /// About how long a client waits before it asks again.
+    Duration poll_every = milliseconds(10);
 };
 
 /// How to reach a lock service, and where to write there.
@@ -63,6 +65,9 @@ public:
 
     /// What is tested, such as "etcd 3.4.23". Known after start().
     const std::string& version() const { return version_; }
+    /// For a cluster that was made from the endpoints of servers that Lockstep has started. It need
+    /// not ask for their version, and does not wait as long as for distant servers.
+    void assume_nearby(std::string version);
     /// Why the last question to the servers failed, in their or the library's words. May be empty.
     const std::string& problem() const { return problem_; }
     /// True if this version has etcd issue 15247: a leader that comes back after it was replaced
@@ -168,6 +173,8 @@ struct Service {
 };
 
 const std::vector<Service>& services();
+/// Returns null if there is no such service.
+const Service* service_named(const std::string& name);
 
 /// Returns a port that nobody uses at the moment, and another one each time.
 std::uint16_t free_port();

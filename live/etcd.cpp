@@ -26,7 +26,6 @@ namespace {
 using harness::base64;
 using nlohmann::json;
 
-constexpr Duration poll_every = milliseconds(10);
 /// How long to wait for an answer before the next server is asked, and for any answer at all.
 constexpr Duration request_timeout = seconds(1);
 constexpr Duration total_timeout = seconds(10);
@@ -36,10 +35,12 @@ constexpr long not_logged_in = 401;
 /// Sends requests to one server, and to the next one after an error. For one thread.
 class Api {
 public:
-    Api(const Access& access, std::size_t first, Duration timeout)
+    Api(const Access& access, std::size_t first, Duration timeout,
+        Duration poll_every = LockOptions().poll_every)
         : access_(access),
           next_(first),
           timeout_(std::max(timeout, access.least_timeout)),
+          poll_every_(poll_every),
           http_(access) {}
 
     /// Returns the answer, or std::nullopt if the server sent none or reported an error.
@@ -61,7 +62,7 @@ public:
         while (now_ns() < give_up) {
             if (auto answer = post(call, request)) return answer;
             if (status_ == lease_not_found) return std::nullopt;
-            sleep_for(poll_every);
+            sleep_for(poll_every_);
         }
         return std::nullopt;
     }
@@ -96,6 +97,7 @@ private:
     const Access& access_;
     std::size_t next_;
     Duration timeout_;
+    Duration poll_every_;
     Http http_;
     std::string problem_;
     std::vector<std::string> headers_;  ///< with the token of the user
@@ -123,7 +125,7 @@ public:
         : options_(options),
           checks_own_key_(checks_own_key),
           queue_(access.prefix + "/job/"),
-          calls_(access, client, request_timeout),
+          calls_(access, client, request_timeout, options.poll_every),
           renewals_(access, client, options.ttl / 3) {}
 
     bool has_sessions() const override { return true; }
@@ -159,7 +161,7 @@ public:
                                                         {"limit", 1}});
             if (!older) return {};
             if (!older->contains("kvs")) break;
-            sleep_for(poll_every);
+            sleep_for(options_.poll_every);
         }
         if (checks_own_key_ && !still_holds()) return {Answer::No};
         return {Answer::Ok, revision_};

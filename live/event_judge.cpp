@@ -146,7 +146,7 @@ Result<EventVerdict> judge_events(const std::vector<std::string>& paths) {
     std::vector<GroupJudge> groups;
     while (groups.size() < first.life.groups) groups.emplace_back(merged.members(), first.at);
     Completeness completeness(first.life, merged.members());
-    EventVerdict verdict{0, merged.members().size(), {}};
+    EventVerdict verdict{0, merged.members().size(), {}, first.at};
     while (EventReader* reader = merged.earliest()) {
         const ServerEvent& next = reader->current();
         if (std::string why = completeness.objection(next); !why.empty())

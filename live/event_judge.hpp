@@ -16,6 +16,7 @@ struct EventVerdict {
     std::size_t servers = 0;
     /// Of the properties that servers give evidence for. Times count from the first event.
     std::vector<properties::Report> reports;
+    LocalTime first = {};  ///< of the first event
 
     bool is_violated() const;
     /// False if the properties saw no grant, so that they say nothing about locks.

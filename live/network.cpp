@@ -1,6 +1,7 @@
 #include "live/network.hpp"
 
 #include "live/clock.hpp"
+#include "sandbox/request.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -47,6 +48,14 @@ void set_links(int control, const LinkState& state) {
         throw std::system_error(
             std::make_error_code(std::errc::broken_pipe),
             "cannot change the test's network, because its router does not run");
+}
+
+void ask_sandbox(NetworkOrder order, std::size_t machine, bool is_cut = false,
+                 Duration extra = {}) {
+    if (sandbox::request({static_cast<std::int64_t>(order), static_cast<std::int64_t>(machine),
+                          is_cut ? 1 : 0, extra.ns}) != 0)
+        throw std::system_error(std::make_error_code(std::errc::not_supported),
+                                "cannot change the test's network, because no sandbox answers");
 }
 
 /// Passes packets from one machine to another.
@@ -197,7 +206,7 @@ Network::Network(std::size_t machines) : home_(this_namespace()) {
 }
 
 Network::~Network() {
-    if (!is_shared()) ::setns(home_.get(), CLONE_NEWNET);
+    if (!namespaces_.empty()) ::setns(home_.get(), CLONE_NEWNET);
 }
 
 void Network::build(std::size_t machines) {
@@ -220,22 +229,35 @@ void Network::build(std::size_t machines) {
     enter(0);
 }
 
+std::string machine_address(std::size_t machine) {
+    return fmt::format("10.0.0.{}", machine + 1);
+}
+
 std::string Network::address(std::size_t machine) const {
-    return is_shared() ? "127.0.0.1" : fmt::format("10.0.0.{}", machine + 1);
+    return is_shared() ? "127.0.0.1" : machine_address(machine);
 }
 
 void Network::enter(std::size_t machine) const {
-    if (!is_shared())
+    if (is_simulated_)
+        ask_sandbox(NetworkOrder::Enter, machine);
+    else if (!is_shared())
         checked(::setns(namespaces_[machine].get(), CLONE_NEWNET),
                 "cannot enter a network namespace (setns)");
 }
 
+void Network::change(std::size_t machine, bool is_cut, Duration extra) const {
+    if (is_simulated_)
+        ask_sandbox(NetworkOrder::SetLinks, machine, is_cut, extra);
+    else
+        set_links(control_.get(), {machine, is_cut, extra});
+}
+
 void Network::cut(std::size_t machine) const {
-    set_links(control_.get(), {machine, true, {}});
+    change(machine, true, {});
 }
 
 void Network::delay(std::size_t machine, Duration extra) const {
-    set_links(control_.get(), {machine, false, extra});
+    change(machine, false, extra);
 }
 
 void Network::heal(std::size_t machine) const {

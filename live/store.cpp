@@ -96,6 +96,11 @@ Result<Descriptor> listen_at(const std::filesystem::path& socket) {
     return listener;
 }
 
+resource::Machine empty_store(bool fencing, bool has_tokens) {
+    if (fencing && !has_tokens) return resource::Row({});
+    return resource::Store(fencing ? resource::Fencing::Fenced : resource::Fencing::None, {});
+}
+
 int serve_store(int listener, resource::Machine store, const std::filesystem::path& log) {
     StoreServer server(std::move(store), log);
     std::vector<Descriptor> clients;

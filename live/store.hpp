@@ -19,6 +19,8 @@ Result<Descriptor> listen_at(const std::filesystem::path& socket);
 /// Connects to a socket of listen_at(). Throws std::runtime_error if nobody listens.
 Descriptor connect_at(const std::filesystem::path& socket);
 
+/// With `fencing`, the store checks fencing tokens, or versions if the lock has no tokens.
+resource::Machine empty_store(bool fencing, bool has_tokens);
 /// Serves requests until the process is killed.
 int serve_store(int listener, resource::Machine store, const std::filesystem::path& log);
 

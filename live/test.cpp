@@ -1,8 +1,8 @@
 #include "live/test.hpp"
 
-#include "history/json_writer.hpp"
 #include "live/client_news.hpp"
 #include "live/clock.hpp"
+#include "live/merged_history.hpp"
 #include "live/strength.hpp"
 #include "live/system.hpp"
 #include "live/work_folder.hpp"
@@ -11,14 +11,12 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
 #include <fstream>
 #include <memory>
 #include <stdexcept>
-#include <string_view>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
@@ -40,14 +38,6 @@ struct Victim {
     Child& process;
 };
 
-Result<history::HistoryReport> judge(const std::string& path) {
-    std::FILE* const file = std::fopen(path.c_str(), "re");
-    if (file == nullptr) return Error{std::strerror(errno), path};
-    auto report = history::judge_file(::fileno(file), path, {});
-    std::fclose(file);
-    return report;
-}
-
 /// The processes of one test.
 class Test {
 public:
@@ -64,8 +54,10 @@ public:
         if (auto error = cluster_.start(stop)) return error;
         auto listener = listen_at(socket());
         if (!listener) return listener.error();
-        store_ = Child::function(
-            [&] { return serve_store(listener.value().get(), empty_store(), store_log()); });
+        store_ = Child::function([&] {
+            return serve_store(listener.value().get(),
+                               empty_store(options_.fencing, cluster_.gives_tokens()), store_log());
+        });
         listener.value().close();
         for (std::size_t i = 0; i < options_.clients; ++i)
             start_client(cluster_.servers().size() + 1 + i);
@@ -125,35 +117,12 @@ public:
 
     /// Writes the lines of all clients and the faults into one file, in the order of time.
     std::optional<Error> write_history(const std::string& path) const {
-        std::vector<std::pair<std::int64_t, std::string>> lines;
-        for (const Client& client : clients_) {
-            std::ifstream file(client.history);
-            for (std::string line; std::getline(file, line);) {
-                if (!line.ends_with('}')) continue;  // the client was killed while it wrote
-                constexpr std::string_view begin = "{\"time\":";
-                lines.emplace_back(std::stoll(line.substr(begin.size())), std::move(line));
-            }
-        }
-        for (const InjectedFault& fault : faults_) {
-            history::JsonObject line;
-            line.text("process", fault.process).text("op", "fault");
-            const auto add = [&](std::int64_t time, const char* type) {
-                lines.emplace_back(time, history::JsonObject()
-                                             .number("time", time)
-                                             .members(line)
-                                             .text("type", type)
-                                             .text("fault", name_of(options_.fault))
-                                             .str());
-            };
-            add(fault.from, "call");
-            add(fault.to, "ok");
-        }
-        std::stable_sort(lines.begin(), lines.end(),
-                         [](const auto& a, const auto& b) { return a.first < b.first; });
-        std::ofstream file(path);
-        for (const auto& [time, line] : lines) file << line << '\n';
-        if (!file.flush()) return Error{std::strerror(errno), path};
-        return std::nullopt;
+        std::vector<std::filesystem::path> files;
+        for (const Client& client : clients_) files.push_back(client.history);
+        std::vector<FaultSpan> spans;
+        for (const InjectedFault& fault : faults_)
+            spans.push_back({fault.process, name_of(options_.fault), fault.from, fault.to});
+        return merge_history(files, spans, path);
     }
 
     std::filesystem::path store_log() const { return folder_ / "store.log"; }
@@ -163,7 +132,7 @@ private:
     bool has_broken() const {
         const std::string path = folder_ / "so-far.jsonl";
         if (write_history(path)) return false;
-        const auto report = judge(path);
+        const auto report = judge_history(path);
         return report && report.value().any(history::State::Violated);
     }
     std::filesystem::path socket() const { return folder_ / "store"; }
@@ -176,7 +145,8 @@ private:
                                     options_.lock,
                                     options_.workload,
                                     options_.lock.careful && options_.fault == FaultKind::Pause &&
-                                        hits_client(options_.aim)};
+                                        hits_client(options_.aim),
+                                    options_.seed};
         network_.enter(machine);
         clients_.push_back({options.history, machine,
                             Child::function([&] { return work(cluster_, options); }), false});
@@ -188,12 +158,6 @@ private:
             if (!clients_[i].killed && !clients_[i].process.is_running())
                 return Error{fmt::format("client-{} has ended by itself", i + 1), {}};
         return cluster_.check();
-    }
-    /// Returns a store that checks fencing tokens, or versions if the lock has no tokens.
-    resource::Machine empty_store() const {
-        if (options_.fencing && !cluster_.gives_tokens()) return resource::Row({});
-        return resource::Store(
-            options_.fencing ? resource::Fencing::Fenced : resource::Fencing::None, {});
     }
     Duration end_idle(std::int64_t time) {
         if (time <= idle_since_) return {};
@@ -348,102 +312,39 @@ private:
     std::string server_error_;
 };
 
-bool violated(const history::HistoryReport& report, properties::PropertyId id) {
-    return report.of(id).state == history::State::Violated;
-}
-
-Culprit culprit_of(const history::HistoryReport& report, bool careful) {
-    using properties::PropertyId;
-    if (violated(report, PropertyId::Lock1) || violated(report, PropertyId::Lock3))
-        return Culprit::Service;
-    if (violated(report, PropertyId::Fence1) || violated(report, PropertyId::Fence2))
-        return careful ? Culprit::Store : Culprit::Client;
-    return report.any(history::State::Violated) ? Culprit::Service : Culprit::Nobody;
-}
-
-/// True if the property broke right after a fault was over.
-bool began_after_fault(const TestResult& result, properties::PropertyId id) {
-    const std::int64_t at = result.report.of(id).violation.time;
-    return std::any_of(result.faults.begin(), result.faults.end(), [&](const InjectedFault& fault) {
-        return at >= fault.to && at < fault.to + seconds(1).ns;
-    });
-}
-
-std::string known_bug_of(const TestResult& result, const Cluster& cluster) {
-    using properties::PropertyId;
-    const TestOptions& options = result.options;
-    const bool leader_returns = options.aim == Aim::Leader && !result.faults.empty() &&
-                                options.fault != FaultKind::CrashKill;
-    if (leader_returns && violated(result.report, PropertyId::Lock3) &&
-        began_after_fault(result, PropertyId::Lock3) && result.old_leader_revokes)
-        return cluster.known_bug(true);
-    if (!violated(result.report, PropertyId::Lock1)) return "";
-    if (!options.lock.careful)
-        return cluster.known_bug(leader_returns && began_after_fault(result, PropertyId::Lock1));
-    // Careful clients have only the bugs of the servers.
-    return leader_returns && result.old_leader_revokes ? cluster.known_bug(true) : "";
-}
-
-/// Ends the servers, and copies the files with their own events next to the history.
-Result<std::vector<std::string>> keep_events(Cluster& cluster, const std::string& history) {
-    for (Server& server : cluster.servers()) server.process.kill();
-    if (!std::filesystem::is_regular_file(history)) return cluster.event_files();
-    std::vector<std::string> copies;
-    for (const std::filesystem::path file : cluster.event_files()) {
-        copies.push_back(std::filesystem::path(history).replace_extension(file.filename()));
-        std::error_code error;
-        std::filesystem::copy_file(file, copies.back(),
-                                   std::filesystem::copy_options::overwrite_existing, error);
-        if (error) return Error{error.message(), copies.back()};
-    }
-    return copies;
-}
-
-Result<TestResult> run(Cluster& cluster, Duration takeover, const Network& network,
+Result<TestResult> run(const Service& service, Cluster& cluster, const Network& network,
                        const TestOptions& options, const std::filesystem::path& folder,
                        const std::string& history, const std::function<bool()>& stop) {
     if (!std::ofstream(history)) return Error{std::strerror(errno), history};
-    Test test(cluster, network, options, folder, takeover);
-    if (auto error = test.start(stop)) return *error;
-    TestResult result;
-    result.version = cluster.version();
-    result.old_leader_revokes = cluster.old_leader_revokes();
-    result.history = history;
-    result.fault = options.fault;
-    auto failure = test.disturb(stop);
-    result.interrupted = stop();
-    test.finish();
-    if (cluster.servers().empty()) cluster.clean(options.lock.ttl);
-    const auto unwritten = test.write_history(history);
-    const auto event_files = keep_events(cluster, history);
-    if (failure && !unwritten)
-        failure->message += "\nwhat the clients had seen by then: " + history;
-    if (failure) return *failure;
-    if (unwritten) return *unwritten;
-    auto report = judge(history);
-    if (!report) return report.error();
-    result.report = std::move(report).value();
-    result.store = read_store_log(test.store_log());
-    result.store_log = std::filesystem::path(history).replace_extension("store.log");
-    std::error_code ignored;  // without this copy, the verdict is still right
-    std::filesystem::copy_file(test.store_log(), result.store_log,
-                               std::filesystem::copy_options::overwrite_existing, ignored);
-    test.describe(result);
-    result.culprit = culprit_of(result.report, options.lock.careful);
-    if (!cluster.event_files().empty() && !result.version.empty()) {
-        if (!event_files) return event_files.error();
-        auto verdict = judge_events(event_files.value());
-        if (!verdict) return verdict.error();
-        if (verdict.value().is_violated()) result.culprit = Culprit::Service;
-        result.event_files = event_files.value();
-        result.events = std::move(verdict).value();
-    }
-    if (result.culprit == Culprit::Nobody) result.inconclusive = why_inconclusive(result, takeover);
-    result.known_bug = known_bug_of(result, cluster);
-    return result;
+    auto seen = observe(service, cluster, network, options, folder, stop);
+    if (!seen) return seen.error();
+    return conclude(service, std::move(seen).value(), folder, history);
 }
 
 }  // namespace
+
+Result<Observation> observe(const Service& service, Cluster& cluster, const Network& network,
+                            const TestOptions& options, const std::filesystem::path& folder,
+                            const std::function<bool()>& stop) {
+    Test test(cluster, network, options, folder, service.takeover);
+    if (auto error = test.start(stop)) return *error;
+    Observation seen;
+    TestResult& result = seen.result;
+    result.version = cluster.version();
+    result.history = "history.jsonl";
+    result.store_log = test.store_log().filename();
+    for (const std::filesystem::path file : cluster.event_files())
+        result.event_files.push_back(file.filename());
+    seen.failure = test.disturb(stop);
+    result.interrupted = stop();
+    test.finish();
+    if (cluster.servers().empty()) cluster.clean(options.lock.ttl);
+    for (Server& server : cluster.servers()) server.process.kill();
+    if (auto error = test.write_history(folder / result.history))
+        return seen.failure.value_or(*error);
+    test.describe(result);
+    return seen;
+}
 
 Result<TestResult> run(const Service& service, const std::string& program,
                        const TestOptions& options, const std::string& history,
@@ -458,7 +359,7 @@ Result<TestResult> run(const Service& service, const std::string& program,
                 name_of(options.fault), why_no_networks()),
             {}};
     const auto cluster = service.make.local(program, folder.value().path(), network);
-    return run(*cluster, service.takeover, network, options, folder.value().path(), history, stop);
+    return run(service, *cluster, network, options, folder.value().path(), history, stop);
 } catch (const std::system_error& error) {
     return Error{error.what(), {}};
 }
@@ -468,8 +369,8 @@ Result<TestResult> run(const Service& service, const Access& access, const TestO
     auto folder = WorkFolder::make();
     if (!folder) return folder.error();
     const Network network(0);
-    return run(*service.make.remote(access), service.takeover, network, options,
-               folder.value().path(), history, stop);
+    return run(service, *service.make.remote(access), network, options, folder.value().path(),
+               history, stop);
 } catch (const std::system_error& error) {
     return Error{error.what(), {}};
 }
@@ -508,33 +409,6 @@ std::string name_of(FaultKind fault) {
             return "cut";
         case FaultKind::Delay:
             return "delay";
-    }
-    return "";
-}
-
-std::string headline(const TestResult& result) {
-    using properties::PropertyId;
-    if (!result.inconclusive.empty()) return fmt::format("Inconclusive: {}.", result.inconclusive);
-    switch (result.culprit) {
-        case Culprit::Nobody:
-            return "Nothing went wrong: no two clients had the lock at once, and no update was "
-                   "lost.";
-        case Culprit::Service:
-            if (violated(result.report, PropertyId::Lock1))
-                return fmt::format("{} gave the lock to two clients at the same time.",
-                                   result.version);
-            if (violated(result.report, PropertyId::Lock3))
-                return fmt::format("{} ended a lease before it could expire.", result.version);
-            return fmt::format("{} broke a promise.", result.version);
-        case Culprit::Client:
-            return fmt::format(
-                "{} kept its promises. A client of this test wrote after its lease was over, "
-                "because "
-                "it does not look at its deadline. With --careful, it does.",
-                result.version);
-        case Culprit::Store:
-            return "The store accepted a late write. The client had checked its deadline, and was "
-                   "paused before it wrote. Only the store can refuse such writes.";
     }
     return "";
 }

@@ -9,6 +9,7 @@
 #include "live/worker.hpp"
 
 #include <cstdint>
+#include <filesystem>
 #include <functional>
 #include <optional>
 #include <string>
@@ -45,7 +46,8 @@ struct TestOptions {
     std::size_t clients = 4;
     Workload workload = Workload::Counter;
     LockOptions lock;
-    bool fencing = false;  ///< the store refuses late writes
+    bool fencing = false;    ///< the store refuses late writes
+    std::uint64_t seed = 0;  ///< of the clients, and of a sandbox
 };
 
 /// A fault that has happened. Times are those of the history.
@@ -65,6 +67,14 @@ enum class Culprit : std::uint8_t {
     Service,  ///< it gave the lock to two clients at the same time
     Client,   ///< it wrote after its lease was over, and did not look
     Store,    ///< it accepted a late write, although the client had looked
+};
+
+/// What only a test in a sandbox has.
+struct SandboxRun {
+    std::uint64_t digest = 0;
+    std::vector<std::string> lacks = {};  ///< see sandbox::World
+    /// A failure runs twice. Not empty: the second run was another, and this text says where.
+    std::string difference = {};
 };
 
 struct TestResult {
@@ -89,6 +99,15 @@ struct TestResult {
     std::string server_error = {};  ///< the last error text that a server sent to a client
     std::vector<std::string> event_files = {};  ///< the servers' own events, beside the history
     std::optional<EventVerdict> events = {};    ///< if there are such files
+    std::optional<SandboxRun> sandbox = {};
+};
+
+/// What a test has seen, before anything is judged.
+struct Observation {
+    /// Without `report`, `store`, `events` and all verdicts. Its files are named relative to the
+    /// test's folder.
+    TestResult result;
+    std::optional<Error> failure;  ///< ended the test early
 };
 
 /// Starts the servers and clients, causes faults, and judges what the clients saw. Writes the
@@ -100,6 +119,16 @@ Result<TestResult> run(const Service& service, const std::string& program,
 /// Does the same with a service that runs already.
 Result<TestResult> run(const Service& service, const Access& access, const TestOptions& options,
                        const std::string& history, const std::function<bool()>& stop);
+
+/// The first half of run(). Writes only into the folder. May throw std::system_error.
+Result<Observation> observe(const Service& service, Cluster& cluster, const Network& network,
+                            const TestOptions& options, const std::filesystem::path& folder,
+                            const std::function<bool()>& stop);
+/// The second half: copies the history and the other files out of the folder, and judges them.
+Result<TestResult> conclude(const Service& service, Observation observation,
+                            const std::filesystem::path& folder, const std::string& history);
+
+Culprit culprit_of(const history::HistoryReport& report, bool careful);
 
 /// True for faults that need a network of our own (network.hpp).
 bool needs_networks(FaultKind fault);

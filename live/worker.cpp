@@ -8,6 +8,7 @@
 #include "live/store.hpp"
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <condition_variable>
@@ -18,23 +19,24 @@
 #include <stdexcept>
 #include <thread>
 #include <unistd.h>
+#include <utility>
 
 namespace lockstep::live {
 namespace {
 
 using history::JsonObject;
 
-constexpr Duration retry_every = milliseconds(20);
 /// `cron`: from one job to the next.
 constexpr Duration tick = milliseconds(500);
+constexpr std::uint64_t clients_per_seed = 1'000'003;
 
 std::atomic<bool> told_to_end = false;
 
 /// Writes one line for each call and one for its end (docs/history-format.md).
 class Recorder {
 public:
-    Recorder(const std::filesystem::path& file, std::size_t client)
-        : name_(fmt::format("client-{}", client + 1)), file_(std::fopen(file.c_str(), "we")) {
+    Recorder(const std::filesystem::path& file, std::string name)
+        : name_(std::move(name)), file_(std::fopen(file.c_str(), "we")) {
         if (file_ == nullptr) throw std::runtime_error(file.string() + ": " + std::strerror(errno));
     }
     ~Recorder() { std::fclose(file_); }
@@ -77,11 +79,13 @@ class Worker {
 public:
     Worker(Cluster& cluster, const WorkerOptions& options)
         : options_(options),
-          recorder_(options.history, options.client),
+          recorder_(options.history, options.name.empty()
+                                         ? fmt::format("client-{}", options.client + 1)
+                                         : options.name),
           lock_(cluster.connect(options.lock, options.client)),
           store_(options.store),
           gate_(options.history.parent_path()),
-          prng_(options.client + 1) {
+          prng_(options.seed * clients_per_seed + options.client + 1) {
         if (!lock_->has_sessions()) session_ = Session{"", options.lock.ttl};
     }
 
@@ -98,17 +102,20 @@ public:
 
     int run() {
         renewer_ = std::thread([this] { renew(); });
+        const Duration poll = options_.lock.poll_every;
+        tell_step(ClientNews::Kind::Asks);
         while (!told_to_end) {
             const auto session = current_session();
-            if (!session && !open()) sleep_for(retry_every);
+            if (!session && !open()) sleep_for(poll * 2);
             if (!session) continue;
             if (options_.workload == Workload::Cron) wait_for_tick();
             if (const auto grant = acquire(*session)) {
                 work(*grant);
                 release();
+                tell_step(ClientNews::Kind::Asks);
             }
             tell_error();
-            sleep_for(milliseconds(prng_.between(5, 20)));
+            sleep_for(prng_.between(poll / 2, poll * 2));
         }
         return 0;
     }
@@ -152,6 +159,7 @@ private:
         if (grant.answer != Answer::Ok) return std::nullopt;
         news_.granted = now_ns();
         news_.lease = session.ttl;
+        tell_step(ClientNews::Kind::Granted, grant.token.value_or(0));
         const std::lock_guard guard(mutex_);
         holds_ = true;
         if (!lock_->has_sessions()) deadline_ = sent + session.ttl.ns;
@@ -196,7 +204,10 @@ private:
     bool write(const Grant& grant, wire::ReadReply& data, std::uint64_t value) {
         if (options_.lock.careful) {
             // Look at the clock last: the service's answer may take long.
-            if (!lock_->still_holds() || now_ns() >= deadline()) return false;
+            if (!lock_->still_holds() || now_ns() >= deadline()) {
+                tell_step(ClientNews::Kind::Lost);
+                return false;
+            }
             if (options_.gate_after_check) pass_gate();
         }
         const auto call =
@@ -222,6 +233,13 @@ private:
     /// Most computations are short. Some take a good part of the lease, so that faults hit them.
     void think(Duration longest) {
         if (!options_.gate_after_check && pass_gate()) return;
+        if (options_.longest_work != Duration{}) {
+            // An elected leader writes several times.
+            const Duration most =
+                options_.workload == Workload::Election ? options_.lock.ttl : options_.longest_work;
+            sleep_for(prng_.between(milliseconds(5), std::min(most, options_.longest_work)));
+            return;
+        }
         const bool long_one = prng_.between(1, 5) == 1;
         sleep_for(prng_.between(milliseconds(5), long_one ? longest : milliseconds(20)));
     }
@@ -230,6 +248,7 @@ private:
     static void wait_for_tick() { sleep_for(nanoseconds(tick.ns - now_ns() % tick.ns)); }
 
     void release() {
+        tell_step(ClientNews::Kind::Releases);
         {
             const std::lock_guard guard(mutex_);
             holds_ = false;
@@ -278,6 +297,7 @@ private:
             const bool given_up =
                 answer == Answer::Unknown && lock_->gives_up_sessions() && now_ns() >= deadline_;
             if (answer != Answer::No && !given_up) continue;
+            if (holds_) tell_step(ClientNews::Kind::Lost);
             holds_ = false;
             if (lock_->has_sessions()) session_.reset();
         }
@@ -299,6 +319,15 @@ private:
         news_.client = static_cast<std::uint32_t>(options_.client);
         news_.time = now_ns();
         news_.send(options_.writers);
+    }
+    /// For both threads.
+    void tell_step(ClientNews::Kind kind, std::uint64_t token = 0) const {
+        if (!options_.tells_steps) return;
+        const ClientNews news{.kind = kind,
+                              .client = static_cast<std::uint32_t>(options_.client),
+                              .time = now_ns(),
+                              .token = token};
+        news.send(options_.writers);
     }
     void tell_error() {
         const std::string error = lock_->take_error().substr(0, news_.error.size() - 1);

@@ -30,6 +30,11 @@ struct WorkerOptions {
     /// A careful client meets the WorkGate after its last check, where only a pause can delay it.
     /// Otherwise the gate is part of the work before that check.
     bool gate_after_check = false;
+    std::uint64_t seed = 0;  ///< decides how long the client works and rests
+    /// Not zero: each piece of work takes up to this time. Otherwise most take a few milliseconds.
+    Duration longest_work = {};
+    bool tells_steps = false;  ///< see ClientNews::Kind
+    std::string name = {};     ///< in the history; empty: "client-1", and so on
 };
 
 /// A client process. Records each call. Ends after SIGTERM.

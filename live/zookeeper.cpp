@@ -90,7 +90,10 @@ private:
 class ZooKeeperLock final : public LockClient {
 public:
     ZooKeeperLock(std::string servers, const Access& access, const LockOptions& options)
-        : servers_(std::move(servers)), access_(access), ttl_(options.ttl) {}
+        : servers_(std::move(servers)),
+          access_(access),
+          ttl_(options.ttl),
+          poll_every_(options.poll_every) {}
 
     bool has_sessions() const override { return true; }
     std::optional<Session> open() override {
@@ -124,7 +127,7 @@ public:
             deallocate_String_vector(&nodes);
             if (!exists) return {Answer::No};
             if (first) return {Answer::Ok, std::stoull(own.substr(own.rfind('-') + 1))};
-            sleep_for(look_every);
+            sleep_for(poll_every_);
         }
     }
 
@@ -161,6 +164,7 @@ private:
     std::string root_ = "/" + access_.prefix;
     std::string lock_ = root_ + "/job";
     Duration ttl_;
+    Duration poll_every_;
     std::string node_;
     std::mutex mutex_;
     std::shared_ptr<ZooKeeperSession> session_;  ///< the thread that renews uses it, too

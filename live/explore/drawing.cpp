@@ -5,6 +5,7 @@
 #include "live/explore/disturbances.hpp"
 #include "live/explore/episode.hpp"
 #include "live/explore/fault_player.hpp"
+#include "live/explore/own_episode.hpp"
 
 #include <algorithm>
 #include <array>
@@ -188,7 +189,7 @@ private:
 Episode drawn_episode(const Subject& subject, std::uint64_t seed) {
     Episode episode = FaultDrawer(subject, seed).episode();
     episode.length = in_whole_ms(episode.length + milliseconds(1));
-    return episode;
+    return subject.own ? own_fitted(subject, episode) : episode;
 }
 
 }  // namespace lockstep::adapter

@@ -35,7 +35,8 @@ std::string why_unplayable(const Subject& subject, const Episode& episode) {
     if (episode.clients < 2 || episode.clients > most_clients)
         return fmt::format("found {} clients; expected 2 to {}", episode.clients, most_clients);
     if (episode.length < Duration{}) return "found a negative length of the run";
-    return why_unplayable(episode.faults, subject.setup, episode.clients);
+    const std::string why = why_unplayable(episode.faults, subject.setup, episode.clients);
+    return why.empty() && subject.own ? why_own_cannot_play(subject, episode) : why;
 }
 
 EpisodeResult play_episode(const Subject& subject, const Episode& episode,

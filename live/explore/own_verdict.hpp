@@ -1,0 +1,31 @@
+#pragma once
+
+#include "history/judge_file.hpp"
+#include "live/event_judge.hpp"
+#include "live/explore/episode.hpp"
+#include "live/explore/fault_player.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::adapter {
+
+/// The failure of an episode with Lockstep's own clients.
+struct BrokenPromise {
+    std::string kind;  ///< see EpisodeResult
+    Verdict verdict;
+    Time at = 0;
+};
+
+/// Of all violated properties, these return the one that does most harm. Its time is that of the
+/// guests' clocks.
+std::optional<BrokenPromise> worst_of(const history::HistoryReport& report);
+std::optional<BrokenPromise> worst_of(const live::EventVerdict& events);
+
+/// Names the known bugs and limits of the service that fit a failure and the faults before it, one
+/// in each line. The failure's time is that of the engine.
+std::string known_causes(const Subject& subject, const std::string& version,
+                         const BrokenPromise& broken, const std::vector<PlayedFault>& faults);
+
+}  // namespace lockstep::adapter
