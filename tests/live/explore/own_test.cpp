@@ -1,0 +1,161 @@
+// `lockstep live --simulate` with Lockstep's own clients and real servers.
+#include "tests/cli/program.hpp"
+#include "tests/support/catch.hpp"
+#include "tests/support/places.hpp"
+
+#include "live/cluster.hpp"
+#include "live/explore/own_episode.hpp"
+#include "live/explore/own_verdict.hpp"
+#include "posix/child.hpp"
+#include "sandbox/world.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <filesystem>
+#include <string>
+
+namespace lockstep::test::program {
+namespace {
+
+bool can_simulate_own(const std::string& name) {
+    const live::Service& service = *live::service_named(name);
+    std::string why = sandbox::why_unavailable();
+    const auto beside = std::filesystem::path(places::program).replace_filename(service.program);
+    if (!posix::installed(service.program) && !std::filesystem::exists(beside))
+        why = std::string(service.program) + " is missing";
+    if (service.make.local == nullptr) why = "this build has no client for " + name;
+    if (!why.empty()) WARN("not tested: " << why);
+    return why.empty();
+}
+
+/// The rest of the line after this text.
+std::string own_line_after(const Answer& answer, const std::string& text) {
+    const std::size_t at = answer.out.find(text);
+    INFO(answer.out);
+    REQUIRE(at != std::string::npos);
+    const std::size_t begin = answer.out.find_first_not_of(' ', at + text.size());
+    return answer.out.substr(begin, answer.out.find('\n', begin) - begin);
+}
+
+adapter::Subject own_subject_for(const std::string& service, const std::string& kind) {
+    adapter::Subject subject{{}, live::TestOptions(), service};
+    subject.setup.server = live::server_kind(kind);
+    subject.setup.ttl = subject.setup.lease = seconds(2);
+    subject.setup.patience = seconds(20);
+    return subject;
+}
+
+sim::Fault own_fault(sim::FaultKind kind, const std::string& process, std::int64_t ppm = 0) {
+    sim::Fault fault;
+    fault.kind = kind;
+    fault.aim = {sim::Aim::By::Process, process};
+    fault.duration = seconds(1);
+    fault.ppm = ppm;
+    return fault;
+}
+
+}  // namespace
+
+TEST_CASE("own-clients: one seed gives one run, whatever the history is called") {
+    if (!can_simulate_own("redis")) return;
+    const Folder folder;
+    const std::string calm = "live redis --simulate --faults none --run-for 2s --seed ";
+    const Answer first = folder.lockstep_says(calm + "7 --history a.jsonl");
+    const Answer again = folder.lockstep_says(calm + "7 --history a-longer-name.jsonl");
+    const Answer other = folder.lockstep_says(calm + "8 --history b.jsonl");
+    INFO(first.out);
+    CHECK(first.code == 0);
+    CHECK(own_line_after(first, "digest") == own_line_after(again, "digest"));
+    CHECK(own_line_after(first, "digest") != own_line_after(other, "digest"));
+    CHECK(folder.read("a.jsonl") == folder.read("a-longer-name.jsonl"));
+    CHECK(folder.read("a.jsonl") != folder.read("b.jsonl"));
+    CHECK(folder.lockstep_says("check a.jsonl").code == 0);
+}
+
+TEST_CASE("own-clients: a killed Redis forgets the lock, and the printed command repeats that") {
+    if (!can_simulate_own("redis")) return;
+    const Folder folder;
+    const Answer found =
+        folder.lockstep_says("live redis --simulate --faults crash-kill --clients 2 --ttl 3s");
+    INFO(found.out);
+    CHECK(found.code == 1);
+    CHECK(says(found, "gave the lock to two clients at the same time"));
+    const std::string command = own_line_after(found, "reproduce");
+    const Answer again = folder.lockstep_says(command.substr(command.find(' ')));
+    CHECK(again.code == 1);
+    CHECK(own_line_after(again, "digest") == own_line_after(found, "digest"));
+}
+
+TEST_CASE("own-clients: a cut and a delay in the sandbox cost the holder its lease") {
+    if (!can_simulate_own("redis")) return;
+    const Folder folder;
+    const std::string holder = "live redis --simulate --aim holder --clients 2 --run-for 3s ";
+    for (const char* fault : {"--faults cut", "--faults delay"}) {
+        const Answer careless = folder.lockstep_says(holder + fault);
+        INFO(careless.out);
+        CHECK(careless.code == 1);
+        CHECK(says(careless, "wrote after its lease was over"));
+    }
+    CHECK(folder.lockstep_says(holder + "--faults cut --careful").code == 0);
+}
+
+TEST_CASE("own-clients: exploring finds a limit of Redis, and names it") {
+    if (!can_simulate_own("redis")) return;
+    const Folder folder;
+    const Answer found =
+        folder.lockstep_says("live redis --simulate --seeds 30 --jobs 1 --fail-fast --no-shrink");
+    INFO(found.out);
+    CHECK(found.code == 1);
+    CHECK((says(found, "a restart forgets them") || says(found, "by its wall clock")));
+}
+
+TEST_CASE("own-clients: lockstepd passes explored seeds") {
+    if (!can_simulate_own("lockstepd")) return;
+    const Answer answer = Folder().lockstep_says("live lockstepd --simulate --seeds 2 --jobs 1");
+    INFO(answer.out);
+    CHECK(answer.code == 0);
+}
+
+TEST_CASE("own-clients: a service that runs already cannot be simulated") {
+    refuses("live redis --simulate --endpoints 127.0.0.1:1", "--simulate and --endpoints");
+}
+
+TEST_CASE("own-clients: only servers drift, and only as far as their service promises") {
+    using Kind = sim::FaultKind;
+    const adapter::Subject ours = own_subject_for("lockstepd", "lockstepd-cluster");
+    const adapter::Subject etcd = own_subject_for("etcd", "etcd-cluster");
+    const auto is_refused = [](const adapter::Subject& subject, const sim::FaultPlan& plan) {
+        return !adapter::why_unplayable(subject, {1, 3, seconds(5), plan}).empty();
+    };
+    CHECK_FALSE(is_refused(ours, {own_fault(Kind::ClockDrift, "n1", 10'000)}));
+    CHECK(is_refused(ours, {own_fault(Kind::ClockDrift, "n1", 6'000),
+                            own_fault(Kind::ClockDrift, "n2", -6'000)}));
+    CHECK(is_refused(ours, {own_fault(Kind::ClockDrift, "client-a", 100)}));
+    CHECK(is_refused(etcd, {own_fault(Kind::ClockDrift, "n1", 100)}));
+    std::size_t drifts = 0;
+    for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+        const adapter::Episode episode = adapter::drawn_episode(ours, seed);
+        CHECK(adapter::why_unplayable(ours, episode).empty());
+        CHECK(adapter::why_unplayable(etcd, adapter::drawn_episode(etcd, seed)).empty());
+        for (const sim::Fault& fault : episode.faults)
+            drifts += fault.kind == Kind::ClockDrift ? 1 : 0;
+    }
+    CHECK(drifts > 0);
+}
+
+TEST_CASE("own-clients: a known bug is named only for its version, and only after its fault") {
+    const adapter::Subject etcd = own_subject_for("etcd", "etcd-cluster");
+    const adapter::PlayedFault pause{
+        own_fault(sim::FaultKind::Pause, "n1"), {true, 0}, {}, seconds(1).ns, seconds(6).ns};
+    const auto cause = [&](const std::string& version, Duration at) {
+        return adapter::known_causes(etcd, version,
+                                     {"LOCK-1", {adapter::Outcome::TwoHolders}, at.ns}, {pause});
+    };
+    CHECK(cause("etcd 3.4.23", milliseconds(6'100)).find("15247") != std::string::npos);
+    CHECK(cause("etcd 3.4.31", milliseconds(6'100)).empty());
+    CHECK(cause("etcd 3.4.23", milliseconds(500)).empty());
+    CHECK(cause("etcd 3.4.23", seconds(60)).empty());
+}
+
+}  // namespace lockstep::test::program
