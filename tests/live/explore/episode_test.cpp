@@ -1,0 +1,131 @@
+// Whole episodes in the sandbox, with Redis and the locks of tests/live/adapter/redis_locks.py.
+#include "live/explore/episode.hpp"
+
+#include "tests/cli/program.hpp"
+#include "tests/support/catch.hpp"
+#include "tests/support/places.hpp"
+
+#include "sandbox/world.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <utility>
+#include <vector>
+
+namespace lockstep::adapter {
+namespace {
+
+/// Warns and returns nothing if this machine cannot run the lock.
+std::optional<Subject> redis_lock(const std::string& lock) {
+    Subject subject;
+    Setup& setup = subject.setup;
+    setup.server = live::server_kind("redis");
+    const auto program = live::find_program(*setup.server, "");
+    std::string why = program ? sandbox::why_unavailable() : program.error().message;
+    if (test::program::shell("/usr/bin/python3 -c 'import socket'").code != 0)
+        why = "Python is missing";
+    if (!why.empty()) {
+        WARN("not tested: " << why);
+        return std::nullopt;
+    }
+    setup.server_program = program.value();
+    setup.command = "/usr/bin/python3 -S " + std::string(test::places::source_dir) +
+                    "/tests/live/adapter/redis_locks.py " + lock;
+    setup.ttl = setup.lease = seconds(1);
+    setup.patience = seconds(5);
+    return subject;
+}
+
+sim::Fault planned(sim::FaultKind kind, const char* aim, std::int64_t start_ms,
+                   std::int64_t for_ms) {
+    sim::Fault fault;
+    fault.kind = kind;
+    fault.aim.name = aim;
+    fault.start = milliseconds(start_ms);
+    fault.duration = milliseconds(for_ms);
+    return fault;
+}
+
+/// Plays the episode in a process of its own. Returns the outcome, the story and the counts.
+std::string played_text(const Subject& subject, const Episode& episode) {
+    const test::program::Folder folder;
+    std::filesystem::create_directory(folder.path() + "/world");
+    const pid_t child = ::fork();
+    REQUIRE(child >= 0);
+    if (child == 0) {
+        const EpisodeResult result =
+            play_episode(subject, episode, {folder.path() + "/world", folder.path() + "/run"});
+        std::string text = result.error + std::string(name_of(result.verdict.outcome)) + '\n';
+        for (const StoryLine& line : result.story)
+            text += std::to_string(line.at.ns / milliseconds(100).ns) + " " + line.text + '\n';
+        for (const harness::FaultCount& count : result.faults)
+            text += count.kind + ": " + std::to_string(count.started) + " of " +
+                    std::to_string(count.planned) + '\n';
+        folder.write("result", text);
+        ::_exit(0);
+    }
+    REQUIRE(::waitpid(child, nullptr, 0) == child);
+    return folder.read("result");
+}
+
+bool has_part(const std::string& text, const std::string& part) {
+    return text.find(part) != std::string::npos;
+}
+
+}  // namespace
+
+TEST_CASE("explore-runs: overlapping faults compose, and a correct lock survives them") {
+    const std::optional<Subject> subject = redis_lock("mutex");
+    if (!subject) return;
+    sim::Fault reset = planned(sim::FaultKind::Reset, "", 100, 0);
+    reset.aim.by = sim::Aim::By::Trigger;
+    reset.trigger = sim::Trigger{sim::Trigger::On::Message, "call-reply", std::nullopt};
+    const Episode episode{1,
+                          2,
+                          seconds(9),
+                          {reset, planned(sim::FaultKind::Pause, "client-a", 1'000, 1'000),
+                           planned(sim::FaultKind::Pause, "client-a", 1'500, 1'500),
+                           planned(sim::FaultKind::Pause, "follower", 1'500, 100),
+                           planned(sim::FaultKind::CrashKill, "client-b", 4'000, 500),
+                           planned(sim::FaultKind::CrashKill, "leader", 5'000, 200),
+                           planned(sim::FaultKind::Cut, "holder", 6'000, 2'000)}};
+    const std::string text = played_text(*subject, episode);
+    INFO(text);
+    CHECK(text.starts_with("passed\n"));
+    CHECK_FALSE(has_part(text, "\n20 the pause of client-a ends"));
+    for (const char* line : {"\n10 client-a is paused", "\n30 the pause of client-a ends",
+                             "\n45 client-b starts again", "\n52 n1 starts again", "pause: 2 of 3",
+                             "reset: 1 of 1", "cut: 1 of 1"})
+        CHECK(has_part(text, line));
+    CHECK(played_text(*subject, episode) == text);
+}
+
+TEST_CASE("explore-runs: a wrong clock breaks a lock that trusts it, unless that is known") {
+    std::optional<Subject> subject = redis_lock("by-client-clock");
+    if (!subject) return;
+    Episode episode{1, 3, seconds(6), {planned(sim::FaultKind::ClockStep, "client-b", 0, 5'000)}};
+    episode.faults.front().amount = seconds(60);
+    const std::string text = played_text(*subject, episode);
+    INFO(text);
+    CHECK((text.starts_with("two-holders\n") || text.starts_with("lost-without-need\n")));
+    CHECK_FALSE(has_part(text, "all faults are over"));
+    subject->known = {"two-holders", "lost-without-need"};
+    CHECK(has_part(played_text(*subject, episode), "all faults are over"));
+}
+
+TEST_CASE("explore-runs: clients that never work again are stuck, and an idle run is no pass") {
+    const std::optional<Subject> subject = redis_lock("mutex no-reconnect");
+    if (!subject) return;
+    CHECK(played_text(*subject,
+                      {1, 2, seconds(3), {planned(sim::FaultKind::CrashKill, "n1", 2'000, 100)}})
+              .starts_with("stuck\n"));
+    CHECK(played_text(*subject,
+                      {1, 2, seconds(3), {planned(sim::FaultKind::Pause, "client-a", 0, 3'000)}})
+              .starts_with("did-not-hit\n"));
+}
+
+}  // namespace lockstep::adapter

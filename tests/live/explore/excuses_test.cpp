@@ -1,0 +1,269 @@
+// The verdicts about traces with several faults. Each excuse is tried just inside and just outside
+// its cause. No process runs here.
+#include "tests/cli/program.hpp"
+#include "tests/support/catch.hpp"
+
+#include "live/adapter/history_file.hpp"
+#include "live/explore/disturbances.hpp"
+#include "live/situations/judge.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace lockstep::adapter {
+namespace {
+
+using Kind = sim::FaultKind;
+constexpr Party party_a{false, 0};
+constexpr Party party_b{false, 1};
+constexpr Party party_c{false, 2};
+constexpr Party party_n1{true, 0};
+constexpr Party party_n2{true, 1};
+constexpr Party party_n3{true, 2};
+
+Time ms(std::int64_t count) {
+    return milliseconds(count).ns;
+}
+
+/// A run with a lease of 2 s. Times are in ms.
+struct Sketch {
+    explicit Sketch(const char* server = "redis") {
+        setup.server = live::server_kind(server);
+        setup.expiry = setup.server->expiry;
+        setup.ttl = setup.lease = seconds(2);
+        setup.patience = seconds(15);
+        trace.end = ms(100'000);
+    }
+
+    PlayedFault& fault(Kind kind, Party target, std::int64_t from, std::int64_t to,
+                       std::vector<Party> peers = {}) {
+        sim::Fault what;
+        what.kind = kind;
+        return played.emplace_back(
+            PlayedFault{what, target, std::move(peers), ms(from), ms(to), ms(to)});
+    }
+    /// Grants must come in their order. The holder confirms the lock once, if at all.
+    Hold& hold(Party client, std::int64_t asked, std::int64_t granted,
+               std::optional<std::int64_t> confirmed, std::int64_t told) {
+        Hold& one = trace.holds.emplace_back(Hold{client.number, ms(asked), ms(granted)});
+        if (confirmed)
+            one.confirmations.push_back(
+                {client.number, Verb::Check, ms(*confirmed), ms(*confirmed) + 1, Answer::Ok});
+        one.ended = ms(told);
+        one.ending = Hold::Ending::Told;
+        return one;
+    }
+
+    Outcome outcome() {
+        trace.faults = disturbances(played, setup, has_old_leader_limit);
+        const test::program::Folder folder;
+        return with_history(judge_holds(trace, setup),
+                            check_history(trace, setup, folder.path() + "/run", false))
+            .outcome;
+    }
+    bool objects() { return is_failure(outcome()); }
+    bool loses_without_need() {
+        trace.faults = disturbances(played, setup, has_old_leader_limit);
+        return judge_losses(trace, setup).outcome == Outcome::LostWithoutNeed;
+    }
+    /// Client a holds from 9 s on, b from 10.5 s on, and a still confirms the lock at this time.
+    bool objects_to_check_at(std::int64_t time) {
+        trace.holds.clear();
+        hold(party_a, 8'990, 9'000, time, time + 50);
+        hold(party_b, 9'100, 10'500, 10'501, 10'600);
+        return objects();
+    }
+
+    Setup setup;
+    std::vector<PlayedFault> played;
+    bool has_old_leader_limit = false;
+    Trace trace;
+};
+
+}  // namespace
+
+TEST_CASE("explore-rules: a short pause excuses only as much as it takes") {
+    Sketch run;
+    run.fault(Kind::Cut, party_a, 9'100, 20'000, {party_n1});
+    run.fault(Kind::Pause, party_a, 10'450, 10'550);
+    CHECK_FALSE(run.objects_to_check_at(10'600));
+    CHECK(run.objects_to_check_at(10'700));
+}
+
+TEST_CASE("explore-rules: overlapping pauses are one, and another's pause excuses nothing") {
+    Sketch run;
+    run.fault(Kind::Pause, party_a, 9'100, 11'000);
+    run.fault(Kind::Pause, party_a, 10'950, 11'050);
+    run.fault(Kind::Pause, party_c, 9'100, 20'000);
+    CHECK_FALSE(run.objects_to_check_at(12'020));
+    CHECK(run.objects_to_check_at(12'100));
+}
+
+TEST_CASE("explore-rules: only a server that forgets excuses a holder") {
+    for (const auto& [server, objects] :
+         {std::pair("redis", false), std::pair("redlock", false), std::pair("etcd", true),
+          std::pair("zookeeper", true), std::pair("lockstepd", true)}) {
+        INFO(server);
+        Sketch run(server);
+        run.fault(Kind::CrashKill, party_n1, 10'000, 10'200);
+        CHECK(run.objects_to_check_at(11'000) == objects);
+        CHECK(run.objects_to_check_at(13'100));
+    }
+    Sketch earlier;
+    earlier.fault(Kind::CrashKill, party_n1, 8'000, 8'900);
+    CHECK(earlier.objects_to_check_at(10'600));
+}
+
+TEST_CASE("explore-rules: a jump of the wall clock excuses only at a server that expires by it") {
+    const auto objects = [](const char* server, Party target, std::int64_t step) {
+        Sketch run(server);
+        run.fault(Kind::ClockStep, target, 10'000, 30'000).fault.amount = seconds(step);
+        return run.objects_to_check_at(11'000);
+    };
+    CHECK_FALSE(objects("redis", party_n1, 3));
+    CHECK(objects("redis", party_n1, -3));
+    CHECK(objects("etcd", party_n1, 3));
+    CHECK(objects("redis", party_a, -3));
+    CHECK(objects("redis", party_b, 3));
+    Sketch back;
+    back.fault(Kind::ClockStep, party_n1, 5'000, 10'000).fault.amount = seconds(-3);
+    CHECK_FALSE(back.objects_to_check_at(11'000));
+}
+
+TEST_CASE("explore-rules: drift excuses only beyond the bound") {
+    Sketch run;
+    run.fault(Kind::ClockDrift, party_a, 0, 30'000).fault.ppm = -5'000;
+    run.fault(Kind::ClockDrift, party_n1, 0, 30'000).fault.ppm = 5'000;
+    CHECK(run.objects_to_check_at(11'000));
+    run.played.back().fault.ppm = 500'000;
+    CHECK_FALSE(run.objects_to_check_at(11'000));
+}
+
+TEST_CASE("explore-rules: without a lease, a holder can learn of a loss only after its cut") {
+    Sketch run("postgres");
+    run.fault(Kind::Cut, party_a, 9'500, 20'000, {party_n1});
+    CHECK(run.objects_to_check_at(15'000));
+    run.fault(Kind::CrashKill, party_n1, 10'000, 10'200);
+    CHECK_FALSE(run.objects_to_check_at(20'900));
+    CHECK(run.objects_to_check_at(21'100));
+    run.setup = Sketch("redis").setup;
+    CHECK(run.objects_to_check_at(15'000));
+}
+
+TEST_CASE("explore-rules: a pause may catch a grant, unless the lock was still taken") {
+    for (const auto& [released, objects] : {std::pair(990, false), std::pair(1'500, true)}) {
+        Sketch run;
+        run.hold(party_c, 10, 20, 30, released);
+        run.fault(Kind::Pause, party_a, 1'000, 6'000);
+        run.hold(party_b, 500, 4'000, 6'002, 7'000);
+        run.hold(party_a, 100, 6'001, std::nullopt, 6'003);
+        CHECK(run.objects() == objects);
+    }
+}
+
+TEST_CASE("explore-rules: a grant that was held back counts only when it is confirmed") {
+    const auto objects = [](Sketch& run, std::optional<std::int64_t> confirmed = std::nullopt) {
+        run.trace.holds.clear();
+        run.hold(party_b, 500, 10'000, 20'002, 21'000);
+        run.hold(party_a, 100, 20'001, confirmed, 20'010);
+        return run.objects();
+    };
+    Sketch slow;
+    slow.fault(Kind::Delay, party_a, 50, 30'000, {party_n1}).fault.amount = seconds(3);
+    CHECK_FALSE(objects(slow));
+    CHECK(objects(slow, 20'002));
+
+    Sketch cut;
+    cut.fault(Kind::Cut, party_n1, 50, 12'000, {party_a});
+    CHECK(objects(cut));
+    cut.fault(Kind::Pause, party_a, 11'000, 20'000);
+    CHECK_FALSE(objects(cut));
+
+    Sketch votes("redlock");
+    votes.fault(Kind::Cut, party_a, 50, 30'000, {party_n3});
+    CHECK_FALSE(objects(votes));
+    votes.played.back().peers = {party_n1, party_n2, party_n3};
+    CHECK(objects(votes));
+}
+
+TEST_CASE("explore-rules: a fault long ago does not hide a stolen lock or a needless loss") {
+    Sketch run;
+    run.fault(Kind::Reset, party_a, 1'000, 1'000, {party_n1});
+    run.hold(party_a, 2'000, 2'001, 4'500, 4'600).ending = Hold::Ending::Released;
+    run.trace.calls.push_back({0, Verb::Release, ms(4'600), ms(4'601), Answer::Ok});
+    run.hold(party_a, 9'000, 9'001, 9'002, 9'200);
+    run.hold(party_b, 9'000, 9'100, 9'101, 9'500).ending = Hold::Ending::None;
+    CHECK(run.outcome() == Outcome::TwoHolders);
+    CHECK(run.loses_without_need());
+    run.fault(Kind::ClockStep, party_a, 9'050, 20'000);
+    CHECK(run.outcome() == Outcome::TwoHolders);
+    CHECK_FALSE(run.loses_without_need());
+    run.fault(Kind::Reset, party_a, 9'050, 9'050, {party_n1});
+    CHECK_FALSE(run.objects());
+}
+
+TEST_CASE("explore-rules: tokens may fall only across the loss of a server's memory") {
+    const auto outcome = [](const char* server, std::uint64_t second, std::uint64_t third) {
+        Sketch run(server);
+        run.hold(party_a, 100, 101, 102, 500).token = 7;
+        run.fault(Kind::CrashKill, party_n1, 1'000, 1'500);
+        run.hold(party_b, 5'000, 5'001, 5'002, 5'500).token = second;
+        run.hold(party_c, 6'000, 6'001, 6'002, 6'500).token = third;
+        return run.outcome();
+    };
+    CHECK(outcome("redis", 1, 2) == Outcome::Passed);
+    CHECK(outcome("redis", 2, 1) == Outcome::BadToken);
+    CHECK(outcome("etcd", 8, 9) == Outcome::Passed);
+    CHECK(outcome("etcd", 1, 2) == Outcome::BadToken);
+}
+
+TEST_CASE("explore-rules: an old leader explains two holders only around its own pause") {
+    const auto outcome = [](std::int64_t from, std::int64_t to, bool has_led, std::int64_t told) {
+        Sketch run("etcd-cluster");
+        run.has_old_leader_limit = true;
+        run.fault(Kind::Pause, party_n1, from, to).may_have_led = has_led;
+        run.hold(party_a, 100, 101, told - 10, told);
+        run.hold(party_b, 200, 30'000, 50'000, 50'010);
+        return run.outcome();
+    };
+    CHECK(outcome(25'000, 29'900, true, 31'000) == Outcome::ServerLimit);
+    CHECK(is_failure(outcome(25'000, 29'900, true, 40'000)));
+    CHECK(is_failure(outcome(25'000, 29'900, false, 31'000)));
+    CHECK(is_failure(outcome(5'000, 9'900, true, 31'000)));
+    CHECK(is_failure(outcome(30'500, 35'000, true, 31'000)));
+}
+
+TEST_CASE("explore-rules: a client is expected to work only if it can") {
+    const auto since = [](const Sketch& run) {
+        return able_since(run.played, run.setup, 0, ms(10'000));
+    };
+    Sketch run("redlock");
+    run.fault(Kind::Pause, party_a, 1'000, 2'000);
+    CHECK(since(run) == ms(2'000));
+    run.fault(Kind::CrashKill, party_n3, 3'000, 50'000);
+    run.fault(Kind::Pause, party_b, 4'000, 50'000);
+    CHECK(since(run) == ms(4'000));
+    SECTION("no majority") {
+        run.fault(Kind::Cut, party_a, 5'000, 50'000, {party_n3});
+        CHECK(since(run) == ms(5'000));
+        run.played.back().peers = {party_n2};
+        CHECK(since(run) == never);
+    }
+    SECTION("another client may hold the lock without knowing it") {
+        run.fault(Kind::Cut, party_c, 5'000, 50'000, {party_n1});
+        CHECK(since(run) == never);
+    }
+    SECTION("packets are still under way") {
+        run.fault(Kind::Delay, party_a, 5'000, 9'000, {party_n1}).fault.amount = seconds(2);
+        CHECK(since(run) == never);
+    }
+    SECTION("without a lease, a paused client blocks all") {
+        run.setup.expiry = Expiry::Connection;
+        CHECK(since(run) == never);
+    }
+}
+
+}  // namespace lockstep::adapter
