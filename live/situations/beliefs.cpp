@@ -86,7 +86,14 @@ bool Beliefs::is_held_back(const Hold& hold) const {
 bool Beliefs::excuses(const Fault& fault, const Hold& hold, Time time) const {
     const Time over = std::min(fault.to, trace_.end);
     const auto was_granted_by = [&](Time then) {
-        return hold.granted <= then || (hold.asked <= then && is_held_back(hold));
+        // The grant may have been on its way then.
+        const auto is_in_the_way = [&](const Fault& other) {
+            return (is_stall(other.kind) || other.kind == Fault::Kind::Pause) &&
+                   other.hits(hold.client) && other.from <= then && other.to >= fault.from;
+        };
+        return hold.granted <= then ||
+               (hold.asked <= then && std::ranges::any_of(trace_.faults, is_in_the_way) &&
+                is_held_back(hold));
     };
     if (fault.kind == Fault::Kind::Pause) {
         // A short pause costs no lease. It only makes the client as much later.

@@ -33,7 +33,7 @@ std::optional<Subject> redis_lock(const std::string& lock) {
         return std::nullopt;
     }
     setup.server_program = program.value();
-    setup.command = "/usr/bin/python3 -S " + std::string(test::places::source_dir) +
+    setup.command = "/usr/bin/python3 -S " + std::string(places::source_dir) +
                     "/tests/live/adapter/redis_locks.py " + lock;
     setup.ttl = setup.lease = seconds(1);
     setup.patience = seconds(5);
