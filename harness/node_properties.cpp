@@ -8,6 +8,14 @@
 #include <variant>
 
 namespace lockstep::harness {
+namespace {
+
+properties::Setup with_links_of(const scenario::Resolved& settings, properties::Setup setup) {
+    setup.link_heartbeats = services::lockstepd::connections.in(settings);
+    return setup;
+}
+
+}  // namespace
 
 std::string_view why_not_for_node(properties::PropertyId id) {
     using enum properties::PropertyId;
@@ -17,19 +25,15 @@ std::string_view why_not_for_node(properties::PropertyId id) {
     return {};
 }
 
+NodeProperties::NodeProperties(const properties::Setup& setup, const scenario::Resolved& settings,
+                               const sim::World& world, const world::Recorder& recorder)
+    : of_servers_(with_links_of(settings, setup), settings), world_(world), recorder_(recorder) {}
+
 void NodeProperties::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
     if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
         of_callers_.broken({stamp.at, stamp.process, stamp.ordinal},
                            {broken->assumption, broken->kind});
-    const auto* counted = std::get_if<sim::MessagesCounted>(&event);
-    if (counted == nullptr || !services::lockstepd::connections.in(settings_))
-        return of_servers_.on_world_event(stamp, event);
-    // Followers are connected too, and each link may have heartbeats of its own. COST-4 does not
-    // count messages in flight against the idle second.
-    const std::uint64_t links = settings_.servers.size() * (settings_.servers.size() - 1);
-    const auto beats = static_cast<std::uint64_t>(seconds(1).ns / settings_.heartbeat.ns + 1);
-    of_servers_.on_world_event(
-        stamp, sim::MessagesCounted{counted->sent, counted->in_flight + 2 * links * beats});
+    of_servers_.on_world_event(stamp, event);
 }
 
 void NodeProperties::object(properties::PropertyId id, const char* kind, sim::ProcessId client,

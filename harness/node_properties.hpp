@@ -21,8 +21,7 @@ std::string_view why_not_for_node(properties::PropertyId id);
 class NodeProperties final : public world::Observer, public properties::EvidenceSink {
 public:
     NodeProperties(const properties::Setup& setup, const scenario::Resolved& settings,
-                   const sim::World& world, const world::Recorder& recorder)
-        : of_servers_(setup, settings), settings_(settings), world_(world), recorder_(recorder) {}
+                   const sim::World& world, const world::Recorder& recorder);
 
     bool ignores_kind(std::size_t /*kind*/) const override { return true; }
     void on_event(const world::Stamp& /*stamp*/, const events::Event& /*event*/) override {}
@@ -44,7 +43,6 @@ public:
 private:
     GroupProperties of_servers_;
     properties::Ledger of_callers_;
-    const scenario::Resolved& settings_;
     const sim::World& world_;
     const world::Recorder& recorder_;
 };

@@ -173,8 +173,11 @@ void Effort::on(const Stamp& stamp, const sim::MessagesCounted& e) {
     const std::uint64_t sent = e.sent - std::min(e.sent, messages_);
     const Duration span = stamp.at - counted_at_;
     const auto heartbeats = static_cast<std::uint64_t>(span.ns / setup.heartbeat.ns + 1);
-    const std::uint64_t allowed = with_copies(
-        heartbeats * (servers_ - 1) * 4 + clients_ * 20 + caught_up_ * 5, setup.duplicate_messages);
+    const std::uint64_t links = setup.link_heartbeats ? servers_ * (servers_ - 1) : 0;
+    const std::uint64_t allowed =
+        heartbeats * links * 2 +
+        with_copies(heartbeats * (servers_ - 1) * 4 + clients_ * 20 + caught_up_ * 5,
+                    setup.duplicate_messages);
     if (sent <= allowed) return;
     context_.ledger.object(PropertyId::Cost4, "idle-messages", stamp, [&] {
         return fmt::format(

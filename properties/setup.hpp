@@ -93,6 +93,8 @@ struct Setup {
         4'096;  ///< beyond this many sessions and locks, snapshots are rarer
     /// A leader that cannot commit steps down, and a server that cannot win deposes no leader.
     bool leaders_make_way = true;
+    /// Each link between two servers may have heartbeats of its own, also between followers.
+    bool link_heartbeats = false;
 
     /// How long after healing there must be a leader again.
     Duration live1_bound() const { return election_timeout_max * 10; }

@@ -164,6 +164,23 @@ TEST_CASE("properties: COST-4 lets servers answer what was on its way when the w
     CHECK((story.end(Cost4).verdict == Verdict::Violated) == (in_flight == 0));
 }
 
+TEST_CASE("properties: COST-4 allows for heartbeats of links, and reports what was sent") {
+    const auto idle_second = [](bool link_heartbeats, std::uint64_t sent) {
+        Setup setup = cast();
+        setup.link_heartbeats = link_heartbeats;
+        Story story(setup);
+        all_up(story);
+        does(story, 1);
+        story.at(seconds(10)).by(sim::ProcessId(), sim::MessagesCounted{9'000, 0});
+        story.at(seconds(11)).by(sim::ProcessId(), sim::MessagesCounted{9'000 + sent, 0});
+        return story.end(Cost4);
+    };
+    CHECK(idle_second(false, 250).verdict == Verdict::Violated);
+    CHECK(idle_second(true, 250).verdict == Verdict::Held);
+    const Report loud = idle_second(true, 1'000);
+    CHECK((loud.first && loud.first->evidence.starts_with("1000 messages were sent")));
+}
+
 TEST_CASE("properties: COST-4 allows messages for old entries, and none for new ones") {
     const bool old = GENERATE(true, false);
     Story story;
