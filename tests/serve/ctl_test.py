@@ -151,7 +151,7 @@ class Operating(Case):
     def test_lock_adapts_to_the_servers_limits(self):
         server = Cluster(self, options=("--wait-max", "1s", "--lease-max", "20s"))[0]
         self.expect(0, "ran", ctl(server.url, "lock", "a", "--", "echo", "ran"))
-        self.expect(2, "--lease; .* to 20000", ctl(server.url, "lock", "--lease", "21s", "a", "--", "true"))
+        self.expect(2, "--lease 21s; .* 20s;", ctl(server.url, "lock", "--lease", "21s", "a", "--", "true"))
         self.expect(2, "--client-id is invalid", ctl(server.url, "lock", "--client-id", "", "a", "--", "true"))
         self.expect(2, "the lock's name is invalid", ctl(server.url, "lock", "a\n", "--", "true"))
 
