@@ -118,6 +118,7 @@ struct LiveArguments {
     adapter::Arguments library;
     SeedsArguments exploring = {};
     bool names_fault = false;  ///< --faults or --aim is on the command line
+    bool names_seeds = false;  ///< --seeds is on the command line
 };
 ExitCode live(const LiveArguments& arguments);
 

@@ -41,24 +41,6 @@ void crash_or_hang_for_test(const std::string& scenario, std::uint64_t seed) {
 
 using MaybeShard = std::optional<harness::Shard>;
 
-/// Returns the part of the seeds to run, or std::nullopt for all. Prints a message if the
-/// environment decided it.
-Result<MaybeShard> shard_of(const ExploreArguments& arguments) {
-    const auto found = harness::find_shard(
-        arguments.shard, [](const char* name) -> const char* { return std::getenv(name); });
-    if (!found) return found.error();
-    const auto& [shard, source] = found.value();
-    if (!shard) return shard;
-    if (arguments.seeds < shard->count)
-        return Error{
-            fmt::format("shard {}: {} seeds are too few; give at least one seed for each part",
-                        to_string(*shard), arguments.seeds),
-            {}};
-    if (!source.empty())
-        fmt::print(stderr, "explore: running shard {}, from {}\n", to_string(*shard), source);
-    return shard;
-}
-
 /// Returns the directory for results. Each shard has its own folder.
 std::string directory_of(const ExploreArguments& arguments, const MaybeShard& shard) {
     return shard ? (std::filesystem::path(arguments.out) / folder_of(*shard)).string()
@@ -151,7 +133,7 @@ ExitCode explore(const ExploreArguments& arguments) {
         {arguments.scenarios, arguments.sets, arguments.scenarios_from, arguments.sets_from});
     if (!loaded) return bad_input(loaded.error());
     const auto& scenarios = loaded.value();
-    const auto shard = shard_of(arguments);
+    const auto shard = shard_of("explore", arguments.shard, arguments.seeds);
     if (!shard) return bad_input(shard.error());
     auto planned = plan_of(arguments, scenarios.size(), shard.value());
     if (!planned) return bad_input(planned.error());

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
+#include <cstdlib>
 #include <limits>
 #include <string_view>
 #include <thread>
@@ -135,6 +136,22 @@ Result<std::optional<std::int64_t>> parse_span(const char* flag, const std::stri
             "at most 1000000s",
             flag, text));
     return std::optional(span.ns);
+}
+
+Result<std::optional<harness::Shard>> shard_of(const char* command, const std::string& said,
+                                               std::uint64_t seeds) {
+    const auto found = harness::find_shard(
+        said, [](const char* name) -> const char* { return std::getenv(name); });
+    if (!found) return found.error();
+    const auto& [shard, source] = found.value();
+    if (!shard) return shard;
+    if (seeds < shard->count)
+        return error_of(
+            fmt::format("shard {}: {} seeds are too few; give at least one seed for each part",
+                        to_string(*shard), seeds));
+    if (!source.empty())
+        fmt::print(stderr, "{}: running shard {}, from {}\n", command, to_string(*shard), source);
+    return shard;
 }
 
 Result<bool> check_seeds(std::uint64_t first, std::uint64_t count) {

@@ -3,6 +3,7 @@
 #include "cli/commands.hpp"
 #include "core/base/result.hpp"
 #include "core/base/time.hpp"
+#include "harness/explore_shard.hpp"
 #include "scenarios/scenario.hpp"
 
 #include <chrono>
@@ -62,6 +63,11 @@ Result<std::string> read_file(const std::string& option, const std::string& path
 
 /// Returns the number of workers. Zero means one for each core.
 unsigned jobs_of(std::uint64_t asked);
+
+/// Returns the part of the seeds to run, or std::nullopt for all. `said` is the value of --shard.
+/// Prints a message if the environment decided it.
+Result<std::optional<harness::Shard>> shard_of(const char* command, const std::string& said,
+                                               std::uint64_t seeds);
 
 /// Returns an error if the last seed does not fit into 64 bits.
 Result<bool> check_seeds(std::uint64_t first, std::uint64_t count);

@@ -1,11 +1,12 @@
 #pragma once
 
 #include "cli/commands.hpp"
-#include "core/base/result.hpp"
 
-#include "live/explore/episode.hpp"
+#include "live/seeds/finding.hpp"
 
-/// `lockstep live --simulate` with --seeds, or with a --seed that draws its own faults.
+#include <chrono>
+
+/// Real programs in drawn episodes, and their repros.
 namespace lockstep::cli {
 
 /// True if the options ask for drawn episodes, and not for situations or for one chosen fault.
@@ -13,7 +14,13 @@ bool draws_episodes(const LiveArguments& arguments);
 /// Runs them, and reports. Checks the machine, and catches Ctrl-C.
 ExitCode live_seeds(const LiveArguments& arguments);
 
-/// The Subject for Lockstep's own clients. `replay` needs it, too. Defined with `lockstep live`.
-Result<adapter::Subject> own_subject(const LiveArguments& arguments);
+/// `replay` and `shrink`, for a file that is a scenario::is_repro_of_programs().
+ExitCode replay_programs(const ReplayArguments& arguments);
+ExitCode shrink_programs(const ShrinkArguments& arguments);
+
+/// adapter::work_out(), with progress lines. Without a budget, it does not shrink.
+void work_out(adapter::Finding& finding, const adapter::Runner& runner,
+              const adapter::SubjectOptions& options,
+              std::optional<std::chrono::milliseconds> budget, const adapter::ReproPlace& place);
 
 }  // namespace lockstep::cli

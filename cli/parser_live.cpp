@@ -215,6 +215,7 @@ void add_live(CLI::App& app, LiveArguments& arguments) {
     command->final_callback([command, &arguments] {
         refuse_mixtures(*command);
         arguments.names_fault = command->count("--faults") + command->count("--aim") > 0;
+        arguments.names_seeds = command->count("--seeds") > 0;
     });
     command->footer(
         "Starts the servers and clients on this machine, causes faults, and judges what the\n"

@@ -1,11 +1,13 @@
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
+#include "cli/live_seeds.hpp"
 #include "cli/output.hpp"
 #include "harness/crash_log.hpp"
 #include "harness/export_json.hpp"
 #include "harness/isolated.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
+#include "scenarios/fault_file.hpp"
 
 #include "gate/shrunk_failure.hpp"
 #include "repro/explain/every_fault.hpp"
@@ -171,6 +173,7 @@ Result<bool> compare(const ReplayArguments& arguments, const Repro& repro, const
 }  // namespace
 
 ExitCode replay(const ReplayArguments& arguments) {
+    if (scenario::is_repro_of_programs(arguments.file)) return replay_programs(arguments);
     const auto loaded = harness::load_repro(arguments.file, arguments.sets);
     if (!loaded) return bad_input(loaded.error());
     const Repro& repro = loaded.value();

@@ -2,10 +2,12 @@
 
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
+#include "cli/live_seeds.hpp"
 #include "cli/shrink_progress.hpp"
 #include "harness/isolated.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
+#include "scenarios/fault_file.hpp"
 
 #include "gate/shrunk_failure.hpp"
 #include "repro/examine.hpp"
@@ -65,6 +67,8 @@ std::pair<std::string, std::string> place_of(const ShrinkArguments& arguments,
 }  // namespace
 
 ExitCode shrink(const ShrinkArguments& arguments) {
+    if (scenario::is_repro_of_programs(path_of(arguments.scenario)))
+        return shrink_programs(arguments);
     const auto loaded = load_scenario(
         arguments.scenario, {{arguments.scenario}, arguments.sets, {}, arguments.sets_from});
     if (!loaded) return bad_input(loaded.error());

@@ -117,9 +117,13 @@ std::string repro_name(const std::string& scenario, const Fingerprint& why, std:
 
 Result<std::string> keep_repro(const Repro& repro, const std::string& directory,
                                const std::string& name) {
+    return keep_repro_text(to_toml(repro), directory, name);
+}
+
+Result<std::string> keep_repro_text(const std::string& text, const std::string& directory,
+                                    const std::string& name) {
     std::error_code code;
     fs::create_directories(directory, code);
-    const std::string text = to_toml(repro);
     const std::string stem = fs::path(name).stem().string();
     for (int number = 1; number < 10'000; ++number) {
         const fs::path path =

@@ -46,6 +46,8 @@ std::string repro_name(const std::string& scenario, const Fingerprint& why, std:
 /// name, adds a number to the name and overwrites nothing. Returns the path.
 Result<std::string> keep_repro(const Repro& repro, const std::string& directory,
                                const std::string& name);
+Result<std::string> keep_repro_text(const std::string& text, const std::string& directory,
+                                    const std::string& name);
 /// Fills in `look` and `keep`, which contain the repro's path.
 void tell_where(FailureFacts& facts, const std::string& path, std::uint64_t seed);
 

@@ -1,6 +1,7 @@
 #include "scenarios/scenario_toml.hpp"
 
 #include "core/base/joined.hpp"
+#include "scenarios/fault_file.hpp"
 #include "scenarios/repro_layout.hpp"
 #include "scenarios/scenario_text.hpp"
 #include "scenarios/scenario_values.hpp"
@@ -368,10 +369,7 @@ Result<std::string> read_text(const std::string& path, std::string_view what) {
     return data::read_document(path, largest_file);
 }
 
-}  // namespace
-
-Result<Scenario> parse_scenario(std::string_view text, const std::string& file,
-                                const Surroundings& around) {
+Result<Flattener> flattened(std::string_view text, const std::string& file) {
     const auto in_file = [&file](Error error) {
         error.file = file;
         return error;
@@ -383,6 +381,65 @@ Result<Scenario> parse_scenario(std::string_view text, const std::string& file,
     Flattener flat;
     flat.table(document.value().as_table(), "");
     if (flat.error) return in_file(*flat.error);
+    return flat;
+}
+
+bool is_about_programs(const Flattener& file) {
+    return file.lines.contains("episode") || file.lines.contains("live.format");
+}
+
+}  // namespace
+
+bool is_repro_of_programs(const std::string& path) {
+    const auto text = read_text(path, "a repro");
+    if (!text) return false;
+    const auto flat = flattened(text.value(), path);
+    return flat && is_about_programs(flat.value());
+}
+
+Result<FaultFile> load_fault_file(const std::string& path) {
+    const auto text = read_text(path, "a repro");
+    if (!text) return text.error();
+    auto read = flattened(text.value(), path);
+    if (!read) return read.error();
+    Flattener& flat = read.value();
+    FaultFile file;
+    const auto is_other = [](const std::string& key) { return !key.starts_with("fault["); };
+    for (const Entry& entry : flat.entries)
+        if (is_other(entry.field.key)) file.others.push_back(entry);
+    std::ranges::stable_sort(file.others, {}, &Setting::line);
+    file.lines = flat.lines;
+    for (const char* list : {"operation", "expect"})
+        if (flat.lists.contains(list))
+            return Error{fmt::format("[[{}]] has no effect here; remove it", list), path,
+                         flat.lines[list]};
+    std::erase_if(flat.entries, [&](const Entry& entry) { return is_other(entry.field.key); });
+    std::erase_if(flat.lines, [&](const auto& line) { return is_other(line.first); });
+    Scenario holder;
+    if (auto error = fill(holder, flat)) return Error{error->message, path, error->line};
+    file.faults = std::move(holder.faults);
+    return file;
+}
+
+int FaultFile::line_of(const std::string& key) const {
+    return line_for(lines, key);
+}
+
+Result<Scenario> parse_scenario(std::string_view text, const std::string& file,
+                                const Surroundings& around) {
+    const auto in_file = [&file](Error error) {
+        error.file = file;
+        return error;
+    };
+    if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
+    auto read = flattened(text, file);
+    if (!read) return read.error();
+    Flattener& flat = read.value();
+    if (is_about_programs(flat))
+        return Error{
+            "found a repro of real programs, from `lockstep live`; expected a scenario. It runs "
+            "commands, so only `lockstep replay FILE` and `lockstep shrink FILE` take it",
+            file};
     Scenario scenario;
     scenario.service = around.service;
     if (auto error = fill(scenario, flat)) return in_file(*error);
@@ -416,16 +473,9 @@ Result<std::vector<Setting>> load_settings(const std::string& path) {
 }
 
 Result<std::vector<Setting>> parse_settings(std::string_view text, const std::string& path) {
-    const auto in_file = [&path](Error error) {
-        error.file = path;
-        return error;
-    };
-    if (auto error = refuse_text(text)) return in_file(*error);
-    Result<Value> document = parse_document(text, path);
-    if (!document) return document.error();
-    Flattener flat;
-    flat.table(document.value().as_table(), "");
-    if (flat.error) return in_file(*flat.error);
+    auto read = flattened(text, path);
+    if (!read) return read.error();
+    Flattener& flat = read.value();
     std::sort(flat.entries.begin(), flat.entries.end(), [](const Entry& a, const Entry& b) {
         return a.line != b.line ? a.line < b.line : a.field.key < b.field.key;
     });

@@ -1,4 +1,5 @@
 // Writes scenarios as TOML.
+#include "scenarios/fault_file.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/repro_layout.hpp"
 #include "scenarios/scenario_toml.hpp"
@@ -89,12 +90,7 @@ std::string as_inline_tables(const std::vector<Field>& all) {
 }
 
 std::string lists_of_tables(const Scenario& scenario) {
-    std::string out;
-    for (const sim::Fault& fault : scenario.faults) {
-        out += fmt::format("\n# {}\n[[fault]]\n", fault.label());
-        for (const Field& field : fault_fields(fault))
-            out += fmt::format("{} = {}\n", field.key, written(field));
-    }
+    std::string out = fault_tables(scenario.faults);
     for (const Operation& operation : scenario.operations) {
         out += fmt::format("\n# {}\n[[operation]]\n", label(operation));
         for (const Field& field : operation_fields(operation))
@@ -125,6 +121,24 @@ bool comes_last(const Field& field) {
 }
 
 }  // namespace
+
+std::string fault_tables(const sim::FaultPlan& faults) {
+    std::string out;
+    for (const sim::Fault& fault : faults) {
+        out += fmt::format("\n# {}\n[[fault]]\n", fault.label());
+        for (const Field& field : fault_fields(fault))
+            out += fmt::format("{} = {}\n", field.key, written(field));
+    }
+    return out;
+}
+
+std::string other_tables(const std::vector<Field>& fields) {
+    return as_tables(fields);
+}
+
+std::string comment_of(const std::string& story) {
+    return story_comment(story);
+}
 
 std::string to_toml(const Scenario& scenario) {
     std::vector<Field> settings = fields(scenario);

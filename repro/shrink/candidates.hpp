@@ -3,11 +3,12 @@
 #include "repro/shrink/simpler.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
-/// For the files of this folder only: removes things from a scenario and makes it simpler.
+/// For the shrinkers only: removes things from a scenario and makes it simpler.
 namespace lockstep::harness {
 
 using scenario::Scenario;
@@ -15,13 +16,18 @@ using scenario::Scenario;
 /// Collects candidates. Drops those that are not valid scenarios, or equal to the original.
 class Candidates {
 public:
-    explicit Candidates(const Scenario& origin) : origin_(origin) {}
+    /// Says whether a changed scenario can be run. Absent: may_follow().
+    using IsValid = std::function<bool(const Scenario& changed)>;
+
+    explicit Candidates(const Scenario& origin, IsValid is_valid = nullptr)
+        : origin_(origin), is_valid_(std::move(is_valid)) {}
     const Scenario& origin() const { return origin_; }
     void offer(Scenario changed, std::string what, bool removal = false);
     std::vector<Candidate> take() { return std::move(all_); }
 
 private:
     const Scenario& origin_;
+    IsValid is_valid_;
     std::vector<Candidate> all_;
 };
 

@@ -4,7 +4,7 @@
 #include "harness/services.hpp"
 
 #include "repro/cause_finder.hpp"
-#include "repro/shrink/candidates.hpp"
+#include "repro/shrink/search.hpp"
 
 #include <algorithm>
 #include <array>
@@ -17,7 +17,6 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 using properties::Verdict;
-using Stage = void (*)(Candidates&);
 
 /// How much later a candidate may fail than the scenario that it was made from.
 constexpr Duration patience = seconds(2);
@@ -75,14 +74,9 @@ Duration time_survived(const Scenario& scenario, std::uint64_t seed,
     return milliseconds(alive);
 }
 
-struct Trial {
-    const Scenario* scenario;
-    std::uint64_t seed;
-};
-
 /// Runs all candidates in child processes: the tested code has a bug, and may crash or hang in any
 /// of them.
-class Shrinker {
+class Shrinker final : Search {
 public:
     Shrinker(const Fingerprint& why, const ShrinkOptions& options)
         : why_(why), options_(options), begun_(Clock::now()) {}
@@ -90,7 +84,7 @@ public:
     Shrunk shrink(const Scenario& scenario, std::uint64_t seed);
 
 private:
-    bool over() const {
+    bool over() const override {
         return (options_.budget.count() > 0 && elapsed() >= options_.budget) ||
                (options_.stop && options_.stop());
     }
@@ -100,21 +94,19 @@ private:
     RunOptions limits(bool to_its_end) const;
     Outcome run(bool to_its_end);
     Outcome judge(const Trial& trial, bool to_its_end) const;
-    std::optional<std::size_t> take_first(const std::vector<Trial>& trials,
-                                          bool to_its_end = false);
+    std::optional<std::size_t> take_first(const std::vector<Trial>& trials) override {
+        return take_first(trials, false);
+    }
+    std::optional<std::size_t> take_first(const std::vector<Trial>& trials, bool to_its_end);
     void tell();
     void drop_all_faults();
     void cut_to_failure();
-    void descend();
-    bool try_other_seeds();
     bool one_removal_still_fails();
     void forget_other_expectations();
 
     const Fingerprint why_;
     const ShrinkOptions& options_;
     const Clock::time_point begun_;
-    Scenario current_;
-    std::uint64_t seed_ = 0;
     sim::SimTime failed_;           ///< when `current_` failed with `seed_`
     bool seen_on_the_way_ = false;  ///< the failure shows before the run has ended
     bool fatal_ = false;            ///< the failure ends the process
@@ -212,49 +204,6 @@ void Shrinker::cut_to_failure() {
     take_first(trials);
 }
 
-/// Makes the scenario simpler until no simpler one fails for the same reason.
-void Shrinker::descend() {
-    for (bool any = true; any && !over();) {
-        any = false;
-        for (const Stage stage : stages) {
-            std::size_t next = 0;
-            for (bool again = true; again && !over();) {
-                again = false;
-                // Continue after the candidate that was taken. Those before it were refused, and
-                // would most likely be refused again. The next pass tries them once more.
-                const Scenario from = current_;
-                Candidates candidates(from);
-                stage(candidates);
-                const auto list = candidates.take();
-                std::vector<Trial> trials;
-                for (std::size_t i = next; i < list.size(); ++i)
-                    trials.push_back({&list[i].scenario, seed_});
-                if (const auto taken = take_first(trials)) {
-                    next += *taken;
-                    any = again = true;
-                }
-            }
-        }
-    }
-}
-
-/// Tries to remove a part of the scenario, with other seeds. Returns true if one of them still
-/// fails for the same reason.
-bool Shrinker::try_other_seeds() {
-    const Scenario from = current_;
-    for (const Stage stage : stages_for_other_seeds) {
-        Candidates candidates(from);
-        stage(candidates);
-        const auto list = candidates.take();
-        std::vector<Trial> trials;
-        for (const Candidate& candidate : list)
-            for (std::uint64_t seed = 1; seed <= other_seeds; ++seed)
-                if (seed != seed_) trials.push_back({&candidate.scenario, seed});
-        if (take_first(trials)) return true;
-    }
-    return false;
-}
-
 /// Tries once more to remove each single fault, member and session. Runs each of these scenarios to
 /// its end, however late it fails. If one still fails, continues from it and returns true.
 bool Shrinker::one_removal_still_fails() {
@@ -302,8 +251,9 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
         if (why_.cause == Cause()) drop_all_faults();
         cut_to_failure();
         do {
-            descend();
-        } while (!over() && (try_other_seeds() || one_removal_still_fails()));
+            descend(stages);
+        } while (!over() && (try_other_seeds(stages_for_other_seeds, other_seeds) ||
+                             one_removal_still_fails()));
         result.minimal = !over();
         forget_other_expectations();
         outcome = why_.property ? harness::run(current_, seed_) : run_isolated(current_, seed_);

@@ -57,7 +57,8 @@ bool may_follow(const Scenario& origin, const Scenario& changed) {
 }
 
 void Candidates::offer(Scenario changed, std::string what, bool removal) {
-    if (changed == origin_ || !may_follow(origin_, changed)) return;
+    if (changed == origin_) return;
+    if (!(is_valid_ ? is_valid_(changed) : may_follow(origin_, changed))) return;
     all_.push_back({std::move(changed), std::move(what), removal});
 }
 

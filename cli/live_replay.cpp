@@ -1,0 +1,242 @@
+// `replay` and `shrink` for a repro of real programs.
+#include "cli/input.hpp"
+#include "cli/live_common.hpp"
+#include "cli/live_seeds.hpp"
+#include "core/base/joined.hpp"
+#include "harness/explore_store.hpp"
+#include "harness/stop_signals.hpp"
+
+#include "live/seeds/episode_repro.hpp"
+#include "sandbox/world.hpp"
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+#include <system_error>
+#include <unistd.h>
+#include <utility>
+
+namespace lockstep::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using adapter::EpisodeRepro;
+using adapter::labelled;
+
+constexpr std::size_t replayed_lines = 40;
+
+struct OpenRepro {
+    EpisodeRepro repro;
+    adapter::Runner runner;
+    /// The user's folder, if the commands run in another one.
+    fs::path origin = {};
+};
+
+/// A copy of the project must test its own files. So the folder of the repro counts only if this
+/// one lacks them, or if the repro names none.
+bool runs_elsewhere(const EpisodeRepro& repro) {
+    std::error_code unknown;
+    if (!fs::is_directory(repro.folder, unknown) || fs::equivalent(repro.folder, ".", unknown))
+        return false;
+    return std::ranges::none_of(repro.programs.hashes, [&](const auto& program) {
+        return program.first.starts_with("./") && fs::exists(program.first, unknown);
+    });
+}
+
+/// Reads the repro, changes to its folder, and prints its commands. Runs none of them.
+Result<OpenRepro> open_repro(const std::string& path) {
+    const auto loaded = adapter::load_episode_repro(path);
+    if (!loaded) return loaded.error();
+    OpenRepro open{loaded.value(), {}};
+    std::error_code error;
+    if (runs_elsewhere(open.repro)) {
+        open.origin = fs::current_path(error);
+        fs::current_path(open.repro.folder, error);
+        if (error) return Error{"live.folder: " + error.message(), path, open.repro.options_line};
+    }
+    const auto subject = adapter::subject_of(open.repro, path);
+    if (!subject) return subject.error();
+    if (const std::string why = sandbox::why_unavailable(); !why.empty()) return error_of(why);
+    open.runner.subject = subject.value();
+    const adapter::Setup& setup = subject.value().setup;
+    fmt::print("Running these commands in {}\n{}{}{}",
+               harness::printable(fs::current_path(error).string()),
+               labelled("server", setup.server_program + setup.server_command),
+               labelled("ready", setup.server_ready),
+               labelled("clients", subject.value().own ? "Lockstep's own" : setup.command));
+    std::fflush(stdout);
+    return open;
+}
+
+/// Plays the episode. If that is not the recorded run, the programs may also have another lease by
+/// now. So it then surveys them, and plays again.
+Result<adapter::Played> play_repro(OpenRepro& open, const std::string& stem) {
+    const EpisodeRepro& repro = open.repro;
+    const adapter::Take take{repro.episode, stem};
+    const Error interrupted = error_of("interrupted");
+    std::optional<adapter::Played> first;
+    if (!repro.edited && adapter::changed_files(repro.programs).empty()) {
+        first = open.runner.play(take);
+        if (!first) return interrupted;
+        if (first->failed() && first->result.kind == repro.kind &&
+            adapter::digest_text(first->result.digest) == repro.digest)
+            return *first;
+    }
+    const adapter::Setup before = open.runner.subject.setup;
+    const auto fresh = adapter::subject_of(repro.options);
+    if (!fresh) return fresh.error();
+    open.runner.subject = fresh.value();
+    if (auto error = open.runner.survey()) return *std::move(error);
+    auto played = open.runner.play(take);
+    if (!played) return interrupted;
+    if (played->timed_out) return *played;
+    if (!played->has_verdict()) return error_of(played->result.error);
+    const adapter::Setup& now = open.runner.subject.setup;
+    if (now.lease == before.lease && now.hand_over == before.hand_over) {
+        if (first) played->repeats = is_same_run(*first, *played);
+    } else if (first) {
+        // The same programs have given another survey, so they may not repeat at all.
+        if (const auto again = open.runner.play({repro.episode}))
+            played->repeats = is_same_run(*again, *played);
+    }
+    return *played;
+}
+
+ExitCode print_verdict(const EpisodeRepro& repro, const adapter::Subject& subject,
+                       const adapter::Played& played, const harness::Paint& paint) {
+    using harness::Tone;
+    const adapter::EpisodeResult& result = played.result;
+    const std::string kind = harness::printable(repro.kind);
+    const std::string text = harness::printable(result.verdict.text);
+    const bool is_known = std::ranges::find(subject.known, result.kind) != subject.known.end();
+    if (played.failed() && (result.kind == repro.kind || !is_known)) {
+        fmt::print("{}  {}: {}\n{}",
+                   paint(Tone::Bad, result.kind == repro.kind ? "FAILS AGAIN" : "FAILS OTHERWISE"),
+                   result.kind, text, labelled("details", result.verdict.details));
+        if (result.kind != repro.kind)
+            fmt::print("  the failure of the repro, {}, did not occur\n", kind);
+        return ExitCode::Violated;
+    }
+    std::vector<std::string> missed;
+    for (const harness::FaultCount& count : result.faults)
+        if (count.started < count.planned) missed.push_back(count.kind);
+    if (!missed.empty() || result.grants == 0 ||
+        result.verdict.outcome == adapter::Outcome::DidNotHit) {
+        fmt::print("{}  {} did not occur, but {}\n", paint(Tone::Warn, "NO LONGER EXERCISES"), kind,
+                   result.grants == 0 ? "no client got the lock"
+                   : missed.empty()   ? text
+                                      : "some faults missed their targets: " + joined(missed));
+        return ExitCode::Undecided;
+    }
+    fmt::print("{}  {} did not occur, and every fault hit its target\n", paint(Tone::Good, "HELD"),
+               kind);
+    if (is_known) fmt::print("{}", labelled("expected", result.kind + ": " + text));
+    if (result.verdict.outcome == adapter::Outcome::ServerLimit)
+        fmt::print("{}", labelled("limit", text));
+    return ExitCode::AsExpected;
+}
+
+void print_sameness(const OpenRepro& open, const adapter::EpisodeResult& result, bool repeats) {
+    const EpisodeRepro& repro = open.repro;
+    const adapter::Programs now = adapter::programs_of(open.runner.subject.setup, result.inputs);
+    const std::vector<std::string> changes = differences(repro.programs, now);
+    const std::string digest = adapter::digest_text(result.digest);
+    fmt::print("{}", labelled("programs", changes.empty() ? "the same as in the repro"
+                                                          : joined(changes, "\n")));
+    if (digest == repro.digest)
+        return fmt::print("  digest {}, the same as in the repro\n", digest);
+    std::error_code unknown;
+    std::vector<std::string> reasons;
+    if (!repeats) reasons.emplace_back("the programs are not deterministic");
+    if (repro.edited) reasons.emplace_back("it was edited");
+    if (!changes.empty()) reasons.emplace_back("the programs differ");
+    if (repro.programs.environment != now.environment)
+        reasons.emplace_back("the environment variables differ");
+    if (repro.folder != fs::current_path(unknown)) reasons.emplace_back("it ran in another folder");
+    if (repro.build != harness::build_id()) reasons.emplace_back("another build wrote it");
+    fmt::print("  digest {}; the repro has {}, {}\n", digest, repro.digest,
+               reasons.empty() ? "perhaps from another processor or other system libraries"
+                               : "because " + joined(reasons, ", and "));
+}
+
+/// Says why the repro has no verdict. Changed programs are the likely reason.
+ExitCode without_verdict(const OpenRepro& open, const Result<adapter::Played>& played) {
+    if (!harness::StopSignals::caught())
+        fmt::print("{}",
+                   labelled("programs", joined(adapter::changed_files(open.repro.programs), "\n")));
+    std::fflush(stdout);
+    if (!played) return live_error(played.error());
+    fmt::print(stderr,
+               "live: the run had no result in time; look for a program that never waits\n");
+    return ExitCode::Undecided;
+}
+
+}  // namespace
+
+ExitCode replay_programs(const ReplayArguments& arguments) {
+    if (!arguments.sets.empty() || !arguments.events.empty() || !arguments.against.empty())
+        return bad_input(
+            {"--set, --events and --against are only for scenarios; to change a repro "
+             "of real programs, edit a copy",
+             arguments.file});
+    auto opened = open_repro(arguments.file);
+    if (!opened) return bad_input(opened.error());
+    OpenRepro& open = opened.value();
+    const harness::StopSignals signals;
+    const fs::path folder = open.origin / ".lockstep/live";
+    std::error_code error;
+    fs::create_directories(folder, error);
+    const std::string stem =
+        error ? "" : (folder / ("replay-" + fs::path(arguments.file).stem().string())).string();
+    const auto played = play_repro(open, stem);
+    if (!played || played.value().timed_out) return without_verdict(open, played);
+    const adapter::EpisodeResult& result = played.value().result;
+    fmt::print("\n{}", adapter::story_text(result.story, replayed_lines));
+    const ExitCode code = print_verdict(open.repro, open.runner.subject, played.value(),
+                                        harness::paint_for(STDOUT_FILENO));
+    fmt::print("{}{}", labelled("lacking", joined(result.lacks, "\n")), adapter::files_text(stem));
+    const bool repeats = played.value().repeats != false;
+    print_sameness(open, result, repeats);
+    if (repeats) return code;
+    fmt::print("{}", labelled("warning", doubt_about(open.runner, open.repro.episode)));
+    return ExitCode::Inconclusive;
+}
+
+ExitCode shrink_programs(const ShrinkArguments& arguments) {
+    if (arguments.seed_given || !arguments.property.empty() ||
+        (!arguments.sets.empty() && arguments.sets_from.file.empty()))
+        return bad_input(
+            {"--seed, --property and --set are only for scenarios; to change a repro "
+             "of real programs, edit a copy",
+             arguments.scenario});
+    const auto budget = parse_wall_time("--for", arguments.span);
+    if (!budget) return bad_input(budget.error());
+    if (!arguments.out.empty() && fs::exists(arguments.out))
+        return bad_input(
+            {"--out: this file already exists; remove it, or name another", arguments.out});
+    auto opened = open_repro(arguments.scenario);
+    if (!opened) return bad_input(opened.error());
+    OpenRepro& open = opened.value();
+    const harness::StopSignals signals;
+    const auto played = play_repro(open, "");
+    if (!played || played.value().timed_out) return without_verdict(open, played);
+    if (!played.value().failed())
+        return bad_input(
+            {"this repro no longer fails; `lockstep live ... --simulate --seeds N` "
+             "looks for a seed that does",
+             arguments.scenario});
+    const adapter::Episode& episode = open.repro.episode;
+    adapter::Finding finding{
+        played.value().result.kind, {episode.seed}, false, episode.seed, episode, played.value()};
+    const fs::path out =
+        open.origin / (arguments.out.empty() ? ".lockstep/repros/" : arguments.out);
+    open.runner.jobs = jobs_of(0);
+    work_out(finding, open.runner, open.repro.options, budget.value(),
+             {out.has_parent_path() ? out.parent_path().string() : ".", out.filename().string()});
+    fmt::print("\n{}", finding_text(finding, harness::printing_for(STDOUT_FILENO, false)));
+    if (harness::StopSignals::caught()) return ExitCode::Undecided;
+    return finding.doubt.empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
+}
+
+}  // namespace lockstep::cli

@@ -1,0 +1,193 @@
+#include "live/seeds/finding.hpp"
+
+#include "harness/explore_store.hpp"
+#include "harness/services.hpp"
+
+#include "gate/shrunk_failure.hpp"
+#include "live/adapter/advice.hpp"
+#include "live/seeds/episode_repro.hpp"
+#include "live/seeds/shrink_episode.hpp"
+#include "repro/repro.hpp"
+#include "text/paths.hpp"
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <sstream>
+#include <system_error>
+#include <utility>
+
+namespace lockstep::adapter {
+namespace {
+
+constexpr std::size_t label_width = 11;
+constexpr std::size_t story_lines_printed = 20;
+constexpr std::size_t story_lines_kept = 60;
+
+bool aims_at_server(const sim::Fault& fault) {
+    const std::string& name = fault.aim.name;
+    return name == "leader" || name == "follower" || name == "servers" ||
+           (name.size() > 1 && name[0] == 'n' && name[1] >= '0' && name[1] <= '9');
+}
+
+/// Returns the name of the situation that has the most similar fault.
+const char* situation_like(const sim::Fault& fault, Outcome outcome, const Setup& setup) {
+    using enum sim::FaultKind;
+    const bool is_double_grant = outcome == Outcome::TwoHolders;
+    if (fault.kind == ClockStep) return "clock-ahead";
+    if (aims_at_server(fault) && setup.servers() > 1) return "minority-paused";
+    if (aims_at_server(fault))
+        return fault.kind == CrashKill && !is_double_grant && outcome != Outcome::Stuck
+                   ? "server-restarted"
+                   : "outage-paused";
+    if (is_double_grant && fault.kind == Reset) return "waiter-reset";
+    if (is_double_grant && fault.kind == CrashKill)
+        return fault.aim.name == "holder" ? "two-waiters" : "waiter-killed";
+    if (is_double_grant) return "waiter-paused";
+    if (fault.kind == CrashKill) return "holder-killed";
+    return fault.kind == Pause ? "holder-paused" : "holder-cut-off";
+}
+
+std::string headline_of(const Finding& finding) {
+    return fmt::format("{}: {}", finding.kind,
+                       harness::printable(finding.played.result.verdict.text));
+}
+
+EpisodeRepro repro_of(const Finding& finding, const Subject& subject,
+                      const SubjectOptions& options) {
+    const EpisodeResult& result = finding.played.result;
+    std::error_code unknown;
+    EpisodeRepro repro;
+    repro.story = fmt::format("{}\n\n{}\n`lockstep replay` runs the commands in [live].\n",
+                              headline_of(finding), story_text(result.story, story_lines_kept));
+    if (!finding.doubt.empty()) repro.story += "Two runs differed, so a replay may not fail.\n";
+    repro.options = options;
+    repro.folder = std::filesystem::current_path(unknown);
+    repro.lease = subject.setup.lease;
+    repro.hand_over = subject.setup.hand_over;
+    repro.episode = finding.episode;
+    repro.programs = programs_of(subject.setup, result.inputs);
+    repro.kind = result.kind;
+    repro.digest = digest_text(result.digest);
+    repro.build = harness::build_id();
+    repro.version = harness::own_version();
+    return repro;
+}
+
+/// Plays what the file says, and keeps the timeline of that run. Returns a doubt, or "".
+std::string replay_file(Finding& finding, Runner runner) {
+    const auto repro = load_episode_repro(finding.repro);
+    const auto subject = repro ? subject_of(repro.value(), finding.repro) : repro.error();
+    if (!subject) return "The repro cannot be read: " + subject.error().message;
+    runner.subject = subject.value();
+    const std::string stem = std::filesystem::path(finding.repro).replace_extension();
+    const auto replayed = runner.play({repro.value().episode, stem});
+    if (!replayed) return "The repro was not replayed, because of an interruption.";
+    finding.stem = stem;
+    if (!finding.doubt.empty())
+        return finding.doubt + "\nThe timeline and the log are those of another run.";
+    return is_same_run(finding.played, *replayed) ? "" : doubt_about(runner, finding.episode);
+}
+
+}  // namespace
+
+std::string doubt_about(const Runner& runner, const Episode& episode) {
+    return "NOT DETERMINISTIC: two runs of this seed differed, so a replay may end otherwise.\n" +
+           runner.difference_in(episode);
+}
+
+std::string advice_for(const Subject& subject, const Episode& episode,
+                       const EpisodeResult& result) {
+    if (subject.own) return "";
+    const sim::Fault* last = nullptr;
+    for (const sim::Fault& fault : episode.faults)
+        if (fault.start <= result.failed_at && (last == nullptr || fault.start >= last->start))
+            last = &fault;
+    const Outcome outcome = result.verdict.outcome;
+    const Situation* const situation = situation_named(
+        last == nullptr ? "long-hold" : situation_like(*last, outcome, subject.setup));
+    return situation == nullptr ? "" : advice_for(*situation, outcome, subject.setup);
+}
+
+void work_out(Finding& finding, const Runner& runner, const SubjectOptions& options,
+              const harness::ShrinkOptions* shrinking, const ReproPlace& place) {
+    if (finding.played.repeats == false) {
+        finding.doubt = doubt_about(runner, finding.episode);
+    } else if (shrinking != nullptr) {
+        ShrunkEpisode shrunk =
+            shrink_episode(runner, {finding.episode, finding.played.result}, *shrinking);
+        finding.episode = std::move(shrunk.failure.episode);
+        finding.played.result = std::move(shrunk.failure.result);
+        finding.reduction = std::move(shrunk.reduction);
+    }
+    finding.advice = advice_for(runner.subject, finding.episode, finding.played.result);
+    std::string kind = finding.kind;
+    std::ranges::replace(kind, '/', '-');
+    const auto path = harness::keep_repro_text(
+        to_toml(repro_of(finding, runner.subject, options)), place.directory,
+        place.name.empty()
+            ? fmt::format("{}-{}-{}.toml", short_name_of(options), kind, finding.seed)
+            : place.name);
+    if (!path) {
+        finding.doubt += fmt::format("{}{}: {}", finding.doubt.empty() ? "" : "\n",
+                                     path.error().file, path.error().message);
+        return;
+    }
+    finding.repro = path.value();
+    finding.doubt = replay_file(finding, runner);
+    finding.again = finding.doubt.empty()
+                        ? fmt::format("{} replay {}", harness::shell_word(harness::program_name()),
+                                      harness::shell_path(finding.repro))
+                        : "";
+}
+
+std::string story_text(const std::vector<StoryLine>& story, std::size_t most) {
+    const std::size_t first = story.size() > most ? story.size() - most : 0;
+    std::string text = first == 0 ? "" : fmt::format("  {:>9}  ({} earlier lines)\n", "...", first);
+    for (std::size_t i = first; i < story.size(); ++i)
+        text += fmt::format("  {:>9}  {}\n", harness::seconds_text(story[i].at.ns),
+                            harness::printable(story[i].text));
+    return text;
+}
+
+std::string labelled(std::string_view label, const std::string& text, std::size_t width) {
+    std::string out;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line); label = "")
+        out += fmt::format(
+            "  {:<{}}{}\n", label, label_width,
+            width == 0 ? harness::printable(line)
+                       : harness::wrapped(harness::printable(line), label_width + 2, width));
+    return out;
+}
+
+std::string files_text(const std::string& stem) {
+    std::string text;
+    std::error_code unknown;
+    for (const auto& [label, ending] :
+         {std::pair{"timeline", ".html"}, {"history", ".jsonl"}, {"log", ".log"}})
+        if (!stem.empty() && std::filesystem::exists(stem + ending, unknown))
+            text += labelled(label, stem + ending);
+    return text;
+}
+
+std::string finding_text(const Finding& finding, const harness::Printing& printing) {
+    const EpisodeResult& result = finding.played.result;
+    std::string text = fmt::format(
+        "{} seed {}  {}\n{}", printing.paint(harness::Tone::Bad, "FAIL"), finding.seed,
+        headline_of(finding),
+        story_text(result.story, printing.verbose ? result.story.size() : story_lines_printed));
+    text += labelled("details", result.verdict.details);
+    text += labelled("shrunk", finding.reduction, printing.width);
+    if (!finding.reduction.empty()) {
+        std::string faults;
+        for (const sim::Fault& fault : finding.episode.faults) faults += fault.label() + "\n";
+        text += labelled("faults", faults.empty() ? "none is needed" : faults, printing.width);
+    }
+    return text + labelled("change", finding.advice, printing.width) +
+           labelled("warning", finding.doubt) +
+           (finding.again.empty() ? labelled("repro", finding.repro) : "") +
+           files_text(finding.stem) + labelled("reproduce", finding.again);
+}
+
+}  // namespace lockstep::adapter
