@@ -8,6 +8,7 @@
 #include "harness/stop_signals.hpp"
 
 #include "live/seeds/episode_repro.hpp"
+#include "live/seeds/merge_json.hpp"
 #include "live/seeds/seeds_report.hpp"
 #include "sandbox/world.hpp"
 #include <fmt/core.h>
@@ -58,23 +59,24 @@ adapter::SubjectOptions subject_options(const LiveArguments& arguments) {
             .expect = library.expected};
 }
 
-Result<SeedsReport> empty_report(const LiveArguments& arguments) {
+Result<SeedsReport> begin_report(const LiveArguments& arguments) {
     if (!arguments.endpoints.empty())
         return error_of("found endpoints in the settings, and --simulate; add --no-config");
     const adapter::SubjectOptions options = subject_options(arguments);
     const auto subject = adapter::subject_of(options);
     if (!subject) return subject.error();
     const SeedsArguments& exploring = arguments.exploring;
-    // A settings file may have both. Then the command line has said --seed, or nothing.
-    if (arguments.library.seed && !arguments.names_seeds)
-        return SeedsReport{options, subject.value(), {*arguments.library.seed, 1}, {}, true};
+    // A settings file may have `seed`, too.
+    if (arguments.library.seed && !arguments.names_seeds) {
+        SeedsReport report = empty_report(options, subject.value(), {*arguments.library.seed, 1}, {});
+        report.is_single = true;
+        return report;
+    }
     const harness::SeedRange all{exploring.first_seed, exploring.seeds.value_or(0)};
     if (const auto fits = check_seeds(all.first, all.count); !fits) return fits.error();
     const auto shard = shard_of("live", exploring.shard, all.count);
     if (!shard) return shard.error();
-    return SeedsReport{options, subject.value(),
-                       harness::part_of(shard.value().value_or(harness::Shard{}), all),
-                       shard.value()};
+    return empty_report(options, subject.value(), all, shard.value());
 }
 
 /// True for results that the report names with their seed, so that they have to repeat.
@@ -133,6 +135,30 @@ struct Teller {
     }
 };
 
+/// The files are opened before the work begins, so that a wrong path is an error at once.
+struct ReportFiles {
+    OutputFile json;
+    OutputFile junit;
+
+    static Result<ReportFiles> open(const std::string& json, const std::string& junit) {
+        if (!json.empty() && (json == junit || same_file(json, junit)))
+            return error_of("--json and --junit name the same file; expected two");
+        auto first = OutputFile::open("--json", json);
+        if (!first) return first.error();
+        auto second = OutputFile::open("--junit", junit);
+        if (!second) return second.error();
+        return ReportFiles{std::move(first).value(), std::move(second).value()};
+    }
+    ExitCode write(const SeedsReport& report) {
+        if (json) json.write(report_json(report));
+        if (junit) junit.write(report_junit(report));
+        for (OutputFile* file : {&json, &junit})
+            if (const std::string why = *file ? file->close() : ""; !why.empty())
+                return bad_input(error_of(why));
+        return report.exit_code();
+    }
+};
+
 void run_seeds(SeedsReport& report, const Runner& runner, const SeedsArguments& exploring,
                const Teller& tell) {
     explore_seeds(report, runner, exploring);
@@ -180,7 +206,7 @@ void run_one_seed(SeedsReport& report, const Runner& runner, const Teller& tell)
         if (!finding.is_expected && doubt.empty())
             tell(adapter::labelled("shrink",
                                    fmt::format("{} --first-seed {} --seeds 1",
-                                               command_line_of(report.options), episode.seed)));
+                                               report.command, episode.seed)));
     }
 }
 
@@ -219,16 +245,11 @@ void work_out(adapter::Finding& finding, const Runner& runner,
 ExitCode live_seeds(const LiveArguments& arguments) {
     const adapter::Arguments& library = arguments.library;
     const SeedsArguments& exploring = arguments.exploring;
-    if (!library.json.empty() &&
-        (library.json == library.junit || same_file(library.json, library.junit)))
-        return live_error(error_of("--json and --junit name the same file; expected two"));
-    auto begun = empty_report(arguments);
+    auto begun = begin_report(arguments);
     if (!begun) return live_error(begun.error());
     SeedsReport& report = begun.value();
-    auto json = OutputFile::open("--json", library.json);
-    if (!json) return live_error(json.error());
-    auto junit = OutputFile::open("--junit", library.junit);
-    if (!junit) return live_error(junit.error());
+    auto files = ReportFiles::open(library.json, library.junit);
+    if (!files) return live_error(files.error());
 
     const harness::StopSignals signals;
     const Teller tell{harness::printing_for(STDOUT_FILENO, exploring.verbose),
@@ -245,13 +266,24 @@ ExitCode live_seeds(const LiveArguments& arguments) {
     else if (report.error.empty())
         run_seeds(report, runner, exploring, tell);
     say_error(report);
+    return files.value().write(report);
+}
 
-    if (json.value()) json.value().write(report_json(report));
-    if (junit.value()) junit.value().write(report_junit(report));
-    for (OutputFile* file : {&json.value(), &junit.value()})
-        if (const std::string why = *file ? file->close() : ""; !why.empty())
-            return bad_input(error_of(why));
-    return report.exit_code();
+ExitCode merge_seeds(const MergeArguments& arguments) {
+    if (!arguments.out.empty() || !arguments.rates.empty())
+        return bad_input(error_of("--out and --rates are only for the results of `explore`"));
+    const auto merged = adapter::merged_report(arguments.directories, arguments.partial);
+    if (!merged) return bad_input(merged.error());
+    const SeedsReport& report = merged.value();
+    auto files = ReportFiles::open(arguments.json, arguments.junit);
+    if (!files) return bad_input(files.error());
+    const Teller tell{harness::printing_for(STDOUT_FILENO, arguments.verbose),
+                      arguments.json == "-" || arguments.junit == "-"};
+    tell(summary_text(report, tell.printing));
+    for (const adapter::Finding& finding : report.findings)
+        if (!finding.is_expected) tell("\n" + finding_text(finding, tell.printing));
+    say_error(report);
+    return files.value().write(report);
 }
 
 }  // namespace lockstep::cli

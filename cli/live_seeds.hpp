@@ -14,6 +14,9 @@ bool draws_episodes(const LiveArguments& arguments);
 /// Runs them, and reports. Checks the machine, and catches Ctrl-C.
 ExitCode live_seeds(const LiveArguments& arguments);
 
+/// `merge`, for the JSON reports of shards.
+ExitCode merge_seeds(const MergeArguments& arguments);
+
 /// `replay` and `shrink`, for a file that is a scenario::is_repro_of_programs().
 ExitCode replay_programs(const ReplayArguments& arguments);
 ExitCode shrink_programs(const ShrinkArguments& arguments);

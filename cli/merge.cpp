@@ -3,15 +3,19 @@
 #include "cli/batch_files.hpp"
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
+#include "cli/live_seeds.hpp"
 
 #include "text/text.hpp"
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cstdio>
 
 namespace lockstep::cli {
 
 ExitCode merge(const MergeArguments& arguments) {
+    const auto is_json = [](const std::string& path) { return path.ends_with(".json"); };
+    if (std::ranges::any_of(arguments.directories, is_json)) return merge_seeds(arguments);
     const auto merged = harness::merge(arguments.directories, {arguments.partial, arguments.out});
     if (!merged) return bad_input(merged.error());
     // Open the output files only after a successful merge. A failed merge then changes no existing

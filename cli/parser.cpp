@@ -170,6 +170,7 @@ void add_merge(CLI::App& app, MergeArguments& arguments) {
         "\n"
         "Examples:\n"
         "  lockstep merge results\n"
+        "  lockstep merge live-1.json live-2.json   # shards of `live --seeds`\n"
         "  lockstep merge results/shard-*-of-4 --json merged.json --out merged");
 }
 

@@ -45,7 +45,8 @@ void add_replay(CLI::App& app, ReplayArguments& arguments) {
         ->type_name("FILE");
     add_sets(command, arguments.sets);
     command->footer(
-        "With --set, tries a repair, and leaves the file as it is.\n"
+        "With --set, tries a repair, and leaves the file as it is. A repro of `live` runs\n"
+        "the commands in its table [live], so read it first if it is not your own.\n"
         "Exit codes: 0 it no longer fails, 1 it fails, 3 undecided, because a fault no\n"
         "longer hits anybody, 4 the same program computes another digest than before.\n"
         "\n"

@@ -16,8 +16,9 @@ struct EpisodeRepro {
     std::string story;  ///< only written
     SubjectOptions options;
     std::string folder;  ///< in which the commands ran
-    Duration lease;      ///< this and `hand_over` were surveyed. Zero: unknown
+    Duration lease;      ///< this and the next two were surveyed. Zero: unknown
     Duration hand_over;
+    Duration patience;
     Episode episode;
     Programs programs;
     std::string kind;

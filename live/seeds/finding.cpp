@@ -1,5 +1,6 @@
 #include "live/seeds/finding.hpp"
 
+#include "core/base/joined.hpp"
 #include "harness/explore_store.hpp"
 #include "harness/services.hpp"
 
@@ -65,6 +66,7 @@ EpisodeRepro repro_of(const Finding& finding, const Subject& subject,
     repro.folder = std::filesystem::current_path(unknown);
     repro.lease = subject.setup.lease;
     repro.hand_over = subject.setup.hand_over;
+    repro.patience = subject.setup.patience;
     repro.episode = finding.episode;
     repro.programs = programs_of(subject.setup, result.inputs);
     repro.kind = result.kind;
@@ -119,6 +121,7 @@ void work_out(Finding& finding, const Runner& runner, const SubjectOptions& opti
         finding.episode = std::move(shrunk.failure.episode);
         finding.played.result = std::move(shrunk.failure.result);
         finding.reduction = std::move(shrunk.reduction);
+        for (const sim::Fault& fault : finding.episode.faults) finding.faults.push_back(fault.label());
     }
     finding.advice = advice_for(runner.subject, finding.episode, finding.played.result);
     std::string kind = finding.kind;
@@ -179,11 +182,9 @@ std::string finding_text(const Finding& finding, const harness::Printing& printi
         story_text(result.story, printing.verbose ? result.story.size() : story_lines_printed));
     text += labelled("details", result.verdict.details);
     text += labelled("shrunk", finding.reduction, printing.width);
-    if (!finding.reduction.empty()) {
-        std::string faults;
-        for (const sim::Fault& fault : finding.episode.faults) faults += fault.label() + "\n";
-        text += labelled("faults", faults.empty() ? "none is needed" : faults, printing.width);
-    }
+    if (!finding.reduction.empty())
+        text += labelled("faults", finding.faults.empty() ? "none is needed" : joined(finding.faults, "
+"), printing.width);
     return text + labelled("change", finding.advice, printing.width) +
            labelled("warning", finding.doubt) +
            (finding.again.empty() ? labelled("repro", finding.repro) : "") +

@@ -22,6 +22,7 @@ struct Finding {
     Played played;
 
     std::string reduction = {};
+    std::vector<std::string> faults = {};  ///< that are left after shrinking
     std::string advice = {};
     std::string doubt = {};  ///< why a replay is not promised, in a few lines
     std::string repro = {};  ///< the file

@@ -138,14 +138,14 @@ bool write_whole(int pipe, std::string_view bytes) {
     return true;
 }
 
-struct Answer {
+struct ChildAnswer {
     std::string bytes;
     std::string error = {};
     bool timed_out = false;
 };
 
 /// Calls the function in a new process. Its files vanish, however this process ends.
-Answer call_apart(const std::function<std::string(const EpisodeFiles&)>& body,
+ChildAnswer call_apart(const std::function<std::string(const EpisodeFiles&)>& body,
                   std::chrono::milliseconds limit) {
     constexpr int refused = 2;
     const auto work = live::WorkFolder::make();
@@ -182,11 +182,8 @@ harness::Outcome carrying(std::string bytes) {
 }
 
 /// The members of a subject that surveyed() may change.
-std::vector<Duration*> measures_of(Subject& subject) {
-    std::vector<Duration*> all{&subject.setup.lease, &subject.setup.hand_over,
-                               &subject.setup.patience};
-    if (subject.own) all.push_back(&subject.own->lock.ttl);
-    return all;
+std::array<Duration*, 3> measures_of(Subject& subject) {
+    return {&subject.setup.lease, &subject.setup.hand_over, &subject.setup.patience};
 }
 
 }  // namespace
@@ -198,7 +195,7 @@ bool is_same_run(const Played& one, const Played& other) {
 
 Played Runner::play_in_worker(const Take& take) const {
     const Duration before = processor_time_of_children();
-    const Answer answer = call_apart(
+    const ChildAnswer answer = call_apart(
         [&](EpisodeFiles files) {
             if (!take.stem.empty()) files.stem = take.stem;
             files.has_timeline = !take.stem.empty();
@@ -241,7 +238,7 @@ std::optional<Played> Runner::play(const Take& take) const {
 
 std::optional<Error> Runner::survey() {
     harness::IsolatedJobs worker([&](std::size_t) {
-        const Answer answer = call_apart(
+        const ChildAnswer answer = call_apart(
             [&](const EpisodeFiles& files) {
                 Subject measured = surveyed(subject, files);
                 Writer out;

@@ -49,11 +49,6 @@ std::string server_of(const SeedsReport& report) {
                                               : report.server;
 }
 
-std::string clients_of(const SeedsReport& report) {
-    if (!report.subject.own) return report.subject.setup.command;
-    return report.options.careful ? "Lockstep's careful clients" : "Lockstep's own clients";
-}
-
 std::string answer_of(const SeedsReport& report, const harness::Paint& paint) {
     const std::string all = report.is_single ? fmt::format("seed {}", report.seeds.first)
                                              : seeds_text(report.rows.size());
@@ -184,14 +179,25 @@ std::string finding_json(const Finding& finding) {
         .raw("repeats", truth_json(finding.doubt.empty() ? finding.played.repeats : false))
         .text("warning", printable(finding.doubt))
         .text("shrunk", finding.reduction)
-        .raw("faults", array_of(finding.episode.faults,
-                                [](const sim::Fault& fault) { return text_json(fault.label()); }))
+        .raw("faults", array_of(finding.faults, text_json))
         .text("advice", finding.advice)
         .text("repro", printable(finding.repro))
         .text("timeline", file(".html"))
         .text("history", file(".jsonl"))
         .text("log", file(".log"))
         .text("again", printable(finding.again))
+        .str();
+}
+
+/// This is the same in all shards.
+std::string exploration_json(const SeedsReport& report) {
+    return JsonObject()
+        .text("command", printable(report.command))
+        .text("build", report.build)
+        .number("first_seed", report.all_seeds.first)
+        .number("seeds", report.all_seeds.count)
+        .number("shards", report.shard.value_or(harness::Shard{}).count)
+        .raw("expect", array_of(report.subject.known, text_json))
         .str();
 }
 
@@ -211,7 +217,7 @@ std::string summary_text(const SeedsReport& report, const harness::Printing& pri
     const Setup& setup = report.subject.setup;
     std::string text = answer_of(report, printing.paint) + "\n" + results_text(report, width);
     text += labelled("tested", fmt::format("{}, TTL {}: {}", server_of(report),
-                                           harness::span_text(setup.ttl), clients_of(report)));
+                                           harness::span_text(setup.ttl), report.clients));
     if (setup.lease > setup.ttl * 3 / 2)
         text += labelled("lease", "a dead holder keeps the lock for " + rough_text(setup.lease));
     if (!report.is_single) text += labelled("seeds", range_text(report), width);
@@ -232,16 +238,18 @@ std::string summary_text(const SeedsReport& report, const harness::Printing& pri
 std::string report_json(const SeedsReport& report) {
     const Setup& setup = report.subject.setup;
     JsonObject json;
-    json.text("server", printable(server_of(report)));
+    json.text("server", printable(server_of(report))).text("clients", printable(report.clients));
     if (!report.subject.own)
-        json.text(setup.is_wrapper ? "wrapper" : "adapter", printable(setup.command));
+        json.text(setup.is_wrapper ? "wrapper" : "adapter", printable(report.clients));
     return json.number("ttl_ns", setup.ttl.ns)
                .number("lease_ns", setup.lease.ns)
                .number("exit_code", static_cast<std::int64_t>(report.exit_code()))
                .raw("interrupted", truth_json(report.interrupted))
                .raw("out_of_time", truth_json(report.out_of_time))
                .text("error", printable(report.error))
-               .raw("shard", report.shard ? history::quoted(to_string(*report.shard)) : "null")
+               .text("server_limit", printable(report.server_limit))
+.raw("exploration", exploration_json(report))
+.number("shard", report.shard.value_or(harness::Shard{}).index)
                .number("runs", std::uint64_t{report.rows.size()})
                .number("failed", report.failed())
                .number("grants", sum_of(report, &SeedRow::grants))
@@ -259,7 +267,7 @@ std::string report_json(const SeedsReport& report) {
 
 std::string report_junit(const SeedsReport& report) {
     using CaseResult = harness::JunitCase::Result;
-    harness::JunitSuite suite{server_of(report) + ": " + clients_of(report), {}};
+    harness::JunitSuite suite{server_of(report) + ": " + report.clients, {}};
     const auto add_error = [&](const char* kind, const std::string& text) {
         suite.cases.push_back({fmt::format("seeds {}: {}", range_text(report), kind),
                                CaseResult::Error, kind, text.substr(0, text.find('\n')), text});

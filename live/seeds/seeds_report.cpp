@@ -2,6 +2,7 @@
 #include "live/seeds/seeds_report.hpp"
 
 #include "core/base/joined.hpp"
+#include "harness/explore_store.hpp"
 
 #include <fmt/core.h>
 
@@ -23,6 +24,18 @@ bool is_useful(const SeedRow& row) {
 }
 
 }  // namespace
+
+SeedsReport empty_report(const SubjectOptions& options, const Subject& subject,
+                         harness::SeedRange seeds, std::optional<harness::Shard> shard) {
+    SeedsReport report{options, subject, part_of(shard.value_or(harness::Shard{}), seeds), shard};
+    report.all_seeds = seeds;
+    report.command = command_line_of(options);
+    report.build = harness::build_id();
+    report.clients = !subject.own      ? subject.setup.command
+                     : options.careful ? "Lockstep's careful clients"
+                                       : "Lockstep's own clients";
+    return report;
+}
 
 void SeedsReport::add(const Episode& episode, Played played) {
     const EpisodeResult& result = played.result;
@@ -81,7 +94,7 @@ std::uint64_t SeedsReport::failed() const {
 }
 
 std::string SeedsReport::command_for(std::uint64_t seed) const {
-    return fmt::format("{} --seed {}", command_line_of(options), seed);
+    return fmt::format("{} --seed {}", command, seed);
 }
 
 std::vector<std::string> SeedsReport::doubts() const {
@@ -118,6 +131,8 @@ std::vector<std::string> SeedsReport::not_tested() const {
     if (!idle.empty()) gaps.push_back(fmt::format("{} (no such fault fired)", joined(idle)));
     if (rows.size() < seeds.count)
         gaps.push_back(fmt::format("{} of the seeds", seeds.count - rows.size()));
+    if (!subject.own) gaps.emplace_back("a free lock that stays unused (the situations test that)");
+    if (subject.setup.is_wrapper) gaps.emplace_back("a wrapper that dies without its job");
     gaps.emplace_back("lost disk writes");
     gaps.emplace_back("races of threads between two system calls");
     return gaps;

@@ -31,6 +31,10 @@ struct SeedsReport {
     harness::SeedRange seeds;  ///< that were to run here
     std::optional<harness::Shard> shard = {};
     bool is_single = false;  ///< --seed, and not --seeds
+    harness::SeedRange all_seeds = {};  ///< of all shards
+    std::string command = {};           ///< see command_line_of()
+    std::string build = {};
+    std::string clients = {};  ///< their command, or words for Lockstep's own
 
     std::string server = {};  ///< product and version
     std::vector<SeedRow> rows = {};
@@ -57,6 +61,10 @@ struct SeedsReport {
     std::vector<std::string> not_tested() const;
     harness::ExitCode exit_code() const;
 };
+
+/// Returns a report without results. `shard` says which part of the seeds is to run here.
+SeedsReport empty_report(const SubjectOptions& options, const Subject& subject,
+                         harness::SeedRange seeds, std::optional<harness::Shard> shard);
 
 /// The answer, and what it rests on. The findings have texts of their own.
 std::string summary_text(const SeedsReport& report, const harness::Printing& printing);

@@ -7,7 +7,7 @@
 #include "scenarios/scenario_toml.hpp"
 
 #include "live/adapter/command.hpp"
-#include "live/explore/own_subject.hpp"
+#include "live/explore/own_episode.hpp"
 #include "live/situations/situations.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
@@ -52,11 +52,19 @@ Result<Subject> subject_with_own_clients(const SubjectOptions& options) {
                      {}};
     if (options.service.empty())
         return Error{"seeds need a service, as in: lockstep live etcd --simulate --seeds 100", {}};
+    const auto service = std::ranges::find_if(
+        live::services(), [&](const live::Service& one) { return one.name == options.service; });
+    if (service == live::services().end())
+        return Error{fmt::format("Lockstep has no client of its own for '{}'; expected etcd, redis, "
+                                 "redis-failover, zookeeper or lockstepd, or else --adapter COMMAND "
+                                 "or --wrapper COMMAND",
+                                 options.service),
+                     {}};
     live::TestOptions test;
     test.workload = *workload;
     test.lock = {options.ttl, options.careful};
     test.fencing = options.fencing.empty() ? options.careful : options.fencing == "fenced";
-    return own_subject(options.service, options.server, test);
+    return own_subject_of(*service, options.server, test);
 }
 
 Result<Subject> subject_with_library(const Request& request) {
