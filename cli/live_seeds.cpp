@@ -68,7 +68,8 @@ Result<SeedsReport> begin_report(const LiveArguments& arguments) {
     const SeedsArguments& exploring = arguments.exploring;
     // A settings file may have `seed`, too.
     if (arguments.library.seed && !arguments.names_seeds) {
-        SeedsReport report = empty_report(options, subject.value(), {*arguments.library.seed, 1}, {});
+        SeedsReport report =
+            empty_report(options, subject.value(), {*arguments.library.seed, 1}, {});
         report.is_single = true;
         return report;
     }
@@ -204,9 +205,8 @@ void run_one_seed(SeedsReport& report, const Runner& runner, const Teller& tell)
         finding.stem = stem;
         finding.doubt = doubt;
         if (!finding.is_expected && doubt.empty())
-            tell(adapter::labelled("shrink",
-                                   fmt::format("{} --first-seed {} --seeds 1",
-                                               report.command, episode.seed)));
+            tell(adapter::labelled("shrink", fmt::format("{} --first-seed {} --seeds 1",
+                                                         report.command, episode.seed)));
     }
 }
 

@@ -10,11 +10,16 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
+#include <system_error>
 
 namespace lockstep::cli {
 
 ExitCode merge(const MergeArguments& arguments) {
-    const auto is_json = [](const std::string& path) { return path.ends_with(".json"); };
+    const auto is_json = [](const std::string& path) {
+        std::error_code unknown;
+        return path.ends_with(".json") && !std::filesystem::is_directory(path, unknown);
+    };
     if (std::ranges::any_of(arguments.directories, is_json)) return merge_seeds(arguments);
     const auto merged = harness::merge(arguments.directories, {arguments.partial, arguments.out});
     if (!merged) return bad_input(merged.error());

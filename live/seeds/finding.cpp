@@ -121,7 +121,8 @@ void work_out(Finding& finding, const Runner& runner, const SubjectOptions& opti
         finding.episode = std::move(shrunk.failure.episode);
         finding.played.result = std::move(shrunk.failure.result);
         finding.reduction = std::move(shrunk.reduction);
-        for (const sim::Fault& fault : finding.episode.faults) finding.faults.push_back(fault.label());
+        for (const sim::Fault& fault : finding.episode.faults)
+            finding.faults.push_back(fault.label());
     }
     finding.advice = advice_for(runner.subject, finding.episode, finding.played.result);
     std::string kind = finding.kind;
@@ -183,8 +184,9 @@ std::string finding_text(const Finding& finding, const harness::Printing& printi
     text += labelled("details", result.verdict.details);
     text += labelled("shrunk", finding.reduction, printing.width);
     if (!finding.reduction.empty())
-        text += labelled("faults", finding.faults.empty() ? "none is needed" : joined(finding.faults, "
-"), printing.width);
+        text += labelled("faults",
+                         finding.faults.empty() ? "none is needed" : joined(finding.faults, "\n"),
+                         printing.width);
     return text + labelled("change", finding.advice, printing.width) +
            labelled("warning", finding.doubt) +
            (finding.again.empty() ? labelled("repro", finding.repro) : "") +

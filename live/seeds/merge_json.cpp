@@ -59,8 +59,8 @@ SeedsReport frame_of(const Json& json) {
 }
 
 SeedRow row_of(const Json& json) {
-    SeedRow row{number_at(json, "seed"),   text_at(json, "result"),   std::nullopt,
-                truth_at(json, "repeats"), number_at(json, "grants"), number_at(json, "faults"),
+    SeedRow row{number_at(json, "seed"),      text_at(json, "result"),   std::nullopt,
+                truth_at(json, "repeats"),    number_at(json, "grants"), number_at(json, "faults"),
                 span_at(json, "simulated_ns")};
     if (json.at("digest").is_null()) return row;
     const std::string digest = text_at(json, "digest");
@@ -106,9 +106,10 @@ void add_shard(SeedsReport& report, const Json& json) {
 }
 
 Error no_report(const std::string& path) {
-    return {"found no report of seeds; expected what `lockstep live ... --simulate --seeds N "
-            "--shard i/n --json FILE` writes",
-            path};
+    return {
+        "found no report of seeds; expected what `lockstep live ... --simulate --seeds N "
+        "--shard i/n --json FILE` writes",
+        path};
 }
 
 Result<Json> report_in(const std::string& path) {

@@ -146,7 +146,7 @@ struct ChildAnswer {
 
 /// Calls the function in a new process. Its files vanish, however this process ends.
 ChildAnswer call_apart(const std::function<std::string(const EpisodeFiles&)>& body,
-                  std::chrono::milliseconds limit) {
+                       std::chrono::milliseconds limit) {
     constexpr int refused = 2;
     const auto work = live::WorkFolder::make();
     if (!work) return {"", work.error().message};

@@ -30,7 +30,7 @@ struct SeedsReport {
     Subject subject;
     harness::SeedRange seeds;  ///< that were to run here
     std::optional<harness::Shard> shard = {};
-    bool is_single = false;  ///< --seed, and not --seeds
+    bool is_single = false;             ///< --seed, and not --seeds
     harness::SeedRange all_seeds = {};  ///< of all shards
     std::string command = {};           ///< see command_line_of()
     std::string build = {};

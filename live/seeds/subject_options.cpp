@@ -55,11 +55,12 @@ Result<Subject> subject_with_own_clients(const SubjectOptions& options) {
     const auto service = std::ranges::find_if(
         live::services(), [&](const live::Service& one) { return one.name == options.service; });
     if (service == live::services().end())
-        return Error{fmt::format("Lockstep has no client of its own for '{}'; expected etcd, redis, "
-                                 "redis-failover, zookeeper or lockstepd, or else --adapter COMMAND "
-                                 "or --wrapper COMMAND",
-                                 options.service),
-                     {}};
+        return Error{
+            fmt::format("Lockstep has no client of its own for '{}'; expected etcd, redis, "
+                        "redis-failover, zookeeper or lockstepd, or else --adapter COMMAND "
+                        "or --wrapper COMMAND",
+                        options.service),
+            {}};
     live::TestOptions test;
     test.workload = *workload;
     test.lock = {options.ttl, options.careful};
