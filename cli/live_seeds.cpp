@@ -54,7 +54,6 @@ adapter::SubjectOptions subject_options(const LiveArguments& arguments) {
             .read_write = library.read_write,
             .no_renewal = library.no_renewal,
             .workload = arguments.workload,
-            .careful = arguments.careful,
             .fencing = arguments.fencing,
             .expect = library.expected};
 }

@@ -31,9 +31,7 @@ SeedsReport empty_report(const SubjectOptions& options, const Subject& subject,
     report.all_seeds = seeds;
     report.command = command_line_of(options);
     report.build = harness::build_id();
-    report.clients = !subject.own      ? subject.setup.command
-                     : options.careful ? "Lockstep's careful clients"
-                                       : "Lockstep's own clients";
+    report.clients = subject.own ? "Lockstep's careful clients" : subject.setup.command;
     return report;
 }
 

@@ -8,6 +8,7 @@
 
 #include "live/adapter/command.hpp"
 #include "live/explore/own_episode.hpp"
+#include "live/linkage.hpp"
 #include "live/situations/situations.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
@@ -52,19 +53,24 @@ Result<Subject> subject_with_own_clients(const SubjectOptions& options) {
                      {}};
     if (options.service.empty())
         return Error{"seeds need a service, as in: lockstep live etcd --simulate --seeds 100", {}};
-    const auto service = std::ranges::find_if(
-        live::services(), [&](const live::Service& one) { return one.name == options.service; });
-    if (service == live::services().end())
+    const live::Service* const service = live::service_named(options.service);
+    if (service == nullptr)
         return Error{
             fmt::format("Lockstep has no client of its own for '{}'; expected etcd, redis, "
                         "redis-failover, zookeeper or lockstepd, or else --adapter COMMAND "
                         "or --wrapper COMMAND",
                         options.service),
             {}};
+    if (service->make.local == nullptr && !live::clients_are_elsewhere())
+        return Error{
+            fmt::format(
+                "this program was built without a client for {}. Install {} and build it again",
+                service->name, service->library),
+            {}};
     live::TestOptions test;
     test.workload = *workload;
-    test.lock = {options.ttl, options.careful};
-    test.fencing = options.fencing.empty() ? options.careful : options.fencing == "fenced";
+    test.lock = {options.ttl, true};  // careful, because the servers are under test
+    test.fencing = options.fencing != "none";
     return own_subject_of(*service, options.server, test);
 }
 

@@ -29,8 +29,7 @@ struct SubjectOptions {
     bool no_lease = false;
     bool read_write = false;
     bool no_renewal = false;
-    std::string workload = "counter";  ///< this and the next two: for Lockstep's own clients
-    bool careful = false;
+    std::string workload = "counter";  ///< this and the next one: for Lockstep's own clients
     std::string fencing;
     std::vector<std::string> expect;  ///< known kinds of failure
 
@@ -51,7 +50,6 @@ struct SubjectOptions {
         f("read-write", read_write);
         f("no-renewal", no_renewal);
         f("workload", workload);
-        f("careful", careful);
         f("fencing", fencing);
         f("expect", expect);
     }
