@@ -1,0 +1,66 @@
+#include "sandbox/kernel/disk.hpp"
+
+#include "sandbox/world.hpp"
+
+#include <fstream>
+#include <string_view>
+#include <tuple>
+
+namespace lockstep::sandbox {
+namespace {
+
+constexpr std::uint64_t first_inode = 4'000'000'000;
+
+/// Puts `to` in place of the folder `from`, if the path is in it.
+std::string moved_path(const std::string& path, std::string_view from, std::string_view to) {
+    const bool is_inside =
+        path.starts_with(from) && (path.size() == from.size() || path[from.size()] == '/');
+    return is_inside ? std::string(to) + path.substr(from.size()) : path;
+}
+
+}  // namespace
+
+Disk::Disk(const std::filesystem::path& folder) try
+    : folder_(std::filesystem::canonical(folder)), own_(folder_ + "/.sandbox") {
+    namespace fs = std::filesystem;
+    fs::create_directories(blank(true));
+    fs::create_directories(own_ + "/shm");
+    std::ofstream(blank(false)).flush();
+    // A guest may run as another user.
+    for (const std::string& path : {own_, blank(true), blank(false)})
+        fs::permissions(path, fs::perms::others_read | fs::perms::others_exec,
+                        fs::perm_options::add);
+    fs::permissions(own_ + "/shm", fs::perms::all | fs::perms::sticky_bit);
+    struct stat first{};
+    ::stat(folder_.c_str(), &first);
+    began_ = first.st_ctim;
+} catch (const std::filesystem::filesystem_error& error) {
+    throw Failure(folder.string() + ": " + error.code().message());
+}
+
+std::string Disk::real_path(const std::string& seen) const {
+    if (seen.starts_with("/dev/shm")) return moved_path(seen, "/dev/shm", own_ + "/shm");
+    return moved_path(seen, guest_folder, folder_);
+}
+
+std::string Disk::seen_path(const std::string& real) const {
+    return moved_path(moved_path(real, own_ + "/shm", "/dev/shm"), folder_, guest_folder);
+}
+
+std::shared_ptr<Stamp> Disk::stamp_of(const struct stat& file) {
+    const auto found = stamps_.find({file.st_dev, file.st_ino});
+    if (found != stamps_.end()) return found->second;
+    const bool is_old = std::tie(file.st_ctim.tv_sec, file.st_ctim.tv_nsec) <
+                        std::tie(began_.tv_sec, began_.tv_nsec);
+    return is_old ? nullptr : touch(file, epoch, true);
+}
+
+std::shared_ptr<Stamp> Disk::touch(const struct stat& file, std::int64_t time, bool is_new) {
+    std::shared_ptr<Stamp>& stamp = stamps_[{file.st_dev, file.st_ino}];
+    if (is_new || !stamp)
+        stamp = std::make_shared<Stamp>(Stamp{is_new ? first_inode + ++inodes_ : file.st_ino});
+    stamp->modified = stamp->changed = time;
+    return stamp;
+}
+
+}  // namespace lockstep::sandbox

@@ -1,0 +1,238 @@
+#include "sandbox/kernel/runner.hpp"
+
+#include "sandbox/kernel/loops.hpp"
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cpuid.h>
+#include <ctime>
+#include <fstream>
+#include <sys/prctl.h>
+#include <sys/ptrace.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace lockstep::sandbox {
+namespace {
+
+constexpr Duration real_tick = milliseconds(20);
+/// A thread that sleeps in the real kernel for so many ticks will not come back.
+constexpr int most_sleepy_ticks = 500;
+/// A thread that is parked so often in a row, for about 5 simulated seconds, waits for nothing.
+constexpr std::uint64_t most_spins = 1'000;
+
+std::atomic<std::uint64_t>& real_ticks() {
+    static std::atomic<std::uint64_t> count{0};
+    return count;
+}
+
+Duration processor_time_of(pid_t process) {
+    clockid_t clock{};
+    timespec used{};
+    if (::clock_getcpuclockid(process, &clock) == 0) ::clock_gettime(clock, &used);
+    return seconds(used.tv_sec) + nanoseconds(used.tv_nsec);
+}
+
+bool sleeps_really(const Tracee& tracee) {
+    std::string line;
+    std::getline(std::ifstream(tracee.proc("stat")), line);
+    return line.find(") S ") != std::string::npos;
+}
+
+bool has_followers(const Thread& thread) {
+    return thread.tracee.id() == thread.process->real && thread.process->threads.size() > 1;
+}
+
+[[noreturn]] void report_spinning(const Thread& thread, const std::string& how) {
+    throw Failure(fmt::format(
+        "{} spins: its thread {} {}. Simulated time passes only while a program waits or reads a "
+        "clock; let the loop sleep, or run it without --simulate",
+        thread.process->label(), thread.id, how));
+}
+
+/// Counts the ticks for which a thread has slept in the real kernel.
+class SleepWatch {
+public:
+    void tick(const Thread& thread) {
+        ticks_ = sleeps_really(thread.tracee) ? ticks_ + 1 : 0;
+        if (ticks_ < most_sleepy_ticks) return;
+        long number = 0;
+        std::ifstream(thread.tracee.proc("syscall")) >> number;
+        throw Failure(fmt::format(
+            "{} waits in the real system call {} for something outside the simulation, such as a "
+            "terminal or a named pipe",
+            thread.process->label(), call_name(number)));
+    }
+
+private:
+    int ticks_ = 0;
+};
+
+}  // namespace
+
+Runner::Runner(Kernel& kernel) : kernel_(kernel) {
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+    struct sigaction action{};
+    action.sa_handler = [](int) { ++real_ticks(); };
+    ::sigaction(SIGALRM, &action, &former_action_);
+    constexpr timeval period{0, real_tick.ns / 1'000};
+    const itimerval timer{period, period};
+    ::setitimer(ITIMER_REAL, &timer, &former_timer_);
+    ::sched_getaffinity(0, sizeof all_cores_, &all_cores_);
+    choose_core();
+}
+
+Runner::~Runner() {
+    ::setitimer(ITIMER_REAL, &former_timer_, nullptr);
+    ::sigaction(SIGALRM, &former_action_, nullptr);
+    ::sched_setaffinity(0, sizeof all_cores_, &all_cores_);
+}
+
+/// A stop is three times as fast if we and the guest share a core. Now and then, a short sleep lets
+/// the real kernel move us to an idle one.
+void Runner::choose_core() {
+    ticks_ = real_ticks();
+    ::sched_setaffinity(0, sizeof all_cores_, &all_cores_);
+    if (CPU_COUNT(&all_cores_) > 1) ::usleep(1);
+    core_ = ::sched_getcpu();
+    cpu_set_t one{};
+    CPU_SET(core_, &one);
+    ::sched_setaffinity(0, sizeof one, &one);
+}
+
+int Runner::await(const Thread& thread, pid_t real) {
+    for (SleepWatch watch;; watch.tick(thread))
+        if (const auto status =
+                kernel_.reaper.look(thread.tracee.id(), real != 0 || has_followers(thread), real))
+            return *status;
+}
+
+std::int64_t Runner::call(Thread& thread, long number, const Arguments& arguments) {
+    thread.tracee.begin_call(number, arguments);
+    if (!is_call_stop(await(thread)))
+        throw Failure(thread.process->label() + " was killed from outside; is memory short?");
+    return thread.tracee.result_of_call();
+}
+
+std::optional<int> Runner::await_own_code(Thread& thread) {
+    Tracee& tracee = thread.tracee;
+    std::optional<Duration> began;
+    Duration patience = real_tick / 2;
+    for (SleepWatch watch;; watch.tick(thread)) {
+        if (const auto status = kernel_.reaper.look(tracee.id(), has_followers(thread))) {
+            if (event_of(*status) != PTRACE_EVENT_STOP) return status;
+            tracee.go_on();  // a late interruption
+            continue;
+        }
+        const Duration now = processor_time_of(thread.process->real);
+        if (!began) began = now;
+        const Duration used = now - *began;
+        if (used > kernel_.options.longest_computation)
+            report_spinning(thread, fmt::format("has computed for {} s without a system call",
+                                                used.ns / seconds(1).ns));
+        if (used < patience) continue;
+        patience = patience * 4;
+        ::ptrace(PTRACE_INTERRUPT, tracee.id(), nullptr, nullptr);
+        const int status = await(thread);
+        if (event_of(status) == PTRACE_EVENT_SECCOMP) {
+            // The interruption came too late. It must not hit the call.
+            tracee.load_registers();
+            tracee.restart_call();
+        } else if (event_of(status) != PTRACE_EVENT_STOP) {
+            return status;
+        } else if (const LoopFinding found = find_loop(kernel_.reaper, thread);
+                   found.is_loop || found.status) {
+            return found.status;
+        }
+        tracee.go_on();
+    }
+}
+
+bool Runner::imitate_instruction(Thread& thread) try {
+    constexpr std::uint16_t rdtsc = 0x310f, cpuid = 0xa20f, escape = 0x010f;
+    const Address at = thread.tracee.registers().rip;
+    const auto code = thread.tracee.get<std::uint16_t>(at);
+    const bool is_rdtscp = code == escape && thread.tracee.get<std::uint8_t>(at + 2) == 0xf9;
+    if (code != rdtsc && code != cpuid && !is_rdtscp) return false;
+    user_regs_struct& r = thread.tracee.changed_registers();
+    r.rip += is_rdtscp ? 3 : 2;
+    if (code == cpuid) {
+        // Hides the processor's random numbers, and which core this is.
+        const auto leaf = static_cast<unsigned>(r.rax), part = static_cast<unsigned>(r.rcx);
+        unsigned a = 0, b = 0, c = 0, d = 0;
+        __cpuid_count(leaf, part, a, b, c, d);
+        if (leaf == 1) b &= 0xff'ffff, c &= ~unsigned{bit_RDRND};
+        if (leaf == 7 && part == 0) b &= ~unsigned{bit_RDSEED}, c &= ~unsigned{bit_RDPID};
+        if (leaf == 0xb || leaf == 0x1f) d = 0;
+        std::tie(r.rax, r.rbx, r.rcx, r.rdx) = std::tuple(a, b, c, d);
+        return true;
+    }
+    kernel_.agenda.advance(call_cost);
+    constexpr std::uint64_t cycles_per_ns = 3;
+    const std::uint64_t cycles =
+        cycles_per_ns * thread.process->node->clocks.read(Clock::Monotonic, kernel_.now());
+    r.rax = cycles & UINT32_MAX;
+    r.rdx = cycles >> 32;
+    if (is_rdtscp) r.rcx = 0;
+    return true;
+} catch (const Errno&) {
+    return false;
+}
+
+/// Returns the signal to deliver, or zero.
+int Runner::pass_signal(Thread& thread, int signal) {
+    siginfo_t info{};
+    ::ptrace(PTRACE_GETSIGINFO, thread.tracee.id(), nullptr, &info);
+    if (signal == SIGSEGV && info.si_code == SI_KERNEL && imitate_instruction(thread)) return 0;
+    kernel_.explain_signal(*thread.process, info);
+    ::ptrace(PTRACE_SETSIGINFO, thread.tracee.id(), nullptr, &info);
+    kernel_.record.note(kernel_.now(), thread, Signalled, signal);
+    SignalAction& action = thread.process->actions.at(signal);
+    if ((action.flags & SA_RESETHAND) != 0) action = {};
+    return signal;
+}
+
+bool Runner::run(Thread& thread) {
+    Tracee& tracee = thread.tracee;
+    constexpr std::uint64_t ticks_on_one_core = 10;
+    if (real_ticks() > ticks_ + ticks_on_one_core) choose_core();
+    if (std::exchange(thread.core, core_) != core_) {
+        cpu_set_t one{};
+        CPU_SET(core_, &one);
+        ::sched_setaffinity(tracee.id(), sizeof one, &one);
+    }
+    const Time began = kernel_.now();
+    bool was_parked = thread.spins > 0;
+    for (int signal = 0;;) {
+        kernel_.page.publish(thread.process->node->clocks, kernel_.now());
+        LoopFinding found;
+        if (std::exchange(was_parked, false)) found = find_same_loop(kernel_.reaper, thread);
+        if (!found.is_loop && !found.status) {
+            tracee.go_on(std::exchange(signal, 0));
+            found.status = await_own_code(thread);
+        }
+        kernel_.agenda.advance(kernel_.page.collect());
+        if (!found.status) break;
+        const int status = *found.status;
+        if (!WIFSTOPPED(status)) {
+            kernel_.bury(*thread.process, std::pair{tracee.id(), status});
+            return false;
+        }
+        tracee.load_registers();
+        if (event_of(status) == PTRACE_EVENT_SECCOMP) {
+            thread.spins = 0;
+            return true;
+        }
+        if (event_of(status) == 0) signal = pass_signal(thread, WSTOPSIG(status));
+        // A loop that reads only the cycle counter must let others run, too.
+        if (signal == 0 && kernel_.now() > began + milliseconds(1).ns) return false;
+    }
+    if (thread.spins >= most_spins) report_spinning(thread, "waits in a loop that nobody ends");
+    kernel_.record.note(kernel_.now(), thread, Spun, 0);
+    const Duration pause = microseconds(20 << std::min<std::uint64_t>(thread.spins++, 8));
+    kernel_.sleep_until(thread, kernel_.now() + pause.ns);
+    return false;
+}
+
+}  // namespace lockstep::sandbox
