@@ -100,9 +100,12 @@ struct Readings {
 struct VdsoImage {
     Elf64_Ehdr header;
     std::array<Elf64_Phdr, 2> segments;
-    std::array<Elf64_Dyn, 7> dynamic;
+    std::array<Elf64_Dyn, 9> dynamic;
     std::array<Elf64_Sym, 4> symbols;
     std::array<Elf32_Word, 7> hash;
+    Elf64_Verdef version;
+    Elf64_Verdaux version_name;
+    std::array<Elf64_Versym, 4> versions;
     std::array<char, 128> names;
     std::array<char, 512> code;
 };
@@ -128,6 +131,8 @@ VdsoImage vdso_image() {
                       {DT_SYMTAB, {offsetof(VdsoImage, symbols)}},
                       {DT_STRSZ, {sizeof image.names}},
                       {DT_SYMENT, {sizeof(Elf64_Sym)}},
+                      {DT_VERDEF, {offsetof(VdsoImage, version)}},
+                      {DT_VERSYM, {offsetof(VdsoImage, versions)}},
                       {DT_SONAME, {1}}}};
     image.hash = {1, 4, 1, 0, 2, 3, 0};  // one bucket, whose chain has all symbols
     Elf64_Word used = 1;
@@ -136,6 +141,10 @@ VdsoImage vdso_image() {
         return std::exchange(used, used + name.size() + 1);
     };
     named("linux-vdso.so.1");
+    constexpr Elf64_Word hash_of_version = 0x3ae75f6;
+    image.version = {VER_DEF_CURRENT, 0, 2, 1, hash_of_version, sizeof image.version, 0};
+    image.version_name = {named("LINUX_2.6"), 0};
+    image.versions = {0, 2, 2, 2};
     const auto offset = [](const char* label) {
         return reinterpret_cast<Address>(label) -
                reinterpret_cast<Address>(lockstep_vdso_clock_gettime);
