@@ -25,7 +25,7 @@ install(FILES script/completion/_lockstep
   DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
 install(FILES README.md CHANGELOG.md TYPE DOC)
 # These libraries are compiled into the program, and their licences ask for a notice.
-foreach(library libfccp libpcre2 libsimdjson)
+foreach(library libfccp libpcre2 libseccomp libsimdjson)
   install(FILES /usr/share/doc/${library}-dev/copyright RENAME ${library}.copyright TYPE DOC OPTIONAL)
 endforeach()
 install(DIRECTORY docs TYPE DOC)

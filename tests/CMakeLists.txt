@@ -128,6 +128,7 @@ file(GLOB node_sources CONFIGURE_DEPENDS core/node/*.cpp)
 lockstep_tests(tests_node "${node_sources}" lockstep::node nlohmann_json::nlohmann_json)
 
 include(raft_kit/tests.cmake)
+include(sandbox/tests.cmake)
 
 lockstep_tests(tests_adapter "${adapter_sources}" lockstep::adapter)
 add_dependencies(tests_adapter lockstep)

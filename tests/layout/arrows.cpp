@@ -56,7 +56,7 @@ const std::vector<Arrows>& arrows() {
         {"lease/known", {"lease"}},
         {"history", {"repro/timeline"}},
         {"live/servers", {"posix"}},
-        {"live", {"history", "live/servers"}},
+        {"live", {"history", "live/servers", "sandbox"}},
         {"gate", {"repro/shrink", "repro/explain", "posix"}},
         {"live/situations", {"live/servers", "text"}},
         {"live/drivers", {"live/situations", "live"}},
@@ -101,8 +101,9 @@ const std::vector<Guest>& guests() {
         {"nlohmann/",
          {"core/node/parse", "core/node/render", "core/node/json_members", "harness/export_json",
           "repro/timeline/", "gate/gate_json", "gate/baseline", "lease/report_json",
-          "compare/compare_json", "live/etcd", "live/lockstepd", "input/json_wrappers",
-          "lease/logs/format_prometheus_range", "scenarios/services/lockstepd/answers", "tests/"}},
+          "compare/compare_json", "live/etcd", "live/lockstepd", "live/guest",
+          "input/json_wrappers", "lease/logs/format_prometheus_range",
+          "scenarios/services/lockstepd/answers", "tests/"}},
         {"rapidcheck", {"tests/rapid/", "tests/support/rapid.hpp"}},
         {"yaml-cpp/", {"tests/released/"}},
         {"catch2/", {"tests/"}},
@@ -118,7 +119,7 @@ const std::vector<Guest>& guests() {
         {"curl/", {"live/http"}},
         {"hiredis/", {"live/redis"}},
         {"zookeeper/", {"live/zookeeper"}},
-        {"seccomp.h", {"sandbox/"}},
+        {"seccomp.h", {"sandbox/", "tests/sandbox/"}},
         {"linux/", {"live/network", "live/real/loopback"}},
         {"net/", {"live/network"}},
         {"netinet/", {"live/cluster", "live/network", "live/real/loopback", "tests/history/live"}},
@@ -232,6 +233,9 @@ std::optional<std::string> objection(std::string_view path, const Include& inclu
     if (!include.quoted) return objection_to_guest(path, include.name);
     const std::string to = room_of(include.name);
     if (to.empty()) return "not a path from the root";
+    // The sandbox's sources make a world of the parts, which know its headers.
+    if (room == "sandbox" && path.ends_with(".cpp") && to.starts_with("sandbox/"))
+        return std::nullopt;
     if (!arrow_allowed(room, to)) return room + " may not include " + to;
     if (room == "properties" && to == "sim" &&
         std::ranges::find(world_for_properties, include.name) == world_for_properties.end())
