@@ -128,6 +128,7 @@ lockstep_library(live_simulated live/simulated lockstep::live_drivers lockstep::
 lockstep_library(adapter live/adapter lockstep::live_real lockstep::live_simulated)
 lockstep_library(live_explore live/explore lockstep::adapter)
 lockstep_library(live_seeds live/seeds lockstep::live_explore lockstep::gate)
+target_link_libraries(lockstep_live_seeds PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 # The pages and reports of `lease` are compiled apart from its simulation, which must be fast.
 file(GLOB reports CONFIGURE_DEPENDS lease/answer*.cpp lease/emit.cpp lease/page*.cpp
   lease/plot*.cpp lease/report*.cpp)
@@ -177,7 +178,7 @@ endif()
 # Optimising instrumented code takes minutes, and these builds hardly run the libraries below.
 if(LOCKSTEP_SANITIZE)
   set(cold cli compare gate shrink explain timeline repro live adapter lease lease_known
-    live_servers live_situations live_drivers live_real live_simulated)
+    live_servers live_situations live_drivers live_real live_simulated live_explore live_seeds)
   if(LOCKSTEP_FUZZ)
     list(APPEND cold harness world workloads services_kv services_raft services_redis sim)
   else()
@@ -190,7 +191,8 @@ endif()
 
 # A run spends no time in these libraries, so the everyday build optimises them less.
 foreach(name IN ITEMS cli compare gate repro shrink explain timeline live adapter lease_known
-    plot posix live_servers live_situations live_drivers live_real live_simulated)
+    plot posix live_servers live_situations live_drivers live_real live_simulated live_explore
+    live_seeds)
   target_compile_options(lockstep_${name} PRIVATE ${lockstep_rarely_run})
 endforeach()
 # These must be fast, but a debugger rarely needs their line numbers.

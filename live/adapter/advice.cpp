@@ -116,25 +116,29 @@ std::string for_needless_loss(const Situation& situation, const Setup& setup) {
            "--no-renewal.";
 }
 
-std::string for_missed_fault(const Situation& situation, const Setup& setup) {
-    if (situation.needs == Needs::Clock)
+std::string for_missed_fault(const Situation& situation, const Setup& setup, bool is_simulated) {
+    if (situation.needs == Needs::Clock && !is_simulated)
         return "This is not a pass. Wrong clocks need a client that works under libfaketime.";
     std::string text = "This is not a pass. ";
     if (const std::string_view name = situation.name;
         !setup.renews && (name == "waiter-killed" || name == "waiter-expired"))
         return text + "This situation needs a holder that renews. Try waiter-gives-up.";
-    if (setup.servers() > 0)
+    if (setup.servers() > 0 && !is_simulated)
         text += setup.servers() > 1 ? "Connect only to LOCK_SERVERS. "
                                     : "Connect only to LOCK_HOST and LOCK_PORT. ";
-    if (lives_in_session(setup)) return text + "On a busy machine, lower --parallel.";
-    text += "Use LOCK_TTL_MS. Raise --patience for a longer lease, and --ttl on a busy machine.";
+    if (lives_in_session(setup))
+        return text +
+               (is_simulated ? "Try another --seed." : "On a busy machine, lower --parallel.");
+    text += "Use LOCK_TTL_MS. Raise --patience for a longer lease";
+    text += is_simulated ? "." : ", and --ttl on a busy machine.";
     if (setup.renews) text += " If the lock is never renewed, add --no-renewal.";
     return setup.server == nullptr ? text + " If your server has no leases, add --no-lease." : text;
 }
 
 }  // namespace
 
-std::string advice_for(const Situation& situation, Outcome outcome, const Setup& setup) {
+std::string advice_for(const Situation& situation, Outcome outcome, const Setup& setup,
+                       bool is_simulated) {
     if (situation.topic == Topic::Clock && is_failure(outcome))
         return "Never compare the wall clocks of two machines. Let the server's clock end a lease.";
     switch (outcome) {
@@ -147,7 +151,7 @@ std::string advice_for(const Situation& situation, Outcome outcome, const Setup&
             return "This is not the library's fault. Let the store check a version or a fencing "
                    "token, or use a server without this limit.";
         case Outcome::DidNotHit:
-            return for_missed_fault(situation, setup);
+            return for_missed_fault(situation, setup, is_simulated);
         case Outcome::LeftUnused:
             if (std::string_view(situation.name) == "calm")
                 return "A release must free the lock at the server, and a waiter must hear of it "

@@ -9,6 +9,7 @@
 namespace lockstep::adapter {
 
 /// Says what to change in this kind of lock, on this kind of server. Empty if all is well.
-std::string advice_for(const Situation& situation, Outcome outcome, const Setup& setup);
+std::string advice_for(const Situation& situation, Outcome outcome, const Setup& setup,
+                       bool is_simulated = false);
 
 }  // namespace lockstep::adapter

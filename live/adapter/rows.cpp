@@ -83,7 +83,7 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
     row.misses_expected =
         row.verdict.outcome < Outcome::DidNotHit &&
         std::ranges::find(expectations, &situation, &Expectation::situation) != expectations.end();
-    row.advice = advice_for(situation, row.verdict.outcome, setup);
+    row.advice = advice_for(situation, row.verdict.outcome, setup, worst.trial.seed.has_value());
     const bool one_message = worst.trial.play.target && worst.verdict.outcome > Outcome::Passed;
     row.again = fmt::format("{} --situation {}{}", command, row.name,
                             one_message ? ":" + name_of(*worst.trial.play.target) : "");

@@ -41,10 +41,8 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     if (verdict.outcome == Outcome::Passed && !has_moved(trace))
         verdict = {Outcome::DidNotHit, "the lock never moved after the fault"};
     Verdict overlaps = judge_holds(trace, setup);
-    // The checker has the last word on safety. The trace only explains its finding better.
     const Verdict checked = check_history(trace, setup, trial.stem);
-    if (overlaps.outcome <= Outcome::LostWithoutNeed && overlaps.outcome != Outcome::ServerLimit)
-        overlaps.add(checked);
+    overlaps = with_history(overlaps, checked);
     if (overlaps.outcome != Outcome::Passed) verdict.add(overlaps);
     if (verdict.outcome == Outcome::Passed && !checked.text.empty())
         verdict.text += "; " + checked.text;

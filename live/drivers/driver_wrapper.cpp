@@ -19,9 +19,9 @@ public:
         wrapper_ = 0;
         asked_.reset();
         output_ = {};
-        for (const std::string_view name : {job_name, job_socket})
-            std::filesystem::remove(options.folder / name);
-        std::filesystem::create_symlink(posix::own_program(), options.folder / job_name);
+        std::filesystem::remove(options.folder / job_socket);
+        if (!std::filesystem::is_symlink(options.folder / job_name))
+            std::filesystem::create_symlink(posix::own_program(), options.folder / job_name);
         host().listen(options.seen_folder / job_socket);
         std::map<std::string, std::string> placeholders = options.environment.placeholders;
         placeholders["job"] = (options.seen_folder / job_name).string();

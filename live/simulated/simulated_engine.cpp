@@ -40,8 +40,9 @@ public:
     SandboxEngine(const Setup& setup, const Simulation& simulation)
         : setup_(setup),
           folder_(std::filesystem::absolute(simulation.folder)),
-          world_(sandbox::make_world(
-              {simulation.seed, folder_, simulation.trace, simulation.has_equal_clocks})),
+          world_(
+              sandbox::make_world({simulation.seed, folder_, simulation.trace,
+                                   simulation.has_equal_clocks, simulation.longest_computation})),
           transcript_(simulation.log, [this] { return world_->now(); }),
           prober_(setup.servers()),
           servers_(setup, transcript_) {

@@ -39,6 +39,7 @@ struct Simulation {
     std::filesystem::path log;         ///< of the transcript
     std::filesystem::path trace = {};  ///< see sandbox::Options
     bool has_equal_clocks = false;     ///< see sandbox::Options
+    Duration longest_computation = sandbox::Options{}.longest_computation;
 };
 
 /// Needs a process of its own, as a sandbox::World does. Throws Refusal.
