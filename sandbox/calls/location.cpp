@@ -46,10 +46,12 @@ Location locate(const Call& call, int folder, std::string path) {
     using Kind = Imitation::Kind;
     if (place.imitation->kind == Kind::Missing) throw Errno{ENOENT};
     place.given = path;
-    place.real = place.imitation->kind == Kind::Real
-                     ? place.imitation->text
-                     : call.kernel.disk.blank(place.imitation->kind != Kind::Text);
-    if (place.imitation->kind == Kind::Real) place.imitation.reset();
+    const Kind kind = place.imitation->kind;
+    place.real = kind == Kind::Real ? place.imitation->text
+                                    : call.kernel.disk.blank(kind == Kind::Text   ? "file"
+                                                             : kind == Kind::Link ? "link"
+                                                                                  : "folder");
+    if (kind == Kind::Real) place.imitation.reset();
     return place;
 }
 

@@ -23,11 +23,13 @@ std::string moved_path(const std::string& path, std::string_view from, std::stri
 Disk::Disk(const std::filesystem::path& folder) try
     : folder_(std::filesystem::canonical(folder)), own_(folder_ + "/.sandbox") {
     namespace fs = std::filesystem;
-    fs::create_directories(blank(true));
+    fs::remove_all(own_);
+    fs::create_directories(blank("folder"));
     fs::create_directories(own_ + "/shm");
-    std::ofstream(blank(false)).flush();
+    std::ofstream(blank("file")).flush();
+    fs::create_symlink("folder", blank("link"));
     // A guest may run as another user.
-    for (const std::string& path : {own_, blank(true), blank(false)})
+    for (const std::string& path : {own_, blank("folder"), blank("file")})
         fs::permissions(path, fs::perms::others_read | fs::perms::others_exec,
                         fs::perm_options::add);
     fs::permissions(own_ + "/shm", fs::perms::all | fs::perms::sticky_bit);

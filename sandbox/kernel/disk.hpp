@@ -31,8 +31,8 @@ public:
     /// Both return other paths as they are.
     std::string real_path(const std::string& seen) const;
     std::string seen_path(const std::string& real) const;
-    /// An empty folder and an empty file, which stand in for those of /proc.
-    std::string blank(bool is_folder) const { return own_ + (is_folder ? "/folder" : "/file"); }
+    /// An empty "file", an empty "folder" and a "link" to that stand in for those of /proc.
+    std::string blank(const char* name) const { return own_ + "/" + name; }
 
     /// Null if the file is older than the run, and no guest has changed it.
     std::shared_ptr<Stamp> stamp_of(const struct stat& file);

@@ -4,8 +4,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <atomic>
-#include <cpuid.h>
 #include <ctime>
 #include <fstream>
 #include <sys/prctl.h>
@@ -16,16 +14,10 @@
 namespace lockstep::sandbox {
 namespace {
 
-constexpr Duration real_tick = milliseconds(20);
 /// A thread that sleeps in the real kernel for so many ticks will not come back.
 constexpr int most_sleepy_ticks = 500;
 /// A thread that is parked so often in a row, for about 5 simulated seconds, waits for nothing.
 constexpr std::uint64_t most_spins = 1'000;
-
-std::atomic<std::uint64_t>& real_ticks() {
-    static std::atomic<std::uint64_t> count{0};
-    return count;
-}
 
 Duration processor_time_of(pid_t process) {
     clockid_t clock{};
@@ -73,32 +65,6 @@ private:
 
 Runner::Runner(Kernel& kernel) : kernel_(kernel) {
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-    struct sigaction action{};
-    action.sa_handler = [](int) { ++real_ticks(); };
-    ::sigaction(SIGALRM, &action, &former_action_);
-    constexpr timeval period{0, real_tick.ns / 1'000};
-    const itimerval timer{period, period};
-    ::setitimer(ITIMER_REAL, &timer, &former_timer_);
-    ::sched_getaffinity(0, sizeof all_cores_, &all_cores_);
-    choose_core();
-}
-
-Runner::~Runner() {
-    ::setitimer(ITIMER_REAL, &former_timer_, nullptr);
-    ::sigaction(SIGALRM, &former_action_, nullptr);
-    ::sched_setaffinity(0, sizeof all_cores_, &all_cores_);
-}
-
-/// A stop is three times as fast if we and the guest share a core. Now and then, a short sleep lets
-/// the real kernel move us to an idle one.
-void Runner::choose_core() {
-    ticks_ = real_ticks();
-    ::sched_setaffinity(0, sizeof all_cores_, &all_cores_);
-    if (CPU_COUNT(&all_cores_) > 1) ::usleep(1);
-    core_ = ::sched_getcpu();
-    cpu_set_t one{};
-    CPU_SET(core_, &one);
-    ::sched_setaffinity(0, sizeof one, &one);
 }
 
 int Runner::await(const Thread& thread, pid_t real) {
@@ -118,7 +84,7 @@ std::int64_t Runner::call(Thread& thread, long number, const Arguments& argument
 std::optional<int> Runner::await_own_code(Thread& thread) {
     Tracee& tracee = thread.tracee;
     std::optional<Duration> began;
-    Duration patience = real_tick / 2;
+    Duration patience = microseconds(Processor::tick.tv_usec) / 2;
     for (SleepWatch watch;; watch.tick(thread)) {
         if (const auto status = kernel_.reaper.look(tracee.id(), has_followers(thread))) {
             if (event_of(*status) != PTRACE_EVENT_STOP) return status;
@@ -149,42 +115,19 @@ std::optional<int> Runner::await_own_code(Thread& thread) {
     }
 }
 
-bool Runner::imitate_instruction(Thread& thread) try {
-    constexpr std::uint16_t rdtsc = 0x310f, cpuid = 0xa20f, escape = 0x010f;
-    const Address at = thread.tracee.registers().rip;
-    const auto code = thread.tracee.get<std::uint16_t>(at);
-    const bool is_rdtscp = code == escape && thread.tracee.get<std::uint8_t>(at + 2) == 0xf9;
-    if (code != rdtsc && code != cpuid && !is_rdtscp) return false;
-    user_regs_struct& r = thread.tracee.changed_registers();
-    r.rip += is_rdtscp ? 3 : 2;
-    if (code == cpuid) {
-        // Hides the processor's random numbers, and which core this is.
-        const auto leaf = static_cast<unsigned>(r.rax), part = static_cast<unsigned>(r.rcx);
-        unsigned a = 0, b = 0, c = 0, d = 0;
-        __cpuid_count(leaf, part, a, b, c, d);
-        if (leaf == 1) b &= 0xff'ffff, c &= ~unsigned{bit_RDRND};
-        if (leaf == 7 && part == 0) b &= ~unsigned{bit_RDSEED}, c &= ~unsigned{bit_RDPID};
-        if (leaf == 0xb || leaf == 0x1f) d = 0;
-        std::tie(r.rax, r.rbx, r.rcx, r.rdx) = std::tuple(a, b, c, d);
-        return true;
-    }
-    kernel_.agenda.advance(call_cost);
-    constexpr std::uint64_t cycles_per_ns = 3;
-    const std::uint64_t cycles =
-        cycles_per_ns * thread.process->node->clocks.read(Clock::Monotonic, kernel_.now());
-    r.rax = cycles & UINT32_MAX;
-    r.rdx = cycles >> 32;
-    if (is_rdtscp) r.rcx = 0;
-    return true;
-} catch (const Errno&) {
-    return false;
-}
-
 /// Returns the signal to deliver, or zero.
 int Runner::pass_signal(Thread& thread, int signal) {
     siginfo_t info{};
     ::ptrace(PTRACE_GETSIGINFO, thread.tracee.id(), nullptr, &info);
-    if (signal == SIGSEGV && info.si_code == SI_KERNEL && imitate_instruction(thread)) return 0;
+    constexpr std::uint64_t cycles_per_ns = 3;
+    const std::uint64_t time = thread.process->node->clocks.read(Clock::Monotonic, kernel_.now());
+    if (signal == SIGSEGV && info.si_code == SI_KERNEL &&
+        imitate_instruction(thread.tracee, cycles_per_ns * time)) {
+        // How often a library asks `cpuid` depends on the processor, so that is free.
+        if (thread.tracee.get<std::uint8_t>(thread.tracee.registers().rip - 1) != 0xa2)
+            kernel_.agenda.advance(call_cost);
+        return 0;
+    }
     kernel_.explain_signal(*thread.process, info);
     ::ptrace(PTRACE_SETSIGINFO, thread.tracee.id(), nullptr, &info);
     kernel_.record.note(kernel_.now(), thread, Signalled, signal);
@@ -195,13 +138,7 @@ int Runner::pass_signal(Thread& thread, int signal) {
 
 bool Runner::run(Thread& thread) {
     Tracee& tracee = thread.tracee;
-    constexpr std::uint64_t ticks_on_one_core = 10;
-    if (real_ticks() > ticks_ + ticks_on_one_core) choose_core();
-    if (std::exchange(thread.core, core_) != core_) {
-        cpu_set_t one{};
-        CPU_SET(core_, &one);
-        ::sched_setaffinity(tracee.id(), sizeof one, &one);
-    }
+    processor_.prepare(tracee, thread.core);
     const Time began = kernel_.now();
     bool was_parked = thread.spins > 0;
     for (int signal = 0;;) {

@@ -1,12 +1,10 @@
 #pragma once
 
 #include "sandbox/kernel/kernel.hpp"
+#include "sandbox/kernel/processor.hpp"
 
-#include <csignal>
 #include <cstdint>
 #include <optional>
-#include <sched.h>
-#include <sys/time.h>
 
 namespace lockstep::sandbox {
 
@@ -15,9 +13,6 @@ namespace lockstep::sandbox {
 class Runner {
 public:
     explicit Runner(Kernel& kernel);
-    ~Runner();
-    Runner(const Runner&) = delete;
-    Runner& operator=(const Runner&) = delete;
 
     /// Returns true at the entry of the thread's next call, and false if its process has ended, or
     /// if it was parked in a loop.
@@ -32,16 +27,10 @@ public:
 private:
     /// Returns a status, or nothing for a thread that is parked.
     std::optional<int> await_own_code(Thread& thread);
-    bool imitate_instruction(Thread& thread);
     int pass_signal(Thread& thread, int signal);
-    void choose_core();
 
     Kernel& kernel_;
-    struct sigaction former_action_{};
-    itimerval former_timer_{};
-    cpu_set_t all_cores_{};
-    int core_ = -1;
-    std::uint64_t ticks_ = 0;
+    Processor processor_;
 };
 
 }  // namespace lockstep::sandbox
