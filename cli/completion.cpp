@@ -7,6 +7,7 @@
 
 #include "live/adapter/command.hpp"
 #include "live/cluster.hpp"
+#include "live/seeds/subject_options.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -105,7 +106,7 @@ std::string arguments_arm(const CLI::App& command) {
 
 // Placeholders: {0} the name of the shell function, {1} the program, {2} commands, {3} scenarios,
 // {4} keys of --set, {5} options with values, {6} options of each command, {7} arguments of each
-// command, {8} situations of `live`.
+// command, {8} situations of `live`, {9} its kinds of failure.
 constexpr const char* script = R"(# Completion of {1} for bash, written by `{1} completion bash`.
 _{0}_paths() {{
     local path
@@ -129,7 +130,11 @@ _{0}() {{
         --wire-codec) COMPREPLY=($(compgen -W 'on off' -- "$word")); return ;;
         --aim) COMPREPLY=($(compgen -W 'leader server holder client' -- "$word")); return ;;
         --workload) COMPREPLY=($(compgen -W 'counter election cron' -- "$word")); return ;;
-        --situation | --expect) COMPREPLY=($(compgen -W '{8}' -- "$word")); return ;;
+        --situation | --expect)
+            words='{8}'
+            [[ $before == --expect && " ${{COMP_WORDS[*]}} " == *" --seeds "* ]] && words='{9}'
+            COMPREPLY=($(compgen -W "$words" -- "$word"))
+            return ;;
         --out | --to | --regressions)
             _{0}_paths -d -- "$word"
             return ;;
@@ -196,7 +201,8 @@ std::string completion(const CLI::App& app, const std::string& shell) {
            fmt::format(fmt::runtime(script), function, program, joined(names, " "),
                        joined(scenario_names(), " "), joined(set_keys(), " "),
                        joined(valued, " | "), arms(commands, options_arm),
-                       arms(commands, arguments_arm), joined(adapter::situation_names(), " ")) +
+                       arms(commands, arguments_arm), joined(adapter::situation_names(), " "),
+                       joined(adapter::failure_names(), " ")) +
            after;
 }
 

@@ -93,11 +93,16 @@ Result<Subject> subject_of(const SubjectOptions& options) {
     return subject;
 }
 
-Result<std::vector<std::string>> known_kinds(const std::vector<std::string>& words) {
+std::vector<std::string> failure_names() {
     std::vector<std::string> results;
     for (auto i = static_cast<int>(Outcome::DidNotHit) + 1;
          i <= static_cast<int>(Outcome::ReleasedAnothers); ++i)
         results.emplace_back(name_of(static_cast<Outcome>(i)));
+    return results;
+}
+
+Result<std::vector<std::string>> known_kinds(const std::vector<std::string>& words) {
+    const std::vector<std::string> results = failure_names();
     std::vector<std::string> kinds;
     for (const std::string& word : words) {
         // SITUATION=RESULT lets one settings file serve situations and seeds.

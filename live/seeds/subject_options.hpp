@@ -57,6 +57,8 @@ struct SubjectOptions {
 
 /// The subject has not been surveyed yet. Runs no program.
 Result<Subject> subject_of(const SubjectOptions& options);
+/// "told-late", "two-holders" and so on.
+std::vector<std::string> failure_names();
 /// Returns the kinds of failure that the words of --expect name.
 Result<std::vector<std::string>> known_kinds(const std::vector<std::string>& words);
 /// "lockstep live redis --adapter 'node a.js' --simulate"

@@ -57,6 +57,10 @@ TEST_CASE("cli: bash completes commands, options, scenarios, keys and groups", "
           std::set<std::string>{"redis", "redis-failover", "redlock"});
     CHECK(offered("lockstep live pg") == std::set<std::string>{"pgbouncer"});
     CHECK(offered("lockstep live etcd --situation ca") == std::set<std::string>{"calm"});
+    CHECK(offered("lockstep live etcd --sim") == std::set<std::string>{"--simulate"});
+    CHECK(offered("lockstep live etcd --expect two") == std::set<std::string>{"two-waiters"});
+    CHECK(offered("lockstep live etcd --seeds 9 --expect two") ==
+          std::set<std::string>{"two-holders"});
     CHECK(offered("lockstep live etcd --aim h") == std::set<std::string>{"holder"});
 }
 

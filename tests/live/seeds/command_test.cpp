@@ -1,0 +1,159 @@
+// Explores, shrinks and replays with Redis and the locks of tests/live/adapter/redis_locks.py.
+#include "tests/cli/program.hpp"
+#include "tests/support/catch.hpp"
+#include "tests/support/places.hpp"
+
+#include "sandbox/world.hpp"
+#include <nlohmann/json.hpp>
+
+#include <filesystem>
+#include <string>
+
+namespace lockstep::test::program {
+namespace {
+
+bool can_explore_redis() {
+    std::string why = sandbox::why_unavailable();
+    if (shell("redis-server --version && /usr/bin/python3 -c 'import socket'").code != 0)
+        why = "Redis or Python is missing";
+    if (!why.empty()) WARN("not tested: " << why);
+    return why.empty();
+}
+
+/// A project with the adapter lock.py. Temporary files go to its folder tmp.
+struct LockProject : Folder {
+    LockProject() {
+        std::filesystem::copy(
+            std::string(places::source_dir) + "/tests/live/adapter/redis_locks.py",
+            path() + "/lock.py");
+        std::filesystem::create_directory(path() + "/tmp");
+        std::filesystem::permissions(path(), std::filesystem::perms::others_exec,
+                                     std::filesystem::perm_options::add);
+    }
+    Answer run(const std::string& arguments) const {
+        const Answer answer =
+            shell("cd " + path() + " && TMPDIR=$PWD/tmp " + places::program + " " + arguments);
+        UNSCOPED_INFO(arguments << "\n" << answer.out);
+        return answer;
+    }
+    Answer explore(const std::string& lock, const std::string& options) const {
+        return run("live redis --adapter '/usr/bin/python3 -S lock.py " + lock +
+                   "' --ttl 500ms --simulate " + options);
+    }
+    nlohmann::json json(const std::string& name) const { return nlohmann::json::parse(read(name)); }
+    bool has(const std::string& name) const { return std::filesystem::exists(path() + "/" + name); }
+    void edit(const std::string& name, const std::string& from, const std::string& to) const {
+        std::string text = read(name);
+        const std::size_t at = text.rfind(from);
+        REQUIRE(at != std::string::npos);
+        write(name, text.replace(at, from.size(), to));
+    }
+};
+
+constexpr const char* wrong_lock = "remembering";
+constexpr const char* first_failure = "--seeds 20 --fail-fast --jobs 1 --json a.json";
+
+}  // namespace
+
+TEST_CASE("seeds: shards and jobs give the same digests, and passing seeds leave no files") {
+    if (!can_explore_redis()) return;
+    const LockProject project;
+    const Answer answer =
+        project.explore("mutex", "--seeds 2 --jobs 1 --json 1.json --junit 1.xml");
+    CHECK(answer.code == 0);
+    CHECK(says(answer, "PASSED  2 seeds"));
+    const nlohmann::json seeds = project.json("1.json").at("seeds");
+    REQUIRE(seeds.size() == 2);
+    CHECK(seeds[0].at("digest") != seeds[1].at("digest"));
+
+    CHECK(project.explore("mutex", "--seeds 2 --jobs 2 --json 2.json").code == 0);
+    CHECK(project.json("2.json").at("seeds") == seeds);
+    project.explore("mutex", "--seeds 2 --shard 1/2 --json a.json");
+    project.explore("mutex", "--seeds 2 --shard 2/2 --json b.json");
+    CHECK(project.run("merge b.json a.json --json all.json").code == 0);
+    CHECK(project.json("all.json").at("seeds") == seeds);
+    CHECK(says(project.explore("mutex", "--seed 2"), seeds[1].at("digest")));
+    CHECK_FALSE(project.has(".lockstep"));
+    CHECK(std::filesystem::is_empty(project.path() + "/tmp"));
+}
+
+TEST_CASE("seeds: a repro fails again, and replay names a changed program") {
+    if (!can_explore_redis()) return;
+    const LockProject project;
+    REQUIRE(project.explore(wrong_lock, std::string(first_failure) + " --no-shrink").code == 1);
+    const nlohmann::json failure = project.json("a.json").at("failures").at(0);
+    const std::string repro = failure.at("repro");
+    CHECK(failure.at("repeats") == true);
+    for (const char* file : {"timeline", "history", "log"}) CHECK(project.has(failure.at(file)));
+
+    const Answer again = project.run("replay " + repro);
+    CHECK(again.code == 1);
+    CHECK(says(again, "clients    /usr/bin/python3 -S lock.py"));
+    CHECK(says(again, "FAILS AGAIN"));
+    CHECK(says(again, ", the same as in the repro"));
+
+    project.edit("lock.py", "\"remembering\": Remembering", "\"remembering\": Mutex");
+    const Answer repaired = project.run("replay " + repro);
+    CHECK(says(repaired, "./lock.py has changed"));
+    CHECK(says(repaired, " did not occur"));
+    CHECK((repaired.code == 0 || repaired.code == 3));
+}
+
+TEST_CASE("seeds: a failure is shrunk, and replays twenty times", "[long]") {
+    if (!can_explore_redis()) return;
+    const LockProject project;
+    REQUIRE(project.explore(wrong_lock, first_failure).code == 1);
+    const nlohmann::json failure = project.json("a.json").at("failures").at(0);
+    const std::string repro = failure.at("repro");
+    CHECK(failure.at("faults").size() == 1);
+    for (int run = 0; run < 20; ++run) {
+        const Answer again = project.run("replay " + repro);
+        CHECK(again.code == 1);
+        CHECK(says(again, ", the same as in the repro"));
+    }
+    CHECK(project.run("shrink " + repro + " --out b.toml").code == 0);
+    project.edit("b.toml", "remembering\"", "mutex\"");
+    const Answer edited = project.run("replay b.toml");
+    CHECK(edited.code == 0);
+    CHECK(says(edited, "HELD"));
+    CHECK(says(edited, "because it was edited"));
+    CHECK(project
+              .explore(wrong_lock, "--seeds 1 --first-seed " + failure.at("seed").dump() +
+                                       " --expect told-late,never-told,stuck --shard 1/1")
+              .code != 1);
+}
+
+TEST_CASE("seeds: a guest that is not deterministic is named, and no replay is promised") {
+    if (!can_explore_redis()) return;
+    const LockProject project;
+    project.edit("lock.py", "main()",
+                 "with open('runs', 'a') as runs:\n"
+                 "    print('this is run', runs.tell(), flush=True)\n"
+                 "    runs.write('x')\n"
+                 "Mutex.acquire = Mutex.check = lambda self: True\n"
+                 "main()");
+    const Answer answer = project.explore("mutex", "--seeds 1 --json a.json");
+    CHECK(answer.code == 1);
+    CHECK(says(answer, "NOT DETERMINISTIC"));
+    CHECK_FALSE(says(answer, "were all alike"));
+    CHECK_FALSE(says(answer, "reproduce"));
+    const nlohmann::json failure = project.json("a.json").at("failures").at(0);
+    CHECK(failure.at("repeats") == false);
+    CHECK(failure.at("again") == "");
+    const Answer again = project.run("replay " + failure.at("repro").get<std::string>());
+    CHECK(again.code == 4);
+    CHECK(says(again, "NOT DETERMINISTIC"));
+}
+
+TEST_CASE("seeds: an adapter that does not start is said once, and is no pass") {
+    if (!can_explore_redis()) return;
+    const LockProject project;
+    const Answer answer = project.explore("no-such-lock", "--seeds 50 --json a.json --junit a.xml");
+    CHECK(answer.code == 2);
+    CHECK(says(answer, "KeyError"));
+    CHECK(answer.out.find("KeyError") == answer.out.rfind("KeyError"));
+    CHECK(project.json("a.json").at("exit_code") == 2);
+    CHECK(project.read("a.xml").find("<error") != std::string::npos);
+}
+
+}  // namespace lockstep::test::program

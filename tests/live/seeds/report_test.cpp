@@ -1,0 +1,127 @@
+// How the results of seeds add up. Nothing here needs the sandbox.
+#include "tests/cli/program.hpp"
+#include "tests/support/catch.hpp"
+
+#include "live/seeds/merge_json.hpp"
+#include "live/seeds/seeds_report.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::adapter {
+namespace {
+
+using harness::ExitCode;
+
+Played run_with(Outcome outcome, std::uint64_t grants = 9, std::uint64_t fired = 2) {
+    Played played;
+    played.result.verdict = {outcome, "the verdict"};
+    played.result.grants = grants;
+    played.result.faults = {{"pause", 3, fired, 3 - fired}};
+    if (played.failed()) {
+        played.result.kind = name_of(outcome);
+        played.repeats = true;
+    }
+    return played;
+}
+
+SeedsReport report_of(const std::vector<Played>& runs, const std::vector<std::string>& known = {},
+                      std::optional<harness::Shard> shard = {}) {
+    Subject subject;
+    subject.known = known;
+    SeedsReport report = empty_report({}, subject, {1, runs.size()}, shard);
+    for (std::uint64_t i = 0; i < report.seeds.count; ++i) {
+        const std::uint64_t seed = report.seeds.first + i;
+        report.add({seed, 2, seconds(1)}, runs[seed - 1]);
+    }
+    return report;
+}
+
+bool summary_has(const SeedsReport& report, const std::string& text) {
+    return summary_text(report, {}).find(text) != std::string::npos;
+}
+
+}  // namespace
+
+TEST_CASE("seeds: only seeds that exercised the lock pass") {
+    const Played good = run_with(Outcome::Passed);
+    CHECK(report_of({good, good}).exit_code() == ExitCode::AsExpected);
+    CHECK(summary_has(report_of({good, good}), "4 of 6 fired: 4 pause"));
+    CHECK(summary_has(report_of({good}), "cut, delay, reset"));
+    CHECK(report_of({}).exit_code() == ExitCode::Undecided);
+
+    const Played still = run_with(Outcome::Passed, 1);
+    const Played calm = run_with(Outcome::Passed, 9, 0);
+    for (const auto& runs : {std::vector{still}, std::vector{calm}, std::vector{still, calm},
+                             std::vector{run_with(Outcome::DidNotHit)}}) {
+        CHECK(report_of(runs).exit_code() == ExitCode::Inconclusive);
+        CHECK(report_junit(report_of(runs)).find("<error") != std::string::npos);
+    }
+    CHECK(report_of({still, still}, {}, {{1, 2}}).exit_code() == ExitCode::Inconclusive);
+    CHECK(summary_has(report_of({good, run_with(Outcome::ServerLimit)}), "server-limit in seed 2"));
+}
+
+TEST_CASE("seeds: a seed without a verdict is never a pass") {
+    const Played good = run_with(Outcome::Passed);
+    Played broken;
+    broken.result.error = "it spins";
+    CHECK(report_of({good, broken}).exit_code() == ExitCode::BadInput);
+    CHECK(report_of({broken, run_with(Outcome::Stuck)}).exit_code() == ExitCode::Violated);
+    CHECK(report_of({good, {.result = {}, .timed_out = true}}).exit_code() == ExitCode::Undecided);
+}
+
+TEST_CASE("seeds: an expected failure passes alone, and has to come") {
+    const Played good = run_with(Outcome::Passed);
+    const Played late = run_with(Outcome::ToldLate);
+    CHECK(report_of({good, late}).exit_code() == ExitCode::Violated);
+    CHECK(report_of({good, late}, {"told-late"}).exit_code() == ExitCode::AsExpected);
+    CHECK(report_of({run_with(Outcome::TwoHolders), late}, {"told-late"}).failed() == 1);
+    CHECK(report_of({good, good}, {"told-late"}).exit_code() == ExitCode::Inconclusive);
+    CHECK(report_of({good, good}, {"told-late"}, {{1, 2}}).exit_code() == ExitCode::AsExpected);
+}
+
+TEST_CASE("seeds: the example of a failure is the first seed that repeats") {
+    Played once = run_with(Outcome::TwoHolders);
+    once.repeats = false;
+    const Played twice = run_with(Outcome::TwoHolders);
+    const SeedsReport report = report_of({once, once, twice, twice});
+    REQUIRE(report.findings.size() == 1);
+    CHECK(report.findings.front().seed == 3);
+    CHECK(report.failed() == 4);
+    CHECK(report_of({once}).findings.front().again.empty());
+}
+
+TEST_CASE("seeds: merged shards give the report of one machine") {
+    const test::program::Folder folder;
+    const Played good = run_with(Outcome::Passed);
+    const Played bad = run_with(Outcome::TwoHolders);
+    const auto shard_file = [&](const std::vector<Played>& runs, std::uint64_t index) {
+        return folder.write(std::to_string(runs.size()) + "-" + std::to_string(index) + ".json",
+                            report_json(report_of(runs, {"stuck"}, {{index, 2}})));
+    };
+    const std::vector runs{good, bad, run_with(Outcome::ServerLimit), bad, good};
+    const std::string first = shard_file(runs, 1);
+    const std::string second = shard_file(runs, 2);
+    const auto merged = merged_report({second, first}, false);
+    REQUIRE(merged);
+    CHECK(report_json(merged.value()) == report_json(report_of(runs, {"stuck"})));
+    CHECK(folder.lockstep_says("merge 5-1.json 5-2.json").code == 1);
+
+    const auto error_of = [](const std::vector<std::string>& paths) {
+        const auto result = merged_report(paths, false);
+        return result ? "" : result.error().message;
+    };
+    const std::string other = shard_file({good, good}, 2);
+    CHECK(error_of({first}).starts_with("found 1 of 2 shards"));
+    CHECK(error_of({first, first}).starts_with("shard 1 is given twice"));
+    CHECK(error_of({first, other}).starts_with("found another command"));
+    CHECK(
+        error_of({folder.write("c.json", "{\"exploration\": 1}")}).starts_with("found no report"));
+    // No shard has the expected failure, and only the whole can tell.
+    shard_file({good, good}, 1);
+    CHECK(folder.lockstep_says("merge 2-1.json 2-2.json").code == 4);
+}
+
+}  // namespace lockstep::adapter
