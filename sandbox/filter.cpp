@@ -29,7 +29,7 @@ constexpr std::array harmless_calls{
     SYS_sched_get_priority_min, SYS_sched_get_priority_max,
     SYS_getuid, SYS_geteuid, SYS_getgid, SYS_getegid, SYS_getresuid, SYS_getresgid, SYS_getgroups,
     SYS_setuid, SYS_setgid, SYS_setreuid, SYS_setregid, SYS_setresuid, SYS_setresgid, SYS_setgroups,
-    SYS_setfsuid, SYS_setfsgid, SYS_capget, SYS_capset};
+    SYS_setfsuid, SYS_setfsgid};
 // clang-format on
 
 /// Old kernels lack these, too, so libraries try them and then take another way.

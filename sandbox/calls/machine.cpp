@@ -58,6 +58,16 @@ Answer limit_process(const Call& call) {
                                      call.args[2], call.args[3]});
 }
 
+/// The real kernel would not know the thread's number.
+Answer use_capabilities(const Call& call) {
+    const auto [version, thread] = call.get<std::array<int, 2>>(0);
+    if (thread == 0) return passes;
+    const Address header = call.kernel.page.lend(bytes_of(std::array{version, 0}));
+    const Answer answer = call.really(call.number, {header, call.args[1]});
+    call.put(0, call.guest.get<int>(header));
+    return answer;
+}
+
 Answer answer_request(const Call& call) {
     Request request{};
     std::copy_n(call.args.begin(), request.size(), request.begin());
@@ -74,6 +84,8 @@ Handlers machine_calls() {
             {SYS_sysinfo, get_system, quiet},
             {SYS_uname, get_names, quiet},
             {SYS_prlimit64, limit_process, quiet},
+            {SYS_capget, use_capabilities, quiet},
+            {SYS_capset, use_capabilities, quiet},
             {SYS_sched_getparam, get_priority, quiet},
             {SYS_getpriority, always<usual_priority>},
             {SYS_setpriority, always<0>},
