@@ -130,7 +130,8 @@ std::optional<Imitation> imitation_at(const Call& call, const std::string& path)
         return part_of_proc(call, path.substr(0, path.find_last_not_of('/') + 1).substr(5));
     if (path == "/sys/devices/system/cpu/online" || path == "/sys/devices/system/cpu/possible")
         return text_file("0\n");
-    if (below("/sys")) return Imitation{};
+    // Without its file, libuuid takes random numbers. With it, each run would change the next.
+    if (below("/sys") || below("/var/lib/libuuid")) return Imitation{};
     if (path == "/etc/hosts") return host_names(call.kernel);
     if (path == "/etc/hostname") return text_file(call.node.options.name + "\n");
     if (path == "/etc/resolv.conf") return text_file("");

@@ -50,11 +50,15 @@ std::shared_ptr<File> file_behind(const Call& call, const Location& place, Answe
     std::shared_ptr<Stamp> stamp = disk.stamp_of(file);
     if (is_new || (flags & O_TRUNC) != 0 || (!stamp && (flags & O_ACCMODE) != O_RDONLY))
         stamp = disk.touch(file, call.clock(Clock::Wall), is_new);
-    if (stamp) return std::make_shared<DiskFile>(call.kernel, stamp);
     std::error_code gone;
-    if (S_ISREG(file.st_mode) && !place.real.starts_with("/proc/"))
-        call.kernel.record.inputs.insert(std::filesystem::read_symlink(link, gone));
-    return nullptr;
+    const bool writes = (flags & O_ACCMODE) != O_RDONLY;
+    if (S_ISREG(file.st_mode) && (writes || !stamp) && !place.real.starts_with("/proc/")) {
+        const std::string path = std::filesystem::read_symlink(link, gone);
+        if (!writes) call.kernel.record.inputs.insert(path);
+        if (writes && disk.seen_path(path) == path)
+            call.kernel.record.note_outside(call.kernel.now(), call.thread, path);
+    }
+    return stamp ? std::make_shared<DiskFile>(call.kernel, stamp) : nullptr;
 }
 
 Answer open_file(const Call& call) {

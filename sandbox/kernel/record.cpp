@@ -39,10 +39,19 @@ void Record::add_bytes(std::string_view bytes) {
 void Record::note(Time time, const Thread& thread, long call, std::int64_t result) {
     digest = hash_words(digest, time, thread.id, call, result);
     ++calls;
+    if (trace_.is_open()) trace(time, thread, call_name(call), result);
+}
+
+void Record::note_outside(Time time, const Thread& thread, const std::string& path) {
     if (!trace_.is_open()) return;
+    bytes_ = path;
+    trace(time, thread, "outside", 0);
+}
+
+void Record::trace(Time time, const Thread& thread, const std::string& call, std::int64_t result) {
     trace_ << fmt::format("{}.{:09}\t{}\t{}\t{}\t{}\t{}\n", time / seconds(1).ns,
-                          time % seconds(1).ns, thread.process->label(), thread.id, call_name(call),
-                          result, bytes_);
+                          time % seconds(1).ns, thread.process->label(), thread.id, call, result,
+                          bytes_);
     bytes_.clear();
 }
 

@@ -28,6 +28,8 @@ public:
     /// Adds bytes that the thread has sent in the call that is noted next.
     void add_bytes(std::string_view bytes);
     void note(Time time, const Thread& thread, long call, std::int64_t result);
+    /// A later run may read this file. Only the trace says so.
+    void note_outside(Time time, const Thread& thread, const std::string& path);
     void lack(const Thread& thread, const std::string& what);
     void flush() { trace_.flush(); }
 
@@ -37,6 +39,8 @@ public:
     std::set<std::string> inputs;
 
 private:
+    void trace(Time time, const Thread& thread, const std::string& call, std::int64_t result);
+
     std::ofstream trace_;
     std::string bytes_;  ///< only for the trace
 };
