@@ -74,6 +74,7 @@ void Effort::on(const Stamp& stamp, const sim::LinkWasReset& e) {
 
 void Effort::on(const Stamp& stamp, const sim::ProcessStarted&) {
     known_[stamp.process] = {};
+    known_[stamp.process].paused = context_.stalls.stalled(stamp.process);
 }
 
 // COST-2. A server may spread its snapshots, so it has a factor of two in both directions.
@@ -83,7 +84,7 @@ void Effort::log_was_short(const Stamp& stamp, const Server& server) {
     const bool large = opened_ + context_.setup.locks.size() > context_.setup.large_table;
     const sim::SimTime due =
         later(server.long_since, large ? prompt + context_.setup.election_timeout_max : prompt);
-    if (stamp.at <= due) return;
+    if (stamp.at <= due || server.paused) return;
     context_.ledger.checked(PropertyId::Cost2);
     context_.ledger.object(
         PropertyId::Cost2, "snapshot-late", {due, stamp.process, stamp.ordinal}, [&] {
@@ -119,6 +120,24 @@ void Effort::on(const Stamp& stamp, const events::SnapshotInstalled& e) {
 
 void Effort::on(const Stamp& stamp, const events::Recovered& e) {
     known_[stamp.process].base = e.base_index;
+}
+
+/// Only a server that runs can write a snapshot. It is judged up to a pause, and anew after it.
+void Effort::on(const Stamp& stamp, const sim::Paused&) {
+    Server& server = known_[stamp.process];
+    log_was_short(stamp, server);
+    server.paused = true;
+}
+
+void Effort::on(const Stamp& stamp, const sim::Resumed&) {
+    Server& server = known_[stamp.process];
+    if (!server.paused || context_.stalls.stalled(stamp.process)) return;
+    server.paused = false;
+    server.long_since = std::max(server.long_since, stamp.at);
+}
+
+void Effort::on(const Stamp& stamp, const sim::ProcessStopped&) {
+    known_[stamp.process].long_since = sim::SimTime::never();
 }
 
 /// With a large table, a server may wait for one entry for each session and lock.

@@ -31,6 +31,9 @@ public:
     void on(const Stamp&, const events::SnapshotInstalled&);
     void on(const Stamp&, const sim::AssumptionBroken&) { may_fork_ = true; }
     void on(const Stamp&, const events::Recovered&);
+    void on(const Stamp&, const sim::Paused&);
+    void on(const Stamp&, const sim::Resumed&);
+    void on(const Stamp&, const sim::ProcessStopped&);
 
     void on(const Stamp&, const events::BecameLeader&);
     // Each of these events shows that the leader's last entry was useful.
@@ -81,6 +84,7 @@ private:
         Snapshot sent_to_it;
         LogIndex base;  ///< its snapshot covers the log up to this index
         sim::SimTime long_since = sim::SimTime::never();  ///< since when its log has been too long
+        bool paused = false;
     };
     /// How often a client has tried to open or renew one session, within one burst.
     struct Attempts {

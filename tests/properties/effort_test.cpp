@@ -128,6 +128,34 @@ TEST_CASE("properties: COST-2 objects to a log that grows on") {
     }
 }
 
+TEST_CASE("properties: COST-2 expects a snapshot only from a server that runs") {
+    Setup setup = cast();
+    setup.snapshot_every = 10;
+    Story story(setup);
+    story.by(n1, applies(21, 21));
+    const sim::Paused pause{sim::ClockMode{}, 0};
+    const Compacted snapshot{LogIndex(21)};
+    const Duration late = GENERATE(Duration{0}, Duration{1});
+    const Verdict if_in_time = late.ns == 0 ? Verdict::Held : Verdict::Violated;
+    SECTION("the time begins anew after overlapping pauses") {
+        story.by(n1, pause).at(seconds(1)).by(n1, pause).at(seconds(2)).by(n1, sim::Resumed{0});
+        story.at(seconds(2) + prompt + late).by(n1, snapshot);
+        CHECK(story.end(Cost2).verdict == if_in_time);
+    }
+    SECTION("a pause does not excuse what was late before it") {
+        story.at(prompt + late).by(n1, pause).at(seconds(2)).by(n1, sim::Resumed{0});
+        CHECK(story.by(n1, snapshot).end(Cost2).verdict == if_in_time);
+    }
+    SECTION("the pause of another server excuses nothing") {
+        story.by(n2, pause).at(prompt + late).by(n1, snapshot);
+        CHECK(story.end(Cost2).verdict == if_in_time);
+    }
+    SECTION("the run ends while the server is down") {
+        story.by(n1, sim::ProcessStopped{}).at(seconds(60));
+        CHECK(story.end(Cost2).verdict != Verdict::Violated);
+    }
+}
+
 TEST_CASE("properties: COST-2 allows a large table one entry for each session and lock") {
     const auto verdict = [](std::size_t locks, std::uint64_t entries, std::int64_t wait = 3) {
         Setup setup = cast();
