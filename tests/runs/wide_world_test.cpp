@@ -50,6 +50,14 @@ TEST_CASE("runs: forked logs, repeated renewals and forged requests raise no fal
     }
 }
 
+TEST_CASE("runs: a rude client gives up a session that it guessed before its restart") {
+    CHECK(judge({}, run(load_scenario("storm", {}).value(), 1'000'007)).as_expected());
+}
+
+TEST_CASE("runs: a pause in the middle of a snapshot raises no false alarm") {
+    CHECK(judge({}, run(load_scenario("wide-storm", {}).value(), 2'000'017)).as_expected());
+}
+
 TEST_CASE("runs: retries do not keep a slow log overloaded") {
     for (const std::uint64_t seed : {83'725, 85'034})
         CHECK(judge({}, run(load_scenario("wide-chaos", {}).value(), seed)).as_expected());

@@ -8,6 +8,8 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -107,6 +109,8 @@ private:
     FlatMap<sim::ProcessId, bool> down_;  ///< true for servers that are not running
     FlatMap<SessionId, NodeId> sessions_;
     FlatMap<LockId, LockView> locks_;
+    /// The sessions that each rude client has guessed, in all its lives.
+    FlatMap<sim::ProcessId, std::shared_ptr<std::set<SessionId>>> guessed_;
 };
 
 }  // namespace lockstep::services

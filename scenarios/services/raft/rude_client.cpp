@@ -2,7 +2,6 @@
 
 #include "scenarios/world/payloads.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace lockstep::services {
@@ -11,7 +10,6 @@ namespace {
 constexpr sim::TimerId client_timer = 0;
 constexpr sim::TimerId act_timer = 1;
 constexpr std::size_t requests_kept = 32;
-constexpr std::size_t sessions_kept = 256;
 /// First number for requests that this class invents. core/client never uses such high numbers.
 constexpr std::uint64_t own_requests = std::uint64_t{1} << 40;
 constexpr Duration longest_rest = milliseconds(400);
@@ -146,8 +144,7 @@ void RudeClient::name_strange_session() {
     const SessionId session(latest_.value + 1 + luck_.below(64));
     const LockId lock = locks_[luck_.below(locks_.size())];
     const RequestSeq seq(++strange_requests_);
-    if (named_.size() == sessions_kept) named_.pop_front();
-    named_.push_back(session);
+    named_->insert(session);
     // An old Open of this client may have opened the session unnoticed. The acquire is below its
     // own mark, so that it then takes no lock, which no history would explain.
     const wire::Request requests[] = {
@@ -188,7 +185,7 @@ void RudeClient::pump() {
     // This client may already have sent requests for this session before it was opened, even a
     // close. Their effects would look like errors of the service. So close the session and open
     // another one later.
-    if (std::ranges::find(named_, mine) == named_.end()) return;
+    if (!named_->contains(mine)) return;
     driver_.client.close(driver_.now(), driver_.effects);
     pump();
 }

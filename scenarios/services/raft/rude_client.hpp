@@ -5,6 +5,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
+#include <set>
+#include <utility>
 
 namespace lockstep::services {
 
@@ -25,6 +28,9 @@ public:
 
     /// Keeps to one group, which has these locks. See ClientDriver::join.
     void join(Route route, const wire::Roster& directory, std::vector<LockId> locks);
+    /// Keeps the numbers of the sessions that it guesses in `named`. Pass the same set at each
+    /// start of the process: requests and their answers may still arrive after a restart.
+    void remember_in(std::shared_ptr<std::set<SessionId>> named) { named_ = std::move(named); }
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
@@ -50,7 +56,8 @@ private:
     FlatMap<LockId, FencingToken> held_;
     std::deque<wire::Request> sent_;  ///< the latest requests
     SessionId latest_;                ///< the latest session of this client
-    std::deque<SessionId> named_;     ///< other sessions for which it sent requests
+    /// Other sessions for which it sent requests.
+    std::shared_ptr<std::set<SessionId>> named_ = std::make_shared<std::set<SessionId>>();
     std::uint64_t strange_requests_ = 0;
     struct {
         SessionId session;
