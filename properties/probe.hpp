@@ -4,16 +4,25 @@
 #include "core/events/lock_events.hpp"
 #include "properties/context.hpp"
 
+#include <algorithm>
+
 namespace lockstep::properties {
 
 /// LIVE-4 NothingStuck: at the end, when all holders have stopped, a fresh client is granted every
-/// lock that it asks for. A lock is not judged if the fresh client never asked for it. It is also
-/// not judged if other clients that should have stopped still pass it on to each other.
+/// lock that it asks for, and a session before that. A lock is not judged if the fresh client never
+/// asked for it, or if other clients that should have stopped still pass it on to each other.
 class Probe {
 public:
     explicit Probe(Context& context) : context_(context) {}
 
     void on(const Stamp&, const sim::Probing&) { probing_ = true; }
+    void on(const Stamp& stamp, const events::OpenSent&) {
+        if (probes(stamp)) opens_since_ = std::min(opens_since_, stamp.at);
+    }
+    void on(const Stamp& stamp, const events::SessionTold&) { answered_ |= probes(stamp); }
+    void on(const Stamp&, const events::LimitMet& e) {
+        answered_ |= probing_ && e.client == context_.setup.probe;
+    }
     void on(const Stamp& stamp, const events::AcquireCalled& e) {
         if (probes(stamp)) asked(stamp, e.lock);
     }
@@ -48,6 +57,8 @@ private:
     Context& context_;
     NodeMap<LockId, Lock> locks_;
     bool probing_ = false;
+    sim::SimTime opens_since_ = sim::SimTime::never();
+    bool answered_ = false;  ///< the fresh client got a session, needs none, or met a limit
 };
 
 }  // namespace lockstep::properties

@@ -25,6 +25,7 @@ void SteadyMajority::on(const Stamp& stamp, const events::VoteCast& e) {
                 overtaken_at_ = std::min(overtaken_at_, link.since);
     }
     voted_in_ = std::max(voted_in_, e.term);
+    if (e.candidate == stamp.process) luck_.campaigns(stamp, vacant_since(), e.term);
 }
 
 void SteadyMajority::on(const Stamp& stamp, const sim::LinkTroubled& e) {
@@ -66,7 +67,7 @@ void SteadyMajority::on(const Stamp& stamp, const sim::ProcessStopped&) {
 }
 
 void SteadyMajority::before_change(const Stamp& stamp) {
-    if (!last_) return;
+    if (!last_ && !voted_in_) return;
     office_ends(stamp, Office::Kept);
     last_change_ = stamp.at;
     vacancy_ends(stamp, false);
@@ -114,6 +115,7 @@ void SteadyMajority::office_ends(const Stamp& stamp, Office office) {
 }
 
 void SteadyMajority::on(const Stamp& stamp, const sim::LinkHiccup& e) {
+    luck_.hiccup(stamp, vacant_since(), e);
     const bool leads = stamp.process == leader_;
     if (!leads && e.peer != leader_) return;
     const Setup& setup = context_.setup;
@@ -158,23 +160,27 @@ void SteadyMajority::vacancy_ends(const Stamp& stamp, bool elected) {
     Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
     if (spread < setup.vote_time * 4) timeout = (timeout + setup.vote_time * 2) * 2;
     const Duration left = timeout * (elections_ + 1) * 3 / 2 + timeout * spare_timeouts - spent_;
-    const Duration took = stamp.at - since;
+    const Duration forgiven = luck_.forgiven(since, stamp.at);
+    const Duration took = stamp.at - since - forgiven;
+    luck_.vacancy_ends(since, stamp.at, elected);
     if (!elected && took <= left) return;
     context_.ledger.checked(PropertyId::Avail3);
     ++elections_;
     spent_ += took;
     if (took <= left) return;
+    const auto evidence = [&] {
+        std::string text = fmt::format(
+            "a majority of servers had no leader from {} to {}, although it was up, connected and "
+            "steady; its elections so far ({}) took {} together, with an election timeout of at "
+            "most {}",
+            say(since), say(stamp.at), elections_, say(spent_), say(setup.election_timeout_max));
+        if (forgiven.ns > 0) text += fmt::format("; bad luck explains another {}", say(forgiven));
+        if (const int rounds = luck_.implausible_rounds(); rounds > 0)
+            text += fmt::format("; {} rounds failed, too many for random timeouts", rounds);
+        return text;
+    };
     context_.ledger.object(PropertyId::Avail3, "elections-too-long",
-                           {later(since, left), {}, stamp.ordinal}, [&] {
-                               return fmt::format(
-                                   "a majority of servers had no leader from {} to {}, although it "
-                                   "was up, connected and "
-                                   "steady; its elections so far ({}) took {} together, with an "
-                                   "election timeout of at "
-                                   "most {}",
-                                   say(since), say(stamp.at), elections_, say(spent_),
-                                   say(setup.election_timeout_max));
-                           });
+                           {later(since, left + forgiven), {}, stamp.ordinal}, evidence);
     elections_ = 0;
     spent_ = {};
 }
@@ -182,6 +188,7 @@ void SteadyMajority::vacancy_ends(const Stamp& stamp, bool elected) {
 // AVAIL-4
 
 void SteadyMajority::on(const Stamp& stamp, const events::Appended& e) {
+    luck_.log_ends(stamp.process, e.term, e.index);
     if (stamp.process == leader_ && e.term == term_) last_ = e.index;
 }
 
@@ -208,12 +215,14 @@ void SteadyMajority::on(const Stamp& stamp, const events::Truncated& e) {
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::SnapshotInstalled& e) {
+    luck_.log_ends(stamp.process, e.term, e.index);
     if (leads_majority()) judge_follower(stamp, stamp.process);
     stored_at_[stamp.process] = stamp.at;
     durable_[stamp.process] = e.index;
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::Recovered& e) {
+    luck_.log_ends(stamp.process, e.last_term, e.last_index);
     if (e.last_index < durable_[stamp.process]) forgot_in_[stamp.process] = term_;
     durable_[stamp.process] = e.last_index;
 }

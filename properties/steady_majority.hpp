@@ -2,6 +2,7 @@
 
 #include "core/events/raft_events.hpp"
 #include "properties/context.hpp"
+#include "properties/election_luck.hpp"
 
 #include <cstdint>
 #include <vector>
@@ -14,11 +15,11 @@ namespace lockstep::properties {
 ///   AVAIL-3 ShortElections   if the majority has no leader, it soon elects one
 ///   AVAIL-4 FollowersCatchUp each of its servers soon has what the leader appended
 ///
-/// Election timeouts are random, so an election may take several attempts. Therefore the bound is
-/// for all elections of a run together: one and a half election timeouts for each, and a few more.
+/// The bound of AVAIL-3 is for all elections of a run together: one and a half election timeouts
+/// for each, and a few more. Time that an election loses by chance does not count (ElectionLuck).
 class SteadyMajority {
 public:
-    explicit SteadyMajority(Context& context) : context_(context) {}
+    explicit SteadyMajority(Context& context) : context_(context), luck_(context) {}
 
     void on(const Stamp& stamp, const events::VoteCast& e);
     void on(const Stamp&, const events::BecameLeader&);
@@ -48,6 +49,7 @@ public:
     void on(const Stamp& stamp, const sim::LinkTroubled& e);
     void on(const Stamp&, const sim::LinkHiccup&);
     void finish(const Stamp& stamp) { before_change(stamp); }
+    const ElectionLuck& luck() const { return luck_; }
 
 private:
     void changes(const Stamp& stamp, bool returns) {
@@ -74,6 +76,7 @@ private:
     void judge_follower(const Stamp&, sim::ProcessId server);
 
     Context& context_;
+    ElectionLuck luck_;
     Term term_;              ///< the highest term that had a leader
     sim::ProcessId leader_;  ///< the leader of that term; zero if it no longer leads
     sim::SimTime leads_since_;
@@ -112,7 +115,7 @@ private:
     Term transferred_in_;  ///< its leader has asked another server to take over, perhaps much later
     /// The pieces of snapshots that each server has taken since it last had all entries.
     NodeMap<sim::ProcessId, std::int64_t> pieces_;
-    Duration spent_;  ///< by all elections together
+    Duration spent_;  ///< by all elections together, without what chance has cost
 };
 
 }  // namespace lockstep::properties

@@ -110,7 +110,9 @@ void Suite::finish(sim::SimTime end) {
 }
 
 std::vector<Report> Suite::reports() const {
-    return checkers_->context.ledger.reports();
+    std::vector<Report> reports = checkers_->context.ledger.reports();
+    std::get<SteadyMajority>(checkers_->all).luck().amend(reports);
+    return reports;
 }
 
 std::uint64_t Suite::violations() const {

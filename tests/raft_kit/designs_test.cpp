@@ -116,6 +116,16 @@ TEST_CASE("designs: availability is judged") {
     expect_in(with_flaw("starves-one"), "AVAIL-4/follower-lags");
 }
 
+TEST_CASE("designs: elections that fail by design are no bad luck") {
+    for (const char* cluster : {"[cluster]\nservers = 2", "[cluster]\nservers = 3"}) {
+        INFO(cluster);
+        expect_in(with_flaw("draws-nothing", cluster), "too many for random timeouts");
+        const harness::Outcome outcome = with_flaw("grants-no-vote", cluster);
+        for (const char* code : {"AVAIL-3/", "LIVE-1/no-leader", "LIVE-4/lock-never-granted"})
+            expect_in(outcome, code);
+    }
+}
+
 TEST_CASE("designs: availability follows the voters") {
     // Two of four servers are left, but they are all the voters.
     const std::string shrunk = R"(

@@ -23,12 +23,22 @@ using Ids = std::set<ServerId>;
 enum class Kind : std::uint8_t { Vote, Voted, Append, Appended, Install, TakeOver };
 constexpr std::int64_t members_type = 1;
 
-enum class Flaw : std::uint8_t { None, CommitsAlone, StarvesOne, Resigns, Oversleeps, RefusesWork };
-constexpr world::Choice<Flaw, 6> flaw{
+enum class Flaw : std::uint8_t {
+    None,
+    CommitsAlone,
+    StarvesOne,
+    Resigns,
+    Oversleeps,
+    RefusesWork,
+    DrawsNothing,
+    GrantsNoVote
+};
+constexpr world::Choice<Flaw, 8> flaw{
     "flaw",
     Flaw::None,
     "a planted bug",
-    {"none", "commits-alone", "starves-one", "resigns", "oversleeps", "refuses-work"}};
+    {"none", "commits-alone", "starves-one", "resigns", "oversleeps", "refuses-work",
+     "draws-nothing", "grants-no-vote"}};
 
 struct Message {
     std::uint64_t term = 0;
@@ -202,6 +212,7 @@ private:
         const raft_kit::Config& config = host_.config();
         timeout_ =
             host_.now() + host_.process().prng().between(config.election_min, config.election_max);
+        if (flaw_ == Flaw::DrawsNothing) timeout_ = host_.now() + config.election_min;
         if (flaw_ == Flaw::Oversleeps) timeout_ = timeout_ + config.election_max * 12;
     }
 
@@ -222,7 +233,7 @@ private:
     }
 
     void on_vote(ServerId from, const Message& asked) {
-        if ((log_.vote() != 0 && log_.vote() != from) || leads() ||
+        if ((log_.vote() != 0 && log_.vote() != from) || leads() || flaw_ == Flaw::GrantsNoVote ||
             std::pair(asked.log_term, asked.index) < std::pair(term_at(log_.last()), log_.last()))
             // The candidate may not know yet that this server's removal is committed.
             return send(from, Kind::Voted, {0, commit_, term_at(commit_)});
