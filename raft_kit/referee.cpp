@@ -74,10 +74,12 @@ void Referee::elected(const Stamp& stamp, std::uint64_t term) {
         return fmt::format("became leader of term {}, although no entry of its log has added it",
                            term);
     });
-    const Node* change = log.change;
-    while (members_at_commit_ && !suffices(*change->members) && change->parent != nullptr)
-        change = change->previous_change();
-    check(stamp, PropertyId::Raft8, "leader-without-votes", suffices(*change->members), [&] {
+    // If members count at their commit, the last change may not count yet. Those before it do,
+    // because a leader waits for the commit of one change before it appends the next.
+    const Node* before = members_at_commit_ ? last_change_of_voters(log).parent : nullptr;
+    const bool has_votes =
+        suffices(*log.members) || (before != nullptr && suffices(*before->members));
+    check(stamp, PropertyId::Raft8, "leader-without-votes", has_votes, [&] {
         return fmt::format(
             "became leader of term {} with the stored votes of {}, although its log names the "
             "voters {}",
@@ -149,6 +151,15 @@ void Referee::commits(const Stamp& stamp, const Node& entry) {
         must_survive(stamp, entry, "committed");
     }
     settle();
+}
+
+void Referee::applies_ahead(const Stamp& stamp, Index index) {
+    const auto has_it = [index](const Known& server) {
+        return server.durable != nullptr && server.durable->index >= index;
+    };
+    check(stamp, PropertyId::Quorum1, "commit-without-quorum",
+          index <= committed_->index || std::ranges::any_of(servers_, has_it),
+          [&] { return fmt::format("applied entry {}, which is on no disk", index); });
 }
 
 Servers Referee::would_vote_for(const Node& log) const {

@@ -43,6 +43,8 @@ public:
     void changed_members(const Stamp& stamp, const Node& change, bool leads);
     void counts_on(const Stamp& stamp, const Servers& voters);
     void commits(const Stamp& stamp, const Node& entry);
+    /// The server applies an entry that it has not written yet.
+    void applies_ahead(const Stamp& stamp, Index index);
     void applied(Index index, std::uint64_t state_hash) { states_.emplace(index, state_hash); }
     /// The last command that any server has applied up to this index, and the state after it.
     std::pair<Index, std::uint64_t> state_at(Index index) const;

@@ -51,6 +51,9 @@ void Witness::extend(const Entry& entry, bool report) {
 
 void Witness::appended(const Entry& entry) {
     look(false);
+    // Nobody has led term 0, so the referee would take the entry for a founding one, and skip it.
+    LOCKSTEP_ASSERT(entry.term != 0 || !leads_,
+                    "a leader appends an entry of term 0; set Entry::term, and count terms from 1");
     if (in_sight_) extend(entry, true);
 }
 
@@ -204,6 +207,7 @@ void Witness::applied(Index index, std::uint64_t state_hash) {
     const Node& entry = log().at(index);
     emit(events::Applied{LogIndex(index), Term(entry.term), state_hash});
     if (in_sight_ && entry.index == index) run_.referee.commits(stamp(), entry);
+    if (entry.index < index) run_.referee.applies_ahead(stamp(), index);
     run_.referee.applied(index, state_hash);
 }
 

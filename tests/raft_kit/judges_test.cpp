@@ -69,6 +69,35 @@ TEST_CASE("judges: a spare server must not lead") {
               "RAFT-8/leader-is-no-member: server n4 became leader of term 1");
 }
 
+TEST_CASE("judges: if members count at their commit, only the last change may be ignored") {
+    // n1 was the only voter once, and now leads again without asking anybody.
+    const auto after = [](bool second_change) {
+        const auto script = [second_change](Puppet& p) {
+            p.at(1, {1}, [&] { p.lead(1); });
+            p.at(2, {1}, [&] { p.set_voters(1, {1, 2}); });
+            p.at(3, {1}, [&] { p.believes.commit = 1; });
+            if (second_change) p.at(4, {1}, [&] { p.set_voters(1, {1, 2, 3}); });
+            p.at(5, {1}, [&] { p.lead(2); });
+        };
+        return play(script, "servers = 1\nspares = 2", "puppet-at-commit");
+    };
+    CHECK(violations_in(after(false)).empty());
+    expect_in(after(true), "RAFT-8/leader-without-votes: server n1 became leader of term 2");
+}
+
+TEST_CASE("judges: an entry may be applied before it is written, if another server has it") {
+    const auto applies_second = [](bool others_have_it) {
+        return play([others_have_it](Puppet& p) {
+            found(p);
+            if (others_have_it) p.at(3, {2, 3}, [&] { p.add(1); });
+            p.at(4, {1}, [&] { p.host.apply(2, Puppet::command()); });
+        });
+    };
+    CHECK(violations_in(applies_second(true)).empty());
+    expect_in(applies_second(false),
+              "QUORUM-1/commit-without-quorum: server n1 applied entry 2, which is on no disk");
+}
+
 TEST_CASE("judges: logs") {
     expect_in(after_founding(1, [](Puppet& p) { p.store().truncate(1); }),
               "RAFT-2/leader-truncated-log: server n1 truncated its log from index 1");

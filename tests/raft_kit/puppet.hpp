@@ -77,12 +77,15 @@ public:
     std::set<raft_kit::ServerId> counts_on;
 };
 
-/// Runs the script on each server, in each life. The services are `puppet` and `puppet-files`.
+/// Runs the script on each server, in each life. The services are `puppet`, `puppet-at-commit` and
+/// `puppet-files`.
 inline harness::Outcome play(Puppet::Script script, const std::string& cluster = "servers = 3",
                              const std::string& service = "puppet") {
     if (harness::find_service("puppet") == nullptr) {
         raft_kit::add_raft<Puppet>("puppet",
                                    {.changes_members = true, .takes_failed_writes = true});
+        raft_kit::add_raft<Puppet>("puppet-at-commit",
+                                   {.changes_members = true, .members_at_commit = true});
         raft_kit::add_raft<Puppet>("puppet-files", {.own_files = true, .not_promised = {"RAFT-6"}});
     }
     Puppet::script() = std::move(script);
