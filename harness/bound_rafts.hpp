@@ -25,6 +25,9 @@ struct BoundRaft {
     void fit(scenario::Resolved& settings) const;
 };
 
+/// Begins the note of a server that reads a message an election timeout after it arrived, or later.
+inline constexpr std::string_view inbox_lags = "lags behind its inbox";
+
 void add_bound_raft(BoundRaft raft);
 /// Returns null for any other service.
 const BoundRaft* bound_raft(std::string_view service);

@@ -1,5 +1,7 @@
 #include "raft_kit/hosted_server.hpp"
 
+#include "harness/bound_rafts.hpp"
+
 #include "raft_kit/packet.hpp"
 #include <fmt/core.h>
 
@@ -14,6 +16,8 @@ namespace {
 constexpr sim::TimerId tick_timer = 0;
 constexpr sim::TimerId meddle_timer = 1;
 constexpr sim::TimerId restart_timer = 2;
+/// The simulator cannot end such a loop, because all these steps run within one of its own.
+constexpr std::uint64_t most_steps_in_an_instant = 1'000'000;
 
 Config config_of(Run& run, const sim::Process& process) {
     const scenario::Resolved& settings = run.settings;
@@ -59,9 +63,14 @@ void HostedServer::serve() {
     tick_at(now() + config_.heartbeat / 2);
     process_.set_timer(meddle_timer, now());
     server_->start();
-    while (true) {
+    sim::SimTime instant;
+    for (std::uint64_t steps = 0;; ++steps) {
         end_step();
         block_until([this] { return !steps_.empty(); });
+        if (instant != process_.true_now()) steps = 0;
+        instant = process_.true_now();
+        LOCKSTEP_ASSERT(steps < most_steps_in_an_instant,
+                        "{} posts steps without end, while no time passes", process_.name());
         const std::function<void()> step = std::move(steps_.front());
         steps_.pop_front();
         step();
@@ -103,10 +112,7 @@ void HostedServer::on_message(sim::Process&, sim::Envelope& message) {
     if (payload.holds<Packet>()) {
         post([this, from, packet = std::move(payload.get<Packet>()), arrived = now()] {
             const std::size_t kind = std::size_t{packet.kind} - run_.binding.first_kind;
-            if (now() - arrived >= config_.heartbeat / 2)
-                run_.recorder.note(process_.id(), "only now reads the {} from {}",
-                                   run_.binding.library.messages[kind],
-                                   run_.settings.servers[from.value - 1]);
+            tell_lag(from, kind, now() - arrived);
             server_->receive(from.value, kind, packet.bytes.text());
         });
     } else if (payload.holds<wire::Request>()) {
@@ -118,6 +124,17 @@ void HostedServer::on_message(sim::Process&, sim::Envelope& message) {
             desks_->operations.take(from, request);
         });
     }
+}
+
+void HostedServer::tell_lag(NodeId from, std::size_t kind, Duration waited) {
+    if (waited < config_.heartbeat / 2) return;
+    const std::string& message = run_.binding.library.messages[kind];
+    const std::string& sender = run_.settings.servers[from.value - 1];
+    if (waited < config_.election_min)
+        return run_.recorder.note(process_.id(), "only now reads the {} from {}", message, sender);
+    run_.recorder.note(process_.id(), "{}: the {} from {} has waited {} ms, with {} more behind it",
+                       harness::inbox_lags, message, sender, waited.ns / milliseconds(1).ns,
+                       steps_.size());
 }
 
 void HostedServer::on_timer(sim::Process&, sim::TimerId timer) {

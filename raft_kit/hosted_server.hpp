@@ -50,6 +50,7 @@ private:
     Desks& desks();
     void serve();
     void end_step();
+    void tell_lag(NodeId from, std::size_t kind, Duration waited);
     void on_disk_failure();
     void end_life();
 

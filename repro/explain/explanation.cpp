@@ -1,5 +1,7 @@
 #include "repro/explain/explanation.hpp"
 
+#include "harness/bound_rafts.hpp"
+
 #include "repro/explain/causality.hpp"
 #include "repro/explain/one_group.hpp"
 #include "repro/explain/traces.hpp"
@@ -305,6 +307,19 @@ void tell_excuse(Telling& t) {
     }
 }
 
+/// A server that reads its messages late may be the reason why a time limit has passed.
+void tell_lagging_inbox(Telling& t) {
+    for (Place place = std::min(t.at + 1, t.log.size()); place-- > 0;) {
+        if (t.violation.at - t.log.time(place) > t.settings.live1_bound()) return;
+        const auto* note = std::get_if<MessageLine>(&t.log.at(place).what);
+        if (note == nullptr || !note->is_note || !note->text.starts_with(inbox_lags)) continue;
+        t.step(place, Rank::Needed);
+        add_fact(t,
+                 fmt::format("At {}, {} {}.", t.words.when(place), t.words.who(place), note->text));
+        return;
+    }
+}
+
 /// Says what went wrong, and which kind of bug it looks like. The story has the details.
 std::string cause_of(const Telling& t) {
     // If `harm` is a general sentence, the reader does not know the evidence yet. So it comes
@@ -369,6 +384,8 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     } else if (!tell_own_kind(t) && !tell_replica_kind(t)) {
         tell_facts(t);
     }
+    const std::string_view code = properties::code_of(violation.id);
+    if (code.starts_with("AVAIL-") || code.starts_with("LIVE-")) tell_lagging_inbox(t);
     show_relied_on(t);
     tell_excuse(t);
     const Causality causes(log);

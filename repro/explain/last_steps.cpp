@@ -1,9 +1,13 @@
 #include "repro/explain/last_steps.hpp"
 
+#include "text/text.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <string_view>
+#include <tuple>
 #include <utility>
 #include <variant>
 
@@ -64,6 +68,25 @@ std::vector<Place> unfinished_change(const Chronicle& log) {
         operated = operated || kind == events::ChangeTold::name;
     }
     return operated ? places : std::vector<Place>();
+}
+
+/// Says who sent the most messages in the last second of the log. Returns "" if it has none.
+std::string flood_in(const Chronicle& log, const Phrases& words) {
+    std::map<std::tuple<sim::ProcessId, sim::ProcessId, std::string_view>, std::uint64_t> counts;
+    std::uint64_t all = 0;
+    for (Place place = log.size();
+         place-- > 0 && log.time(nowhere) - log.time(place) < seconds(1);) {
+        const auto* line = std::get_if<MessageLine>(&log.at(place).what);
+        if (line == nullptr || line->is_note) continue;
+        ++counts[{log.process(place), line->to, line->kind}];
+        ++all;
+    }
+    const auto most = std::ranges::max_element(counts, {}, [](const auto& c) { return c.second; });
+    if (most == counts.end()) return "";
+    const auto& [from, to, kind] = most->first;
+    return fmt::format(
+        "{} messages were sent in the last second; {} of them were {} from {} to {}.", grouped(all),
+        grouped(most->second), kind, words.who(from), words.who(to));
 }
 
 }  // namespace
@@ -130,6 +153,7 @@ Explanation last_steps(const Outcome& outcome, const scenario::Resolved& setting
         out.processes = {active};
         out.cause = last_input(log, words, active, out.at, log.size());
     }
+    if (outcome.end_detail.starts_with("too many messages")) out.cause = flood_in(log, words);
     return out;
 }
 

@@ -18,6 +18,10 @@ harness::Outcome alone(const Puppet::Script& deed) {
     return play([&](Puppet& p) { p.at(1, {1}, [&] { deed(p); }); }, "servers = 1");
 }
 
+void post_for_ever(Puppet& p) {
+    p.host.post([&p] { post_for_ever(p); });
+}
+
 }  // namespace
 
 TEST_CASE("host: the next life finds what was synced") {
@@ -121,6 +125,12 @@ TEST_CASE("host: misused memory ends only the run") {
 
 TEST_CASE("host: mistakes of a binding are named") {
     expect_in(alone([](Puppet& p) { p.host.send(1, 3, ""); }), "Library::messages has 1 names");
+    expect_in(alone([](Puppet& p) {
+                  p.lead(1);
+                  p.add(0);
+              }),
+              "set Entry::term");
+    expect_in(alone(post_for_ever), "n1 posts steps without end");
     expect_in(alone([](Puppet& p) { p.host.report(); }), "set Library::own_files");
     expect_in(play([](Puppet& p) { p.lead(1); }, "servers = 1", "puppet-files"),
               "call LogReport::recovered");

@@ -1,4 +1,5 @@
 // Explanations that rebuild the servers' logs, to name the entry, vote or snapshot that went wrong.
+#include "harness/bound_rafts.hpp"
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
 
@@ -189,6 +190,30 @@ TEST_CASE("explain: an operator that cannot finish is shown with each server's m
     const auto steps = harness::last_steps(log.outcome(), log.settings());
     tells(steps, {"did not finish", "is elected", "voters n1, n2", "voters n2\n", "remove n1"});
     CHECK(steps.story.size() == 4);
+}
+
+TEST_CASE("explain: a server that lags behind its inbox is named if a time limit passes soon") {
+    const auto cause = [](std::int64_t ms) {
+        FailureLog log;
+        log.settings().election_max = seconds(1);
+        log.election(1, n1, 1).outcome().log.push_back(
+            {sim::SimTime() + milliseconds(2), n2,
+             harness::MessageLine{std::string(harness::inbox_lags) + ": 40 wait", true}});
+        log.at(ms, n1, events::Appended{second, Term(1), 1});
+        return log.why(PropertyId::Avail4, 0, "server n2 did not have", "follower-lags").cause;
+    };
+    CHECK(contains(cause(1'000), "At 0.002, n2 lags behind its inbox: 40 wait."));
+    CHECK(!contains(cause(100'000), "inbox"));
+}
+
+TEST_CASE("explain: a flood of messages is counted") {
+    FailureLog log;
+    log.sent(1, n2, n1, 1).sent(2'000, n2, n1, 2);
+    for (int number = 3; number < 8; ++number) log.sent(2'500, n1, n2, number);
+    log.outcome().end = harness::End::Stuck;
+    log.outcome().end_detail = "too many messages in flight at 2.500 s";
+    tells(harness::last_steps(log.outcome(), log.settings()),
+          {"6 messages were sent in the last second; 5 of them were", "from n1 to n2"});
 }
 
 }  // namespace lockstep::test::explain::replicas
