@@ -34,7 +34,7 @@ public:
     int implausible_rounds() const {
         return vacancy_.chance < least_plausible ? vacancy_.spoilt : 0;
     }
-    /// Call this when a leader is elected, or the majority may change.
+    /// Call this if AVAIL-3 holds when a leader is elected, or when the majority may change.
     void vacancy_ends(sim::SimTime since, sim::SimTime now, bool elected);
 
     /// Other time limits allow for an election of ordinary length. Withdraws the violations that

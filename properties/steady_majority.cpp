@@ -162,7 +162,7 @@ void SteadyMajority::vacancy_ends(const Stamp& stamp, bool elected) {
     const Duration left = timeout * (elections_ + 1) * 3 / 2 + timeout * spare_timeouts - spent_;
     const Duration forgiven = luck_.forgiven(since, stamp.at);
     const Duration took = stamp.at - since - forgiven;
-    luck_.vacancy_ends(since, stamp.at, elected);
+    if (took <= left) luck_.vacancy_ends(since, stamp.at, elected);
     if (!elected && took <= left) return;
     context_.ledger.checked(PropertyId::Avail3);
     ++elections_;
