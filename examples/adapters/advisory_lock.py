@@ -27,4 +27,4 @@ for verb in map(str.strip, sys.stdin):
     except psycopg2.Error as error:
         connection = None
         answer = f"unknown {error!r}"
-    print("lockstep:", verb, answer, flush=True)
+    print(f"lockstep: {verb} {answer}", flush=True)

@@ -23,4 +23,4 @@ for verb in map(str.strip, sys.stdin):
         answer = "no"
     except redis.RedisError as error:
         answer = f"unknown {error!r}"
-    print("lockstep:", verb, answer, flush=True)
+    print(f"lockstep: {verb} {answer}", flush=True)

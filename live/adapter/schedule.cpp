@@ -384,7 +384,12 @@ bool misses_message(const Play& play, const Verdict& verdict, const Setup& setup
 
 Results run_plan(const Plan& plan, const Setup& setup) {
     const auto work = live::WorkFolder::make();
-    if (work) return Scheduler(plan, setup, std::filesystem::absolute(work.value().path())).run();
+    if (work) {
+        const std::filesystem::path folder = std::filesystem::absolute(work.value().path());
+        Setup with_store = setup;
+        with_store.store = folder / "store";
+        return Scheduler(plan, std::move(with_store), folder).run();
+    }
     const Error& error = work.error();
     return {{},          "",
             setup.lease, std::vector<bool>(plan.choices.size()),

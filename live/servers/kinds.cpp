@@ -335,6 +335,10 @@ Result<std::string> find_program(const ServerKind& kind, const std::string& give
     return std::filesystem::absolute(*program).string();
 }
 
+std::string reusable_files(const ServerKind& kind) {
+    return kind.steps == postgres_steps || kind.steps == pgbouncer_steps ? "data" : "";
+}
+
 std::string node_name(const ServerKind& kind, std::size_t node) {
     return kind.teamwork == Teamwork::Failover && node >= first_sentinel
                ? fmt::format("sentinel-{}", node - first_sentinel + 1)

@@ -94,6 +94,8 @@ const std::vector<ServerKind>& server_kinds();
 const ServerKind* server_kind(const std::string& name);
 /// Returns the path of the server's program. `given` is the user's choice, or empty.
 Result<std::string> find_program(const ServerKind& kind, const std::string& given);
+/// Names the folder that the first step of a lone node makes, if that is slow and a copy will do.
+std::string reusable_files(const ServerKind& kind);
 /// "n1", or "sentinel-1".
 std::string node_name(const ServerKind& kind, std::size_t node);
 /// Returns product and version, such as "Redis 7.0.15", from the whole answer to a probe.

@@ -3,6 +3,7 @@
 #include "live/drivers/driver.hpp"
 #include "live/drivers/server_group.hpp"
 #include "live/simulated/guest_environment.hpp"
+#include "live/simulated/prepared_files.hpp"
 #include "live/simulated/simulated_host.hpp"
 #include "live/simulated/simulated_line.hpp"
 #include <fmt/core.h>
@@ -46,8 +47,6 @@ public:
           transcript_(simulation.log, [this] { return world_->now(); }),
           prober_(setup.servers()),
           servers_(setup, transcript_) {
-        // Guests see these rights, and a server may run as another user.
-        std::filesystem::permissions(folder_, std::filesystem::perms(0711));
         std::filesystem::create_directories(folder_ / "shared");
         for (std::size_t i = 0; i < setup.servers(); ++i) add_server(i);
         world_->add_node({"prober", address_at(prober_place), true});
@@ -176,7 +175,18 @@ private:
 
 std::unique_ptr<SimulatedEngine> make_simulated_engine(const Setup& setup,
                                                        const Simulation& simulation) try {
-    return std::make_unique<SandboxEngine>(setup, simulation);
+    const std::string reusable = setup.server == nullptr ? "" : live::reusable_files(*setup.server);
+    const std::filesystem::path own_store = simulation.folder / "prepared";
+    // Guests see these rights, and a server may run as another user.
+    std::filesystem::permissions(simulation.folder, std::filesystem::perms(0711));
+    const std::filesystem::path prepared =
+        reusable.empty() ? ""
+                         : prepared_files(setup, setup.store.empty() ? own_store : setup.store);
+    auto engine = std::make_unique<SandboxEngine>(setup, simulation);
+    if (!prepared.empty())
+        copy_prepared(prepared, simulation.folder / server_name(setup, 0) / reusable);
+    std::filesystem::remove_all(own_store);
+    return engine;
 } catch (const sandbox::Failure& failure) {
     throw Refusal(failure.what());
 }

@@ -5,6 +5,7 @@
 #include "live/servers/kinds.hpp"
 
 #include <cstddef>
+#include <filesystem>
 #include <optional>
 #include <string>
 
@@ -36,6 +37,8 @@ struct Setup {
     /// `ttl`.
     Duration lease;
     Duration hand_over;  ///< from a release to the next grant, as the survey has measured it
+    /// Where simulated runs may keep files for each other, to start faster. It changes no run.
+    std::filesystem::path store = {};
 
     /// Zero for locks in files.
     std::size_t servers() const { return server == nullptr ? 1 : server->nodes; }
