@@ -141,7 +141,8 @@ std::string what_is_missing(const Situation& situation, const Setup& setup) {
     if (situation.needs == Needs::Clock)
         return setup.can_shift_clocks ? "" : "wrong clocks (apt-get install libfaketime)";
     if (teamwork == Teamwork::Alone)
-        return "several servers (redlock, redis-failover, etcd-cluster, zookeeper-cluster)";
+        return "several servers (redlock, redis-failover, etcd-cluster, zookeeper-cluster, "
+               "lockstepd-cluster)";
     if (situation.needs == Needs::Leader && teamwork == Teamwork::Independent)
         return "the loss of a leader (these servers have none)";
     if (situation.needs == Needs::Votes && teamwork != Teamwork::Independent)
