@@ -28,7 +28,9 @@ Duration in_whole_ms(Duration span) {
 class FaultDrawer {
 public:
     FaultDrawer(const Subject& subject, std::uint64_t seed)
-        : setup_(subject.setup), random_(hash_words(seed, std::uint64_t{0xfa17})) {
+        : setup_(subject.setup),
+          knows_calls_(!subject.own),
+          random_(hash_words(seed, std::uint64_t{0xfa17})) {
         episode_.seed = seed;
         episode_.clients = subject.own ? std::clamp<std::size_t>(subject.own->clients, 2, 4)
                                        : setup_.permits + pick({1U, 2U, 2U, 3U});
@@ -113,11 +115,12 @@ private:
         sim::Trigger trigger{sim::Trigger::On::Point,
                              pick({"before-acquire", "after-grant", "before-release"}),
                              std::nullopt};
-        if (in_tenths(5)) {
+        if (in_tenths(7)) {
             trigger.on = sim::Trigger::On::Message;
-            trigger.what = pick({"call", "call-reply"});
-            trigger.where = fault.aim;
-            trigger.nth = pick({1U, 1U, 2U, 3U});
+            trigger.what = knows_calls_ ? pick({"call", "acquire", "acquire", "release"}) : "call";
+            if (trigger.what == "call") trigger.where = fault.aim;
+            if (in_tenths(5)) trigger.what += "-reply";
+            trigger.nth = pick({1U, 1U, 1U, 2U, 2U, 3U});
         }
         fault.trigger = trigger;
         fault.aim = {sim::Aim::By::Trigger, ""};
@@ -177,6 +180,7 @@ private:
     }
 
     const Setup& setup_;
+    const bool knows_calls_;  ///< see Cast::call_of()
     Prng random_;
     Episode episode_;
     std::vector<sim::FaultKind> kinds_;

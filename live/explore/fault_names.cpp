@@ -26,13 +26,14 @@ std::string why_unknown(std::string_view name, const Setup& setup, std::size_t c
 std::string why_never_met(const sim::Trigger& trigger, const Setup& setup, std::size_t clients) {
     const bool is_known =
         trigger.on == sim::Trigger::On::Message
-            ? is_one_of(trigger.what, {"call", "call-reply"})
+            ? is_one_of(trigger.what, {"call", "call-reply", "acquire", "acquire-reply", "release",
+                                       "release-reply"})
             : trigger.on == sim::Trigger::On::Point &&
                   is_one_of(trigger.what, {"before-acquire", "after-grant", "before-release"});
     if (!is_known)
         return fmt::format(
             "found the trigger '{}'; expected the point before-acquire, after-grant or "
-            "before-release, or the message call or call-reply",
+            "before-release, or the message call, acquire or release, each also with -reply",
             trigger.what);
     return trigger.where ? why_unknown(trigger.where->name, setup, clients) : "";
 }

@@ -97,9 +97,12 @@ FaultPlayer::~FaultPlayer() {
 }
 
 sandbox::Tap::Fate FaultPlayer::Ear::see(const Bytes& bytes) {
-    if (!player_.meet(sim::Trigger::On::Message, bytes.is_from_opener ? "call" : "call-reply",
-                      client_))
-        return Fate::Pass;
+    bool completes = false;
+    for (const std::string_view call : {std::string_view("call"), player_.cast_.call_of(client_)}) {
+        const std::string name = std::string(call) + (bytes.is_from_opener ? "" : "-reply");
+        completes = player_.meet(sim::Trigger::On::Message, name, client_) || completes;
+    }
+    if (!completes) return Fate::Pass;
     is_holding = true;
     return Fate::Wait;
 }

@@ -49,6 +49,9 @@ public:
     virtual std::optional<std::size_t> holder() const = 0;
     /// The client that has waited longest.
     virtual std::optional<std::size_t> next_waiter() const = 0;
+    /// "acquire" while the client asks for a lock that has room for it, "release" while it releases
+    /// the lock. Empty otherwise.
+    virtual std::string_view call_of(std::size_t /*client*/) const { return {}; }
     /// Overlapping faults make one call. The player itself pauses and kills the client's node:
     /// after the call for a pause or a kill, and before the call for its end.
     virtual void set_paused(std::size_t client, bool is_paused) = 0;
@@ -65,7 +68,8 @@ std::string why_unplayable(const sim::FaultPlan& plan, const Setup& setup, std::
 ///
 /// The roles are `leader`, `follower`, `holder` and `next-waiter`. A trigger is a point (see
 /// reach()), or the message `call` or `call-reply`: bytes that a client sends to a server, or gets
-/// from it. Both are met by that client, and the fault also hits these bytes.
+/// from it. `acquire` and `release`, also with `-reply`, are such bytes during Cast::call_of().
+/// That client meets the trigger, and the fault also hits these bytes.
 class FaultPlayer {
 public:
     /// The times of the plan count from now. The plan must be playable.

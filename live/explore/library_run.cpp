@@ -64,6 +64,17 @@ public:
         return first == nullptr ? std::nullopt : std::optional(first->number());
     }
 
+    std::string_view call_of(std::size_t client) const override {
+        const Client& one = actors_[client].client();
+        if (const auto& call = one.open_call(); call && call->verb == Verb::Release)
+            return "release";
+        const auto holders = std::ranges::count_if(actors_, [&](const Actor& actor) {
+            const Client& other = actor.client();
+            return other.holds() && !(other.role().is_reader && one.role().is_reader);
+        });
+        return one.wants() && static_cast<std::size_t>(holders) < setup_.permits ? "acquire" : "";
+    }
+
     void set_paused(std::size_t client, bool is_paused) override {
         actors_[client].set_paused(is_paused);
     }

@@ -64,10 +64,27 @@ TEST_CASE("explore-drawing: seeds differ in their kinds, and together have all")
     }
     CHECK(mixes.size() > 30);
     CHECK(faults > 500);
-    for (const char* word :
-         {"pause", "cut", "delay", "reset", "crash-kill", "clock-drift", "clock-step", "leader",
-          "holder", "next-waiter", "n3", "client-d", "call", "call-reply", "before-acquire",
-          "after-grant", "before-release", "one way", "outage"}) {
+    for (const char* word : {"pause",
+                             "cut",
+                             "delay",
+                             "reset",
+                             "crash-kill",
+                             "clock-drift",
+                             "clock-step",
+                             "leader",
+                             "holder",
+                             "next-waiter",
+                             "n3",
+                             "client-d",
+                             "call",
+                             "call-reply",
+                             "acquire-reply",
+                             "release",
+                             "before-acquire",
+                             "after-grant",
+                             "before-release",
+                             "one way",
+                             "outage"}) {
         INFO(word);
         CHECK(seen.contains(word));
     }
