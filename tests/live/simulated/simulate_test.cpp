@@ -221,12 +221,47 @@ TEST_CASE("simulate: guests get no variable that differs between two shells") {
     }
 }
 
+TEST_CASE("simulate: files that runs share change no run of PostgreSQL", "[long]") {
+    adapter::Setup setup;
+    setup.server = live::server_kind("postgres");
+    const auto program = live::find_program(*setup.server, "");
+    if (!program) WARN("not tested: " << program.error().message);
+    if (!program || !can_simulate()) return;
+    setup.server_program = program.value();
+    const Folder folder;
+    std::filesystem::permissions(folder.path(), std::filesystem::perms::others_exec,
+                                 std::filesystem::perm_options::add);
+    const auto digest_of = [&](const std::string& name) {
+        const std::string path = folder.path() + "/" + name;
+        std::filesystem::create_directory(path);
+        posix::Child::function([&] {
+            const auto engine = adapter::make_simulated_engine(setup, {5, path, path + ".log"});
+            engine->start_servers();
+            while (!engine->are_servers_ready())
+                engine->wait_until(engine->now() + milliseconds(20).ns);
+            folder.write(name + ".digest", std::to_string(engine->world().digest()));
+            return 0;
+        }).wait();
+        CHECK(folder.read(name + ".log").find("creating subdirectories") == std::string::npos);
+        return folder.read(name + ".digest");
+    };
+    const std::string alone = digest_of("alone");
+    REQUIRE_FALSE(alone.empty());
+    setup.store = folder.path() + "/store";
+    CHECK(digest_of("first") == alone);
+    CHECK(std::filesystem::exists(setup.store));
+    CHECK(digest_of("second") == alone);
+}
+
 TEST_CASE("simulate: a cluster of lockstepd forms, loses its leader and restarts", "[long]") {
     const std::string control = std::string(places::build_dir) + "/lockstepctl";
     if (!can_simulate("test -x " + control)) return;
-    require_result("lockstepd-cluster --wrapper '" + control +
-                       " --server {servers} lock --lease {ttl_ms}ms {lock} -- {job}'",
-                   "leader-killed,server-restarted", "passed");
+    const std::string subject = "lockstepd-cluster --wrapper '" + control +
+                                " --server {servers} lock --lease {ttl_ms}ms {lock} -- {job}'";
+    require_result(subject, "leader-killed,server-restarted", "passed");
+    const Answer real = Folder().lockstep_says("live " + subject + " --situation leader-killed");
+    INFO(real.out);
+    CHECK((real.code == 0 || says(real, "the machine stalled")));
 }
 
 }  // namespace lockstep::test::program::simulated
