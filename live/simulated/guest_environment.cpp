@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <cstdlib>
 #include <fstream>
 #include <string_view>
@@ -15,15 +16,17 @@ namespace {
 /// What differs between two shells or two jobs of one user. A star stands for any ending.
 constexpr std::string_view passing_variables =
     // Shells, terminals and sessions.
-    " _ OLDPWD PWD SHLVL PS1 PS2 PS4 PROMPT_COMMAND HIST* LINES COLUMNS LS_COLORS LSCOLORS LESS*"
+    " _ OLDPWD PWD SHLVL PS1 PS2 PS4 PROMPT_COMMAND HISTFILE HISTSIZE HISTCONTROL"
+    " LINES COLUMNS LS_COLORS LSCOLORS LESS*"
     " COLORTERM COLORFGBG TERM* TMUX* STY WINDOW* VTE_* KITTY_* KONSOLE_* ALACRITTY_* WEZTERM_*"
     " ITERM_* GNOME_* WT_* WSL_INTEROP VSCODE_* SSH_* SUDO_* GPG_* DISPLAY WAYLAND_* XAUTHORITY"
     " XDG_* DBUS_* SESSION_MANAGER DESKTOP_* MOTD_SHOWN MAIL HOSTNAME TMPDIR TMP TEMP"
     " INVOCATION_ID JOURNAL_STREAM SYSTEMD_EXEC_PID MANAGERPID"
     // Builds and CI.
     " MAKEFLAGS MAKELEVEL MFLAGS CTEST_* CI CI_* GITHUB_* RUNNER_* ACTIONS_* GITLAB_* BUILDKITE*"
-    " CIRCLE* TRAVIS* JENKINS_* HUDSON_* BUILD_* JOB_* EXECUTOR_NUMBER NODE_NAME NODE_LABELS"
-    " TEAMCITY_* BITBUCKET_* DRONE* AGENT_* SYSTEM_* CODEBUILD_*"
+    " CIRCLE* TRAVIS* JENKINS_* HUDSON_* EXECUTOR_NUMBER NODE_NAME NODE_LABELS JOB_URL"
+    " BUILD_ID BUILD_NUMBER BUILD_TAG BUILD_URL BUILD_DISPLAY_NAME BUILD_BUILD* BUILD_SOURCE*"
+    " TEAMCITY_* BITBUCKET_* DRONE* AGENT_ID AGENT_NAME SYSTEM_JOB* CODEBUILD_*"
     " LOCKSTEP_FIRST_PROGRAM ";
 
 std::string_view variable_of(std::string_view entry) {
@@ -39,6 +42,27 @@ bool is_passing(std::string_view name) {
     return is_listed(name, " ");
 }
 
+bool is_named_in(const std::string& commands, std::string_view name) {
+    for (std::size_t at = 0; (at = commands.find('$', at)) != std::string::npos;) {
+        at += commands[at + 1] == '{' ? 2 : 1;
+        std::size_t end = at;
+        while (std::isalnum(static_cast<unsigned char>(commands[end])) != 0 || commands[end] == '_')
+            ++end;
+        if (commands.compare(at, end - at, name) == 0) return true;
+    }
+    return false;
+}
+
+std::vector<std::string> variables_for(const std::string& commands) {
+    std::vector<std::string> entries;
+    for (char** entry = environ; *entry != nullptr; ++entry)
+        if (const std::string_view name = variable_of(*entry);
+            !is_passing(name) || is_named_in(commands, name))
+            entries.emplace_back(*entry);
+    std::ranges::sort(entries);
+    return entries;
+}
+
 bool is_script(const std::string& program) {
     std::array<char, 2> mark{};
     std::ifstream(program, std::ios::binary).read(mark.data(), mark.size());
@@ -52,11 +76,7 @@ std::string temporary_folder_in(const std::filesystem::path& folder) {
 }  // namespace
 
 std::vector<std::string> inherited_environment() {
-    std::vector<std::string> entries;
-    for (char** entry = environ; *entry != nullptr; ++entry)
-        if (!is_passing(variable_of(*entry))) entries.emplace_back(*entry);
-    std::ranges::sort(entries);
-    return entries;
+    return variables_for("");
 }
 
 std::vector<std::string> overlaid(std::vector<std::string> base,
@@ -70,11 +90,12 @@ std::vector<std::string> overlaid(std::vector<std::string> base,
     return base;
 }
 
-std::vector<std::string> users_environment(const std::filesystem::path& folder) {
+std::vector<std::string> users_environment(const std::filesystem::path& folder,
+                                           const std::string& commands) {
     // Files that one run leaves outside its folder would change the next run. A JVM ignores TMPDIR.
     const char* const java = std::getenv("JAVA_TOOL_OPTIONS");
     return overlaid(
-        inherited_environment(),
+        variables_for(commands),
         {"TMPDIR=" + temporary_folder_in(folder), "PYTHONDONTWRITEBYTECODE=1",
          "JAVA_TOOL_OPTIONS=-XX:-UsePerfData -Djava.io.tmpdir=" + temporary_folder_in(folder) +
              (java == nullptr ? "" : std::string(" ") + java)});

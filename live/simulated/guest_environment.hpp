@@ -12,8 +12,10 @@ namespace lockstep::adapter {
 std::vector<std::string> overlaid(std::vector<std::string> base,
                                   const std::vector<std::string>& changes);
 
-/// For the commands of a user on the node that has this folder.
-std::vector<std::string> users_environment(const std::filesystem::path& folder);
+/// For the commands of a user on the node that has this folder. Besides inherited_environment(), it
+/// has each variable that `commands` name as $NAME or ${NAME}.
+std::vector<std::string> users_environment(const std::filesystem::path& folder,
+                                           const std::string& commands = "");
 /// For an installed server of a known kind.
 std::vector<std::string> servers_environment(const std::string& program,
                                              const std::filesystem::path& folder);

@@ -8,6 +8,7 @@
 #include "live/simulated/simulated_line.hpp"
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <utility>
@@ -52,7 +53,9 @@ public:
         world_->add_node({"prober", address_at(prober_place), true});
     }
 
-    Time now() const override { return world_->now(); }
+    /// The world stands still between two waits. But verdicts ask whether a check began after a
+    /// grant, so no two readings may be equal.
+    Time now() const override { return last_reading_ = std::max(world_->now(), last_reading_ + 1); }
     Transcript& transcript() override { return transcript_; }
     sandbox::World& world() override { return *world_; }
 
@@ -141,8 +144,9 @@ private:
         const std::string name = server_name(setup_, server);
         const live::Node node{address_at(first_server_place + server), ports_of(server),
                               folder_ / name, seen_folder_of(name)};
-        SimulatedHost::Options options{add_node({name, node.host}), node.host, prober_,
-                                       users_environment(node.seen_folder)};
+        SimulatedHost::Options options{
+            add_node({name, node.host}), node.host, prober_,
+            users_environment(node.seen_folder, setup_.server_command + " " + setup_.server_ready)};
         if (setup_.server != nullptr) {
             options.environment = servers_environment(setup_.server_program, node.seen_folder);
             options.directory = node.seen_folder;
@@ -155,8 +159,9 @@ private:
         const std::string name = client_name(number);
         const std::string address = address_at(first_client_place + number);
         // PostgreSQL and Redis trust only 127.0.0.1, from which the real engine's proxy comes, too.
-        const SimulatedHost::Options options{add_node({name, address, true}), address, prober_,
-                                             users_environment(seen_folder_of(name))};
+        const SimulatedHost::Options options{
+            add_node({name, address, true}), address, prober_,
+            users_environment(seen_folder_of(name), setup_.command)};
         return clients_.try_emplace(number, *world_, options, setup_.servers()).first->second;
     }
 
@@ -169,6 +174,7 @@ private:
     ServerGroup servers_;
     std::map<std::size_t, GuestClient> clients_;
     bool has_new_client_ = false;
+    mutable Time last_reading_ = -1;
 };
 
 }  // namespace

@@ -13,8 +13,8 @@
 
 namespace lockstep::adapter {
 
-/// Runs servers and clients in a sandbox, each on a node of its own. now() is that of the world.
-/// A sandbox::Failure leaves it as a Refusal.
+/// Runs servers and clients in a sandbox, each on a node of its own. now() is that of the world,
+/// but rises by at least 1 ns with each call. A sandbox::Failure leaves it as a Refusal.
 class SimulatedEngine : public Engine {
 public:
     /// For faults that Engine has no words for. Do not mix its links with those of a Line.

@@ -4,6 +4,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
 
+#include "live/simulated/guest_environment.hpp"
 #include "live/simulated/simulated_engine.hpp"
 #include "posix/child.hpp"
 #include "sandbox/world.hpp"
@@ -80,6 +81,17 @@ TEST_CASE("simulate: a user's server and adapters get the verdicts of the real e
     require_result(with_toy("adapter"), "holder-paused,holder-cut-off,server-restarted", "passed");
     require_result(with_toy("adapter no-lock"), "calm", "two-holders");
     require_result(with_toy("adapter trusts-old-grant"), "reply-delayed:acquire-1", "two-holders");
+}
+
+TEST_CASE("simulate: a check that follows a grant at once counts as later than that grant") {
+    if (!can_simulate("command -v flock")) return;
+    const Folder folder;
+    // Each waiter takes the lock after 3 s. The holder's lease is old then, so only the one check
+    // between that grant and its release can show the overlap.
+    folder.write("client", "flock -w 3 $LOCK_FILE $1 || exec $1");
+    const nlohmann::json report =
+        report_of(folder, "file --wrapper 'sh client {job}' --situation long-hold");
+    CHECK(report.at("situations").at(0).at("result") == "two-holders");
 }
 
 TEST_CASE("simulate: the job of a wrapper is told, or outlives it") {
@@ -219,6 +231,18 @@ TEST_CASE("simulate: guests get no variable that differs between two shells") {
         CHECK(has(std::string(name) + "=1") == is_kept);
         ::unsetenv(name);
     }
+}
+
+TEST_CASE("simulate: a command gets each variable that it names") {
+    ::setenv("CI_LOCKSTEP_DIR", "/here", 1);
+    const auto gets_it = [](const std::string& command) {
+        const std::vector<std::string> all = adapter::users_environment("/sandbox/a", command);
+        return std::ranges::find(all, "CI_LOCKSTEP_DIR=/here") != all.end();
+    };
+    CHECK(gets_it("node $CI_LOCKSTEP_DIR/lock.js"));
+    CHECK(gets_it("echo $$ ${CI_LOCKSTEP_DIR}"));
+    CHECK_FALSE(gets_it("echo CI_LOCKSTEP_DIR $CI_LOCKSTEP_DIRS ${ $"));
+    ::unsetenv("CI_LOCKSTEP_DIR");
 }
 
 TEST_CASE("simulate: files that runs share change no run of PostgreSQL", "[long]") {
