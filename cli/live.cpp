@@ -8,6 +8,7 @@
 
 #include "live/adapter/command.hpp"
 #include "live/merged_history.hpp"
+#include "sandbox/world.hpp"
 #include "text/paths.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
@@ -355,6 +356,9 @@ ExitCode live(const LiveArguments& arguments) {
         (options.aim == live::Aim::Server || options.workload == live::Workload::Cron))
         return live_error(error_of(
             "--against-model cannot simulate --aim server and --workload cron; leave one out"));
+    if (const std::string why = arguments.library.simulate ? sandbox::why_unavailable() : "";
+        !why.empty())
+        return live_error(error_of("--simulate: " + why));
     const harness::StopSignals signals;
     return all ? live_table(arguments, options) : test_one(arguments, options);
 }

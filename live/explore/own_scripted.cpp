@@ -165,8 +165,6 @@ private:
 Result<live::TestResult> run_scripted(const live::Service& service, const std::string& program,
                                       const live::TestOptions& options, const std::string& history,
                                       const std::function<bool()>& stop) try {
-    if (const std::string why = sandbox::why_unavailable(); !why.empty())
-        return Error{"--simulate: " + why, {}};
     if (!std::ofstream(history)) return Error{std::strerror(errno), history};
     const auto folder = live::WorkFolder::make();
     if (!folder) return folder.error();
