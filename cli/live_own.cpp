@@ -1,14 +1,11 @@
 #include "cli/live_own.hpp"
 
 #include "cli/input.hpp"
-#include "cli/live_seeds.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
 #include "live/adapter/command.hpp"
-#include "live/explore/own_episode.hpp"
 #include "live/explore/own_scripted.hpp"
-#include "live/linkage.hpp"
 #include "text/paths.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
@@ -77,7 +74,7 @@ Result<const live::Service*> own_service(const std::string& name) {
         return error_of(
             fmt::format("found {}; expected etcd, redis, redis-failover or zookeeper, or lockstepd",
                         name.empty() ? "no service" : "service '" + name + "'"));
-    if (service->make.local == nullptr && !live::clients_are_elsewhere())
+    if (service->make.local == nullptr)
         return error_of(fmt::format(
             "this program was built without a client for {}. Install {} and build it again",
             service->name, service->library));
@@ -106,14 +103,6 @@ live::TestOptions test_options_of(const LiveArguments& arguments) {
     options.lock = {live_span(arguments.ttl), careful};
     options.fencing = arguments.fencing.empty() ? careful : arguments.fencing == "fenced";
     return options;
-}
-
-Result<adapter::Subject> own_subject(const LiveArguments& arguments) {
-    const auto service = own_service(arguments.service);
-    if (!service) return service.error();
-    LiveArguments explored = arguments;
-    explored.careful = true;  // the servers are under test
-    return adapter::own_subject_of(*service.value(), arguments.server, test_options_of(explored));
 }
 
 Result<live::TestResult> run_own_test(const LiveArguments& arguments, const live::Service& service,
