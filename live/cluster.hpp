@@ -25,6 +25,8 @@ struct LockOptions {
     bool careful = false;  ///< they apply the known repairs of the service's library
     /// About how long a client waits before it asks again.
     Duration poll_every = milliseconds(10);
+    /// How long one request waits in the queue of lockstepd; at least a quarter of a lease.
+    Duration longest_wait = {};
 };
 
 /// How to reach a lock service, and where to write there.

@@ -31,8 +31,8 @@ auto members_of(Error& one) {
 }
 auto members_of(TestOptions& one) {
     return std::tie(one.fault, one.aim, one.fault_for, one.extra, one.run_for, one.clients,
-                    one.workload, one.lock.ttl, one.lock.careful, one.lock.poll_every, one.fencing,
-                    one.seed);
+                    one.workload, one.lock.ttl, one.lock.careful, one.lock.poll_every,
+                    one.lock.longest_wait, one.fencing, one.seed);
 }
 auto members_of(GuestJob& one) {
     return std::tie(one.role, one.service, one.options, one.program, one.endpoints, one.version,

@@ -86,6 +86,7 @@ class LockstepdLock final : public LockClient {
 public:
     LockstepdLock(const Access& access, const LockOptions& options, std::size_t client)
         : ttl_(options.ttl),
+          wait_(std::max(options.ttl / 4, options.longest_wait)),
           calls_(access, client),
           renewals_(access, client),
           path_("/locks/" + calls_.escaped(access.prefix + "/job")),
@@ -94,12 +95,11 @@ public:
     /// The next acquire repeats the key of one whose outcome is unknown.
     Grant acquire() override {
         if (key_.empty()) key_ = fmt::format("Idempotency-Key: {}-{}", name_, now_ns());
-        const Duration wait = ttl_ / 4;
         const JsonAnswer answer = calls_.call("POST", path_ + "/acquire",
                                               {{"clientId", name_},
                                                {"leaseDurationMs", ttl_.ns / milliseconds(1).ns},
-                                               {"waitMs", wait.ns / milliseconds(1).ns}},
-                                              wait + lockstepd_timeout, {key_});
+                                               {"waitMs", wait_.ns / milliseconds(1).ns}},
+                                              wait_ + lockstepd_timeout, {key_});
         if (answer.status >= 400 && answer.status < 500 && answer.status != status_refused)
             error_ = answer.problem;
         if (!answer.problem.empty()) return {};
@@ -130,6 +130,7 @@ private:
     nlohmann::json grant() const { return {{"clientId", name_}, {"fencingToken", token_.load()}}; }
 
     Duration ttl_;
+    Duration wait_;
     Gateways calls_;
     Gateways renewals_;
     std::string path_;

@@ -32,8 +32,8 @@ public:
           knows_calls_(!subject.own),
           random_(hash_words(seed, std::uint64_t{0xfa17})) {
         episode_.seed = seed;
-        episode_.clients = subject.own ? std::clamp<std::size_t>(subject.own->clients, 2, 4)
-                                       : setup_.permits + pick({1U, 2U, 2U, 3U});
+        episode_.clients =
+            subject.own ? pick({2U, 3U, 3U}) : setup_.permits + pick({1U, 2U, 2U, 3U});
         episode_.clients = std::min(episode_.clients, most_clients);
         // A long lease does not make clients ask less often, so its seconds cost as much.
         episode_.length = in_whole_ms(std::clamp(seconds(36), setup_.lease * 8, setup_.lease * 18));

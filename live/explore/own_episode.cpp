@@ -53,6 +53,7 @@ live::GuestJob clients_job(const Subject& subject, const SimulatedEngine& engine
     job.options.seed = seed;
     // Each question costs processor time, and a waiter that asks more often finds nothing more.
     job.options.lock.poll_every = std::min(subject.setup.lease / 10, seconds(1));
+    job.options.lock.longest_wait = longest_work;
     if (subject.setup.teamwork() == Teamwork::Failover)
         job.endpoints.erase(job.endpoints.begin(), job.endpoints.begin() + live::first_sentinel);
     return job;
@@ -282,8 +283,8 @@ Subject own_surveyed(const Subject& subject, const EpisodeFiles& files) {
     }
     Subject known = subject;
     known.setup.lease = std::max(subject.setup.ttl, clients.lease());
-    known.setup.patience =
-        live::longest_recovery(known.setup.lease) + subject.setup.server->slowness;
+    known.setup.patience +=
+        live::longest_recovery(known.setup.lease) - live::longest_recovery(subject.setup.lease);
     return known;
 }
 

@@ -39,7 +39,7 @@ Result<Subject> own_subject_of(const live::Service& service, const std::string& 
     setup.server_program = program.value();
     setup.can_shift_clocks = true;
     setup.ttl = setup.lease = options.lock.ttl;
-    setup.patience = live::longest_recovery(setup.lease) + kind->slowness;
+    setup.patience = live::longest_recovery(setup.lease) + service.takeover;
     return subject;
 }
 
