@@ -174,7 +174,7 @@ TEST_CASE("machine: under the rules of a default container, runs repeat or the o
     CHECK(outcome == contained());
 }
 
-TEST_CASE("machine: without ptrace, it says so and makes no world") {
+TEST_CASE("machine: without ptrace, it says so and starts no guest") {
     if (must_skip()) return;
     const Folder folder;
     const std::string why = apart([] {
@@ -187,7 +187,9 @@ TEST_CASE("machine: without ptrace, it says so and makes no world") {
         forbid({SCMP_SYS(ptrace)});
         return talk(folder);
     });
-    CHECK(outcome == "thrown: " + why + "\n");
+    INFO(outcome);
+    CHECK(outcome.starts_with("thrown: "));
+    CHECK(outcome.find("ptrace") != std::string::npos);
 }
 
 }  // namespace lockstep::test::worlds

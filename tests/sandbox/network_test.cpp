@@ -164,6 +164,23 @@ TEST_CASE("network: bytes that nobody acknowledges end their connection") {
         });
 }
 
+TEST_CASE("network: a sender times out if only the acknowledgements are cut off") {
+    on_connection([](Stage& stage, Puppet& server, Puppet& client) {
+        expect(client.ask("set user-timeout 5000"), "ok");
+        for (const bool heals : {true, false}) {
+            stage.world->set_link(server.node, client.node, {.is_cut = true});
+            stage.pass(seconds(30));
+            expect(client.ask("send ping"), "ok");
+            expect(server.ask("receive"), "ping");
+            stage.pass(seconds(4));
+            if (heals) stage.link(server, client, {});
+            stage.pass(milliseconds(100));
+        }
+        expect(client.ask("send ping"), "ok");
+        expect(client.ask("receive"), "ETIMEDOUT");
+    });
+}
+
 TEST_CASE("network: a reset reaches both ends, and no other connection") {
     on_connection([](Stage& stage, Puppet& server, Puppet& client) {
         Puppet& third = stage.puppet();
@@ -266,7 +283,10 @@ TEST_CASE("network: the caller talks to a guest") {
         expect(server.ask("receive"), "ping");
         expect(server.ask("send pong"), "ok");
         expect(server.ask("close"), "ok");
-        stage.pass(seconds(1));
+        for (int round = 0; round < 2; ++round) {
+            channel->send("too late");
+            stage.pass(seconds(1));
+        }
         expect(channel->is_open());
         expect(channel->receive(), "pong");
         expect(!channel->is_open());

@@ -182,8 +182,14 @@ TEST_CASE("world: a loop that waits for a thread or a clock ends, always in the 
 
 TEST_CASE("world: a guest that spins for ever is named") {
     if (must_skip()) return;
-    const std::string text =
-        answer_in({.folder = {}, .longest_computation = milliseconds(100)}, "spin for-ever");
+    const Folder folder;
+    const std::string text = apart([&] {
+        sigset_t all;  // whoever starts a program may leave it with blocked signals
+        ::sigfillset(&all);
+        ::sigprocmask(SIG_BLOCK, &all, nullptr);
+        Stage stage({.folder = folder.path, .longest_computation = milliseconds(50)});
+        return stage.puppet().ask("spin for-ever");
+    });
     INFO(text);
     CHECK(text.starts_with("thrown: "));
     CHECK(mentions(text, "node-1"));
@@ -197,8 +203,30 @@ TEST_CASE("world: it tells which calls it lacks, and which programs ran") {
         for (int round = 0; round < 2; ++round) expect(guest.ask("lack"), "ENOSYS");
         expect(stage.world->lacks().size() == 1);
         expect(mentions(stage.world->lacks().at(0), "mq_getsetattr"));
+        expect(guest.ask("lack fifo"), "EPERM");
+        expect(stage.world->lacks().size() == 2);
         expect(stage.world->inputs() == std::vector{guest_program()});
     });
+}
+
+TEST_CASE("world: what others do in a folder outside leaves no mark on a run") {
+    if (must_skip()) return;
+    const Folder outside;
+    const auto run = [&](bool is_changed) {
+        // Files have the times of a coarse clock.
+        ::usleep(20'000);
+        const Folder folder;
+        return apart([&] {
+            Stage stage({.folder = folder.path});
+            if (is_changed) std::ofstream(outside.path / "new").flush();
+            Puppet& guest = stage.puppet();
+            const std::string number = guest.ask("inode " + outside.path.string());
+            expect(guest.ask("write file"), "ok");
+            return number + " " + guest.ask("inode file");
+        });
+    };
+    const std::string undisturbed = run(false);
+    CHECK(undisturbed == run(true));
 }
 
 TEST_CASE("world: two traces show where their runs part") {

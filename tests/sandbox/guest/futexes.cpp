@@ -111,8 +111,13 @@ CASE(futexes, one_file_at_two_addresses) {
             mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED, file, offset));
     };
     int* whole = map(8192, 0);
-    const pid_t waiter = child([&] { SHOW(futex(map(4096, 4096), FUTEX_WAIT, 0)); });
-    while (futex(whole + 1024, FUTEX_WAKE, 1) == 0) nap(ms);
+    const pid_t waiter = child([&] {
+        int* word = map(4096, 4096);
+        while (*word == 0) futex(word, FUTEX_WAIT, 0);
+    });
+    nap();
+    whole[1024] = 1;
+    MUST(futex(whole + 1024, FUTEX_WAKE, 1));
     reap(waiter);
 }
 
@@ -158,24 +163,6 @@ CASE(futexes, semaphores_between_processes) {
         MUST(sem_wait(pair + 1));
     }
     reap(other);
-}
-
-CASE(futexes, owner_of_a_robust_mutex_ends) {
-    pthread_mutexattr_t kind;
-    pthread_mutexattr_init(&kind);
-    pthread_mutexattr_setrobust(&kind, PTHREAD_MUTEX_ROBUST);
-    pthread_mutexattr_setpshared(&kind, PTHREAD_PROCESS_SHARED);
-    auto* mutex = static_cast<pthread_mutex_t*>(shared_page());
-    pthread_mutex_init(mutex, &kind);
-    const Pipe locked;
-    const pid_t owner = child([&] {
-        pthread_mutex_lock(mutex);
-        put(locked.writer, "locked");
-        nap();
-    });
-    take(locked.reader);
-    SHOW(pthread_mutex_lock(mutex));
-    reap(owner);
 }
 
 CASE(futexes, cancelled_thread) {

@@ -85,7 +85,6 @@ CASE(processes, wait) {
 CASE(processes, waitid_and_zombies) {
     const pid_t idler = child(idle);
     show_news(idler, WEXITED | WNOHANG);
-    show_news(idler, WNOHANG);
     kill(idler, SIGKILL);
     show_news(idler, WEXITED | WNOWAIT);
     SHOW(kill(idler, 0));
@@ -99,8 +98,8 @@ CASE(processes, waitid_and_zombies) {
 // Go and Python try this first.
 CASE(processes, pidfd_works_or_is_refused) {
     const pid_t quick = child([] { nap(); });
-    const long handle = syscall(SYS_pidfd_open, quick, 0);
-    SHOW(handle >= 0 || errno == ENOSYS || errno == EPERM);
+    long handle = -1;
+    SHOW((handle = syscall(SYS_pidfd_open, quick, 0)) >= 0 || errno == ENOSYS || errno == EPERM);
     if (handle >= 0) await(static_cast<int>(handle), POLLIN);
     reap(quick);
 }

@@ -175,6 +175,10 @@ bool tell(const Order& order) {
     } else if (order.is("read")) {
         MUST(read(open(order.word, O_RDONLY), text, sizeof text - 1));
         say("%s", text);
+    } else if (order.is("inode")) {
+        struct stat status = {};
+        MUST(stat(order.word, &status));
+        say("%lu", status.st_ino);
     } else if (order.is("request")) {
         say("%ld", syscall(order.numbers[0], 1L, 2L, 3L, 4L));
     } else {
@@ -200,7 +204,8 @@ bool act(const Order& order) {
         if (segment >= 0) shmat(segment, nullptr, 0);
         answer(segment);
     } else if (order.is("lack")) {
-        answer(syscall(SYS_mq_getsetattr, -1, nullptr, nullptr));
+        answer(order.has("fifo") ? mkfifo("fifo", 0600)
+                                 : syscall(SYS_mq_getsetattr, -1, nullptr, nullptr));
     } else if (order.is("exit")) {
         _exit(7);
     } else {

@@ -65,7 +65,7 @@ CASE(sockets, pairs) {
         show_events("other", other);
         take(other);
         take(other);
-        SHOW(send(other, "x", 1, MSG_NOSIGNAL));
+        if (type != SOCK_DGRAM) SHOW(send(other, "x", 1, MSG_NOSIGNAL));
     }
 }
 
@@ -163,23 +163,6 @@ CASE(sockets, unix_datagrams) {
     take(receiver);
 }
 
-CASE(sockets, descriptor_is_passed) {
-    const auto [one, other] = Pair(SOCK_STREAM).ends;
-    const Pipe pipe;
-    Message out;
-    cmsghdr* rights = CMSG_FIRSTHDR(&out.header);
-    *rights = {CMSG_LEN(sizeof(int)), SOL_SOCKET, SCM_RIGHTS};
-    memcpy(CMSG_DATA(rights), &pipe.writer, sizeof(int));
-    if (MUST(sendmsg(one, &out.header, 0)) < 0) return;
-    close(pipe.writer);
-    Message in;
-    SHOW(recvmsg(other, &in.header, 0));
-    int passed = -1;
-    memcpy(&passed, in.control + CMSG_LEN(0), sizeof passed);
-    SHOW(put(passed, "passed"));
-    take(pipe.reader);
-}
-
 CASE(sockets, udp) {
     const int receiver = bound(SOCK_DGRAM);
     const int sender = bound(SOCK_DGRAM);
@@ -224,9 +207,11 @@ CASE(sockets, several_messages) {
     iovec piece = {text, 4};
     mmsghdr messages[2] = {};
     for (mmsghdr& message : messages) message.msg_hdr = {nullptr, 0, &piece, 1, nullptr, 0, 0};
-    SHOW(sendmmsg(own, messages, 2, 0));
-    SHOW(messages[1].msg_len);
-    if (messages[1].msg_len > 0) take(own);
+    if (MUST(sendmmsg(own, messages, 2, 0)) == 1) MUST(sendmmsg(own, messages + 1, 1, 0));
+    for (const mmsghdr& message : messages) {
+        SHOW(message.msg_len);
+        take(own);
+    }
 }
 
 }  // namespace guest

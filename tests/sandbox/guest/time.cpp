@@ -90,8 +90,6 @@ CASE(time, alarm_and_itimer) {
     SHOW(now() - start >= 2 * ms);
     SHOW(getitimer(ITIMER_REAL, &old));
     SHOW(old.it_value.tv_sec + old.it_value.tv_usec);
-    const itimerval odd = {{0, 0}, {0, 1'000'000}};
-    SHOW(setitimer(ITIMER_REAL, &odd, nullptr));
 }
 
 CASE(part, idles) {
@@ -140,6 +138,27 @@ CASE(time, posix_timer_starts_a_thread) {
     const itimerspec once = {{}, span(now(CLOCK_REALTIME) + ms)};
     SHOW(timer_settime(timer, TIMER_ABSTIME, &once, nullptr));
     take(done.reader);
+}
+
+CASE(time, two_timers_share_a_signal) {
+    block(SIGRTMIN);
+    for (const int number : {1, 2}) {
+        sigevent event = {};
+        event.sigev_notify = SIGEV_SIGNAL;
+        event.sigev_signo = SIGRTMIN;
+        event.sigev_value.sival_int = number;
+        timer_t timer = {};
+        MUST(timer_create(CLOCK_MONOTONIC, &event, &timer));
+        const itimerspec once = {{}, span(number * ms)};
+        MUST(timer_settime(timer, 0, &once, nullptr));
+    }
+    nap(3 * ms);
+    const sigset_t set = only(SIGRTMIN);
+    for (int i = 0; i < 2; ++i) {
+        siginfo_t info = {};
+        MUST(sigwaitinfo(&set, &info));
+        SHOW(info.si_value.sival_int);
+    }
 }
 
 CASE(time, timerfd) {

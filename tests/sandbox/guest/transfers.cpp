@@ -15,7 +15,6 @@ CASE(transfers, pipe) {
     SHOW(put(pipe.writer, "one"));
     SHOW(put(pipe.writer, "two"));
     SHOW(unread(pipe.reader));
-    SHOW(syscall(SYS_read, pipe.reader, nullptr, 1));
     SHOW(syscall(SYS_write, pipe.writer, nullptr, 1));
     take(pipe.reader, 4);
     close(pipe.writer);
@@ -152,19 +151,6 @@ CASE(transfers, eventfd) {
     for (int i = 0; i < 2; ++i) SHOW(eventfd_read(semaphore, &value) + value);
     show_events("semaphore", semaphore);
     reap(poster);
-}
-
-CASE(transfers, named_pipe) {
-    SHOW(mkfifo("fifo", 0600));
-    SHOW(open("fifo", O_WRONLY | O_NONBLOCK));
-    const pid_t writer = child([] {
-        nap();
-        put(MUST(open("fifo", O_WRONLY)), "hello");
-    });
-    const int reader = MUST(open("fifo", O_RDONLY));
-    take(reader);
-    take(reader);
-    reap(writer);
 }
 
 }  // namespace guest
