@@ -102,7 +102,7 @@ const std::vector<Guest>& guests() {
          {"core/node/parse", "core/node/render", "core/node/json_members", "harness/export_json",
           "repro/timeline/", "gate/gate_json", "gate/baseline", "lease/report_json",
           "compare/compare_json", "live/etcd", "live/lockstepd", "live/guest",
-          "input/json_wrappers", "lease/logs/format_prometheus_range",
+          "live/seeds/merge_json", "input/json_wrappers", "lease/logs/format_prometheus_range",
           "scenarios/services/lockstepd/answers", "tests/"}},
         {"rapidcheck", {"tests/rapid/", "tests/support/rapid.hpp"}},
         {"yaml-cpp/", {"tests/released/"}},
@@ -151,9 +151,10 @@ bool is_standard(std::string_view name) {
 bool is_of_system(std::string_view name) {
     constexpr std::array<std::string_view, 6> folders = {"sys/", "linux/",   "asm/",
                                                          "net/", "netinet/", "arpa/"};
-    constexpr std::array<std::string_view, 14> files = {
-        "cpuid.h", "dirent.h",  "elf.h",   "fcntl.h",     "grp.h",   "ifaddrs.h", "netdb.h",
-        "poll.h",  "pthread.h", "sched.h", "semaphore.h", "spawn.h", "termios.h", "unistd.h"};
+    constexpr std::array<std::string_view, 15> files = {
+        "cpuid.h",     "dirent.h", "elf.h",     "fcntl.h",   "grp.h",
+        "ifaddrs.h",   "netdb.h",  "poll.h",    "pthread.h", "sched.h",
+        "semaphore.h", "spawn.h",  "termios.h", "unistd.h",  "utime.h"};
     return std::ranges::find(files, name) != files.end() ||
            std::ranges::any_of(folders, [name](std::string_view f) { return name.starts_with(f); });
 }
@@ -178,6 +179,10 @@ bool reaches(const Arrows& from, std::string_view to) {
 /// Of the simulator, a property knows what the world reports, and in which units.
 constexpr std::array<std::string_view, 2> world_for_properties = {"sim/world_events.hpp",
                                                                   "sim/types.hpp"};
+
+bool is_interface_of_sandbox(std::string_view path) {
+    return path == "sandbox/world.hpp" || path == "sandbox/request.hpp";
+}
 
 std::optional<std::string> objection_to_guest(std::string_view path, std::string_view name) {
     if (is_standard(name)) return std::nullopt;
@@ -233,8 +238,10 @@ std::optional<std::string> objection(std::string_view path, const Include& inclu
     if (!include.quoted) return objection_to_guest(path, include.name);
     const std::string to = room_of(include.name);
     if (to.empty()) return "not a path from the root";
-    // The sandbox's sources make a world of the parts, which know its headers.
-    if (room == "sandbox" && path.ends_with(".cpp") && to.starts_with("sandbox/"))
+    // Two headers are the sandbox's interface. The other files beside them put its parts together.
+    if (to == "sandbox" && room != to && !is_interface_of_sandbox(include.name))
+        return "of the sandbox, others know its interface alone";
+    if (room == "sandbox" && !is_interface_of_sandbox(path) && to.starts_with("sandbox/"))
         return std::nullopt;
     if (!arrow_allowed(room, to)) return room + " may not include " + to;
     if (room == "properties" && to == "sim" &&

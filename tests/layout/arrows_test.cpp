@@ -111,6 +111,9 @@ TEST_CASE("layout: a forbidden include is seen, a permitted one is not") {
     CHECK(quoted("core/raft/log.cpp", "../base/time.hpp"));
     CHECK(quoted("core/raft/log.cpp", "toml.hpp"));
     CHECK(quoted("core/stray.cpp", "core/base/time.hpp"));
+    CHECK_FALSE(quoted("sandbox/scheduler.hpp", "sandbox/calls/call.hpp"));
+    CHECK(quoted("sandbox/world.hpp", "sandbox/calls/call.hpp"));
+    CHECK(quoted("live/simulated/engine.cpp", "sandbox/scheduler.hpp"));
     CHECK(quoted("live/situations/stage.cpp", "live/clock.hpp"));
     CHECK(quoted("live/situations/stage.cpp", "live/real/proxy.hpp"));
     CHECK(quoted("live/situations/stage.cpp", "posix/child.hpp"));
