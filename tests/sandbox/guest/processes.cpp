@@ -154,7 +154,7 @@ CASE(processes, vfork) {
         MUST(clone(run, stack + sizeof stack, CLONE_VM | CLONE_VFORK | SIGCHLD, &shared));
     say("%c", shared.letter);
     reap(started);
-    const pid_t plain = vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork)
+    const pid_t plain = vfork();  // NOLINT(*.vfork,*-unsafe-functions)
     if (plain == 0) _exit(4);
     reap(plain);
 }
@@ -332,7 +332,7 @@ CASE(processes, proc) {
     SHOW(open(path, O_RDONLY));
     memset(text, 0, sizeof text);
     SHOW(readlink("/proc/self/exe", text, sizeof text - 1) > 0);
-    SHOW(strcmp(text, program()));
+    SHOW(strcmp(text, program()) == 0);
 }
 
 }  // namespace guest
