@@ -24,7 +24,7 @@ namespace fs = std::filesystem;
 using adapter::EpisodeRepro;
 using adapter::labelled;
 
-constexpr std::size_t replayed_lines = 40;
+constexpr std::size_t replayed_lines = 20;
 
 struct OpenRepro {
     EpisodeRepro repro;

@@ -145,7 +145,8 @@ std::string exercise_warning(const ExerciseTally& tally, const Demands& demands,
     if (!progress_doubt(tally, demands).empty()) return "";
     std::vector<std::string> parts;
     if (!expects_standstill(demands)) {
-        if (tally.no_grant > 0) parts.push_back(no_grant_text(tally));
+        if (tally.no_grant > 0)
+            parts.push_back(no_grant_text(tally) + ", so only the other runs count");
         parts.push_back(standstill_text(tally));
     }
     // Required marks say themselves what the faults must achieve.

@@ -155,6 +155,23 @@ std::optional<std::string> read_key(const scenario::Setting& setting, EpisodeRep
                            : joined(known));
 }
 
+std::optional<std::string> wrong_size(const sim::Fault& fault, Duration length) {
+    using scenario::text_of;
+    if (fault.start < Duration{} || fault.start > length ||
+        (sim::fields_of(fault.kind).lasts &&
+         (fault.duration <= Duration{} || fault.duration > length - fault.start)))
+        return fmt::format(
+            "found at = \"{}\" and for = \"{}\"; expected a time between 0s and {}. Change the "
+            "fault, or raise episode.length",
+            text_of(fault.start), text_of(fault.duration), text_of(length));
+    if (fault.ppm < -900'000 || fault.ppm > 1'000'000)
+        return fmt::format("found {}; expected -90% to 100%", text_of(Ppm{fault.ppm}));
+    if (fault.amount < -longest_span || fault.amount > longest_span)
+        return fmt::format("found {}; expected at most 720h", text_of(fault.amount));
+    if (fault.trigger && fault.trigger->nth == 0) return "found when.nth = 0; expected 1 or more";
+    return std::nullopt;
+}
+
 /// Returns the key that is wrong, and what is wrong with it.
 std::optional<scenario::Objection> objection_to(const EpisodeRepro& repro, const Bookkeeping& more,
                                                 const scenario::FaultFile& file) {
@@ -182,19 +199,9 @@ std::optional<scenario::Objection> objection_to(const EpisodeRepro& repro, const
     if (repro.digest.size() != 16 ||
         repro.digest.find_first_not_of("0123456789abcdef") != std::string::npos)
         return expected("repro.digest", "sixteen hex digits");
-    for (std::size_t i = 0; i < repro.episode.faults.size(); ++i) {
-        const sim::Fault& fault = repro.episode.faults[i];
-        const Duration length = repro.episode.length;
-        if (fault.start < Duration{} || fault.start > length ||
-            (sim::fields_of(fault.kind).lasts &&
-             (fault.duration <= Duration{} || fault.duration > length - fault.start)))
-            return scenario::Objection{
-                fmt::format("fault[{}]", i + 1),
-                fmt::format("found at = \"{}\" and for = \"{}\"; expected a time between 0s and "
-                            "{}. Change the fault, or raise episode.length",
-                            scenario::text_of(fault.start), scenario::text_of(fault.duration),
-                            scenario::text_of(length))};
-    }
+    for (std::size_t i = 0; i < repro.episode.faults.size(); ++i)
+        if (auto wrong = wrong_size(repro.episode.faults[i], repro.episode.length))
+            return scenario::Objection{fmt::format("fault[{}]", i + 1), *std::move(wrong)};
     return std::nullopt;
 }
 

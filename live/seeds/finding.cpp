@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <sstream>
 #include <system_error>
 #include <utility>
@@ -22,8 +23,8 @@ namespace lockstep::adapter {
 namespace {
 
 constexpr std::size_t label_width = 11;
-constexpr std::size_t story_lines_printed = 20;
-constexpr std::size_t story_lines_kept = 60;
+constexpr std::size_t story_lines_printed = 12;
+constexpr std::size_t story_lines_kept = 30;
 
 bool aims_at_server(const sim::Fault& fault) {
     const std::string& name = fault.aim.name;
@@ -47,6 +48,14 @@ const char* situation_like(const sim::Fault& fault, Outcome outcome, const Setup
     if (is_double_grant) return "waiter-paused";
     if (fault.kind == CrashKill) return "holder-killed";
     return fault.kind == Pause ? "holder-paused" : "holder-cut-off";
+}
+
+/// The line without its numbers, and without the letter of its client.
+std::string wording_of(const StoryLine& line) {
+    std::string text = line.text;
+    if (text.starts_with("client-")) text.erase(0, text.find(' '));
+    std::erase_if(text, [](char c) { return c >= '0' && c <= '9'; });
+    return text;
 }
 
 std::string headline_of(const Finding& finding) {
@@ -122,7 +131,8 @@ void work_out(Finding& finding, const Runner& runner, const SubjectOptions& opti
         finding.played.result = std::move(shrunk.failure.result);
         finding.reduction = std::move(shrunk.reduction);
         for (const sim::Fault& fault : finding.episode.faults)
-            finding.faults.push_back(fault.label());
+            finding.faults.push_back(
+                fmt::format("from {}: {}", harness::span_text(fault.start), fault.label()));
     }
     finding.advice = advice_for(runner.subject, finding.episode, finding.played.result);
     std::string kind = finding.kind;
@@ -146,11 +156,22 @@ void work_out(Finding& finding, const Runner& runner, const SubjectOptions& opti
 }
 
 std::string story_text(const std::vector<StoryLine>& story, std::size_t most) {
-    const std::size_t first = story.size() > most ? story.size() - most : 0;
-    std::string text = first == 0 ? "" : fmt::format("  {:>9}  ({} earlier lines)\n", "...", first);
-    for (std::size_t i = first; i < story.size(); ++i)
-        text += fmt::format("  {:>9}  {}\n", harness::seconds_text(story[i].at.ns),
-                            harness::printable(story[i].text));
+    constexpr std::size_t most_alike = 2;
+    std::map<std::string, std::size_t> counts;
+    for (const StoryLine& line : story) ++counts[wording_of(line)];
+    std::vector<bool> is_told(story.size());
+    for (std::size_t i = story.size(), told = 0; i-- > 0 && told < most + most / 2;) {
+        is_told[i] = told < most || counts[wording_of(story[i])] <= most_alike;
+        if (is_told[i]) ++told;
+    }
+    std::string text;
+    for (std::size_t i = 0; i < story.size(); ++i) {
+        if (is_told[i])
+            text += fmt::format("  {:>9}  {}\n", harness::seconds_text(story[i].at.ns),
+                                harness::printable(story[i].text));
+        else if (i == 0 || is_told[i - 1])
+            text += fmt::format("  {:>9}\n", "...");
+    }
     return text;
 }
 

@@ -128,7 +128,7 @@ std::vector<std::string> SeedsReport::not_tested() const {
     std::vector<std::string> gaps;
     if (!idle.empty()) gaps.push_back(fmt::format("{} (no such fault fired)", joined(idle)));
     if (rows.size() < seeds.count)
-        gaps.push_back(fmt::format("{} of the seeds", seeds.count - rows.size()));
+        gaps.insert(gaps.begin(), fmt::format("{} of the seeds", seeds.count - rows.size()));
     if (!subject.own) gaps.emplace_back("a free lock that stays unused (the situations test that)");
     if (subject.setup.is_wrapper) gaps.emplace_back("a wrapper that dies without its job");
     gaps.emplace_back("lost disk writes");

@@ -123,6 +123,7 @@ TEST_CASE("seeds: a bad repro gets what, where and what is expected") {
              {"18446744073709551615", "18446744073709551616", "episode.seed"},
              {"for = \"3s\"", "for = \"30s\"", "raise episode.length"},
              {"for = \"3s\"", "", "\"for\" is missing"},
+             {"clock = \"runs\"", "when = { point = \"after-grant\", nth = 0 }", "nth = 0"},
              {"kind = \"pause\"", "kind = \"paws\"", "fault[1].kind"},
              {"aim = \"holder\"", "aim = \"n2\"", "a.toml:20: fault 1"},
              {"[repro]", "[[expect]]\n[repro]", "[[expect]] has no effect"},
