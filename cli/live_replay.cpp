@@ -31,6 +31,7 @@ struct OpenRepro {
     adapter::Runner runner;
     /// The user's folder, if the commands run in another one.
     fs::path origin = {};
+    std::optional<live::WorkFolder> work = {};
 };
 
 /// A copy of the project must test its own files. So the folder of the repro counts only if this
@@ -58,6 +59,9 @@ Result<OpenRepro> open_repro(const std::string& path) {
     const auto subject = adapter::subject_of(open.repro, path);
     if (!subject) return subject.error();
     if (const std::string why = sandbox::why_unavailable(); !why.empty()) return error_of(why);
+    auto work = open.runner.make_folder();
+    if (!work) return work.error();
+    open.work.emplace(std::move(work).value());
     open.runner.subject = subject.value();
     const adapter::Setup& setup = subject.value().setup;
     fmt::print("Running these commands in {}\n{}{}{}",

@@ -254,7 +254,8 @@ ExitCode live_seeds(const LiveArguments& arguments) {
     const Teller tell{harness::printing_for(STDOUT_FILENO, exploring.verbose),
                       library.json == "-" || library.junit == "-"};
     Runner runner{report.subject, jobs_of(exploring.jobs), checked_time(exploring.watchdog)};
-    report.error = sandbox::why_unavailable();
+    const auto work = runner.make_folder();
+    report.error = work ? sandbox::why_unavailable() : work.error().message;
     if (report.error.empty()) report.error = runner.survey().value_or(Error{}).message;
     report.subject = runner.subject;
     report.interrupted = harness::StopSignals::caught();

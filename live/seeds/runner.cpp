@@ -5,7 +5,7 @@
 #include "harness/stop_signals.hpp"
 #include "harness/worker.hpp"
 
-#include "live/work_folder.hpp"
+#include "live/system.hpp"
 #include "sandbox/world.hpp"
 #include <fmt/core.h>
 
@@ -17,6 +17,7 @@
 #include <span>
 #include <sys/resource.h>
 #include <sys/wait.h>
+#include <system_error>
 #include <unistd.h>
 #include <utility>
 
@@ -144,22 +145,20 @@ struct ChildAnswer {
     bool timed_out = false;
 };
 
-/// Calls the function in a new process. Its files vanish, however this process ends.
-ChildAnswer call_apart(const std::function<std::string(const EpisodeFiles&)>& body,
-                       std::chrono::milliseconds limit) {
+/// Under root, some servers run as another user.
+void make_passable(const fs::path& folder) {
+    fs::create_directory(folder);
+    fs::permissions(folder, fs::perms::owner_all | fs::perms::group_exec | fs::perms::others_exec);
+}
+
+/// Calls the function in a new process.
+ChildAnswer call_in_child(const std::function<std::string()>& body,
+                          std::chrono::milliseconds limit) {
     constexpr int refused = 2;
-    const auto work = live::WorkFolder::make();
-    if (!work) return {"", work.error().message};
-    const EpisodeFiles files{work.value().path() / "world", work.value().path() / "run"};
-    fs::create_directory(files.folder);
-    // Under root, some servers run as another user.
-    constexpr auto passable = fs::perms::owner_all | fs::perms::group_exec | fs::perms::others_exec;
-    if (::geteuid() == 0) fs::permissions(work.value().path(), passable);
-    fs::permissions(files.folder, passable | fs::perms::group_read | fs::perms::others_read);
     posix::Pipe pipe;
     posix::Child child = posix::Child::function([&] {
         try {
-            return write_whole(pipe.writer.get(), body(files)) ? 0 : 1;
+            return write_whole(pipe.writer.get(), body()) ? 0 : 1;
         } catch (const std::exception& error) {
             return write_whole(pipe.writer.get(), error.what()) ? refused : 1;
         }
@@ -172,6 +171,27 @@ ChildAnswer call_apart(const std::function<std::string(const EpisodeFiles&)>& bo
     if (status == 0) return {*bytes};
     if (WIFEXITED(status) && WEXITSTATUS(status) == refused && !bytes->empty()) return {"", *bytes};
     return {"", "the process that ran the programs ended with " + harness::status_text(status)};
+}
+
+/// Calls the function in a new process, with a folder that is removed afterwards.
+ChildAnswer call_apart(const Runner& runner,
+                       const std::function<std::string(const Subject&, EpisodeFiles)>& body) {
+    const fs::path own = runner.folder / "runs" / fmt::format("{:07}", ::getpid());
+    const EpisodeFiles files{own / "world", own / "run"};
+    make_passable(own);
+    make_passable(files.folder);
+    fs::permissions(files.folder, fs::perms::group_read | fs::perms::others_read,
+                    fs::perm_options::add);
+    Subject subject = runner.subject;
+    subject.setup.store = runner.folder / "store";
+    ChildAnswer answer = call_in_child([&] { return body(subject, files); }, runner.watchdog);
+    // The next run of this worker must not find these files, even if some cannot be removed.
+    std::error_code error;
+    fs::remove_all(own, error);
+    if (error)
+        fs::rename(own,
+                   fmt::format("{}-{}", own.string(), WallClock::now().time_since_epoch().count()));
+    return answer;
 }
 
 /// The workers pass on a harness::Outcome. Its text carries our results.
@@ -193,16 +213,23 @@ bool is_same_run(const Played& one, const Played& other) {
            one.result.kind == other.result.kind;
 }
 
+Result<live::WorkFolder> Runner::make_folder() {
+    auto work = live::WorkFolder::make();
+    if (!work) return work;
+    folder = fs::absolute(work.value().path());
+    if (::geteuid() == 0) make_passable(folder);
+    make_passable(folder / "runs");
+    return work;
+}
+
 Played Runner::play_in_worker(const Take& take) const {
     const Duration before = processor_time_of_children();
-    const ChildAnswer answer = call_apart(
-        [&](EpisodeFiles files) {
-            if (!take.stem.empty()) files.stem = take.stem;
-            files.has_timeline = !take.stem.empty();
-            files.trace = take.trace;
-            return encoded({play_episode(subject, take.episode, files)});
-        },
-        watchdog);
+    const ChildAnswer answer = call_apart(*this, [&](const Subject& tested, EpisodeFiles files) {
+        if (!take.stem.empty()) files.stem = take.stem;
+        files.has_timeline = !take.stem.empty();
+        files.trace = take.trace;
+        return encoded({play_episode(tested, take.episode, files)});
+    });
     Played played = answer.bytes.empty() ? played_with_error(answer.error) : decoded(answer.bytes);
     played.timed_out = answer.timed_out;
     played.processor = processor_time_of_children() - before;
@@ -216,7 +243,7 @@ harness::Exploration Runner::play_all(
     plan.jobs = jobs;
     // Each run has its own watchdog, and a seed may be run twice.
     plan.watchdog = watchdog * 2 + std::chrono::minutes(1);
-    return harness::explore(
+    harness::Exploration exploration = harness::explore(
         plan, [&](std::size_t, std::uint64_t seed) { return carrying(encoded(in_worker(seed))); },
         [&](std::size_t, const harness::Outcome& outcome) {
             on_played(outcome.seed, outcome.end == harness::End::Finished
@@ -224,6 +251,10 @@ harness::Exploration Runner::play_all(
                                         : played_with_error(outcome.end_detail));
         },
         on_progress);
+    // A worker that was ended in the middle of a run has left its files.
+    std::error_code ignored;
+    for (const auto& left : fs::directory_iterator(folder / "runs")) fs::remove_all(left, ignored);
+    return exploration;
 }
 
 std::optional<Played> Runner::play(const Take& take) const {
@@ -238,14 +269,13 @@ std::optional<Played> Runner::play(const Take& take) const {
 
 std::optional<Error> Runner::survey() {
     harness::IsolatedJobs worker([&](std::size_t) {
-        const ChildAnswer answer = call_apart(
-            [&](const EpisodeFiles& files) {
-                Subject measured = surveyed(subject, files);
+        const ChildAnswer answer =
+            call_apart(*this, [&](const Subject& tested, const EpisodeFiles& files) {
+                Subject measured = surveyed(tested, files);
                 Writer out;
                 for (const Duration* measure : measures_of(measured)) out.duration(*measure);
                 return bytes_text(out);
-            },
-            watchdog);
+            });
         if (!answer.bytes.empty()) return carrying(answer.bytes);
         harness::Outcome outcome = carrying(
             answer.timed_out ? "the first run, which measures the lease, did not end in time; "
@@ -264,12 +294,10 @@ std::optional<Error> Runner::survey() {
 
 std::string Runner::difference_in(const Episode& episode) const {
     constexpr int most_runs = 4;
-    const auto work = live::WorkFolder::make();
-    if (!work) return work.error().message;
-    const fs::path first = work.value().path() / "first.trace";
-    const fs::path later = work.value().path() / "later.trace";
+    const fs::path first = folder / "first.trace";
+    const fs::path later = folder / "later.trace";
     for (int run = 0; run < most_runs; ++run) {
-        fs::remove(later);
+        fs::remove(run == 0 ? first : later);
         if (!play({episode, "", run == 0 ? first : later})) return "The search was interrupted.";
         if (run == 0) continue;
         std::string difference = sandbox::first_difference(first, later);

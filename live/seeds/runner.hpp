@@ -4,6 +4,7 @@
 #include "harness/explore.hpp"
 
 #include "live/explore/episode.hpp"
+#include "live/work_folder.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -37,8 +38,12 @@ struct Runner {
     Subject subject;
     unsigned jobs = 1;
     std::chrono::milliseconds watchdog{600'000};  ///< wall time of one run
+    std::filesystem::path folder = {};            ///< for the files of all runs
 
-    /// Only in a worker, because it ends all children of the calling process.
+    /// Sets `folder`. Keep the result until the last run has ended.
+    Result<live::WorkFolder> make_folder();
+
+    /// Only for the function `in_worker` of play_all().
     Played play_in_worker(const Take& take) const;
     /// Calls `in_worker` for each seed of the plan, and passes on the results in that order.
     harness::Exploration play_all(

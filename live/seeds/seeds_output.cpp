@@ -45,8 +45,11 @@ T sum_of(const SeedsReport& report, T SeedRow::* member) {
 std::string server_of(const SeedsReport& report) {
     const std::string& service = report.options.service;
     if (report.server.empty()) return service.empty() ? "your server" : service;
-    return report.subject.setup.servers() > 1 ? fmt::format("{} ({})", report.server, service)
-                                              : report.server;
+    const std::size_t nodes = report.subject.setup.servers();
+    if (nodes <= 1) return report.server;
+    return fmt::format(
+        "{} ({})", report.server,
+        report.server.starts_with(service) ? fmt::format("{} nodes", nodes) : service);
 }
 
 std::string answer_of(const SeedsReport& report, const harness::Paint& paint) {
@@ -221,6 +224,9 @@ std::string summary_text(const SeedsReport& report, const harness::Printing& pri
     if (setup.lease > setup.ttl * 3 / 2)
         text += labelled("lease", "a dead holder keeps the lock for " + rough_text(setup.lease));
     if (!report.is_single) text += labelled("seeds", range_text(report), width);
+    if (std::ranges::none_of(report.rows,
+                             [](const SeedRow& row) { return row.digest.has_value(); }))
+        return text + labelled("lacking", joined(report.lacks, "\n"), width);
     text += labelled("faults", faults_text(report), width);
     text += labelled("grants", grouped(sum_of(report, &SeedRow::grants)));
     text +=
