@@ -134,7 +134,7 @@ TEST_CASE("seeds: a bad repro gets what, where and what is expected") {
         INFO(to << ": " << answer.out);
         CHECK(answer.code == 2);
         CHECK(lines_in(answer.out) == 1);
-        CHECK(answer.out.starts_with("a.toml:"));
+        CHECK(answer.out.starts_with("lockstep: a.toml:"));
         CHECK(says(answer, error));
     }
     CHECK_FALSE(std::filesystem::exists(folder.path() + "/ran"));
