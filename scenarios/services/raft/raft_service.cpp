@@ -119,9 +119,7 @@ std::unique_ptr<sim::Program> RaftService::make_rude_client(sim::Process& proces
     auto client =
         std::make_unique<RudeClient>(process, recorder_, client_config(process, 0, group), locks,
                                      stopping, settings_.mixed_settings, settings_.audits);
-    auto& guessed = guessed_[process.id()];
-    if (!guessed) guessed = std::make_shared<std::set<SessionId>>();
-    client->remember_in(guessed);
+    client->remember_in(guessed_[process.id()]);
     if (groups_)
         client->join(groups_->route(group), (*groups_)[group].directory, (*groups_)[group].locks);
     return client;

@@ -8,7 +8,7 @@
 
 #include <cstdint>
 #include <deque>
-#include <memory>
+#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -110,7 +110,7 @@ private:
     FlatMap<SessionId, NodeId> sessions_;
     FlatMap<LockId, LockView> locks_;
     /// The sessions that each rude client has guessed, in all its lives.
-    FlatMap<sim::ProcessId, std::shared_ptr<std::set<SessionId>>> guessed_;
+    std::map<sim::ProcessId, std::set<SessionId>> guessed_;
 };
 
 }  // namespace lockstep::services

@@ -144,7 +144,7 @@ void RudeClient::name_strange_session() {
     const SessionId session(latest_.value + 1 + luck_.below(64));
     const LockId lock = locks_[luck_.below(locks_.size())];
     const RequestSeq seq(++strange_requests_);
-    named_->insert(session);
+    named().insert(session);
     // An old Open of this client may have opened the session unnoticed. The acquire is below its
     // own mark, so that it then takes no lock, which no history would explain.
     const wire::Request requests[] = {
@@ -185,7 +185,7 @@ void RudeClient::pump() {
     // This client may already have sent requests for this session before it was opened, even a
     // close. Their effects would look like errors of the service. So close the session and open
     // another one later.
-    if (!named_->contains(mine)) return;
+    if (!named().contains(mine)) return;
     driver_.client.close(driver_.now(), driver_.effects);
     pump();
 }

@@ -5,9 +5,7 @@
 
 #include <cstdint>
 #include <deque>
-#include <memory>
 #include <set>
-#include <utility>
 
 namespace lockstep::services {
 
@@ -30,7 +28,7 @@ public:
     void join(Route route, const wire::Roster& directory, std::vector<LockId> locks);
     /// Keeps the numbers of the sessions that it guesses in `named`. Pass the same set at each
     /// start of the process: requests and their answers may still arrive after a restart.
-    void remember_in(std::shared_ptr<std::set<SessionId>> named) { named_ = std::move(named); }
+    void remember_in(std::set<SessionId>& named) { lasting_named_ = &named; }
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
@@ -44,6 +42,10 @@ private:
     void release_old_grant();
     void repeat_request();
     void name_strange_session();
+    /// Other sessions for which it sent requests.
+    std::set<SessionId>& named() {
+        return lasting_named_ != nullptr ? *lasting_named_ : own_named_;
+    }
     void pump();
     void send(NodeId to, const wire::Request& request);
 
@@ -56,8 +58,8 @@ private:
     FlatMap<LockId, FencingToken> held_;
     std::deque<wire::Request> sent_;  ///< the latest requests
     SessionId latest_;                ///< the latest session of this client
-    /// Other sessions for which it sent requests.
-    std::shared_ptr<std::set<SessionId>> named_ = std::make_shared<std::set<SessionId>>();
+    std::set<SessionId> own_named_;
+    std::set<SessionId>* lasting_named_ = nullptr;
     std::uint64_t strange_requests_ = 0;
     struct {
         SessionId session;
