@@ -14,6 +14,10 @@ Agenda::Agenda(const Setup& setup, std::uint64_t seed, std::size_t client)
     role_.is_reader = setup.has_readers && client != 0 && reads;
     const Duration longest_wait = part_of_lease(25, 150);
     if (random_.below(3) == 0) role_.longest_wait = longest_wait;
+    if (client != 0) return;
+    // The timeline counts from the first call. So it has the same times as the story.
+    errand_after({});
+    errand_.from = {};
 }
 
 Duration Agenda::part_of_lease(std::int64_t least_percent, std::int64_t most_percent) {
