@@ -33,6 +33,15 @@ bool stops_by(const Trace& trace, const Hold& hold, Time time) {
            hold.is_in_doubt || std::min(hold.ended, trace.end) > time;
 }
 
+/// True if the fault need not have cost its holder the lock, so that either client may be wrong.
+bool may_be_harmless(const Fault& fault, const Setup& setup, const Hold& next) {
+    // The loss of a server hits both clients.
+    if (fault.is_of_server()) return fault.kind != Fault::Kind::Restart;
+    const bool passes = fault.kind == Fault::Kind::Pause || fault.kind == Fault::Kind::Cut ||
+                        fault.kind == Fault::Kind::Delay;
+    return passes && fault.to < next.granted && Duration{fault.to - fault.from} < setup.lease;
+}
+
 /// Judges a hold on which its client still relied when `next` was granted.
 Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const Hold& next) {
     const Beliefs beliefs(trace, setup);
@@ -49,9 +58,8 @@ Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const 
                 client_name(next.client), next.token.value_or(0), client_name(hold.client),
                 hold.token.value_or(0))};
     const Fault* const fault = beliefs.fault_of(hold.client, hold.granted, next.granted);
-    // The loss of a server hits both clients. Unless the holder is told, either may be wrong.
     if (fault == nullptr ||
-        (fault->kind > Fault::Kind::Restart && hold.ending != Hold::Ending::Told))
+        (hold.ending != Hold::Ending::Told && may_be_harmless(*fault, setup, next)))
         return two_holders(setup, hold, next);
     const Time last = beliefs.counted(hold).back().asked;
     const bool paused = fault->kind == Fault::Kind::Pause && fault->to >= next.granted;

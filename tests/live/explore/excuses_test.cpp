@@ -205,6 +205,17 @@ TEST_CASE("explore-rules: a fault long ago does not hide a stolen lock or a need
     CHECK_FALSE(run.objects());
 }
 
+TEST_CASE("explore-rules: a holder is blamed only after a fault that can have cost it the lock") {
+    for (const auto& [over, outcome] :
+         {std::pair(1'500, Outcome::TwoHolders), std::pair(3'500, Outcome::NeverTold)}) {
+        Sketch run;
+        run.fault(Kind::Cut, party_a, 1'000, over, {party_n1});
+        run.hold(party_a, 100, 101, 12'000, 12'050).ending = Hold::Ending::Released;
+        run.hold(party_b, 200, 4'000, 12'000, 12'050);
+        CHECK(run.outcome() == outcome);
+    }
+}
+
 TEST_CASE("explore-rules: tokens may fall only across the loss of a server's memory") {
     const auto outcome = [](const char* server, std::uint64_t second, std::uint64_t third) {
         Sketch run(server);
