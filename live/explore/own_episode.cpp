@@ -30,7 +30,7 @@ Value or_refusal(Result<Value> result) {
 
 /// Short work moves the lock often. Long work keeps a holder through a whole fault.
 Duration drawn_work(Duration lease, std::uint64_t seed) {
-    return Prng(seed).below(3) == 0 ? lease / 2 : lease * 4;
+    return Prng(seed).below(4) == 0 ? lease / 2 : lease * 4;
 }
 
 std::unique_ptr<SimulatedEngine> engine_with_servers(const Subject& subject, std::uint64_t seed,

@@ -17,7 +17,7 @@ Result<Subject> own_subject_of(const live::Service& service, const std::string& 
 Subject own_surveyed(const Subject& subject, const EpisodeFiles& files);
 
 /// Leaves out or weakens the drawn faults that a history cannot judge, or that the service does not
-/// promise to bear.
+/// promise to bear. Half of all seeds get faults of the leader instead, one at a time.
 Episode own_fitted(const Subject& subject, Episode episode);
 /// Names the first such fault. Empty if there is none.
 std::string why_own_cannot_play(const Subject& subject, const Episode& episode);

@@ -1,9 +1,13 @@
+#include "core/base/prng.hpp"
+
+#include "live/explore/fault_player.hpp"
 #include "live/explore/own_episode.hpp"
 #include "live/servers/kinds.hpp"
 #include "live/strength.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <cstdlib>
 #include <utility>
@@ -21,6 +25,66 @@ bool is_one_server(const sim::Aim& aim) {
     if (aim.by == sim::Aim::By::Role) return aim.name == "leader" || aim.name == "follower";
     return aim.by == sim::Aim::By::Process && !aim.name.starts_with("client-");
 }
+
+/// Draws one fault after another for the leader, with rests in which the service recovers. Among
+/// overlapping faults, few leases survive, and a service can break only a lease that has survived.
+class LeaderFaults {
+public:
+    LeaderFaults(const Subject& subject, Prng random)
+        : setup_(subject.setup),
+          takeover_(live::service_named(subject.own_service)->takeover),
+          random_(random) {}
+
+    sim::FaultPlan plan(Duration length) {
+        using Kind = sim::FaultKind;
+        constexpr std::array kinds{Kind::Pause,     Kind::Pause, Kind::Pause, Kind::CrashKill,
+                                   Kind::CrashKill, Kind::Cut,   Kind::Cut,   Kind::ClockStep};
+        const std::array chosen{kinds[random_.below(kinds.size())],
+                                kinds[random_.below(kinds.size())]};
+        sim::FaultPlan plan;
+        for (Duration at = between(setup_.lease / 4, setup_.lease);;) {
+            sim::Fault fault = drawn(chosen[random_.below(chosen.size())]);
+            fault.start = at;
+            at += fault.duration + between(setup_.lease / 2, setup_.lease * 3 / 2);
+            if (at > length) return plan;
+            if (fault.kind != Kind::CrashKill || random_.below(3) != 0) {
+                plan.push_back(fault);
+                continue;
+            }
+            // Only if all servers end at once, nobody has what one of them has not yet written.
+            for (std::size_t i = 0; i < setup_.servers(); ++i) {
+                fault.aim = {sim::Aim::By::Process, name_of(Party{true, i})};
+                plan.push_back(fault);
+            }
+        }
+    }
+
+private:
+    /// In whole milliseconds.
+    Duration between(Duration least, Duration most) {
+        return milliseconds(random_.between(least, most).ns / milliseconds(1).ns);
+    }
+
+    sim::Fault drawn(sim::FaultKind kind) {
+        sim::Fault fault;
+        fault.kind = kind;
+        fault.aim = {sim::Aim::By::Role, "leader"};
+        // The others have a new leader by then, and the old one's leases are over.
+        fault.duration = between(setup_.lease + takeover_ / 2, setup_.lease * 3 / 2 + takeover_);
+        // A server that returns quickly does the most harm: the leases that it forgot still run.
+        if (kind == sim::FaultKind::CrashKill)
+            fault.duration = between(milliseconds(10), setup_.lease / 4);
+        if (kind == sim::FaultKind::ClockStep)
+            fault.amount = between(setup_.lease / 2, setup_.lease * 2);
+        if (kind == sim::FaultKind::Cut)
+            fault.peers = {setup_.servers() > 1 && random_.below(2) == 0 ? "servers" : "others"};
+        return fault;
+    }
+
+    const Setup& setup_;
+    const Duration takeover_;
+    Prng random_;
+};
 
 }  // namespace
 
@@ -44,6 +108,12 @@ Result<Subject> own_subject_of(const live::Service& service, const std::string& 
 }
 
 Episode own_fitted(const Subject& subject, Episode episode) {
+    Prng random(hash_words(episode.seed, hash_name("leader")));
+    if (random.below(2) == 0) {
+        episode.length = subject.setup.lease * 8 + seconds(20);
+        episode.faults = LeaderFaults(subject, random).plan(episode.length);
+        return episode;
+    }
     const std::int64_t bound = promised_drift(subject);
     // The servers' own events can be judged only without drift, so most seeds have none.
     constexpr std::uint64_t one_seed_in = 4;
