@@ -162,6 +162,8 @@ private:
         tell_step(ClientNews::Kind::Granted, grant.token.value_or(0));
         const std::lock_guard guard(mutex_);
         holds_ = true;
+        // The other thread may have given the session up while this one waited.
+        if (!session_) tell_step(ClientNews::Kind::Lost);
         if (!lock_->has_sessions()) deadline_ = sent + session.ttl.ns;
         changed_.notify_all();
         return grant;

@@ -13,6 +13,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <functional>
 #include <memory>
@@ -30,7 +31,8 @@ Value or_refusal(Result<Value> result) {
 
 /// Short work moves the lock often. Long work keeps a holder through a whole fault.
 Duration drawn_work(Duration lease, std::uint64_t seed) {
-    return Prng(seed).below(4) == 0 ? lease / 2 : lease * 4;
+    const std::array choices{lease / 2, lease, lease * 4, lease * 4};
+    return choices[Prng(seed).below(choices.size())];
 }
 
 std::unique_ptr<SimulatedEngine> engine_with_servers(const Subject& subject, std::uint64_t seed,

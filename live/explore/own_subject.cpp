@@ -1,5 +1,6 @@
 #include "core/base/prng.hpp"
 
+#include "live/explore/disturbances.hpp"
 #include "live/explore/fault_player.hpp"
 #include "live/explore/own_episode.hpp"
 #include "live/servers/kinds.hpp"
@@ -37,8 +38,9 @@ public:
 
     sim::FaultPlan plan(Duration length) {
         using Kind = sim::FaultKind;
-        constexpr std::array kinds{Kind::Pause,     Kind::Pause, Kind::Pause, Kind::CrashKill,
-                                   Kind::CrashKill, Kind::Cut,   Kind::Cut,   Kind::ClockStep};
+        const Kind last = expires_by_wall_clock(setup_) ? Kind::ClockStep : Kind::Pause;
+        const std::array kinds{Kind::Pause,     Kind::Pause, Kind::CrashKill,
+                               Kind::CrashKill, Kind::Cut,   last};
         const std::array chosen{kinds[random_.below(kinds.size())],
                                 kinds[random_.below(kinds.size())]};
         sim::FaultPlan plan;
