@@ -183,7 +183,7 @@ TEST_CASE("network: a sender times out if only the acknowledgements are cut off"
 
 TEST_CASE("network: a reset reaches both ends, and no other connection") {
     on_connection([](Stage& stage, Puppet& server, Puppet& client) {
-        Puppet& third = stage.puppet();
+        const Puppet& third = stage.puppet();
         expect(!stage.world->reset(server.node, third.node));
         expect(server.ask("receive"), "silent");
         expect(stage.world->reset(server.node, client.node));

@@ -111,7 +111,7 @@ TEST_CASE("world: a kill ends all processes of a node, and keeps its files") {
 TEST_CASE("world: the caller starts, signals and moves processes") {
     on_stage([](Stage& stage) {
         Puppet& guest = stage.puppet();
-        Puppet& other = stage.puppet();
+        const Puppet& other = stage.puppet();
         const Puppet& missing = stage.puppet({.command = {"no-such-program"}, .environment = {}});
         stage.world->move(guest.started.id, other.node);
         expect(guest.ask("host"), "node-2");
@@ -128,6 +128,46 @@ TEST_CASE("world: the caller starts, signals and moves processes") {
         expect(stage.world->status_of(missing.started.id) == W_EXITCODE(127, 0));
         expect(mentions(missing.started.errors->receive(), "no-such-program"));
     });
+}
+
+TEST_CASE("world: the caller listens on a Unix socket, and is woken only by news") {
+    on_stage([](Stage& stage) {
+        Puppet& guest = stage.puppet();
+        const auto listener = stage.world->listen("/sandbox/door");
+        for (const std::string kind : {"stream", "packets"}) {
+            expect(listener->accept() == nullptr);
+            expect(guest.ask("knock " + kind), "ok");
+            const auto channel = listener->accept();
+            expect(channel != nullptr && channel->peer() == guest.started.id);
+            expect(channel->send("welcome") == 7);
+            expect(guest.ask("receive"), "welcome");
+            const Duration start = stage.now();
+            guest.tell("wait poll 5\nsend goodbye");
+            stage.world->run_until((start + seconds(100)).ns);
+            expect_about(stage.now() - start, seconds(5));
+            stage.pass(seconds(1));
+            stage.world->run_until((start + seconds(100)).ns);
+            expect_about(stage.now() - start, seconds(100));
+            expect(channel->receive(), "goodbye");
+            expect(guest.answer(), "awake");
+            expect(guest.answer(), "ok");
+        }
+    });
+}
+
+TEST_CASE("world: with equal clocks, a process can move without noticing") {
+    if (must_skip()) return;
+    const Folder folder;
+    const std::string outcome = apart([&] {
+        Stage stage({.folder = folder.path, .has_equal_clocks = true});
+        Puppet& guest = stage.puppet();
+        expect(guest.ask("wait steady 10"), "silent");
+        stage.world->move(guest.started.id, stage.puppet().node);
+        expect(guest.answer(seconds(1000)), "awake");
+        expect_about(stage.now(), seconds(10));
+        return guest.ask("host");
+    });
+    CHECK(outcome == "node-2");
 }
 
 TEST_CASE("world: the caller answers a request") {

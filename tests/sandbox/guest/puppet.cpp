@@ -9,6 +9,7 @@
 #include <sys/random.h>
 #include <sys/shm.h>
 #include <sys/timerfd.h>
+#include <sys/un.h>
 
 namespace guest {
 namespace {
@@ -52,6 +53,10 @@ bool Sockets::obey(const Order& order) {
     } else if (order.is("connect") || order.is("aim")) {
         if (order.is("connect")) current = socket(AF_INET, SOCK_STREAM, 0);
         answer(connect_to(current, order.address()));
+    } else if (order.is("knock")) {
+        sockaddr_un door = {AF_UNIX, "/sandbox/door"};
+        current = socket(AF_UNIX, order.has("packets") ? SOCK_SEQPACKET : SOCK_STREAM, 0);
+        answer(connect(current, reinterpret_cast<sockaddr*>(&door), sizeof door));
     } else if (order.is("udp")) {
         current = socket(AF_INET, SOCK_DGRAM, 0);
         answer(bind_to(current, order.address()));
