@@ -67,7 +67,7 @@ void Scheduler::run_until(Time end) {
     for (;;) {
         kernel_.agenda.run_due();
         if (kernel_.first_wake_up <= kernel_.now()) wake_sleepers();
-        if (std::exchange(kernel_.has_news, false) || kernel_.now() >= end) return;
+        if (std::exchange(kernel_.has_news, false) || kernel_.now() >= end) return runner_.rest();
         if (Thread* const thread = choose())
             run(*thread);
         else
@@ -99,7 +99,7 @@ Scheduler::Served Scheduler::serve(Thread& thread) {
     if (thread.state == Thread::State::Gone) return Served::NotYet;
     if (answer == waits) {
         thread.wait.is_repeat = true;
-        thread.calls_since_wait = 0;
+        if (call.number != SYS_sched_yield) thread.calls_since_wait = 0;
         return Served::NotYet;
     }
     const bool is_polling = ++thread.calls_since_wait > calls_of_polling;

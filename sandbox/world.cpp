@@ -29,7 +29,8 @@ public:
 
     std::string receive() override {
         std::string all;
-        for (std::string part; is_open_ && (file_->readiness() & (can_read | EPOLLHUP)) != 0;) {
+        for (std::string part; (is_open_ || file_->unread() > 0) &&
+                               (file_->readiness() & (can_read | EPOLLHUP)) != 0;) {
             if (file_->read(part, SIZE_MAX, 0) > 0)
                 all += part;
             else
@@ -136,10 +137,13 @@ public:
 
     std::unique_ptr<Listener> listen(const std::filesystem::path& path) override {
         const std::string real = kernel_->disk.real_path(path);
-        if (::mknod(real.c_str(), S_IFSOCK | ACCESSPERMS, 0) != 0)
+        struct stat file{};
+        if (::mknod(real.c_str(), S_IFSOCK | ACCESSPERMS, 0) != 0 ||
+            ::stat(real.c_str(), &file) != 0)
             throw Failure(real + ": " + std::strerror(errno));
+        kernel_->disk.touch(file, epoch, true);
         const auto socket = std::make_shared<Socket>(*kernel_, 0, node_at(0), AF_UNIX, SOCK_STREAM);
-        kernel_->network.bind(*socket, {0, 0, path, key_of_socket_file(real)});
+        kernel_->network.bind(*socket, {0, 0, path, key_of_socket_file(*kernel_, real)});
         kernel_->network.listen(*socket);
         return std::make_unique<OurListener>(kernel_, socket);
     }

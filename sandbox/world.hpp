@@ -130,8 +130,8 @@ public:
 using Request = std::array<std::int64_t, 4>;
 
 /// A process may have one world at a time, and must have neither threads nor children beside it.
-/// The world takes SIGALRM, and binds the process to one core. Its guests end with it, also after
-/// kill -9. Each function may throw Failure.
+/// The world takes SIGALRM and SIGSEGV, and binds the process to one core. Its guests end with it,
+/// also after kill -9. Each function may throw Failure.
 class World {
 public:
     virtual ~World() = default;
@@ -191,7 +191,7 @@ public:
     /// A sentence for each call that a guest has made and the world lacks. It got an error.
     virtual std::vector<std::string> lacks() const = 0;
     /// The real paths of all programs that were executed, and of the files outside the folder and
-    /// the system's folders that were only read. Sorted.
+    /// /etc that were only read. Sorted.
     virtual std::vector<std::string> inputs() const = 0;
 };
 

@@ -47,7 +47,7 @@ std::shared_ptr<File> file_behind(const Call& call, const Location& place, Answe
         return std::make_shared<RandomFile>(call.kernel, call.node);
     if (!S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode)) return nullptr;
     Disk& disk = call.kernel.disk;
-    std::shared_ptr<Stamp> stamp = disk.stamp_of(file);
+    std::shared_ptr<Stamp> stamp = disk.stamp_of(file, link);
     if (is_new || (flags & O_TRUNC) != 0 || (!stamp && (flags & O_ACCMODE) != O_RDONLY))
         stamp = disk.touch(file, call.clock(Clock::Wall), is_new);
     std::error_code gone;
@@ -68,7 +68,14 @@ Answer open_file(const Call& call) {
     Arguments changed = call.args;
     const Location place = locate_argument(call, path, path == 1, changed);
     const bool only_reads = (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) == O_RDONLY;
-    if (only_reads && place.is_of_system()) return passes;
+    struct stat before{};
+    if (only_reads && place.is_of_system()) {
+        // Each installation of a package changes /etc/ld.so.cache.
+        if (!place.real.starts_with("/etc/") && ::stat(place.real.c_str(), &before) == 0 &&
+            S_ISREG(before.st_mode))
+            call.kernel.record.inputs.insert(place.real);
+        return passes;
+    }
     if (place.imitation && !only_reads) return -EACCES;
     const int named = descriptor_named(place.given);
     if (const auto file = call.process.file(named); file && !file->is_real()) {
@@ -76,7 +83,6 @@ Answer open_file(const Call& call) {
         return call.install(call.really(SYS_fcntl, {static_cast<std::uint64_t>(named), command}),
                             file);
     }
-    struct stat before{};
     const bool is_new =
         (flags & O_TMPFILE) == O_TMPFILE ||
         ((flags & O_CREAT) != 0 && ::stat(place.for_us(call).c_str(), &before) != 0);

@@ -13,6 +13,7 @@ SocketName read_name(const Call& call, const Socket& socket, Address from, std::
     if (size < sizeof(sa_family_t) || size > sizeof(sockaddr_storage)) throw Errno{EINVAL};
     if (call.guest.get<sa_family_t>(from) != socket.domain)
         throw Errno{socket.domain == AF_UNIX ? EINVAL : EAFNOSUPPORT};
+    if (socket.domain == AF_NETLINK) return {};
     if (socket.domain == AF_INET) {
         if (size < sizeof(sockaddr_in)) throw Errno{EINVAL};
         const auto given = call.guest.get<sockaddr_in>(from);
@@ -24,16 +25,17 @@ SocketName read_name(const Call& call, const Socket& socket, Address from, std::
     return {0, 0, path.substr(0, path.find('\0'))};
 }
 
-std::string key_of_socket_file(const std::string& path) {
+std::string key_of_socket_file(Kernel& kernel, const std::string& path) {
     struct stat file{};
     if (::stat(path.c_str(), &file) != 0) throw Errno{errno};
-    return "/" + std::to_string(file.st_dev) + "/" + std::to_string(file.st_ino);
+    const std::shared_ptr<Stamp> stamp = kernel.disk.stamp_of(file, path);
+    return "/" + std::to_string(stamp ? stamp->inode : 0);
 }
 
 SocketName read_peer_name(const Call& call, const Socket& socket, Address from, std::size_t size) {
     SocketName name = read_name(call, socket, from, size);
     if (socket.domain == AF_UNIX && name.key.empty())
-        name.key = key_of_socket_file(locate(call, AT_FDCWD, name.path).for_us(call));
+        name.key = key_of_socket_file(call.kernel, locate(call, AT_FDCWD, name.path).for_us(call));
     return name;
 }
 
@@ -45,6 +47,7 @@ std::uint32_t write_name(const Call& call, const Socket& socket, const SocketNam
         bytes = std::string(bytes_of(sa_family_t{AF_UNIX})) + name.path;
         if (!name.path.empty() && !name.path.starts_with('\0')) bytes += '\0';
     }
+    if (socket.domain == AF_NETLINK) bytes = bytes_of(std::array<sa_family_t, 6>{AF_NETLINK});
     call.guest.write(to, bytes.data(), std::min(room, bytes.size()));
     return static_cast<std::uint32_t>(bytes.size());
 }

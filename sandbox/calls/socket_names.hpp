@@ -19,7 +19,7 @@ std::uint32_t write_name(const Call& call, const Socket& socket, const SocketNam
 /// The same for a pointer and a length in two arguments. The pointer may be null.
 void put_name(const Call& call, const Socket& socket, const SocketName& name, std::size_t position);
 /// `path` is one that this process can open.
-std::string key_of_socket_file(const std::string& path);
+std::string key_of_socket_file(Kernel& kernel, const std::string& path);
 
 /// How long a call may wait on this file. `option` is SO_RCVTIMEO or SO_SNDTIMEO.
 Patience patience_on(const Call& call, const File& file, int option);

@@ -20,8 +20,10 @@ std::shared_ptr<Socket> socket_of(const Call& call) {
 }
 
 std::shared_ptr<Socket> new_socket(const Call& call) {
+    const int type =
+        call.integer(0) == AF_NETLINK ? int{SOCK_DGRAM} : call.integer(1) & ~socket_flags;
     auto socket = std::make_shared<Socket>(call.kernel, call.integer(1) & SOCK_NONBLOCK, call.node,
-                                           call.integer(0), call.integer(1) & ~socket_flags);
+                                           call.integer(0), type);
     socket->owner = {call.process.id, ::getuid(), ::getgid()};
     return socket;
 }
@@ -32,6 +34,9 @@ Answer placeholder_socket(const Call& call, int type) {
 
 Answer create_socket(const Call& call) {
     const int domain = call.integer(0), type = call.integer(1) & ~socket_flags;
+    if (domain == AF_NETLINK && call.integer(2) == 0)
+        return call.install(placeholder_socket(call, SOCK_DGRAM | (call.integer(1) & socket_flags)),
+                            new_socket(call));
     // Programs try these, and do without them.
     if (domain == AF_INET6 || domain == AF_NETLINK) return -EAFNOSUPPORT;
     if (domain != AF_INET && domain != AF_UNIX)
@@ -56,6 +61,7 @@ Answer create_socket_pair(const Call& call) {
 
 Answer bind_socket(const Call& call) {
     const auto socket = socket_of(call);
+    if (socket->domain == AF_NETLINK) return 0;
     SocketName name = read_name(call, *socket, call.args[1], call.args[2] & UINT32_MAX);
     if (socket->domain == AF_UNIX && name.key.empty() && socket->local.is_empty()) {
         const Location place = locate(call, AT_FDCWD, name.path);
@@ -63,7 +69,7 @@ Answer bind_socket(const Call& call) {
             call.really(SYS_mknod, {call.kernel.page.lend(place.real), S_IFSOCK | ACCESSPERMS});
         if (made < 0) return made == -EEXIST ? -EADDRINUSE : made;
         touch(call, place, true);
-        name.key = key_of_socket_file(place.for_us(call));
+        name.key = key_of_socket_file(call.kernel, place.for_us(call));
     }
     return call.kernel.network.bind(*socket, name);
 }
@@ -98,6 +104,7 @@ Answer accept_connection(const Call& call) {
 
 Answer connect_socket(const Call& call) {
     const auto socket = socket_of(call);
+    if (socket->domain == AF_NETLINK) return 0;
     const bool waits_not = (socket->flags & O_NONBLOCK) != 0;
     if (socket->type == SOCK_DGRAM && call.get<sa_family_t>(1) == AF_UNSPEC) {
         socket->remote = {};

@@ -9,7 +9,7 @@ namespace lockstep::sandbox {
 namespace {
 
 /// Replaces what differs between runs. `open` is the file, if the guest has named a descriptor.
-void disguise(const Call& call, struct stat& file, const File* open) {
+void disguise(const Call& call, const Location& place, struct stat& file, const File* open) {
     const auto* const on_disk = dynamic_cast<const DiskFile*>(open);
     Stamp seen{file.st_ino};
     if (on_disk != nullptr) {
@@ -17,7 +17,7 @@ void disguise(const Call& call, struct stat& file, const File* open) {
     } else if (open != nullptr || S_ISFIFO(file.st_mode) || (file.st_mode & S_IFMT) == 0) {
         seen.inode = open == nullptr ? 1 : open->number;
     } else if (!S_ISCHR(file.st_mode)) {
-        if (const auto stamp = call.kernel.disk.stamp_of(file)) {
+        if (const auto stamp = call.kernel.disk.stamp_of(file, place.for_us(call))) {
             seen = *stamp;
         } else if (!S_ISDIR(file.st_mode)) {
             file.st_atim = file.st_mtim;
@@ -31,7 +31,7 @@ void disguise(const Call& call, struct stat& file, const File* open) {
     file.st_blocks = (file.st_size + 511) / 512;
 }
 
-void disguise(const Call& call, struct statx& file, const File* open) {
+void disguise(const Call& call, const Location& place, struct statx& file, const File* open) {
     struct stat plain{};
     plain.st_dev = makedev(file.stx_dev_major, file.stx_dev_minor);
     plain.st_ino = file.stx_ino;
@@ -41,7 +41,7 @@ void disguise(const Call& call, struct statx& file, const File* open) {
     plain.st_blocks = static_cast<blkcnt_t>(file.stx_blocks);
     plain.st_mtim = {file.stx_mtime.tv_sec, file.stx_mtime.tv_nsec};
     plain.st_ctim = {file.stx_ctime.tv_sec, file.stx_ctime.tv_nsec};
-    disguise(call, plain, open);
+    disguise(call, place, plain, open);
     const auto time = [](const timespec& one) {
         return statx_timestamp{one.tv_sec, static_cast<std::uint32_t>(one.tv_nsec), 0};
     };
@@ -64,7 +64,7 @@ Answer get_status(const Call& call) {
     if (call.number == SYS_statx) changed[3] |= STATX_BASIC_STATS;
     if (const Answer answer = call.really(call.number, changed); answer != 0) return answer;
     auto status = call.get<Status>(result);
-    disguise(call, status, open.get());
+    disguise(call, place, status, open.get());
     call.put(result, status);
     return 0;
 }

@@ -49,12 +49,17 @@ std::string Disk::seen_path(const std::string& real) const {
     return moved_path(moved_path(real, own_ + "/shm", "/dev/shm"), folder_, guest_folder);
 }
 
-std::shared_ptr<Stamp> Disk::stamp_of(const struct stat& file) {
+std::shared_ptr<Stamp> Disk::stamp_of(const struct stat& file, const std::string& path) {
     const auto found = stamps_.find({file.st_dev, file.st_ino});
     if (found != stamps_.end()) return found->second;
     const bool is_old = std::tie(file.st_ctim.tv_sec, file.st_ctim.tv_nsec) <
                         std::tie(began_.tv_sec, began_.tv_nsec);
-    return is_old ? nullptr : touch(file, epoch, true);
+    if (is_old) return nullptr;
+    // Other processes change folders such as /tmp at any time.
+    std::error_code unnamed;
+    const std::string real = std::filesystem::canonical(path, unnamed);
+    const bool is_outside = !unnamed && !S_ISLNK(file.st_mode) && seen_path(real) == real;
+    return is_outside ? nullptr : touch(file, epoch, true);
 }
 
 std::shared_ptr<Stamp> Disk::touch(const struct stat& file, std::int64_t time, bool is_new) {

@@ -34,8 +34,8 @@ public:
     /// An empty "file", an empty "folder" and a "link" to that stand in for those of /proc.
     std::string blank(const char* name) const { return own_ + "/" + name; }
 
-    /// Null if the file is older than the run, and no guest has changed it.
-    std::shared_ptr<Stamp> stamp_of(const struct stat& file);
+    /// Null if the file is older than the run or outside its folder, and no guest has changed it.
+    std::shared_ptr<Stamp> stamp_of(const struct stat& file, const std::string& path);
     /// Records a change at this wall time. A new file gets a new number.
     std::shared_ptr<Stamp> touch(const struct stat& file, std::int64_t time, bool is_new);
 

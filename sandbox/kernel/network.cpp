@@ -135,11 +135,16 @@ void Network::deliver(std::uint64_t id, std::size_t side) {
     Connection::End& from = connection.ends.at(side);
     Connection::End& to = connection.ends.at(1 - side);
     const Link& link = path(*from.node, *to.node).link;
-    while (!link.is_cut && !link.is_stalled && !from.sent.empty() && !from.sent.front().is_held &&
-           from.sent.front().arrives <= kernel_.agenda.now()) {
+    const auto can_arrive = [&](const Connection::Packet& packet) {
+        const bool opens = packet.kind == PacketKind::Open || packet.kind == PacketKind::Opened;
+        return !link.is_cut && (opens || !link.is_stalled) && !packet.is_held &&
+               packet.arrives <= kernel_.agenda.now();
+    };
+    while (!from.sent.empty() && can_arrive(from.sent.front())) {
         Connection::Packet packet = std::move(from.sent.front());
         from.sent.pop_front();
         from.sent_bytes -= packet.bytes.size();
+        from.misses_answer = is_cut(connection);
         arrive(connection, 1 - side, std::move(packet));
     }
     // The peer has acknowledged the bytes, or the sender has to repeat them.
@@ -184,7 +189,8 @@ bool Network::is_cut(const Connection& connection) {
 }
 
 bool Network::is_unacknowledged(const Socket& socket) {
-    return !socket.connection->ends.at(socket.side).sent.empty() && is_cut(*socket.connection);
+    const Connection::End& end = socket.connection->ends.at(socket.side);
+    return (!end.sent.empty() || end.misses_answer) && is_cut(*socket.connection);
 }
 
 bool Network::probe(Socket& socket) {
@@ -207,10 +213,15 @@ void Network::set_link(NodeId from, NodeId to, const Link& link) {
     const Node& sender = kernel_.nodes.at(from);
     const Node& receiver = kernel_.nodes.at(to);
     path(sender, receiver).link = link;
-    for (const auto& [id, connection] : connections_)
-        for (const std::size_t side : {0, 1})
-            if (joins(connection, side, from, to) && !connection.ends.at(side).sent.empty())
+    for (auto& [id, connection] : connections_)
+        for (const std::size_t side : {0, 1}) {
+            if (!joins(connection, side, from, to)) continue;
+            if (!connection.ends.at(side).sent.empty())
                 deliver_later(id, side, kernel_.agenda.now() + latency(sender, receiver).ns);
+            Connection::End& other = connection.ends.at(1 - side);
+            if (!link.is_cut && std::exchange(other.misses_answer, false) && other.socket)
+                other.socket->watch_peer();
+        }
 }
 
 bool Network::reset(NodeId one, NodeId other) {

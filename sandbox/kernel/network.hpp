@@ -31,6 +31,7 @@ struct Connection {
         Socket* socket = nullptr;  ///< null before its machine knows of it, and after it is closed
         std::deque<Packet> sent = {};
         std::size_t sent_bytes = 0;
+        bool misses_answer = false;  ///< a packet has arrived, but the way back is cut
     };
 
     std::uint64_t id = 0;

@@ -148,9 +148,8 @@ std::int64_t Network::send_datagram(Socket& socket, const SocketName& to, std::s
     if (link.is_cut || link.is_stalled) return size;
     const auto arrive = [this, node, to, from, sender = &socket.node, text = std::string(bytes)] {
         Socket* const receiver = find(*node, to, SOCK_DGRAM);
-        if (receiver != nullptr) {
-            const bool listens = receiver->remote.is_empty() || receiver->remote.port == from.port;
-            if (listens && receiver->waiting_bytes() < window) receiver->take({text, from});
+        if (receiver && (receiver->remote.is_empty() || receiver->remote.port == from.port)) {
+            if (receiver->waiting_bytes() < window) receiver->take({text, from});
         } else if (Socket* const back = find(*sender, from, SOCK_DGRAM);
                    back != nullptr && back->remote.port == to.port) {
             back->error = ECONNREFUSED;

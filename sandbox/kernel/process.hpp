@@ -85,8 +85,8 @@ struct Process {
     /// By descriptor. Null: closed, or a real file that needs no attention.
     std::vector<std::shared_ptr<File>> files = {};
     std::array<SignalAction, last_signal + 1> actions = {};
-    std::map<int, siginfo_t> causes = {};  ///< of the signals that the world has sent
-    std::map<int, Timer> timers = {};      ///< that of setitimer has the number -1
+    std::multimap<int, siginfo_t> causes = {};  ///< of the signals that the world has sent
+    std::map<int, Timer> timers = {};           ///< that of setitimer has the number -1
 
     const Thread* creator = nullptr;
     Thread* frozen_parent = nullptr;

@@ -31,6 +31,12 @@ void set_traps(bool is_on) {
     ::syscall(SYS_arch_prctl, ARCH_SET_CPUID, is_on ? 0 : 1);
 }
 
+void set_blocked(int signal, bool is_blocked) {
+    sigset_t one{};
+    ::sigaddset(&one, signal);
+    ::sigprocmask(is_blocked ? SIG_BLOCK : SIG_UNBLOCK, &one, nullptr);
+}
+
 /// The instruction is then tried again. If it was no trap of ours, it meets the former handler.
 void on_fault(int /*signal*/) {
     if (!handler_state().has_traps) ::sigaction(SIGSEGV, &handler_state().former_fault, nullptr);
@@ -46,6 +52,8 @@ Processor::Processor() {
     action.sa_handler = on_fault;
     action.sa_flags = SA_ONSTACK;
     ::sigaction(SIGSEGV, &action, &handler_state().former_fault);
+    set_blocked(SIGSEGV, false);
+    set_blocked(SIGALRM, true);
     const itimerval timer{tick, tick};
     ::setitimer(ITIMER_REAL, &timer, &former_timer_);
     ::sched_getaffinity(0, sizeof all_cores_, &all_cores_);
@@ -55,6 +63,7 @@ Processor::Processor() {
 Processor::~Processor() {
     set_traps(false);
     ::setitimer(ITIMER_REAL, &former_timer_, nullptr);
+    set_blocked(SIGALRM, false);
     ::sigaction(SIGALRM, &handler_state().former_alarm, nullptr);
     ::sigaction(SIGSEGV, &handler_state().former_fault, nullptr);
     ::sched_setaffinity(0, sizeof all_cores_, &all_cores_);
@@ -80,6 +89,11 @@ void Processor::prepare(const Tracee& thread, int& core) {
     if (handler_state().ticks_on_core > most_ticks_on_core) choose_core();
     if (std::exchange(core, core_) != core_) bind_to_core(thread.id());
     if (!handler_state().has_traps) set_traps(true);
+    if (!std::exchange(is_ticking_, true)) set_blocked(SIGALRM, false);
+}
+
+void Processor::rest() {
+    if (std::exchange(is_ticking_, false)) set_blocked(SIGALRM, true);
 }
 
 bool imitate_instruction(Tracee& thread, std::uint64_t cycles) try {

@@ -22,6 +22,8 @@ public:
 
     /// Call this before a thread goes on. `core` is where that thread was put last.
     void prepare(const Tracee& thread, int& core);
+    /// Until then, the ticks interrupt no call of this process.
+    void rest();
 
     /// How often a signal interrupts the waits of this process.
     static constexpr timeval tick{0, 20'000};
@@ -33,6 +35,7 @@ private:
     itimerval former_timer_{};
     cpu_set_t all_cores_{};
     int core_ = -1;
+    bool is_ticking_ = false;
 };
 
 /// For a thread that has trapped: carries out `rdtsc`, `rdtscp` or `cpuid` in its place. Hides the

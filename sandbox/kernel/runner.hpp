@@ -23,6 +23,8 @@ public:
     /// Makes a call for a thread at the entry of another, and returns the result. One may be made
     /// for each entry.
     std::int64_t call(Thread& thread, long number, const Arguments& arguments);
+    /// Call this before other code of this process goes on.
+    void rest() { processor_.rest(); }
 
 private:
     /// Returns a status, or nothing for a thread that is parked.

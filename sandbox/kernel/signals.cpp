@@ -10,6 +10,7 @@
 namespace lockstep::sandbox {
 namespace {
 
+constexpr int first_queued_signal = 32;
 constexpr SignalSet harmless_signals =
     bit_of(SIGCHLD) | bit_of(SIGURG) | bit_of(SIGWINCH) | bit_of(SIGCONT);
 constexpr SignalSet stopping_signals =
@@ -101,7 +102,15 @@ void Kernel::send_signal(Process& process, Thread* thread, const siginfo_t& caus
         });
         if (open != process.threads.end()) thread = *open;
     }
-    process.causes[signal] = cause;
+    // Only real-time signals queue up, and of each timer only one.
+    if (signal < first_queued_signal) process.causes.erase(signal);
+    const auto is_same_timer = [&](const auto& old) {
+        return old.first == signal && old.second.si_timerid == cause.si_timerid;
+    };
+    if (cause.si_code == SI_TIMER && std::ranges::any_of(process.causes, is_same_timer) &&
+        (pending_signals(thread ? *thread : *process.threads.front()) & bit_of(signal)) != 0)
+        return;
+    process.causes.emplace(signal, cause);
     if (thread != nullptr)
         ::syscall(SYS_tgkill, process.real, thread->tracee.id(), signal);
     else
@@ -111,7 +120,9 @@ void Kernel::send_signal(Process& process, Thread* thread, const siginfo_t& caus
 
 void Kernel::explain_signal(Process& process, siginfo_t& info) const {
     if (info.si_code <= 0 && process.causes.contains(info.si_signo)) {
-        info = process.causes[info.si_signo];
+        const auto oldest = process.causes.lower_bound(info.si_signo);
+        info = oldest->second;
+        if (info.si_signo >= first_queued_signal) process.causes.erase(oldest);
     } else if (info.si_signo == SIGCHLD) {
         const auto child =
             std::find_if(processes.rbegin(), processes.rend(),

@@ -1,5 +1,6 @@
 #include "sandbox/kernel/socket.hpp"
 
+#include "sandbox/kernel/interfaces.hpp"
 #include "sandbox/kernel/kernel.hpp"
 
 #include <algorithm>
@@ -84,6 +85,10 @@ std::int64_t Socket::read(std::string& bytes, std::size_t most, int options) {
 }
 
 std::int64_t Socket::write(std::string_view bytes) {
+    if (domain == AF_NETLINK) {
+        take({answer_about_interfaces(node, bytes), {.key = "kernel"}});
+        return std::ssize(bytes);
+    }
     if (error != 0 && domain == AF_INET) return -take_error();
     if (is_write_shut) return -EPIPE;
     if (state == State::Connecting) return -EAGAIN;

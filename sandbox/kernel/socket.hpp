@@ -27,7 +27,7 @@ struct SocketName {
     bool is_empty() const { return port == 0 && key.empty(); }
 };
 
-/// A TCP, UDP or Unix socket.
+/// A TCP, UDP, Unix or netlink socket.
 class Socket final : public File {
 public:
     enum class State : std::uint8_t { Fresh, Listening, Connecting, Open };
