@@ -31,7 +31,7 @@ struct LockProject : Folder {
                                      std::filesystem::perm_options::add);
     }
     Answer run(const std::string& arguments) const {
-        const Answer answer =
+        Answer answer =
             shell("cd " + path() + " && TMPDIR=$PWD/tmp " + places::program + " " + arguments);
         UNSCOPED_INFO(arguments << "\n" << answer.out);
         return answer;
