@@ -21,7 +21,7 @@ enum Obstacle : std::uint8_t { NoObstacle, Tracing, Addresses, Filters, Memory, 
 
 Obstacle try_tracing() {
     const int known = 1;
-    posix::Child child = posix::Child::function([] { return ::pause(); });
+    const posix::Child child = posix::Child::function([] { return ::pause(); });
     if (::ptrace(PTRACE_SEIZE, child.id(), nullptr, long{PTRACE_O_EXITKILL}) != 0) return Tracing;
     try {
         Tracee(child.id()).get<int>(reinterpret_cast<Address>(&known));

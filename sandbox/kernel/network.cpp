@@ -133,7 +133,7 @@ void Network::deliver(std::uint64_t id, std::size_t side) {
     if (found == connections_.end()) return;
     Connection& connection = found->second;
     Connection::End& from = connection.ends.at(side);
-    Connection::End& to = connection.ends.at(1 - side);
+    const Connection::End& to = connection.ends.at(1 - side);
     const Link& link = path(*from.node, *to.node).link;
     const auto can_arrive = [&](const Connection::Packet& packet) {
         const bool opens = packet.kind == PacketKind::Open || packet.kind == PacketKind::Opened;

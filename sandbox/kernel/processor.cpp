@@ -111,7 +111,8 @@ bool imitate_instruction(Tracee& thread, std::uint64_t cycles) try {
         return true;
     }
     const auto leaf = static_cast<unsigned>(r.rax), part = static_cast<unsigned>(r.rcx);
-    unsigned a = 0, b = 0, c = 0, d = 0;
+    std::array<unsigned, 4> words{};
+    auto& [a, b, c, d] = words;
     __cpuid_count(leaf, part, a, b, c, d);
     if (leaf == 1) b &= 0xff'ffff, c &= ~unsigned{bit_RDRND};
     if (leaf == 7 && part == 0) b &= ~unsigned{bit_RDSEED}, c &= ~unsigned{bit_RDPID};
