@@ -194,6 +194,7 @@ bool tell_own_kind(Telling& t) {
         {Id::Lock3, "answer-did-not-renew", tell_worthless_answer},
         {Id::Lock3, "new-leader-cuts-lease", tell_inherited_lease},
         {Id::Lock6, "request-applied-twice", tell_repeated_effect},
+        {Id::Lock6, "answers-disagree", tell_repeated_effect},
         {Id::Avail1, "renewal-refused", tell_refused_renewal},
         {Id::Avail1, "usually-late", tell_late_answer},
         {Id::Grant2, "false-limit", tell_false_limit},

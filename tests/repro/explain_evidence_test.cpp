@@ -134,7 +134,8 @@ TEST_CASE("explain: a request that took effect twice shows both effects") {
     FailureLog log;
     log.begin(n1).at(800, n1, events::Queued{job, of_b, RequestSeq(7), LogIndex(5), 0});
     log.at(900, n1, events::Queued{job, of_b, RequestSeq(7), LogIndex(6), 1});
-    const auto why = log.why(PropertyId::Lock6, 0, "it was not so", "request-applied-twice");
+    const char* const kind = GENERATE("request-applied-twice", "answers-disagree");
+    const auto why = log.why(PropertyId::Lock6, 0, "it was not so", kind);
     CHECK(contains(why.looks_like, "a repeated request"));
     for (const std::int64_t ms : {800, 900})
         CHECK(std::ranges::any_of(why.story, [&](const auto& step) {
