@@ -99,6 +99,13 @@ TEST_CASE("network: a connect across a cut times out, or succeeds once it heals"
     });
 }
 
+TEST_CASE("network: a connect succeeds over a stalled link") {
+    on_connection([](Stage& stage, Puppet& server, Puppet& client) {
+        stage.link(server, client, {.is_stalled = true});
+        expect(client.ask("connect 192.0.2.1 7000"), "ok");
+    });
+}
+
 TEST_CASE("network: an idle connection outlasts any cut") {
     on_connection([](Stage& stage, Puppet& server, Puppet& client) {
         stage.link(server, client, {.is_cut = true});

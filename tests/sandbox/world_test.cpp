@@ -3,6 +3,7 @@
 
 #include "sandbox/request.hpp"
 
+#include <algorithm>
 #include <csignal>
 #include <fstream>
 #include <sys/wait.h>
@@ -245,7 +246,10 @@ TEST_CASE("world: it tells which calls it lacks, and which programs ran") {
         expect(mentions(stage.world->lacks().at(0), "mq_getsetattr"));
         expect(guest.ask("lack fifo"), "EPERM");
         expect(stage.world->lacks().size() == 2);
-        expect(stage.world->inputs() == std::vector{guest_program()});
+        const std::vector<std::string> inputs = stage.world->inputs();
+        expect(std::ranges::count(inputs, guest_program()) == 1);
+        expect(std::ranges::any_of(inputs,
+                                   [](const auto& path) { return mentions(path, "libc.so"); }));
     });
 }
 

@@ -190,6 +190,25 @@ CASE(signals, go_to_the_thread_that_takes_them) {
     put(go.writer, "go");
 }
 
+// Python runs its handlers only in the first thread, so that one must wake.
+CASE(signals, end_of_a_child_interrupts_the_first_thread) {
+    static const Pipe takers;
+    signal(SIGCHLD, [](int) { put(takers.writer, gettid() == getpid() ? "first" : "other"); });
+    const Pipe started;
+    const auto rest = [&] {
+        put(started.writer, "x");
+        idle();
+    };
+    const Thread a(rest), b(rest), c(rest);
+    for (int i = 0; i < 3; ++i) take(started.reader, 1);
+    for (int round = 0; round < 3; ++round) {
+        child([&] { take(started.reader, 1); });
+        put(started.writer, "y");
+        take(takers.reader);
+    }
+    _exit(0);
+}
+
 CASE(signals, handler_has_a_mask_and_a_stack) {
     static char room[1 << 16];
     const stack_t stack = {room, 0, sizeof room};

@@ -1,7 +1,9 @@
 // Unix sockets and UDP.
 #include "tests/sandbox/guest/guest.hpp"
 
+#include <ifaddrs.h>
 #include <initializer_list>
+#include <net/if.h>
 #include <sys/un.h>
 
 namespace guest {
@@ -197,6 +199,18 @@ CASE(sockets, connected_udp) {
     // The port takes datagrams only from itself.
     SHOW(put(other, "refused"));
     take(other);
+}
+
+CASE(sockets, interfaces) {
+    ifaddrs* all = nullptr;
+    SHOW(getifaddrs(&all));
+    for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
+        const auto* inet = reinterpret_cast<const sockaddr_in*>(one->ifa_addr);
+        if (inet != nullptr && inet->sin_family == AF_INET &&
+            inet->sin_addr.s_addr == htonl(INADDR_LOOPBACK))
+            say("%s %x", one->ifa_name, one->ifa_flags & (IFF_UP | IFF_LOOPBACK));
+    }
+    freeifaddrs(all);
 }
 
 // The resolver of the C library sends its two questions with one call.
