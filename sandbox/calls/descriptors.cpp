@@ -102,6 +102,18 @@ Answer control_descriptor(const Call& call) {
     return 0;
 }
 
+/// Names only the loopback interface, which is the same on all machines. Programs put the hardware
+/// addresses of the others into their tokens.
+Answer list_interfaces(const Call& call) {
+    const auto [room, list] = call.get<std::array<std::uint64_t, 2>>(2);
+    constexpr std::array<char, 40> loopback{'l', 'o', 0, 0, 0,       0, 0, 0, 0,   0, 0, 0,
+                                            0,   0,   0, 0, AF_INET, 0, 0, 0, 127, 0, 0, 1};
+    const bool fits = list == 0 || (room & UINT32_MAX) >= loopback.size();
+    if (fits) call.guest.put(list, loopback);
+    call.put(2, fits ? int{loopback.size()} : 0);
+    return 0;
+}
+
 Answer control_device(const Call& call) {
     const auto file = call.file();
     if (!file || file->is_real()) return passes;
@@ -112,6 +124,8 @@ Answer control_device(const Call& call) {
         case FIONREAD:
             call.put(2, static_cast<int>(file->unread()));
             return 0;
+        case SIOCGIFCONF:
+            return list_interfaces(call);
         default:
             return passes;
     }

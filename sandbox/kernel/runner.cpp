@@ -128,7 +128,14 @@ int Runner::pass_signal(Thread& thread, int signal) {
             kernel_.agenda.advance(call_cost);
         return 0;
     }
+    const bool is_from_kernel = signal == SIGCHLD && info.si_code > 0;
     kernel_.explain_signal(*thread.process, info);
+    // Whichever thread runs next takes this signal, but Linux would prefer the first.
+    if (Thread& first = *thread.process->threads.front();
+        is_from_kernel && &first != &thread && (first.tracee.blocked() & bit_of(SIGCHLD)) == 0) {
+        kernel_.send_signal(*thread.process, nullptr, info);
+        return 0;
+    }
     ::ptrace(PTRACE_SETSIGINFO, thread.tracee.id(), nullptr, &info);
     kernel_.record.note(kernel_.now(), thread, Signalled, signal);
     SignalAction& action = thread.process->actions.at(signal);
