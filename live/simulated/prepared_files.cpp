@@ -7,7 +7,6 @@
 #include "sandbox/world.hpp"
 
 #include <cerrno>
-#include <csignal>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -39,23 +38,6 @@ int run_first_step(const Setup& setup, const std::filesystem::path& folder) try 
     return 1;
 }
 
-/// The world's timer would interrupt the kernel's copying, and the library does not try again.
-class WithoutAlarms {
-public:
-    WithoutAlarms() {
-        sigset_t alarm;
-        ::sigemptyset(&alarm);
-        ::sigaddset(&alarm, SIGALRM);
-        ::sigprocmask(SIG_BLOCK, &alarm, &before_);
-    }
-    ~WithoutAlarms() { ::sigprocmask(SIG_SETMASK, &before_, nullptr); }
-    WithoutAlarms(const WithoutAlarms&) = delete;
-    WithoutAlarms& operator=(const WithoutAlarms&) = delete;
-
-private:
-    sigset_t before_{};
-};
-
 }  // namespace
 
 std::filesystem::path prepared_files(const Setup& setup, const std::filesystem::path& store) {
@@ -84,7 +66,6 @@ std::filesystem::path prepared_files(const Setup& setup, const std::filesystem::
 
 void copy_prepared(const std::filesystem::path& from, const std::filesystem::path& to) {
     namespace fs = std::filesystem;
-    const WithoutAlarms undisturbed;
     fs::copy(from, to, fs::copy_options::recursive);
     struct stat original{};
     posix::checked(::stat(from.c_str(), &original), "stat");
