@@ -223,10 +223,12 @@ TEST_CASE("simulate: guests get no variable that differs between two shells") {
         const std::vector<std::string> all = adapter::inherited_environment();
         return std::ranges::find(all, entry) != all.end();
     };
-    for (const auto& [name, is_kept] : {std::pair{"SSH_LOCKSTEP", false},
-                                        {"CI_LOCKSTEP_JOB", false},
-                                        {"CITY_OF_LOCKSTEP", true},
-                                        {"PWD_OF_LOCKSTEP", true}}) {
+    for (const auto& [name, is_kept] : {std::pair{"WINDOWID", false},
+                                        {"CI_JOB_OF_LOCKSTEP", false},
+                                        {"WINDOW_MS", true},
+                                        {"TERMINATION_GRACE_MS", true},
+                                        {"NODE_NAME", true},
+                                        {"CI_LOCK_MODE", true}}) {
         ::setenv(name, "1", 1);
         CHECK(has(std::string(name) + "=1") == is_kept);
         ::unsetenv(name);
@@ -234,15 +236,15 @@ TEST_CASE("simulate: guests get no variable that differs between two shells") {
 }
 
 TEST_CASE("simulate: a command gets each variable that it names") {
-    ::setenv("CI_LOCKSTEP_DIR", "/here", 1);
+    ::setenv("CI_JOB_LOCKSTEP_DIR", "/here", 1);
     const auto gets_it = [](const std::string& command) {
         const std::vector<std::string> all = adapter::users_environment("/sandbox/a", command);
-        return std::ranges::find(all, "CI_LOCKSTEP_DIR=/here") != all.end();
+        return std::ranges::find(all, "CI_JOB_LOCKSTEP_DIR=/here") != all.end();
     };
-    CHECK(gets_it("node $CI_LOCKSTEP_DIR/lock.js"));
-    CHECK(gets_it("echo $$ ${CI_LOCKSTEP_DIR}"));
-    CHECK_FALSE(gets_it("echo CI_LOCKSTEP_DIR $CI_LOCKSTEP_DIRS ${ $"));
-    ::unsetenv("CI_LOCKSTEP_DIR");
+    CHECK(gets_it("node $CI_JOB_LOCKSTEP_DIR/lock.js"));
+    CHECK(gets_it("echo $$ ${CI_JOB_LOCKSTEP_DIR}"));
+    CHECK_FALSE(gets_it("echo CI_JOB_LOCKSTEP_DIR $CI_JOB_LOCKSTEP_DIRS ${ $"));
+    ::unsetenv("CI_JOB_LOCKSTEP_DIR");
 }
 
 TEST_CASE("simulate: files that runs share change no run of PostgreSQL", "[long]") {
