@@ -125,8 +125,10 @@ ExitCode print_verdict(const EpisodeRepro& repro, const adapter::Subject& subjec
     std::vector<std::string> missed;
     for (const harness::FaultCount& count : result.faults)
         if (count.started < count.planned) missed.push_back(count.kind);
+    // The faults of a shrunk repro may be over before a correct lock has to move.
+    const bool moved_later = result.grants >= 2 && text.starts_with("the lock never moved");
     if (!missed.empty() || result.grants == 0 ||
-        result.verdict.outcome == adapter::Outcome::DidNotHit) {
+        (result.verdict.outcome == adapter::Outcome::DidNotHit && !moved_later)) {
         fmt::print("{}  {} did not occur, but {}\n", paint(Tone::Warn, "NO LONGER EXERCISES"), kind,
                    result.grants == 0 ? "no client got the lock"
                    : missed.empty()   ? text
@@ -160,7 +162,7 @@ void print_sameness(const OpenRepro& open, const adapter::EpisodeResult& result,
     if (repro.folder != fs::current_path(unknown)) reasons.emplace_back("it ran in another folder");
     if (repro.build != harness::build_id()) reasons.emplace_back("another build wrote it");
     fmt::print("  digest {}; the repro has {}, {}\n", digest, repro.digest,
-               reasons.empty() ? "perhaps from another processor or other system libraries"
+               reasons.empty() ? "perhaps from another processor or kernel"
                                : "because " + joined(reasons, ", and "));
 }
 

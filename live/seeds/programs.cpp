@@ -81,13 +81,9 @@ Programs programs_of(const Setup& setup, const std::vector<std::string>& inputs)
     std::error_code unknown;
     const std::string folder = (fs::current_path(unknown) / "").string();
     const std::set<std::string> named = files_named_in(setup);
-    std::set<std::string> files(inputs.begin(), inputs.end());
-    // The sandbox does not list what was read in the system's folders.
-    for (const std::string& file : named)
-        if (file.starts_with("/usr/") || file.starts_with("/etc/")) files.insert(file);
     Programs programs;
     std::set<std::string> others;
-    for (const std::string& file : files) {
+    for (const std::string& file : inputs) {
         const std::string hash = is_lockstep(file) ? "" : hash_of_file(file);
         if (hash.empty()) continue;
         const bool is_below = folder.size() > 1 && file.starts_with(folder);
