@@ -95,7 +95,7 @@ public:
     }
 
 private:
-    /// Returns a failure of liveness. Ends early if the history shows a violation.
+    /// Returns a failure of liveness. Ends early if the history shows two holders.
     std::optional<BrokenPromise> disturb() {
         const Duration patience = subject_.setup.patience + longest_work_ * 2;
         if (!run_until(engine_->now() + patience.ns, [&] { return clients_.grants() > 0; }))
@@ -159,14 +159,13 @@ private:
                 engine_->now()};
     }
 
-    /// Looks only now and then. A lease that ends early is followed by the second holder, so the
-    /// run goes on for a moment after the first violation.
+    /// Looks only now and then. Lesser harm does not end the run, because what ends a lease early
+    /// may also lead to two holders.
     bool has_broken() {
         if (is_broken_ || engine_->now() < next_look_) return is_broken_;
         next_look_ = engine_->now() + (subject_.setup.lease * 2).ns;
         const auto worst = worst_of(judged_history());
-        is_broken_ = worst && !is_known(*worst) &&
-                     worst->at - clients_.clock_offset() + seconds(1).ns < engine_->now();
+        is_broken_ = worst && !is_known(*worst) && worst->verdict.outcome == Outcome::TwoHolders;
         return is_broken_;
     }
 
