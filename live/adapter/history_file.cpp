@@ -179,8 +179,9 @@ bool may_lose_counters(const Fault& fault) {
            (fault.kind == Fault::Kind::ServerKill && fault.to != never && !fault.is_durable);
 }
 
-/// Judges the tokens of each stretch in which the servers must have kept their counters.
-Verdict judge_tokens_by_stretch(const Trace& trace, const Setup& setup, const std::string& stem) {
+}  // namespace
+
+Verdict check_tokens(const Trace& trace, const Setup& setup, const std::string& stem) {
     std::map<std::size_t, Trace> stretches;
     for (std::size_t i = 0; i < trace.holds.size(); ++i) {
         const Hold& hold = trace.holds[i];
@@ -209,8 +210,6 @@ Verdict judge_tokens_by_stretch(const Trace& trace, const Setup& setup, const st
     return verdict;
 }
 
-}  // namespace
-
 std::string history_text(const Trace& trace, const Setup& setup) {
     return HistoryLines(trace, setup).text();
 }
@@ -231,8 +230,7 @@ Verdict check_history(const Trace& trace, const Setup& setup, const std::string&
             return {Outcome::TwoHolders, finding.violation.text};
     if (report.of(history::PropertyId::Lock2).violations == 0) return {};
     if (trace.old_leader_back == never)
-        if (Verdict tokens = judge_tokens_by_stretch(trace, setup, stem);
-            is_failure(tokens.outcome))
+        if (Verdict tokens = check_tokens(trace, setup, stem); is_failure(tokens.outcome))
             return tokens;
     if (std::ranges::any_of(trace.faults, may_lose_counters))
         return {Outcome::Passed, "the tokens began anew with the server"};

@@ -17,6 +17,10 @@ std::string history_text(const Trace& trace, const Setup& setup);
 Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem,
                       bool has_timeline = true);
 
+/// Judges only the tokens, within each stretch in which the servers must have kept their counters.
+/// Throws Refusal.
+Verdict check_tokens(const Trace& trace, const Setup& setup, const std::string& stem);
+
 /// Joins the verdicts of judge_holds() and check_history(). The checker has the last word on
 /// safety. The trace only explains its finding better, or shows that the server is to blame.
 Verdict with_history(Verdict overlaps, const Verdict& checked);

@@ -13,9 +13,14 @@ bool are_concurrent(const PlayedFault& one, const PlayedFault& other) {
 }
 
 /// When the last delayed packet has arrived, or the killed server was ready again.
-Time end_of_effect(const std::vector<PlayedFault>& all, const PlayedFault& played) {
-    if (played.fault.kind == sim::FaultKind::CrashKill && played.target.is_server)
-        return played.ready;
+Time end_of_effect(const std::vector<PlayedFault>& all, const PlayedFault& played,
+                   const Setup& setup) {
+    if (played.fault.kind == sim::FaultKind::CrashKill && played.target.is_server) {
+        // After a failover, a server may have another role than its probe expects.
+        const bool may_stay_unready = setup.teamwork() == Teamwork::Failover && played.to != never;
+        return may_stay_unready ? std::min(played.ready, played.to + setup.server->slowness.ns)
+                                : played.ready;
+    }
     if (played.fault.kind != sim::FaultKind::Delay || played.to == never) return played.to;
     Time end = played.to;
     for (const PlayedFault& other : all)
@@ -68,7 +73,8 @@ public:
 
 private:
     Fault& add(Fault::Kind kind, const PlayedFault& played, std::size_t client = 0) {
-        return faults.emplace_back(Fault{kind, client, played.from, end_of_effect(all_, played)});
+        return faults.emplace_back(
+            Fault{kind, client, played.from, end_of_effect(all_, played, setup_)});
     }
 
     void add_of_network(const PlayedFault& played) {
@@ -111,26 +117,31 @@ private:
     void add_of_server(const PlayedFault& played) {
         const sim::FaultKind kind = played.fault.kind;
         const bool fails_over = setup_.teamwork() == Teamwork::Failover;
+        const bool has_locks = !fails_over || played.target.number < live::first_sentinel;
         if (kind == sim::FaultKind::ClockDrift) {
-            if (drifts_too_much(all_, played)) add(Fault::Kind::ServerClock, played);
-        } else if (kind == sim::FaultKind::ClockStep) {
+            if (has_locks && drifts_too_much(all_, played)) add(Fault::Kind::ServerClock, played);
+            return;
+        }
+        if (kind == sim::FaultKind::ClockStep) {
             // Only the jump ahead ends a lease early.
             const Time ahead = played.fault.amount > Duration{} ? played.from : played.to;
-            if (expires_by_wall_clock(setup_) && ahead != never)
+            if (has_locks && expires_by_wall_clock(setup_) && ahead != never)
                 faults.push_back({Fault::Kind::ServerClock, 0, ahead, ahead});
-        } else {
-            const bool is_sentinel = fails_over && played.target.number >= live::first_sentinel;
-            const bool forgets = forgets_when_killed(setup_) && !is_sentinel;
-            Fault& fault = add(kind == sim::FaultKind::Pause ? Fault::Kind::ServerPause
-                               : forgets                     ? Fault::Kind::Restart
-                                                             : Fault::Kind::ServerKill,
-                               played);
-            fault.is_partial = setup_.servers() > 1;
-            fault.is_durable = !forgets;
-            fault.may_unseat =
-                has_old_leader_limit_ &&
-                (fails_over ? !is_sentinel : kind == sim::FaultKind::Pause && played.may_have_led);
+            return;
         }
+        const bool is_paused = kind == sim::FaultKind::Pause;
+        Fault& fault = add(is_paused ? Fault::Kind::ServerPause : Fault::Kind::ServerKill, played);
+        fault.is_partial = setup_.servers() > 1;
+        fault.is_durable = !has_locks || !forgets_when_killed(setup_);
+        fault.may_unseat =
+            has_old_leader_limit_ && (fails_over ? has_locks : is_paused && played.may_have_led);
+        if (is_paused || fault.is_durable || played.to == never) return;
+        // A server that is down grants nothing. What it has forgotten matters only when it is back.
+        Fault restart = fault;
+        restart.kind = Fault::Kind::Restart;
+        restart.from = fault.to = played.to;
+        restart.downtime = {played.to - played.from};
+        faults.push_back(restart);
     }
 
     const std::vector<PlayedFault>& all_;
@@ -147,7 +158,7 @@ bool is_built_for_leases(const Setup& setup) {
 }  // namespace
 
 bool expires_by_wall_clock(const Setup& setup) {
-    return !is_built_for_leases(setup);
+    return setup.expiry != Expiry::Connection && !is_built_for_leases(setup);
 }
 
 bool forgets_when_killed(const Setup& setup) {
@@ -166,7 +177,7 @@ Time able_since(const std::vector<PlayedFault>& played, const Setup& setup, std:
     for (const PlayedFault& one : played) {
         const sim::FaultKind kind = one.fault.kind;
         if (kind == sim::FaultKind::ClockDrift || kind == sim::FaultKind::ClockStep) continue;
-        const Time end = end_of_effect(played, one);
+        const Time end = end_of_effect(played, one, setup);
         since = std::max(since, end <= now ? end : one.from);
         if (end <= now) continue;
         if (sim::fields_of(kind).peers) {

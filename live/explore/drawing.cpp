@@ -18,7 +18,7 @@ constexpr std::array drawn_kinds{sim::FaultKind::Pause,     sim::FaultKind::Cut,
                                  sim::FaultKind::CrashKill, sim::FaultKind::ClockStep,
                                  sim::FaultKind::ClockDrift};
 /// Each kill costs the start of a program.
-constexpr std::size_t most_kills = 3;
+constexpr std::size_t most_kills = 2;
 constexpr std::size_t most_drifts = 2;
 
 Duration in_whole_ms(Duration span) {
@@ -40,7 +40,7 @@ public:
         while (kinds_.empty() || kinds_.front() == sim::FaultKind::ClockDrift) draw_kinds();
         if (setup_.servers() > 0)
             server_share_ = subject.own ? pick({5U, 7U, 9U}) : pick({0U, 2U, 2U, 5U});
-        trigger_share_ = setup_.servers() == 0 ? 0 : pick({0U, 3U, 7U});
+        trigger_share_ = setup_.servers() == 0 ? 0 : pick({1U, 5U, 8U});
     }
 
     Episode episode() {
@@ -151,7 +151,11 @@ private:
             (fault.kind == sim::FaultKind::CrashKill && before >= most_kills) ||
             (fault.kind == sim::FaultKind::ClockDrift && before >= most_drifts))
             return at;
-        const bool is_of_server = in_tenths(server_share_);
+        // A library may keep leases in the tables of a server that has none, by that server's
+        // clock.
+        const bool spares_servers =
+            fault.kind == sim::FaultKind::ClockStep && setup_.expiry == Expiry::Connection;
+        const bool is_of_server = in_tenths(server_share_) && !spares_servers;
         if (is_of_server)
             aim_at_server(fault);
         else
@@ -159,6 +163,14 @@ private:
         draw_strength(fault, is_of_server);
         fault.start = at;
         if (sim::fields_of(fault.kind).lasts) fault.duration = span();
+        // A message in the middle of a call does most harm if the lock moves before it arrives.
+        if (fault.trigger && fault.duration > Duration{} && in_tenths(6)) {
+            fault.duration = leases(120, 220);
+            if (fault.kind == sim::FaultKind::Delay) fault.amount = leases(110, 160);
+        }
+        if (fault.kind == sim::FaultKind::Cut && setup_.expiry == Expiry::Connection &&
+            in_tenths(4))
+            fault.duration += in_whole_ms(setup_.session_timeout());
         // Servers elect a new leader in their own time, however short the lease is.
         if (is_of_server && setup_.servers() > 1 && fault.duration > setup_.lease)
             fault.duration += seconds(pick({0, 2, 4}));

@@ -81,10 +81,7 @@ FaultPlayer::FaultPlayer(SimulatedEngine& engine, const Setup& setup, sim::Fault
       cast_(cast),
       began_(engine.now()),
       states_(plan_.size()) {
-    const bool listens = std::ranges::any_of(plan_, [](const sim::Fault& fault) {
-        return fault.trigger && fault.trigger->on == sim::Trigger::On::Message;
-    });
-    for (std::size_t client = 0; listens && client < clients_; ++client)
+    for (std::size_t client = 0; client < clients_; ++client)
         engine_.world().set_tap(engine_.client_node(client), &ears_.emplace_back(*this, client));
 }
 
@@ -97,6 +94,7 @@ FaultPlayer::~FaultPlayer() {
 }
 
 sandbox::Tap::Fate FaultPlayer::Ear::see(const Bytes& bytes) {
+    if (bytes.is_from_opener) bytes_sent += bytes.size;
     bool completes = false;
     for (const std::string_view call : {std::string_view("call"), player_.cast_.call_of(client_)}) {
         const std::string name = std::string(call) + (bytes.is_from_opener ? "" : "-reply");
@@ -158,6 +156,7 @@ void FaultPlayer::advance(std::size_t fault) {
     if (state.step == Step::Seeking) seek(fault);
     const bool lasts = sim::fields_of(what.kind).lasts;
     const bool is_late = now >= state.due + what.duration.ns;
+    if (state.step == Step::Active && what.kind == sim::FaultKind::Cut) time_out(fault);
     if (state.step == Step::Active && (is_late || !lasts)) end(fault);
     if (state.step == Step::Seeking && is_late && (lasts || what.duration > Duration{}))
         state.step = Step::Missed;
@@ -169,7 +168,9 @@ Time FaultPlayer::next_time() const {
         const State& state = states_[i];
         if (state.step == Step::Coming) next = std::min(next, began_ + plan_[i].start.ns);
         if (state.step == Step::Active) next = std::min(next, state.due + plan_[i].duration.ns);
-        if (state.step == Step::Seeking || (state.step == Step::Armed && !ears_.empty()))
+        const std::optional<sim::Trigger>& trigger = plan_[i].trigger;
+        const bool listens = trigger && trigger->on == sim::Trigger::On::Message;
+        if (state.step == Step::Seeking || (state.step == Step::Armed && listens))
             next = std::min(next, engine_.now() + look_again_after.ns);
     }
     return next;
@@ -208,6 +209,26 @@ void FaultPlayer::end(std::size_t fault) {
     state.step = Step::Over;
     played_[state.played].to = engine_.now();
     if (sim::fields_of(plan_[fault].kind).lasts) apply(played_[state.played], false);
+}
+
+/// Without leases, only the server's TCP keepalives end the session of a client that is cut off.
+void FaultPlayer::time_out(std::size_t fault) {
+    State& state = states_[fault];
+    const PlayedFault& played = played_[state.played];
+    if (setup_.expiry != Expiry::Connection || state.has_timed_out ||
+        engine_.now() < played.from + setup_.session_timeout().ns)
+        return;
+    state.has_timed_out = true;
+    for (const Party& peer : played.peers) {
+        if (peer.is_server == played.target.is_server) continue;
+        const Party& server = peer.is_server ? peer : played.target;
+        const Party& client = peer.is_server ? played.target : peer;
+        const std::string text =
+            fmt::format("{} gives up its connections with {}", name_of(server), name_of(client));
+        engine_.transcript().add("fault", text);
+        cast_.tell(text);
+        engine_.world().abandon(node_of(server), node_of(client));
+    }
 }
 
 void FaultPlayer::heal() {

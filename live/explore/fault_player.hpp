@@ -88,6 +88,8 @@ public:
     /// Ends all faults. Those that have not started are missed. Go on calling act().
     void heal();
 
+    /// By the client, since the player was made. The client's Line counts nothing meanwhile.
+    std::uint64_t bytes_sent(std::size_t client) const { return ears_.at(client).bytes_sent; }
     /// In the order of their starts.
     const std::vector<PlayedFault>& played() const { return played_; }
     /// By kind. A fault whose time has not come is neither started nor missed.
@@ -99,7 +101,8 @@ private:
         Step step = Step::Coming;
         std::uint32_t seen = 0;  ///< how often its trigger was met
         std::optional<Party> met_at = {};
-        Time due = 0;            ///< when its time or its trigger came
+        Time due = 0;  ///< when its time or its trigger came
+        bool has_timed_out = false;
         std::size_t played = 0;  ///< position in `played_`
     };
     /// Holds the message that completes a trigger, until act() has started the fault.
@@ -108,6 +111,7 @@ private:
         Ear(FaultPlayer& player, std::size_t client) : player_(player), client_(client) {}
         Fate see(const Bytes& bytes) override;
         bool is_holding = false;
+        std::uint64_t bytes_sent = 0;
 
     private:
         FaultPlayer& player_;
@@ -118,6 +122,7 @@ private:
     void advance(std::size_t fault);
     void seek(std::size_t fault);
     void end(std::size_t fault);
+    void time_out(std::size_t fault);
     void apply(const PlayedFault& played, bool begins);
     void set_links(const PlayedFault& played);
     void set_running(const PlayedFault& played, bool begins);

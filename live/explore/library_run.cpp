@@ -10,7 +10,9 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -99,9 +101,7 @@ private:
         if (setup_.server != nullptr && setup_.servers() > 1)
             trace_.old_leader_limit = live::old_leader_limit(*setup_.server, result_.version);
         for (std::size_t i = 0; i < episode_.clients; ++i) {
-            const auto reach = [this, i](std::string_view point) {
-                if (player_) player_->reach(i, point);
-            };
+            const auto reach = [this, i](std::string_view point) { arrive(i, point); };
             const auto must_stay = [this] {
                 judge();
                 return suspected_ != never;
@@ -119,6 +119,15 @@ private:
         began_ = now();
         engine_.transcript().add("run", "begins");
         for (Actor& actor : actors_) actor.begin();
+    }
+
+    void arrive(std::size_t client, std::string_view point) {
+        if (!player_) return;
+        const std::uint64_t bytes = player_->bytes_sent(client);
+        if (point == "before-acquire") bytes_before_[client] = bytes;
+        if (point == "after-grant" && setup_.servers() > 0 && bytes == bytes_before_[client])
+            went_around_ = true;
+        player_->reach(client, point);
     }
 
     void heal(FaultPlayer& player) {
@@ -226,7 +235,7 @@ private:
                 last_token_ = hold.token;
             }
         if (!has_fallen || setup_.permits > 1) return;
-        if (const Verdict verdict = check_history(trace_, setup_, files_.stem, false);
+        if (const Verdict verdict = check_tokens(trace_, setup_, files_.stem);
             verdict.outcome == Outcome::BadToken)
             fail(verdict, now());
     }
@@ -244,8 +253,15 @@ private:
 
     /// True if an application would have reported the errors of its library, and given up.
     bool has_reported_errors(const Client& one) const {
-        return one.unknowns() >= most_unknowns &&
-               Beliefs(trace_, setup_).fault_of(one.number(), 0, never) != nullptr;
+        if (one.unknowns() < most_unknowns ||
+            Beliefs(trace_, setup_).fault_of(one.number(), 0, never) == nullptr)
+            return false;
+        // Errors from the time of a fault say nothing about a call that hangs after it.
+        const Time able = able_since(played(), setup_, one.number(), now());
+        for (const Call& call : trace_.calls | std::views::reverse)
+            if (call.client == one.number())
+                return call.asked > able && now() - call.answered < setup_.patience.ns;
+        return false;
     }
 
     Verdict unless_stuck(const Actor& actor, Time able, bool may_report) const {
@@ -272,6 +288,9 @@ private:
     }
 
     void judge_progress() {
+        // Sentinels may never find a primary again. No library can help that.
+        const bool are_servers_lost =
+            setup_.teamwork() == Teamwork::Failover && !engine_.are_servers_ready();
         const auto reports = [&](const Actor& actor) {
             return has_reported_errors(actor.client());
         };
@@ -284,6 +303,7 @@ private:
             if (able == never) continue;
             if (const Verdict verdict = unless_stuck(actor, able, may_report);
                 is_failure(verdict.outcome)) {
+                if (are_servers_lost) break;
                 fail(verdict, now());
                 is_over_ = is_over_ || healed_ != never;
                 return;
@@ -293,9 +313,13 @@ private:
         if (healed_ == never || now() - std::max(healed_, last_use()) <
                                     (patience_after(played(), setup_) * 3 + longest_start).ns)
             return;
-        if (!engine_.are_servers_ready())
-            return fail({Outcome::DidNotHit, "the servers did not recover from the faults"}, now());
-        fail({Outcome::Stuck, "not all clients got the lock after the faults were over"}, now());
+        const char* const text = engine_.are_servers_ready()
+                                     ? "not all clients got the lock after the faults were over"
+                                     : "the servers did not recover from the faults";
+        if (are_servers_lost)
+            result_.verdict.add({Outcome::DidNotHit, text});
+        else
+            fail({Outcome::Stuck, text}, now());
         is_over_ = true;
     }
 
@@ -316,9 +340,14 @@ private:
                 trace_.calls.push_back(*call);
         update_trace();
         Verdict& verdict = result_.verdict;
-        const Verdict last =
+        Verdict last =
             with_history(judge_holds(trace_, setup_),
                          check_history(trace_, setup_, files_.stem, files_.has_timeline));
+        // Two holders that are known, or the server's doing, must not hide a bad token.
+        if (last.outcome == Outcome::ServerLimit || is_known(last))
+            if (const Verdict tokens = check_tokens(trace_, setup_, files_.stem);
+                is_failure(tokens.outcome))
+                last = tokens;
         const bool is_first = !is_failure(verdict.outcome);
         if (last.outcome != Outcome::Passed &&
             (is_first ? last.outcome > verdict.outcome
@@ -326,6 +355,9 @@ private:
             verdict = last;
             result_.failed_at = {now() - began_};
         }
+        if (went_around_ && !is_failure(verdict.outcome))
+            verdict = {Outcome::DidNotHit,
+                       "a client got the lock without sending a byte to a server"};
         if (verdict.outcome == Outcome::Passed && !has_changed_hands())
             verdict = {Outcome::DidNotHit, "the lock never moved during the faults"};
         result_.grants = trace_.holds.size();
@@ -358,6 +390,8 @@ private:
     Time suspected_ = never;  ///< since when the trace shows a failure
     bool has_news_ = false;   ///< the faults in the trace may be out of date
     bool is_over_ = false;
+    bool went_around_ = false;
+    std::map<std::size_t, std::uint64_t> bytes_before_;  ///< when each client began to ask
     std::set<std::size_t> settled_;  ///< the grants whose failure has its last verdict
     std::size_t tokens_seen_ = 0;
     std::optional<std::uint64_t> last_token_;

@@ -78,6 +78,9 @@ bool Beliefs::is_held_back(const Hold& hold) const {
         // A broken connection holds nothing back, but it may end a grant that waits to be read.
         if (ends_connection(fault.kind))
             return setup_.expiry != Expiry::Lease && is_paused_at(fault.from);
+        if (fault.kind == Fault::Kind::Cut && setup_.expiry == Expiry::Connection &&
+            is_paused_at(fault.from))
+            return true;
         // While nothing gets through, a grant can only be an error that was taken for one.
         return fault.is_partial || (is_stall(fault.kind) && fault.to <= hold.granted);
     });
@@ -85,11 +88,12 @@ bool Beliefs::is_held_back(const Hold& hold) const {
 
 bool Beliefs::excuses(const Fault& fault, const Hold& hold, Time time) const {
     const Time over = std::min(fault.to, trace_.end);
+    const Time began = fault.from - fault.downtime.ns;
     const auto was_granted_by = [&](Time then) {
         // The grant may have been on its way then.
         const auto is_in_the_way = [&](const Fault& other) {
             return (is_stall(other.kind) || other.kind == Fault::Kind::Pause) &&
-                   other.hits(hold.client) && other.from <= then && other.to >= fault.from;
+                   other.hits(hold.client) && other.from <= then && other.to >= began;
         };
         return hold.granted <= then ||
                (hold.asked <= then && std::ranges::any_of(trace_.faults, is_in_the_way) &&
@@ -104,7 +108,7 @@ bool Beliefs::excuses(const Fault& fault, const Hold& hold, Time time) const {
     }
     // The server may have forgotten a lease that it had promised, or ended it early.
     if (fault.kind == Fault::Kind::Restart)
-        return time < noticed_by(hold.client, std::max(over, fault.from + setup_.lease.ns)) &&
+        return time < noticed_by(hold.client, std::max(over, began + setup_.lease.ns)) &&
                was_granted_by(over);
     if (fault.kind == Fault::Kind::ServerClock || fault.kind == Fault::Kind::Drift)
         return time < noticed_by(hold.client, over + setup_.lease.ns) && was_granted_by(over);

@@ -45,6 +45,8 @@ struct Setup {
     Teamwork teamwork() const { return server == nullptr ? Teamwork::Alone : server->teamwork; }
     /// A time after which the lease of a silent client is over, and the next one has noticed that.
     Duration past_lease() const { return lease * 5 / 4 + seconds(1); }
+    /// After a cut of this length, a server without leases gives up a connection.
+    Duration session_timeout() const { return lease * 2 + seconds(2); }
 };
 
 }  // namespace lockstep::adapter

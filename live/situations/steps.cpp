@@ -25,8 +25,7 @@ bool has_lease(const Stage& stage) {
 Duration longest_takeover(const Stage& stage) {
     // Even a server without leases may have a library that keeps leases in a table.
     const Setup& setup = stage.setup();
-    return has_lease(stage) ? setup.patience
-                            : std::min(setup.patience, setup.lease * 2 + seconds(2));
+    return has_lease(stage) ? setup.patience : std::min(setup.patience, setup.session_timeout());
 }
 
 Verdict without_takeover(const Stage& stage, const char* fault) {

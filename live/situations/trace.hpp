@@ -77,6 +77,7 @@ struct Fault {
     /// The servers may replace a leader, which then does what Trace::old_leader_limit says.
     bool may_unseat = false;
     bool is_durable = false;  ///< the killed server is known to keep its locks and counters
+    Duration downtime = {};   ///< of a server, before its Restart
 
     bool is_of_server() const { return kind >= Kind::Restart; }
     bool hits(std::size_t one) const { return is_of_server() || client == one; }

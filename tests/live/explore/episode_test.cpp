@@ -128,4 +128,45 @@ TEST_CASE("explore-runs: clients that never work again are stuck, and an idle ru
               .starts_with("did-not-hit\n"));
 }
 
+TEST_CASE("explore-runs: a lock that sends nothing, or hangs after its errors, is no pass") {
+    std::optional<Subject> subject = redis_lock("mutex");
+    if (!subject) return;
+    const std::string correct = subject->setup.command;
+    subject->setup.command = R"(echo lockstep: ready; while read verb; do case $verb in
+        acquire) mkdir /sandbox/shared/lock ;; release) rmdir /sandbox/shared/lock ;; esac &&
+        echo lockstep: $verb ok || echo lockstep: $verb no; done)";
+    CHECK(played_text(*subject, {1, 2, seconds(4)}).starts_with("did-not-hit\n"));
+
+    subject->setup.command = R"(if [ "$(uname -n)" = client-a ]; then echo lockstep: ready
+        for i in 1 2 3 4 5 6 7 8 9 10;
+    do read verb;
+    echo lockstep : $verb unknown;
+    done exec sleep 1000;
+    fi; exec )" + correct;
+    CHECK(played_text(*subject, {1, 2, seconds(9), {planned(sim::FaultKind::Cut, "client-a", 0, 8'000)}}).starts_with("stuck\n"));
+}
+
+TEST_CASE("explore-runs: a server without leases gives up a client that is cut off for long") {
+    std::optional<Subject> subject = redis_lock("mutex");
+    if (!subject) return;
+    subject->setup.expiry = Expiry::Connection;
+    const std::string text = played_text(
+        *subject, {1, 2, seconds(5), {planned(sim::FaultKind::Cut, "client-a", 100, 4'500)}});
+    INFO(text);
+    CHECK(has_part(text, "\n41 n1 gives up its connections with client-a"));
+}
+
+TEST_CASE("explore-runs: a server that does not come back is a failure") {
+    std::optional<Subject> subject = redis_lock("mutex");
+    if (!subject) return;
+    Setup& setup = subject->setup;
+    setup.server = nullptr;
+    setup.server_command = "mkdir {dir}/once || exec sleep 1000; exec " + setup.server_program +
+                           " --bind {host} --port {port} --save ''";
+    const std::string text = played_text(
+        *subject, {1, 2, seconds(2), {planned(sim::FaultKind::CrashKill, "n1", 1'000, 100)}});
+    INFO(text);
+    CHECK(text.starts_with("stuck\n"));
+}
+
 }  // namespace lockstep::adapter

@@ -117,6 +117,33 @@ TEST_CASE("explore-rules: only a server that forgets excuses a holder") {
     CHECK(earlier.objects_to_check_at(10'600));
 }
 
+TEST_CASE("explore-rules: a server that is down excuses no grant, and prolongs no lease") {
+    Sketch down;
+    down.fault(Kind::CrashKill, party_n1, 10'000, 20'000);
+    CHECK(down.objects_to_check_at(10'600));
+    Sketch back;
+    back.fault(Kind::CrashKill, party_n1, 9'100, 10'400);
+    CHECK_FALSE(back.objects_to_check_at(12'000));
+    CHECK(back.objects_to_check_at(12'200));
+}
+
+TEST_CASE("explore-rules: a replica that never looks ready does not stay an excuse") {
+    Sketch run("redis-failover");
+    run.fault(Kind::CrashKill, party_n2, 1'000, 2'000).ready = never;
+    CHECK(able_since(run.played, run.setup, 0, ms(3'000)) == never);
+    CHECK(able_since(run.played, run.setup, 0, ms(60'000)) < ms(60'000));
+}
+
+TEST_CASE("explore-rules: two holders do not hide a token that falls") {
+    Sketch run;
+    run.hold(party_a, 100, 101, 600, 700).token = 7;
+    run.hold(party_b, 500, 501, 600, 700).token = 8;
+    run.hold(party_c, 900, 901, 902, 990).token = 3;
+    const test::program::Folder folder;
+    CHECK(run.outcome() == Outcome::TwoHolders);
+    CHECK(check_tokens(run.trace, run.setup, folder.path() + "/run").outcome == Outcome::BadToken);
+}
+
 TEST_CASE("explore-rules: a jump of the wall clock excuses only at a server that expires by it") {
     const auto objects = [](const char* server, Party target, std::int64_t step) {
         Sketch run(server);
@@ -126,6 +153,8 @@ TEST_CASE("explore-rules: a jump of the wall clock excuses only at a server that
     CHECK_FALSE(objects("redis", party_n1, 3));
     CHECK(objects("redis", party_n1, -3));
     CHECK(objects("etcd", party_n1, 3));
+    CHECK(objects("postgres", party_n1, 3));
+    CHECK(objects("redis-failover", party_n3, 3));
     CHECK(objects("redis", party_a, -3));
     CHECK(objects("redis", party_b, 3));
     Sketch back;
