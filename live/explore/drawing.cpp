@@ -44,7 +44,7 @@ public:
     }
 
     Episode episode() {
-        const bool has_outage = setup_.servers() > 1 && random_.below(6) == 0;
+        const bool has_outage = setup_.servers() > 1 && random_.below(4) == 0;
         if (has_outage) episode_.length = episode_.length / 3;
         // Between two bursts, the stormy half of all seeds does not wait for the faults to end.
         const bool is_stormy = random_.below(2) == 0;

@@ -137,13 +137,13 @@ TEST_CASE("explore-runs: a lock that sends nothing, or hangs after its errors, i
         echo lockstep: $verb ok || echo lockstep: $verb no; done)";
     CHECK(played_text(*subject, {1, 2, seconds(4)}).starts_with("did-not-hit\n"));
 
-    subject->setup.command = R"(if [ "$(uname -n)" = client-a ]; then echo lockstep: ready
-        for i in 1 2 3 4 5 6 7 8 9 10;
-    do read verb;
-    echo lockstep : $verb unknown;
-    done exec sleep 1000;
-    fi; exec )" + correct;
-    CHECK(played_text(*subject, {1, 2, seconds(9), {planned(sim::FaultKind::Cut, "client-a", 0, 8'000)}}).starts_with("stuck\n"));
+    subject->setup.command =
+        "if [ `uname -n` = client-a ]; then echo lockstep: ready; for i in 1 2 3 4 5 6 7 8 9 10; "
+        "do read verb; echo lockstep: $verb unknown; done; exec sleep 1000; fi; exec " +
+        correct;
+    CHECK(played_text(*subject,
+                      {1, 2, seconds(9), {planned(sim::FaultKind::Cut, "client-a", 0, 8'000)}})
+              .starts_with("stuck\n"));
 }
 
 TEST_CASE("explore-runs: a server without leases gives up a client that is cut off for long") {
