@@ -166,6 +166,42 @@ void print_sameness(const OpenRepro& open, const adapter::EpisodeResult& result,
                                : "because " + joined(reasons, ", and "));
 }
 
+/// True if the failure is gone although nothing was repaired. The run has then only missed it.
+bool has_only_missed(const OpenRepro& open, const adapter::Played& played) {
+    const EpisodeRepro& repro = open.repro;
+    const adapter::EpisodeResult& result = played.result;
+    const auto& known = open.runner.subject.known;
+    if (played.failed() &&
+        (result.kind == repro.kind || std::ranges::find(known, result.kind) == known.end()))
+        return false;
+    return !repro.edited && adapter::digest_text(result.digest) != repro.digest &&
+           differences(repro.programs,
+                       adapter::programs_of(open.runner.subject.setup, result.inputs))
+               .empty();
+}
+
+/// Looks for the failure with the same faults and a few other seeds.
+ExitCode print_miss(const OpenRepro& open, const harness::Paint& paint) {
+    constexpr std::uint64_t other_seeds = 5;
+    const std::string kind = harness::printable(open.repro.kind);
+    adapter::Episode episode = open.repro.episode;
+    for (std::uint64_t tried = 0; tried < other_seeds; ++tried) {
+        ++episode.seed;
+        const auto played = open.runner.play({episode});
+        if (!played) return ExitCode::Undecided;
+        if (!played->failed() || played->result.kind != open.repro.kind) continue;
+        fmt::print("{}  {}, but not in the run above. With seed = {} in [episode]: {}\n",
+                   paint(harness::Tone::Bad, "FAILS AGAIN"), kind, episode.seed,
+                   harness::printable(played->result.verdict.text));
+        return ExitCode::Violated;
+    }
+    fmt::print(
+        "{}  {} did not occur, nor with {} other seeds. But the programs are the same, so this "
+        "other run shows no repair. Explore again with --seeds\n",
+        paint(harness::Tone::Warn, "INCONCLUSIVE"), kind, other_seeds);
+    return ExitCode::Inconclusive;
+}
+
 /// Says why the repro has no verdict. Changed programs are the likely reason.
 ExitCode without_verdict(const OpenRepro& open, const Result<adapter::Played>& played) {
     if (!harness::StopSignals::caught())
@@ -199,8 +235,11 @@ ExitCode replay_programs(const ReplayArguments& arguments) {
     if (!played || played.value().timed_out) return without_verdict(open, played);
     const adapter::EpisodeResult& result = played.value().result;
     fmt::print("\n{}", adapter::story_text(result.story, replayed_lines));
-    const ExitCode code = print_verdict(open.repro, open.runner.subject, played.value(),
-                                        harness::paint_for(STDOUT_FILENO));
+    const harness::Paint paint = harness::paint_for(STDOUT_FILENO);
+    const ExitCode code =
+        has_only_missed(open, played.value())
+            ? print_miss(open, paint)
+            : print_verdict(open.repro, open.runner.subject, played.value(), paint);
     fmt::print("{}{}", labelled("lacking", joined(result.lacks, "\n")), adapter::files_text(stem));
     const bool repeats = played.value().repeats != false;
     print_sameness(open, result, repeats);

@@ -95,7 +95,9 @@ void add_shard(SeedsReport& report, const Json& json) {
         sum.started += number_at(count, "started");
         sum.missed += number_at(count, "missed");
     }
-    for (std::string& lack : texts_at(json, "lacking")) report.lacks.insert(std::move(lack));
+    for (const Json& miss : json.at("did_not_hit"))
+        report.did_not_hit[text_at(miss, "text")] += number_at(miss, "seeds");
+    for (std::string& lack : texts_at(json, "lacks")) report.lacks.insert(std::move(lack));
     for (const auto& [text, key] : {std::pair{&report.server, "server"},
                                     {&report.error, "error"},
                                     {&report.server_limit, "server_limit"}})
@@ -152,6 +154,11 @@ Result<SeedsReport> merged_report(const std::vector<std::string>& paths, bool is
             if (report.failed() == 0 && number_at(shard.second, "failed") > 0)
                 return no_report(path);
         }
+        if (report.rows.size() < report.seeds.count && !is_partial)
+            return Error{fmt::format("found results of {} of {} seeds, because a shard has ended "
+                                     "early; run it again, or add --partial",
+                                     report.rows.size(), report.seeds.count),
+                         {}};
         return report;
     } catch (const Json::exception&) {
         return no_report(path);

@@ -2,8 +2,9 @@
 
 #include "core/base/hash.hpp"
 
-#include "live/simulated/simulated_engine.hpp"
+#include "live/simulated/guest_environment.hpp"
 #include "posix/child.hpp"
+#include "sandbox/world.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -14,6 +15,7 @@
 #include <span>
 #include <system_error>
 #include <unistd.h>
+#include <utility>
 
 namespace lockstep::adapter {
 namespace {
@@ -83,13 +85,16 @@ Programs programs_of(const Setup& setup, const std::vector<std::string>& inputs)
     const std::set<std::string> named = files_named_in(setup);
     Programs programs;
     std::set<std::string> others;
+    // A replay needs one file below the folder, to recognise a copy of the project.
+    bool has_one_below = false;
     for (const std::string& file : inputs) {
         const std::string hash = is_lockstep(file) ? "" : hash_of_file(file);
         if (hash.empty()) continue;
         const bool is_below = folder.size() > 1 && file.starts_with(folder);
         const std::string path = is_below ? "./" + file.substr(folder.size()) : file;
-        const bool stands_alone =
-            named.contains(file) || (is_program(file) && programs.hashes.size() < most_programs);
+        const bool stands_alone = (is_below && !std::exchange(has_one_below, true)) ||
+                                  named.contains(file) ||
+                                  (is_program(file) && programs.hashes.size() < most_programs);
         if (stands_alone && harness::printable(path) == path)
             programs.hashes[path] = hash;
         else
@@ -102,7 +107,9 @@ Programs programs_of(const Setup& setup, const std::vector<std::string>& inputs)
     };
     programs.other_files = others.size();
     programs.others_hash = hash_of_all(others);
-    programs.environment = hash_of_all(inherited_environment());
+    programs.environment = hash_of_all(users_environment(
+        sandbox::guest_folder,
+        fmt::format("{} {} {}", setup.command, setup.server_command, setup.server_ready)));
     return programs;
 }
 

@@ -97,6 +97,8 @@ std::string results_text(const SeedsReport& report, std::size_t width) {
     add("limit", name_of(Outcome::ServerLimit), report.server_limit);
     add("blocked", name_of(Outcome::Blocks), "without a lease, all wait for a silent client");
     add("no pass", name_of(Outcome::DidNotHit), "these runs prove nothing");
+    for (const auto& [reason, count] : report.did_not_hit)
+        text += labelled("", fmt::format("{}: {}", seeds_text(count), reason), width);
     add("no result", "timed-out", "raise --watchdog, or look for a program that never waits");
     add("no result", "error", "the programs could not be run");
     Seeds differing;
@@ -263,7 +265,14 @@ std::string report_json(const SeedsReport& report) {
                .number("processor_ns", report.processor.ns)
                .raw("faults", array_of(report.faults, fault_json))
                .raw("inconclusive", array_of(report.doubts(), text_json))
-               .raw("lacking", array_of(report.lacks, text_json))
+               .raw("did_not_hit", array_of(report.did_not_hit,
+                                            [](const auto& miss) {
+                                                return JsonObject()
+                                                    .text("text", printable(miss.first))
+                                                    .number("seeds", miss.second)
+                                                    .str();
+                                            }))
+               .raw("lacks", array_of(report.lacks, text_json))
                .raw("not_tested", array_of(report.not_tested(), text_json))
                .raw("failures", array_of(report.findings, finding_json))
                .raw("seeds", array_of(report.rows, seed_json))
@@ -287,6 +296,9 @@ std::string report_junit(const SeedsReport& report) {
     if (const Seeds seeds = report.seeds_with(name_of(Outcome::ServerLimit)); !seeds.empty())
         suite.cases.push_back({"server-limit", CaseResult::Skipped, "server-limit",
                                fmt::format("in {}: {}", some_of(seeds), report.server_limit), ""});
+    if (!report.lacks.empty())
+        suite.cases.push_back({"all calls were simulated", CaseResult::Skipped, "lacks",
+                               *report.lacks.begin(), joined(report.lacks, "\n")});
     if (!report.error.empty()) add_error("error", report.error);
     if (report.interrupted) add_error("interrupted", "a signal ended the exploration");
     if (const Seeds seeds = report.seeds_with("timed-out"); !seeds.empty())

@@ -61,6 +61,7 @@ void SeedsReport::add(const Episode& episode, Played played) {
     if (server.empty()) server = result.version;
     if (result.verdict.outcome == Outcome::ServerLimit && server_limit.empty())
         server_limit = result.verdict.text;
+    if (result.verdict.outcome == Outcome::DidNotHit) ++did_not_hit[result.verdict.text];
     if (!played.failed()) return;
     auto finding = std::ranges::find(findings, result.kind, &Finding::kind);
     if (finding == findings.end()) {
@@ -131,6 +132,10 @@ std::vector<std::string> SeedsReport::not_tested() const {
         gaps.insert(gaps.begin(), fmt::format("{} of the seeds", seeds.count - rows.size()));
     if (!subject.own) gaps.emplace_back("a free lock that stays unused (the situations test that)");
     if (subject.setup.is_wrapper) gaps.emplace_back("a wrapper that dies without its job");
+    if (command.find(" --server-command ") != std::string::npos)
+        gaps.emplace_back(
+            "whether your server keeps its locks over a kill or a jump of its wall clock (holders "
+            "get one more lease then)");
     gaps.emplace_back("lost disk writes");
     gaps.emplace_back("races of threads between two system calls");
     return gaps;

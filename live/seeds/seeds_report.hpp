@@ -42,6 +42,7 @@ struct SeedsReport {
     std::map<std::string, harness::FaultCount> faults = {};
     std::set<std::string> lacks = {};
     std::string server_limit = {};  ///< the verdict of the first seed with this outcome
+    std::map<std::string, std::uint64_t> did_not_hit = {};  ///< seeds, by the reason
     Duration processor = {};
     /// Of the first seed that could not be run, or of the survey. Later ones are only counted.
     std::string error = {};

@@ -129,9 +129,8 @@ std::string command_line_of(SubjectOptions options) {
         if (name != "service") line += fmt::format(" --{}", name);
         line += " " + harness::shell_word(value);
     };
-    const SubjectOptions usual;
-    if (options.workload == usual.workload) options.workload.clear();
-    if (options.ttl == usual.ttl) options.ttl = {};
+    // Defaults are written out, because a settings file may have other ones.
+    if (!options.adapter.empty() || !options.wrapper.empty()) options.workload.clear();
     options.visit(Overloaded{add,
                              [&](std::string_view name, Duration span) {
                                  const std::int64_t ms = span.ns / milliseconds(1).ns;

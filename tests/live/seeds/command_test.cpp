@@ -99,6 +99,22 @@ TEST_CASE("seeds: a repro fails again, and replay names a changed program") {
     CHECK((repaired.code == 0 || repaired.code == 3));
 }
 
+TEST_CASE("seeds: the same programs never count as repaired") {
+    if (!can_explore_redis()) return;
+    const LockProject project;
+    project.edit("lock.py", "main()",
+                 "if 'LUCKY' not in os.environ:\n"
+                 "    Mutex.acquire = Mutex.check = lambda self: True\n"
+                 "main()");
+    REQUIRE(project.explore("mutex", "--seeds 1 --no-shrink").code == 1);
+    const Answer lucky = shell("cd " + project.path() + " && LUCKY=1 " + places::program +
+                               " replay .lockstep/repros/*.toml");
+    INFO(lucky.out);
+    CHECK(lucky.code == 4);
+    CHECK_FALSE(says(lucky, "HELD"));
+    CHECK(says(lucky, "the environment variables differ"));
+}
+
 TEST_CASE("seeds: a failure is shrunk, and replays twenty times", "[long]") {
     if (!can_explore_redis()) return;
     const LockProject project;

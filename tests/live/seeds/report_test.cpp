@@ -3,9 +3,12 @@
 #include "tests/support/catch.hpp"
 
 #include "live/seeds/merge_json.hpp"
+#include "live/seeds/programs.hpp"
 #include "live/seeds/seeds_report.hpp"
 
 #include <cstdint>
+#include <cstdlib>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <vector>
@@ -61,6 +64,34 @@ TEST_CASE("seeds: only seeds that exercised the lock pass") {
     }
     CHECK(report_of({still, still}, {}, {{1, 2}}).exit_code() == ExitCode::Inconclusive);
     CHECK(summary_has(report_of({good, run_with(Outcome::ServerLimit)}), "server-limit in seed 2"));
+}
+
+TEST_CASE("seeds: reports keep the reasons of doubtful seeds, and the missing calls") {
+    Played missed = run_with(Outcome::DidNotHit);
+    missed.result.lacks = {"python3 called frob"};
+    const SeedsReport report = report_of({run_with(Outcome::Passed), missed, missed});
+    CHECK(summary_has(report, "2 seeds: the verdict"));
+    CHECK(report_json(report).find(
+              R"("did_not_hit":[{"text":"the verdict","seeds":2}],"lacks":[{)") !=
+          std::string::npos);
+    CHECK(report_junit(report).find("python3 called frob") != std::string::npos);
+    CHECK(report.command_for(2).find(" --ttl 2s ") != std::string::npos);
+}
+
+TEST_CASE("seeds: a repro names a file of the project, and hashes what the commands use") {
+    const test::program::Folder folder;
+    const std::string module = std::filesystem::canonical(folder.write("module.py", "pass"));
+    Setup setup;
+    setup.command = "python3 -m module $SHLVL";
+    const auto before = std::filesystem::current_path();
+    std::filesystem::current_path(folder.path());
+    ::setenv("SHLVL", "7", 1);
+    const Programs one = programs_of(setup, {module});
+    ::setenv("SHLVL", "8", 1);
+    const Programs other = programs_of(setup, {module});
+    std::filesystem::current_path(before);
+    CHECK(one.hashes.contains("./module.py"));
+    CHECK(one.environment != other.environment);
 }
 
 TEST_CASE("seeds: a seed without a verdict is never a pass") {
@@ -119,6 +150,11 @@ TEST_CASE("seeds: merged shards give the report of one machine") {
     CHECK(error_of({first, other}).starts_with("found another command"));
     CHECK(
         error_of({folder.write("c.json", "{\"exploration\": 1}")}).starts_with("found no report"));
+    SeedsReport early = report_of(runs, {"stuck"}, {{2, 2}});
+    early.rows.pop_back();
+    const std::string unfinished = folder.write("early.json", report_json(early));
+    CHECK(error_of({first, unfinished}).starts_with("found results of 4 of 5 seeds"));
+    CHECK(merged_report({first, unfinished}, true));
     // No shard has the expected failure, and only the whole can tell.
     shard_file({good, good}, 1);
     CHECK(folder.lockstep_says("merge 2-1.json 2-2.json").code == 4);
