@@ -156,7 +156,7 @@ void print_sameness(const OpenRepro& open, const adapter::EpisodeResult& result,
     std::vector<std::string> reasons;
     if (!repeats) reasons.emplace_back("the programs are not deterministic");
     if (repro.edited) reasons.emplace_back("it was edited");
-    if (!changes.empty()) reasons.emplace_back("the programs differ");
+    if (!changes.empty()) reasons.emplace_back("the programs or their files differ");
     if (repro.programs.environment != now.environment)
         reasons.emplace_back("the environment variables differ");
     if (repro.folder != fs::current_path(unknown)) reasons.emplace_back("it ran in another folder");
@@ -174,10 +174,16 @@ bool has_only_missed(const OpenRepro& open, const adapter::Played& played) {
     if (played.failed() &&
         (result.kind == repro.kind || std::ranges::find(known, result.kind) == known.end()))
         return false;
-    return !repro.edited && adapter::digest_text(result.digest) != repro.digest &&
-           differences(repro.programs,
-                       adapter::programs_of(open.runner.subject.setup, result.inputs))
-               .empty();
+    if (repro.edited || adapter::digest_text(result.digest) == repro.digest ||
+        !adapter::changed_files(repro.programs).empty())
+        return false;
+    const adapter::Programs now = adapter::programs_of(open.runner.subject.setup, result.inputs);
+    if (now.others_hash == repro.programs.others_hash) return true;
+    // A run that goes another way may read more files, although none has changed.
+    std::error_code unknown;
+    return now.other_files != repro.programs.other_files &&
+           (now.environment != repro.programs.environment ||
+            repro.folder != fs::current_path(unknown) || repro.build != harness::build_id());
 }
 
 /// Looks for the failure with the same faults and a few other seeds.
@@ -196,8 +202,8 @@ ExitCode print_miss(const OpenRepro& open, const harness::Paint& paint) {
         return ExitCode::Violated;
     }
     fmt::print(
-        "{}  {} did not occur, nor with {} other seeds. But the programs are the same, so this "
-        "other run shows no repair. Explore again with --seeds\n",
+        "{}  {} did not occur, nor with {} other seeds. But no file is known to have changed, so "
+        "this other run shows no repair. Explore again with --seeds\n",
         paint(harness::Tone::Warn, "INCONCLUSIVE"), kind, other_seeds);
     return ExitCode::Inconclusive;
 }
