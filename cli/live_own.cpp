@@ -34,30 +34,6 @@ constexpr std::array aims{live::Aim::Leader, live::Aim::Server, live::Aim::Holde
 constexpr std::array workloads{live::Workload::Counter, live::Workload::Election,
                                live::Workload::Cron};
 
-/// Always has --faults: with --seed alone, the seed would draw its own faults.
-std::string scripted_command(const LiveArguments& arguments, std::uint64_t seed) {
-    const LiveArguments usual;
-    const auto unless = [](const std::string& value, const std::string& usual_value) {
-        return value == usual_value ? "" : value;
-    };
-    std::string line =
-        fmt::format("{} live {} --simulate --seed {} --faults {}", harness::program_name(),
-                    arguments.service, seed, arguments.faults);
-    for (const auto& [option, value] : std::vector<std::pair<const char*, std::string>>{
-             {"--aim", arguments.aim},
-             {"--fault-for", arguments.fault_for},
-             {"--extra", arguments.extra},
-             {"--run-for", arguments.run_for},
-             {"--ttl", unless(arguments.ttl, usual.ttl)},
-             {"--workload", unless(arguments.workload, usual.workload)},
-             {"--clients",
-              unless(std::to_string(arguments.clients), std::to_string(usual.clients))},
-             {"--fencing", arguments.fencing},
-             {"--server", arguments.server}})
-        if (!value.empty()) line += fmt::format(" {} {}", option, harness::shell_word(value));
-    return line + (arguments.careful ? " --careful" : "");
-}
-
 }  // namespace
 
 Duration live_span(const std::string& text) {
@@ -93,7 +69,7 @@ live::TestOptions test_options_of(const LiveArguments& arguments) {
     if (!arguments.extra.empty()) options.extra = live_span(arguments.extra);
     const bool calm = options.fault == live::FaultKind::None;
     options.run_for = live_span(!arguments.run_for.empty()  ? arguments.run_for
-                                : arguments.service.empty() ? "10s"
+                                : arguments.service.empty() ? table_run_for
                                 : calm                      ? "20s"
                                                             : "50s");
     options.clients = arguments.clients;
@@ -112,6 +88,24 @@ Result<live::TestResult> run_own_test(const LiveArguments& arguments, const live
         return live::run(service, program, options, history, harness::StopSignals::caught);
     options.seed = arguments.library.seed.value_or(1) + run - 1;
     return adapter::run_scripted(service, program, options, history, harness::StopSignals::caught);
+}
+
+std::string scripted_command(const LiveArguments& arguments, std::uint64_t seed) {
+    std::string line =
+        fmt::format("{} live {} --simulate --seed {} --faults {}", harness::program_name(),
+                    arguments.service, seed, arguments.faults);
+    for (const auto& [option, value] : std::vector<std::pair<const char*, std::string>>{
+             {"--aim", arguments.aim},
+             {"--fault-for", arguments.fault_for},
+             {"--extra", arguments.extra},
+             {"--run-for", arguments.run_for},
+             {"--ttl", arguments.ttl},
+             {"--workload", arguments.workload},
+             {"--clients", std::to_string(arguments.clients)},
+             {"--fencing", arguments.fencing},
+             {"--server", arguments.server}})
+        if (!value.empty()) line += fmt::format(" {} {}", option, harness::shell_word(value));
+    return line + (arguments.careful ? " --careful" : "");
 }
 
 std::string sandbox_warnings(const live::TestResult& result) {

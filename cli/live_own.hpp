@@ -12,6 +12,8 @@
 /// Turns the options of `lockstep live` into tests with Lockstep's own clients.
 namespace lockstep::cli {
 
+inline constexpr const char* table_run_for = "10s";
+
 /// The parser must have checked the text.
 Duration live_span(const std::string& text);
 /// Returns an error if this program has no client for the service.
@@ -24,6 +26,9 @@ Result<live::TestResult> run_own_test(const LiveArguments& arguments, const live
                                       const std::string& program, live::TestOptions options,
                                       std::uint64_t run, const std::string& history);
 
+/// Names default values, too: a settings file may change them, and without --faults the seed would
+/// draw its own.
+std::string scripted_command(const LiveArguments& arguments, std::uint64_t seed);
 /// Whole lines about calls that the sandbox lacks, and about a failure that does not repeat.
 std::string sandbox_warnings(const live::TestResult& result);
 /// The seed, the digest, the command that repeats the run, and the warnings. Empty for a real run.

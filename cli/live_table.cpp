@@ -1,7 +1,6 @@
 #include "cli/live_common.hpp"
 #include "cli/live_own.hpp"
 #include "cli/output.hpp"
-#include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
 #include "live/merged_history.hpp"
@@ -55,6 +54,17 @@ std::string markdown_of(const std::vector<Cells>& rows) {
         out += out.empty() ? harness::markdown_head(cells) : harness::markdown_row(cells);
     }
     return out;
+}
+
+std::string how_to_repeat(LiveArguments arguments) {
+    arguments.service = "SERVICE";
+    arguments.faults = "NAME";
+    arguments.aim = "WHO";
+    arguments.fault_for.clear();  // the table chooses it
+    if (arguments.run_for.empty()) arguments.run_for = table_run_for;
+    return fmt::format(
+        "Each further run of a cell has the next seed. To see the first again:\n  {}\n",
+        scripted_command(arguments, arguments.library.seed.value_or(1)));
 }
 
 /// The runs of one service in one case.
@@ -148,13 +158,7 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
         for (const Cells& one : rows) table.row(one);
         fmt::print("{}\n{}\nHistories and timelines are in .lockstep/live\n",
                    table.text(harness::paint_for(STDOUT_FILENO), ""), all.agreement());
-        if (arguments.library.simulate)
-            fmt::print(
-                "The runs of each cell have the seeds from {} on. To see one again: {} live "
-                "SERVICE "
-                "--simulate --seed N --faults NAME --aim WHO --run-for {}ms\n",
-                arguments.library.seed.value_or(1), harness::program_name(),
-                options.run_for.ns / milliseconds(1).ns);
+        if (arguments.library.simulate) fmt::print("{}", how_to_repeat(arguments));
     }
     if (!why.empty()) return live_error({why, {}});
     return failure ? live_error(*failure) : live_code(all);

@@ -164,7 +164,7 @@ private:
     bool has_broken() {
         if (is_broken_ || engine_->now() < next_look_) return is_broken_;
         next_look_ = engine_->now() + (subject_.setup.lease * 2).ns;
-        const auto worst = worst_of(judged_history());
+        const auto worst = worst_of(judged_history(), subject_.known);
         is_broken_ = worst && !is_known(*worst) && worst->verdict.outcome == Outcome::TwoHolders;
         return is_broken_;
     }
@@ -201,14 +201,19 @@ private:
 
     /// Its time is that of the engine.
     std::optional<BrokenPromise> worst_promise(const history::HistoryReport& report) const {
-        auto worst = worst_of(report);
+        auto worst = worst_of(report, subject_.known);
+        const auto add = [&](std::optional<BrokenPromise> other) {
+            if (other && (!worst || (is_known(*worst) && !is_known(*other))))
+                worst = std::move(other);
+        };
         const live::StoreLog store = live::read_store_log(files_.folder / live::guest_store_log);
-        if (!worst && store.lost_at)
-            worst = {"FENCE-2",
-                     {Outcome::ToldLate, "the store's log shows a lost update"},
-                     *store.lost_at};
+        if (store.lost_at)
+            add(BrokenPromise{"FENCE-2",
+                              {Outcome::ToldLate, "the store's log shows a lost update"},
+                              *store.lost_at});
         // Events are merged by time, so they need one clock.
-        if (!worst && subject_.own_service == "lockstepd" && drift() == 0) worst = worst_event();
+        if (subject_.own_service == "lockstepd" && drift() == 0 && (!worst || is_known(*worst)))
+            add(worst_event());
         if (worst) worst->at -= clients_.clock_offset();
         return worst;
     }
@@ -217,7 +222,7 @@ private:
         std::vector<std::string> paths;
         for (std::size_t i = 0; i < subject_.setup.servers(); ++i)
             paths.push_back(files_.folder / name_of(Party{true, i}) / "events");
-        auto worst = worst_of(or_refusal(live::judge_events(paths)));
+        auto worst = worst_of(or_refusal(live::judge_events(paths)), subject_.known);
         if (!worst) return worst;
         for (std::size_t i = 0; i < paths.size(); ++i)
             (void)live::copy_bytes(

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <initializer_list>
+#include <tuple>
 #include <utility>
 
 namespace lockstep::adapter {
@@ -26,38 +27,44 @@ constexpr std::array<std::pair<PropertyId, Outcome>, 6> harm_of_promises{{
 
 class WorstPromise {
 public:
+    explicit WorstPromise(const std::vector<std::string>& known) : known_(known) {}
+
     void add(PropertyId id, Time at, const std::string& evidence) {
-        const auto known =
+        const std::string code(properties::code_of(id));
+        const auto* const harm =
             std::ranges::find(harm_of_promises, id, &std::pair<PropertyId, Outcome>::first);
-        const std::pair rank{known - harm_of_promises.begin() + (id == PropertyId::Lin1 ? 1 : 0),
-                             at};
+        const Rank rank{std::ranges::count(known_, code) > 0,
+                        harm - harm_of_promises.begin() + (id == PropertyId::Lin1 ? 1 : 0), at};
         if (worst && rank >= rank_) return;
         rank_ = rank;
-        const std::string code(properties::code_of(id));
         // Where the servers disagree about their log, two clients can get the lock.
-        const Outcome outcome =
-            known == harm_of_promises.end() ? Outcome::TwoHolders : known->second;
+        const Outcome outcome = harm == harm_of_promises.end() ? Outcome::TwoHolders : harm->second;
         worst = {code, {outcome, evidence}, at};
     }
 
     std::optional<BrokenPromise> worst;
 
 private:
-    std::pair<std::ptrdiff_t, Time> rank_;
+    using Rank = std::tuple<bool, std::ptrdiff_t, Time>;
+
+    const std::vector<std::string>& known_;
+    Rank rank_;
 };
 
 }  // namespace
 
-std::optional<BrokenPromise> worst_of(const history::HistoryReport& report) {
-    WorstPromise all;
+std::optional<BrokenPromise> worst_of(const history::HistoryReport& report,
+                                      const std::vector<std::string>& known) {
+    WorstPromise all(known);
     for (const history::Finding& finding : report.findings)
         if (finding.state == history::State::Violated)
             all.add(finding.id, finding.violation.time, finding.violation.text);
     return all.worst;
 }
 
-std::optional<BrokenPromise> worst_of(const live::EventVerdict& events) {
-    WorstPromise all;
+std::optional<BrokenPromise> worst_of(const live::EventVerdict& events,
+                                      const std::vector<std::string>& known) {
+    WorstPromise all(known);
     for (const properties::Report& report : events.reports)
         if (report.first)
             all.add(report.id, events.first.ns + report.first->at.ns,

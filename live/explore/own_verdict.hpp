@@ -19,9 +19,11 @@ struct BrokenPromise {
 };
 
 /// Of all violated properties, these return the one that does most harm. Its time is that of the
-/// guests' clocks.
-std::optional<BrokenPromise> worst_of(const history::HistoryReport& report);
-std::optional<BrokenPromise> worst_of(const live::EventVerdict& events);
+/// guests' clocks. The known kinds (see Subject) come last, so that they hide no other.
+std::optional<BrokenPromise> worst_of(const history::HistoryReport& report,
+                                      const std::vector<std::string>& known);
+std::optional<BrokenPromise> worst_of(const live::EventVerdict& events,
+                                      const std::vector<std::string>& known);
 
 /// Names the known bugs and limits of the service that fit a failure and the faults before it, one
 /// in each line. The failure's time is that of the engine.

@@ -14,6 +14,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <string>
+#include <vector>
 
 namespace lockstep::test::program {
 namespace {
@@ -142,6 +143,22 @@ TEST_CASE("own-clients: only servers drift, and only as far as their service pro
             drifts += fault.kind == Kind::ClockDrift ? 1 : 0;
     }
     CHECK(drifts > 0);
+}
+
+TEST_CASE("own-clients: an expected violation hides no other") {
+    using properties::PropertyId;
+    history::HistoryReport report;
+    for (const PropertyId id : {PropertyId::Lock2, PropertyId::Lock1}) {
+        history::Finding& finding = report.findings.emplace_back();
+        finding.id = id;
+        finding.state = history::State::Violated;
+    }
+    const auto kind = [&](const std::vector<std::string>& known) {
+        return adapter::worst_of(report, known).value_or(adapter::BrokenPromise()).kind;
+    };
+    CHECK(kind({}) == "LOCK-1");
+    CHECK(kind({"LOCK-1"}) == "LOCK-2");
+    CHECK(kind({"LOCK-1", "LOCK-2"}) == "LOCK-1");
 }
 
 TEST_CASE("own-clients: a known bug is named only for its version, and only after its fault") {
