@@ -108,6 +108,8 @@ std::vector<std::string> servers_environment(const std::string& program,
     if (is_script(program)) return users_environment(folder);
     std::vector<std::string> entries{"PATH=/usr/local/bin:/usr/bin:/bin", "HOME=" + folder.string(),
                                      "TMPDIR=" + temporary_folder_in(folder)};
+    // On one core, a goroutine runs until it waits, which hides most races between goroutines.
+    entries.emplace_back("GOMAXPROCS=4");
     for (const std::string name : {"JAVA_HOME", "LD_LIBRARY_PATH"})
         if (const char* const value = std::getenv(name.c_str()))
             entries.push_back(name + "=" + value);
