@@ -48,14 +48,15 @@ auto members_of(TestResult& one) {
 }
 
 template <class Value>
-nlohmann::json packed(Value value) {
+nlohmann::json packed(Value&& value) {
+    using Plain = std::remove_cvref_t<Value>;
     nlohmann::json list = nlohmann::json::array();
     if constexpr (requires { members_of(value); })
         std::apply([&](auto&... member) { (list.push_back(packed(member)), ...); },
                    members_of(value));
-    else if constexpr (std::is_same_v<Value, std::vector<InjectedFault>>)
-        for (const InjectedFault& fault : value) list.push_back(packed(fault));
-    else if constexpr (std::is_same_v<Value, std::string>)  // a path or an error need not be UTF-8
+    else if constexpr (std::is_same_v<Plain, std::vector<InjectedFault>>)
+        for (InjectedFault& fault : value) list.push_back(packed(fault));
+    else if constexpr (std::is_same_v<Plain, std::string>)  // a path or an error need not be UTF-8
         list = std::vector<unsigned char>(value.begin(), value.end());
     else
         list = std::move(value);
@@ -91,8 +92,8 @@ int be_test(const Service& service, const GuestJob& job) {
         observe(service, *cluster, network, job.options, folder, [] { return false; });
     const std::optional<Error> failure = seen ? seen.value().failure : seen.error();
     nlohmann::json file = nlohmann::json::object();
-    if (seen) file["result"] = packed(seen.value().result);
-    if (failure) file["failure"] = packed(*failure);
+    if (seen) file["result"] = packed(TestResult(seen.value().result));
+    if (failure) file["failure"] = packed(Error(*failure));
     if ((std::ofstream(folder / observation_file) << file.dump()).flush()) return 0;
     throw std::runtime_error("the test cannot write its result; is the disk full?");
 }
@@ -131,7 +132,7 @@ std::string guest_history(std::size_t client) {
 }
 
 std::vector<std::string> guest_command(const GuestJob& job) {
-    return {posix::own_program(), std::string(guest_option), packed(job).dump()};
+    return {posix::own_program(), std::string(guest_option), packed(GuestJob(job)).dump()};
 }
 
 int run_guest(std::string_view job) try {

@@ -26,7 +26,7 @@ Actor::Actor(std::size_t number, std::uint64_t seed, const Setup& setup, Engine&
 }
 
 void Actor::restart() {
-    client_.emplace(number_, agenda_.role(), setup_, engine_, trace_);
+    client_ = std::make_unique<Client>(number_, agenda_.role(), setup_, engine_, trace_);
     started_ = engine_.now();
     restart_at_ = never;
     is_killed_ = is_paused_ = is_releasing_ = false;

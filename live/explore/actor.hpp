@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -60,7 +61,7 @@ private:
     Trace& trace_;
     const Hooks hooks_;
     Agenda agenda_;
-    std::optional<Client> client_;  ///< never empty
+    std::unique_ptr<Client> client_;  ///< never null
 
     Time started_ = 0;
     Time began_ = never;

@@ -192,6 +192,7 @@ private:
                              one.to > engine_->now() ? INT64_MAX : one.to + offset});
         }
         std::vector<std::filesystem::path> parts;
+        parts.reserve(clients_.lives().size());
         for (std::size_t life = 0; life < clients_.lives().size(); ++life)
             parts.push_back(files_.folder / live::guest_history(life));
         if (const auto error = live::merge_history(parts, spans, history_path(), drift()))
@@ -220,6 +221,7 @@ private:
 
     std::optional<BrokenPromise> worst_event() const {
         std::vector<std::string> paths;
+        paths.reserve(subject_.setup.servers());
         for (std::size_t i = 0; i < subject_.setup.servers(); ++i)
             paths.push_back(files_.folder / name_of(Party{true, i}) / "events");
         auto worst = worst_of(or_refusal(live::judge_events(paths)), subject_.known);

@@ -25,7 +25,7 @@ using Words = std::vector<std::string>;
 
 constexpr std::uint64_t repro_format = 1;
 constexpr std::string_view programs_table = "programs.";
-constexpr Duration longest_span = seconds(30 * 24 * 3600);
+constexpr Duration longest_span = seconds(3600) * 24 * 30;
 
 /// The values of a file that an EpisodeRepro has no member for, or one of another type.
 struct Bookkeeping {

@@ -43,9 +43,9 @@ int run_first_step(const Setup& setup, const std::filesystem::path& folder) try 
 std::filesystem::path prepared_files(const Setup& setup, const std::filesystem::path& store) {
     namespace fs = std::filesystem;
     // The server may run as another user.
-    constexpr auto passable = fs::perms(0711);
+    constexpr mode_t passable = 0711;
     fs::create_directories(store);
-    fs::permissions(store, passable);
+    posix::checked(::chmod(store.c_str(), passable), "chmod");
     const posix::Descriptor lock(
         posix::checked(::open(store.c_str(), O_RDONLY | O_CLOEXEC), "open"));
     while (::flock(lock.get(), LOCK_EX) != 0 && errno == EINTR) {
@@ -55,7 +55,7 @@ std::filesystem::path prepared_files(const Setup& setup, const std::filesystem::
     const fs::path folder = store / "world";
     fs::remove_all(folder);
     fs::create_directory(folder);
-    fs::permissions(folder, passable);
+    posix::checked(::chmod(folder.c_str(), passable), "chmod");
     posix::Child child = posix::Child::function([&] { return run_first_step(setup, folder); });
     if (child.id() == 0) throw Refusal("cannot start another process; run fewer at once");
     const fs::path made = folder / preparing_node / live::reusable_files(*setup.server);

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <sys/stat.h>
 #include <utility>
 
 namespace lockstep::adapter {
@@ -136,7 +137,7 @@ private:
     sandbox::NodeId add_node(const sandbox::NodeOptions& options) {
         const std::filesystem::path temporary = folder_ / options.name / "tmp";
         std::filesystem::create_directories(temporary);
-        std::filesystem::permissions(temporary, std::filesystem::perms(01777));
+        ::chmod(temporary.c_str(), S_ISVTX | ACCESSPERMS);
         return world_->add_node(options);
     }
 
@@ -184,7 +185,7 @@ std::unique_ptr<SimulatedEngine> make_simulated_engine(const Setup& setup,
     const std::string reusable = setup.server == nullptr ? "" : live::reusable_files(*setup.server);
     const std::filesystem::path own_store = simulation.folder / "prepared";
     // Guests see these rights, and a server may run as another user.
-    std::filesystem::permissions(simulation.folder, std::filesystem::perms(0711));
+    ::chmod(simulation.folder.c_str(), S_IRWXU | S_IXGRP | S_IXOTH);
     const std::filesystem::path prepared =
         reusable.empty() ? ""
                          : prepared_files(setup, setup.store.empty() ? own_store : setup.store);

@@ -79,7 +79,7 @@ TEST_CASE("machine: guests neither reach a real port nor open one") {
         sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
         auto* const raw = reinterpret_cast<sockaddr*>(&address);
         socklen_t size = sizeof address;
-        expect(::bind(real.get(), raw, size) == 0 && ::listen(real.get(), 1) == 0 &&
+        expect(real && ::bind(real.get(), raw, size) == 0 && ::listen(real.get(), 1) == 0 &&
                ::getsockname(real.get(), raw, &size) == 0);
         const std::string place = " 127.0.0.1 " + std::to_string(ntohs(address.sin_port));
         Puppet& guest = stage.puppet();
