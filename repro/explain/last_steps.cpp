@@ -74,8 +74,8 @@ std::vector<Place> unfinished_change(const Chronicle& log) {
 std::string flood_in(const Chronicle& log, const Phrases& words) {
     std::map<std::tuple<sim::ProcessId, sim::ProcessId, std::string_view>, std::uint64_t> counts;
     std::uint64_t all = 0;
-    for (Place place = log.size();
-         place-- > 0 && log.time(nowhere) - log.time(place) < seconds(1);) {
+    for (Place place = log.size(); place-- > 0;) {
+        if (log.time(nowhere) - log.time(place) >= seconds(1)) break;
         const auto* line = std::get_if<MessageLine>(&log.at(place).what);
         if (line == nullptr || line->is_note) continue;
         ++counts[{log.process(place), line->to, line->kind}];

@@ -163,7 +163,7 @@ TEST_CASE("properties: LIVE-4 objects if the fresh client gets no session") {
         (story.by(carol, answer), ...);
         return story.at(end).end(Live4).verdict;
     };
-    using namespace events;
+    using events::Limit, events::LimitMet, events::Operation;
     CHECK(verdict(seconds(30)) == Verdict::Violated);
     CHECK(verdict(seconds(20)) == Verdict::NotExercised);
     CHECK(verdict(seconds(30), LimitMet{Limit::Pending, Operation::Open, carol}) ==

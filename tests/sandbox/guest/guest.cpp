@@ -184,11 +184,11 @@ bool Address::operator==(const Address& other) const {
 }
 
 int bind_to(int socket, Address address) {
-    return bind(socket, address.raw(), address.size);
+    return socket < 0 ? -1 : bind(socket, address.raw(), address.size);
 }
 
 int connect_to(int socket, Address address) {
-    return connect(socket, address.raw(), address.size);
+    return socket < 0 ? -1 : connect(socket, address.raw(), address.size);
 }
 
 int bound(int type) {

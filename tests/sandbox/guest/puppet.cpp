@@ -46,7 +46,7 @@ bool Sockets::obey(const Order& order) {
     Address peer;
     if (order.is("listen")) {
         listener = socket(AF_INET, SOCK_STREAM, 0);
-        answer(bind_to(listener, order.address()) < 0 ? -1 : listen(listener, 8));
+        answer(listener < 0 || bind_to(listener, order.address()) < 0 ? -1 : listen(listener, 8));
     } else if (order.is("accept")) {
         current = MUST(accept(listener, peer.raw(), &peer.size));
         answer_with_host(peer);
@@ -56,7 +56,8 @@ bool Sockets::obey(const Order& order) {
     } else if (order.is("knock")) {
         sockaddr_un door = {AF_UNIX, "/sandbox/door"};
         current = socket(AF_UNIX, order.has("packets") ? SOCK_SEQPACKET : SOCK_STREAM, 0);
-        answer(connect(current, reinterpret_cast<sockaddr*>(&door), sizeof door));
+        answer(current < 0 ? -1
+                           : connect(current, reinterpret_cast<sockaddr*>(&door), sizeof door));
     } else if (order.is("udp")) {
         current = socket(AF_INET, SOCK_DGRAM, 0);
         answer(bind_to(current, order.address()));
@@ -124,7 +125,7 @@ unsigned long random_number(const Order& order) {
     // NOLINTNEXTLINE(performance-no-int-to-ptr)
     if (order.has("AT_RANDOM")) memcpy(&number, reinterpret_cast<void*>(getauxval(AT_RANDOM)), 8);
     if (order.has("rdtsc")) number = __builtin_ia32_rdtsc();
-    if (order.has("address")) number = reinterpret_cast<unsigned long>(&number);
+    if (order.has("address")) number = reinterpret_cast<unsigned long>(&order);
     return number;
 }
 
