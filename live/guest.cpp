@@ -59,7 +59,7 @@ nlohmann::json packed(Value&& value) {
     else if constexpr (std::is_same_v<Plain, std::string>)  // a path or an error need not be UTF-8
         list = std::vector<unsigned char>(value.begin(), value.end());
     else
-        list = std::move(value);
+        list = value;
     return list;
 }
 
