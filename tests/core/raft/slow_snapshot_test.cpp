@@ -17,9 +17,10 @@ TEST_CASE("raft: a leader stays while its majority waits for a snapshot that adv
         for (const char* line : {"n1 tick 800ms", "deliver n1->*", "deliver *->n1"})
             told += talk.command(line);
     told += talk.command("settle");
-    CHECK_THAT(told, !Catch::Contains("stepped-down"));
-    CHECK_THAT(told, Catch::Contains("n3: snapshot-piece-taken index=2 bytes=12"));
-    CHECK_THAT(told, Catch::Contains("n1: commit-advanced index=3"));
+    INFO(told);
+    CHECK(told.find("stepped-down") == told.npos);
+    CHECK(told.find("n3: snapshot-piece-taken index=2 bytes=12") != told.npos);
+    CHECK(told.find("n1: commit-advanced index=3") != told.npos);
 }
 
 }  // namespace lockstep::test
