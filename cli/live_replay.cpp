@@ -113,7 +113,7 @@ ExitCode print_verdict(const EpisodeRepro& repro, const adapter::Subject& subjec
     const adapter::EpisodeResult& result = played.result;
     const std::string kind = harness::printable(repro.kind);
     const std::string text = harness::printable(result.verdict.text);
-    const bool is_known = std::ranges::find(subject.known, result.kind) != subject.known.end();
+    const bool is_known = subject.knows(result.kind);
     if (played.failed() && (result.kind == repro.kind || !is_known)) {
         fmt::print("{}  {}: {}\n{}",
                    paint(Tone::Bad, result.kind == repro.kind ? "FAILS AGAIN" : "FAILS OTHERWISE"),
@@ -170,9 +170,7 @@ void print_sameness(const OpenRepro& open, const adapter::EpisodeResult& result,
 bool has_only_missed(const OpenRepro& open, const adapter::Played& played) {
     const EpisodeRepro& repro = open.repro;
     const adapter::EpisodeResult& result = played.result;
-    const auto& known = open.runner.subject.known;
-    if (played.failed() &&
-        (result.kind == repro.kind || std::ranges::find(known, result.kind) == known.end()))
+    if (played.failed() && (result.kind == repro.kind || !open.runner.subject.knows(result.kind)))
         return false;
     if (repro.edited || adapter::digest_text(result.digest) == repro.digest ||
         !adapter::changed_files(repro.programs).empty())

@@ -81,8 +81,7 @@ Result<SeedsReport> begin_report(const LiveArguments& arguments) {
 
 /// True for results that the report names with their seed, so that they have to repeat.
 bool needs_second_run(const adapter::Subject& subject, const Played& played) {
-    if (played.failed())
-        return std::ranges::find(subject.known, played.result.kind) == subject.known.end();
+    if (played.failed()) return !subject.knows(played.result.kind);
     return played.has_verdict() && played.result.verdict.outcome == adapter::Outcome::ServerLimit;
 }
 

@@ -148,8 +148,7 @@ void add_live(CLI::App& app, LiveArguments& arguments) {
     text("service", arguments.service, "SERVICE",
          "etcd, redis, redis-failover, zookeeper or lockstepd (default: all, with all faults). For "
          "your own library also redlock, etcd-cluster, zookeeper-cluster, lockstepd-cluster, "
-         "consul, postgres, "
-         "pgbouncer or file");
+         "consul, postgres, pgbouncer or file");
     text("--server", arguments.server, "PATH",
          "Server program to test (default: the installed one)");
     text("--faults", arguments.faults, "NAME", "Fault to inject (default pause)")

@@ -38,11 +38,13 @@ void Progress::show(const harness::ExploreProgress& progress) {
     const auto ms =
         std::max<std::uint64_t>(static_cast<std::uint64_t>(progress.elapsed.count()), 1);
     const std::uint64_t each_minute = (progress.done - progress.resumed) * 60'000 / ms;
-    const bool is_slow = each_minute > 0 && each_minute < 120;
-    std::string text = fmt::format("{} of {} runs, {} a {}{}", harness::grouped(progress.done),
-                                   harness::grouped(progress.total),
-                                   harness::grouped(is_slow ? each_minute : each_minute / 60),
-                                   is_slow ? "minute" : "second", left_text(progress));
+    const bool is_slow = each_minute < 120;
+    std::string text = fmt::format("{} of {} runs", harness::grouped(progress.done),
+                                   harness::grouped(progress.total));
+    if (each_minute > 0)
+        text += fmt::format(", {} a {}", harness::grouped(is_slow ? each_minute : each_minute / 60),
+                            is_slow ? "minute" : "second");
+    text += left_text(progress);
     if (failures_ > 0) text += fmt::format(", {} not as expected", harness::grouped(failures_));
     if (!stage_.empty()) text = fmt::format("{}: {}", stage_, text);
     if (!line_.on_terminal()) {

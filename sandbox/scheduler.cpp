@@ -110,7 +110,8 @@ Scheduler::Served Scheduler::serve(Thread& thread) {
         thread.tracee.restart_call();
     else if (answer != passes)
         thread.tracee.finish_call(answer);
-    // A call that passes has not had its effect yet, so its thread must go on.
+    // close has already removed the simulated file. So the real call must follow before another
+    // thread runs, even if this thread is polling.
     if (is_quiet && (!is_polling || (answer == passes && call.number == SYS_close)))
         return Served::Quietly;
     const Duration cost = is_polling ? cost_when_polling : call_cost;

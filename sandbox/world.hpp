@@ -91,7 +91,7 @@ struct Launch {
 struct Started {
     Pid id = 0;
     std::unique_ptr<Channel> input;
-    /// Guests never wait for room in these. Without `joins_errors`, `errors` is not null.
+    /// Writes to these never block. `errors` is null if Launch::joins_errors is set.
     std::unique_ptr<Channel> output;
     std::unique_ptr<Channel> errors;
 };
@@ -168,7 +168,7 @@ public:
     virtual void set_paused(NodeId node, bool is_paused) = 0;
     /// Kills all its processes. Files keep all that was written. Also ends a pause.
     virtual void kill(NodeId node) = 0;
-    /// From now on, all its clocks run faster than true time by this much. May be negative.
+    /// From now on, all its clocks run faster than simulated time by this much. May be negative.
     virtual void set_drift(NodeId node, Ppm drift) = 0;
     virtual void step_wall_clock(NodeId node, Duration step) = 0;
 

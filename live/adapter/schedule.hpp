@@ -29,7 +29,8 @@ struct Plan {
     std::size_t runs = 1;
     std::size_t parallel = 1;
     std::filesystem::path folder;  ///< for histories, timelines and logs
-    /// Given: the trials run in the sandbox. Each further run has the next seed.
+    /// If set, the trials run in the sandbox. The first run has this seed, and each later run the
+    /// next.
     std::optional<std::uint64_t> seed = {};
 };
 

@@ -123,7 +123,8 @@ private:
             return;
         }
         if (kind == sim::FaultKind::ClockStep) {
-            // Only the jump ahead ends a lease early.
+            // The clock jumps at the start of this fault, and back at its end. Only the jump
+            // forward can end a lease early.
             const Time ahead = played.fault.amount > Duration{} ? played.from : played.to;
             if (has_locks && expires_by_wall_clock(setup_) && ahead != never)
                 faults.push_back({Fault::Kind::ServerClock, 0, ahead, ahead});

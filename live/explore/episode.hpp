@@ -8,11 +8,13 @@
 #include "live/situations/verdict.hpp"
 #include "live/test.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 /// Explores real programs: each seed draws what clients do and which faults happen.
@@ -29,6 +31,8 @@ struct Subject {
     /// Kinds of failure that do not end an episode. Its result is the first failure of another
     /// kind, or else the first of these.
     std::vector<std::string> known = {};
+
+    bool knows(std::string_view kind) const { return std::ranges::count(known, kind) > 0; }
 };
 
 /// One run, with its faults written out. Times count from when servers and clients are ready.

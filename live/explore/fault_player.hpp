@@ -35,7 +35,7 @@ struct PlayedFault {
     std::vector<Party> peers;  ///< empty unless it is a fault of the network
     Time from = 0;
     Time to = never;
-    /// When a killed server was ready again.
+    /// For the kill of a server: the time at which it had restarted and was ready for clients.
     Time ready = never;
     /// False if the target is known not to have led the servers when it was paused.
     bool may_have_led = true;

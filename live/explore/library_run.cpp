@@ -28,7 +28,7 @@ public:
     LibraryRun(const Subject& subject, const Episode& episode, const EpisodeFiles& files,
                SimulatedEngine& engine)
         : setup_(subject.setup),
-          known_(subject.known),
+          subject_(subject),
           episode_(episode),
           files_(files),
           engine_(engine) {}
@@ -155,9 +155,7 @@ private:
         trace_.end = now();
     }
 
-    bool is_known(const Verdict& verdict) const {
-        return std::ranges::find(known_, name_of(verdict.outcome)) != known_.end();
-    }
+    bool is_known(const Verdict& verdict) const { return subject_.knows(name_of(verdict.outcome)); }
 
     /// Ends the run, unless the failure is known.
     void fail(const Verdict& verdict, Time time) {
@@ -375,7 +373,7 @@ private:
     }
 
     const Setup& setup_;
-    const std::vector<std::string>& known_;
+    const Subject& subject_;
     const Episode& episode_;
     const EpisodeFiles& files_;
     SimulatedEngine& engine_;

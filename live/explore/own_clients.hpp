@@ -49,7 +49,7 @@ public:
     /// In the order of live::guest_history().
     const std::vector<Life>& lives() const { return lives_; }
     const std::vector<StoryLine>& story() const { return story_; }
-    /// How far the clocks of the history are ahead of the engine's.
+    /// Subtract this from a time in the clients' history to get the engine's time.
     Time clock_offset() const { return clock_offset_; }
 
 private:

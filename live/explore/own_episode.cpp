@@ -135,9 +135,7 @@ private:
         return false;
     }
 
-    bool is_known(const BrokenPromise& broken) const {
-        return std::ranges::count(subject_.known, broken.kind) > 0;
-    }
+    bool is_known(const BrokenPromise& broken) const { return subject_.knows(broken.kind); }
 
     /// Returns false if the time came first.
     bool run_until(Time end, const std::function<bool()>& is_done) {

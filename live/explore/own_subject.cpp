@@ -53,7 +53,8 @@ public:
                 plan.push_back(fault);
                 continue;
             }
-            // Only if all servers end at once, nobody has what one of them has not yet written.
+            // Kill all servers at once. Otherwise a survivor hides it if a server has
+            // acknowledged an entry without writing it.
             for (std::size_t i = 0; i < setup_.servers(); ++i) {
                 fault.aim = {sim::Aim::By::Process, name_of(Party{true, i})};
                 plan.push_back(fault);
@@ -124,8 +125,7 @@ Episode own_fitted(const Subject& subject, Episode episode) {
     for (sim::Fault& fault : episode.faults) {
         const bool drifts = fault.kind == sim::FaultKind::ClockDrift;
         // These clients never read the wall clock.
-        const bool jumps =
-            fault.kind == sim::FaultKind::ClockStep || fault.kind == sim::FaultKind::ClockStrobe;
+        const bool jumps = fault.kind == sim::FaultKind::ClockStep;
         if ((drifts || jumps) && !is_one_server(fault.aim)) continue;
         if (drifts && !std::exchange(may_drift, false)) continue;
         if (drifts) fault.ppm = std::clamp(fault.ppm, -bound, bound);

@@ -77,8 +77,7 @@ std::string known_causes(const Subject& subject, const std::string& version,
     using Kind = sim::FaultKind;
     if (broken.verdict.outcome == Outcome::ToldLate && subject.own && !subject.own->fencing)
         return "The client had checked its deadline, and was delayed before it wrote. Only the "
-               "store "
-               "can refuse such writes; leave out --fencing none.";
+               "store can refuse such writes; leave out --fencing none.";
     if (broken.verdict.outcome != Outcome::TwoHolders &&
         broken.verdict.outcome != Outcome::LostWithoutNeed)
         return "";
@@ -90,16 +89,15 @@ std::string known_causes(const Subject& subject, const std::string& version,
                    played.to >= since && (played.target.is_server || !only_at_servers);
         });
     };
-    const bool server_was_silent =
-        came_before({Kind::Pause, Kind::Cut, Kind::BlackHole, Kind::Delay}, true);
+    const bool server_was_silent = came_before({Kind::Pause, Kind::Cut, Kind::Delay}, true);
     std::vector<std::string> causes;
     if (const live::EtcdVersion etcd(version); etcd.old_leader_revokes && server_was_silent)
         causes.push_back(etcd.known_bug(true));
     if (!subject.own_service.starts_with("redis")) return joined(causes, "\n");
-    if (came_before({Kind::ClockStep, Kind::ClockStrobe}, true))
+    if (came_before({Kind::ClockStep}, true))
         causes.emplace_back(
             "Redis ends a lease by its wall clock, so a jump forward ends it early.");
-    if (came_before({Kind::CrashKill, Kind::CrashLoop}, true))
+    if (came_before({Kind::CrashKill}, true))
         causes.emplace_back(
             "This Redis keeps its locks only in memory, so a restart forgets them.");
     if (subject.setup.teamwork() == Teamwork::Failover && server_was_silent)

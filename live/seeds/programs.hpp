@@ -22,9 +22,9 @@ struct Programs {
 /// `inputs` are those of an EpisodeResult.
 Programs programs_of(const Setup& setup, const std::vector<std::string>& inputs);
 
-/// Returns a sentence for each of `before.hashes` that is another file now.
+/// Returns one sentence for each file in `before.hashes` whose content has changed since.
 std::vector<std::string> changed_files(const Programs& before);
-/// The same, and then for all else that differs in a new run.
+/// Returns the sentences of changed_files(), and one for each other difference between two runs.
 std::vector<std::string> differences(const Programs& before, const Programs& now);
 
 }  // namespace lockstep::adapter

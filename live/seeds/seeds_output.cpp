@@ -95,7 +95,6 @@ std::string results_text(const SeedsReport& report, std::size_t width) {
                 labelled(label, fmt::format("{} in {}: {}", result, some_of(seeds), remark), width);
     };
     add("limit", name_of(Outcome::ServerLimit), report.server_limit);
-    add("blocked", name_of(Outcome::Blocks), "without a lease, all wait for a silent client");
     add("no pass", name_of(Outcome::DidNotHit), "these runs prove nothing");
     for (const auto& [reason, count] : report.did_not_hit)
         text += labelled("", fmt::format("{}: {}", seeds_text(count), reason), width);

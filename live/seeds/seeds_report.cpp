@@ -65,7 +65,7 @@ void SeedsReport::add(const Episode& episode, Played played) {
     if (!played.failed()) return;
     auto finding = std::ranges::find(findings, result.kind, &Finding::kind);
     if (finding == findings.end()) {
-        const bool is_known = std::ranges::find(subject.known, result.kind) != subject.known.end();
+        const bool is_known = subject.knows(result.kind);
         finding = findings.insert(finding, {result.kind, {}, is_known, 0, {}, {}});
     }
     finding->seeds.push_back(episode.seed);
@@ -110,11 +110,13 @@ std::vector<std::string> SeedsReport::doubts() const {
                                   rows.size()));
     // One seed or one shard need not have each known failure.
     if (is_single || shard) return all;
+    std::vector<std::string> absent;
     for (const std::string& kind : subject.known)
-        if (seeds_with(kind).empty())
-            all.push_back(fmt::format(
-                "{} was expected, but no seed has it. Run more seeds, or take it out of --expect",
-                kind));
+        if (seeds_with(kind).empty()) absent.push_back(kind);
+    if (!absent.empty())
+        all.push_back(
+            fmt::format("--expect names what no seed has: {}. Run more seeds, or change --expect",
+                        joined(absent)));
     return all;
 }
 

@@ -20,12 +20,13 @@ std::shared_ptr<File> Call::file() const {
     return thread.wait.file ? thread.wait.file : process.file(integer(0));
 }
 
-Answer Call::wrong_file(int descriptor, int error) const {
+bool Call::is_really_open(int descriptor) const {
     struct stat link{};
-    const bool is_open =
-        process.file(descriptor) ||
-        ::lstat(guest.proc("fd/" + std::to_string(descriptor)).c_str(), &link) == 0;
-    return is_open ? -error : -EBADF;
+    return ::lstat(guest.proc("fd/" + std::to_string(descriptor)).c_str(), &link) == 0;
+}
+
+Answer Call::wrong_file(int descriptor, int error) const {
+    return process.file(descriptor) || is_really_open(descriptor) ? -error : -EBADF;
 }
 
 Answer Call::install(Answer descriptor, std::shared_ptr<File> file) const {

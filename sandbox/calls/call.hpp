@@ -43,9 +43,11 @@ struct Call {
     }
     /// The file behind the first argument. Null if the world does not know it.
     std::shared_ptr<File> file() const;
+    /// Asks the real kernel, not the table of simulated files.
+    bool is_really_open(int descriptor) const;
     /// The error for a descriptor that is not of the sort that the call needs.
     Answer wrong_file(int descriptor, int error) const;
-    /// Gives a new descriptor, unless it is an error, its file. Returns the descriptor.
+    /// Attaches the file to a new descriptor. Returns the descriptor, or the error unchanged.
     Answer install(Answer descriptor, std::shared_ptr<File> file) const;
 
     /// Let the real kernel make this call, or another in its place. Only once in a call.

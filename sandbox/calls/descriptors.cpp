@@ -53,14 +53,14 @@ Answer close_descriptors(const Call& call) {
 /// `attempt` is the same call in the form that does not wait.
 Answer lock_file(const Call& call, const Arguments& attempt) {
     if (call.thread.wait.is_repeat) {
-        const Answer answer = call.wait({{}, 0, true});
+        const Answer answer = call.wait({.may_restart = true});
         return answer == waits ? restarts : answer;
     }
     const Answer answer = call.really(call.number, attempt);
     if (answer == 0) call.kernel.wake_lock_waiters();
     if (attempt == call.args || (answer != -EAGAIN && answer != -EACCES)) return answer;
     call.kernel.lock_waiters.push_back(&call.thread);
-    return call.wait({{}, 0, true});
+    return call.wait({.may_restart = true});
 }
 
 Answer lock_whole_file(const Call& call) {

@@ -93,10 +93,9 @@ void renew_process(const Call& call) {
         if (other != &call.thread) call.kernel.end_thread(*other);
     call.thread.id = process.id;
     call.thread.clears_at_exit = 0;
-    for (int descriptor = 0; descriptor < std::ssize(process.files); ++descriptor) {
-        std::shared_ptr<File> file = std::exchange(process.files[descriptor], nullptr);
-        if (file && call.wrong_file(descriptor, 0) == 0) process.files[descriptor].swap(file);
-    }
+    for (int descriptor = 0; descriptor < std::ssize(process.files); ++descriptor)
+        if (process.files[descriptor] && !call.is_really_open(descriptor))
+            process.set_file(descriptor, nullptr);
     call.kernel.wake_lock_waiters();
     for (SignalAction& action : process.actions)
         action = {action.kind == SignalAction::Kind::Ignore ? action.kind

@@ -48,10 +48,10 @@ std::shared_ptr<File> file_behind(const Call& call, const Location& place, Answe
     if (!S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode)) return nullptr;
     Disk& disk = call.kernel.disk;
     std::shared_ptr<Stamp> stamp = disk.stamp_of(file, link);
-    if (is_new || (flags & O_TRUNC) != 0 || (!stamp && (flags & O_ACCMODE) != O_RDONLY))
+    const bool writes = (flags & O_ACCMODE) != O_RDONLY;
+    if (is_new || (flags & O_TRUNC) != 0 || (!stamp && writes))
         stamp = disk.touch(file, call.clock(Clock::Wall), is_new);
     std::error_code gone;
-    const bool writes = (flags & O_ACCMODE) != O_RDONLY;
     if (S_ISREG(file.st_mode) && (writes || !stamp) && !place.real.starts_with("/proc/")) {
         const std::string path = std::filesystem::read_symlink(link, gone);
         if (!writes) call.kernel.record.inputs.insert(path);
@@ -70,7 +70,7 @@ Answer open_file(const Call& call) {
     const bool only_reads = (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) == O_RDONLY;
     struct stat before{};
     if (only_reads && place.is_of_system()) {
-        // Each installation of a package changes /etc/ld.so.cache.
+        // Files in /etc are no inputs: each installation of a package changes /etc/ld.so.cache.
         if (!place.real.starts_with("/etc/") && ::stat(place.real.c_str(), &before) == 0 &&
             S_ISREG(before.st_mode))
             call.kernel.record.inputs.insert(place.real);

@@ -22,7 +22,7 @@ void use_mask(const Call& call, Address mask) {
 /// Also wakes the thread when that changes.
 Events events_at(const Call& call, int descriptor) {
     const std::shared_ptr<File>& file = call.process.file(descriptor);
-    if (!file) return call.wrong_file(descriptor, 0) == 0 ? can_read | can_write : POLLNVAL;
+    if (!file) return call.is_really_open(descriptor) ? can_read | can_write : POLLNVAL;
     file->wake_at_change(call.thread);
     return file->readiness();
 }

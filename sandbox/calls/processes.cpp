@@ -95,7 +95,7 @@ Answer await_child(const Call& call, idtype_t kind, Pid wanted, int options, int
         call.kernel.reap(*child);
         return found;
     }
-    return !has_any ? -ECHILD : (options & WNOHANG) != 0 ? 0 : call.wait({{}, 0, true});
+    return !has_any ? -ECHILD : (options & WNOHANG) != 0 ? 0 : call.wait({.may_restart = true});
 }
 
 Answer wait_for_status(const Call& call) {

@@ -121,7 +121,7 @@ Answer create_signal_file(const Call& call) {
 Answer read_signal(const Call& call, const File& file) {
     if (call.number != SYS_read || call.args[2] < sizeof(signalfd_siginfo)) return -EINVAL;
     const auto info = take_signal(call, static_cast<const SignalFile&>(file).wanted);
-    if (!info) return (file.flags & O_NONBLOCK) != 0 ? -EAGAIN : call.wait({{}, 0, true});
+    if (!info) return (file.flags & O_NONBLOCK) != 0 ? -EAGAIN : call.wait({.may_restart = true});
     signalfd_siginfo told{};
     told.ssi_signo = static_cast<std::uint32_t>(info->si_signo);
     told.ssi_code = info->si_code;

@@ -9,6 +9,12 @@
 
 namespace lockstep::sandbox {
 
+std::shared_ptr<Socket> socket_of(const Call& call) {
+    auto socket = std::dynamic_pointer_cast<Socket>(call.file());
+    if (!socket) throw Errno{static_cast<int>(-call.wrong_file(call.integer(0), ENOTSOCK))};
+    return socket;
+}
+
 SocketName read_name(const Call& call, const Socket& socket, Address from, std::size_t size) {
     if (size < sizeof(sa_family_t) || size > sizeof(sockaddr_storage)) throw Errno{EINVAL};
     if (call.guest.get<sa_family_t>(from) != socket.domain)

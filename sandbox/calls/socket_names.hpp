@@ -9,6 +9,9 @@
 /// The addresses of sockets in a guest's memory. Each function may throw Errno.
 namespace lockstep::sandbox {
 
+/// The socket whose descriptor is the first argument.
+std::shared_ptr<Socket> socket_of(const Call& call);
+
 /// A path has no key yet.
 SocketName read_name(const Call& call, const Socket& socket, Address from, std::size_t size);
 /// The same with the key of the socket's file, which must exist.

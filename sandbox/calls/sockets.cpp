@@ -13,12 +13,6 @@ namespace {
 constexpr int socket_flags = SOCK_NONBLOCK | SOCK_CLOEXEC;
 constexpr std::size_t longest_option = 256;
 
-std::shared_ptr<Socket> socket_of(const Call& call) {
-    auto socket = std::dynamic_pointer_cast<Socket>(call.file());
-    if (!socket) throw Errno{static_cast<int>(-call.wrong_file(call.integer(0), ENOTSOCK))};
-    return socket;
-}
-
 std::shared_ptr<Socket> new_socket(const Call& call) {
     const int type =
         call.integer(0) == AF_NETLINK ? int{SOCK_DGRAM} : call.integer(1) & ~socket_flags;

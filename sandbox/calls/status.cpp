@@ -52,7 +52,7 @@ void disguise(const Call& call, const Location& place, struct statx& file, const
     file.stx_ctime = time(plain.st_ctim);
 }
 
-/// `path` is the position of the path: 1 after a descriptor, and 0 for fstat, too.
+/// `path` and `result` are positions of arguments. For fstat, which has no path, `path` is 0.
 template <class Status, std::size_t path, std::size_t result>
 Answer get_status(const Call& call) {
     Arguments changed = call.args;

@@ -146,8 +146,7 @@ Answer transfer_at(const Call& call) {
 }
 
 Answer receive_from(const Call& call) {
-    const auto socket = std::dynamic_pointer_cast<Socket>(call.file());
-    if (!socket) return call.wrong_file(call.integer(0), ENOTSOCK);
+    const auto socket = socket_of(call);
     const Answer count =
         receive(call, socket, Pieces({call.args[1], call.args[2]}), call.integer(3));
     if (count < 0 || call.args[4] == 0) return count;
@@ -159,8 +158,7 @@ Answer receive_from(const Call& call) {
 }
 
 Answer receive_message(const Call& call) {
-    const auto socket = std::dynamic_pointer_cast<Socket>(call.file());
-    if (!socket) return call.wrong_file(call.integer(0), ENOTSOCK);
+    const auto socket = socket_of(call);
     auto header = call.get<MessageHeader>(1);
     const bool is_list = call.number == SYS_recvmmsg;
     const Answer count = receive(call, socket, {call.guest, header.pieces, header.piece_count},
@@ -179,8 +177,7 @@ Answer receive_message(const Call& call) {
 }
 
 Answer transmit_named(const Call& call, const Pieces& from, int options, Piece name) {
-    const auto socket = std::dynamic_pointer_cast<Socket>(call.file());
-    if (!socket) return call.wrong_file(call.integer(0), ENOTSOCK);
+    const auto socket = socket_of(call);
     if ((options & MSG_OOB) != 0) return call.lacks("urgent data of TCP", EOPNOTSUPP);
     if (name.start == 0 || socket->type != SOCK_DGRAM) return transmit(call, socket, from, options);
     return transmit(call, socket, from, options,

@@ -31,9 +31,9 @@ public:
         : base_(monotonic), wall_offset_(wall - monotonic) {}
 
     std::int64_t read(Clock clock, Time now) const;
-    /// The first true time at which the clock shows the deadline, unless it changes before.
+    /// The first simulated time at which the clock shows the deadline, unless it changes before.
     Time when(const Deadline& deadline) const;
-    /// How far the clocks advance in this span of true time, rounded down.
+    /// How far the clocks advance in this span of simulated time, rounded down.
     std::int64_t scaled(std::int64_t span) const;
 
     void set_drift(Ppm drift, Time now);

@@ -28,10 +28,12 @@ class Disk {
 public:
     explicit Disk(const std::filesystem::path& folder);
 
-    /// Both return other paths as they are.
+    /// Translate a path between a guest's view and the real machine. Only the run's folder and
+    /// /dev/shm differ.
     std::string real_path(const std::string& seen) const;
     std::string seen_path(const std::string& real) const;
-    /// An empty "file", an empty "folder" and a "link" to that stand in for those of /proc.
+    /// The path of an empty placeholder ("file", "folder" or "link") for an imitated entry of
+    /// /proc.
     std::string blank(const char* name) const { return own_ + "/" + name; }
 
     /// Null if the file is older than the run or outside its folder, and no guest has changed it.

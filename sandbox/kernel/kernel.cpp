@@ -64,7 +64,6 @@ void Kernel::sleep_until(Thread& thread, Time time) {
 
 int Kernel::wake_futex(const Process& process, Address futex, int most, std::uint32_t bits,
                        bool is_shared) {
-    constexpr Address page_bytes = 4096;
     std::vector<Thread*> waiters;
     for (Thread* const thread : is_shared ? threads : process.threads) {
         const Wait& wait = thread->wait;

@@ -81,9 +81,9 @@ public:
     std::map<std::pair<NodeId, int>, std::size_t> segment_keys;
     std::function<std::int64_t(Pid, const Request&)> on_request;
     Thread* current = nullptr;   ///< whose call is served, or was last
-    Time first_wake_up = never;  ///< or earlier
-    std::uint64_t tickets = 0;
-    bool has_news = false;  ///< for the caller of World::run_until()
+    Time first_wake_up = never;  ///< no sleeping thread is due before this time
+    std::uint64_t tickets = 0;   ///< numbers files, futex waiters and unnamed sockets
+    bool has_news = false;       ///< for the caller of World::run_until()
 
 private:
     void tell_parent(Process& child, int status);

@@ -18,13 +18,12 @@ namespace lockstep::sandbox {
 namespace {
 
 constexpr int most_steps = 2'000;
-constexpr Address memory_page = 4096;
 
 std::uint64_t hash_text(std::string_view text, std::uint64_t seed) {
     return hash_bytes(std::as_bytes(std::span(text)), seed);
 }
 
-/// Of the instruction and the general registers.
+/// Hashes the instruction pointer and the general registers.
 std::uint64_t state_of(Tracee& tracee) {
     tracee.load_registers();
     const user_regs_struct& all = tracee.registers();
@@ -32,7 +31,7 @@ std::uint64_t state_of(Tracee& tracee) {
                      hash_words(all.rip, all.rsp));
 }
 
-/// Of all else that a loop can count in: the other registers, and the memory that is in use.
+/// Hashes all else in which a loop can count: the other registers, and the memory in use.
 std::uint64_t rest_of(const Tracee& tracee) {
     user_fpregs_struct numbers{};
     ::ptrace(PTRACE_GETFPREGS, tracee.id(), nullptr, &numbers);
@@ -41,8 +40,8 @@ std::uint64_t rest_of(const Tracee& tracee) {
     std::ifstream maps(tracee.proc("maps"));
     for (std::string line; std::getline(maps, line);) {
         if (line.compare(line.find(' '), 3, " rw") != 0) continue;
-        const Address first = std::stoull(line, nullptr, 16) / memory_page;
-        const Address end = std::stoull(line.substr(line.find('-') + 1), nullptr, 16) / memory_page;
+        const Address first = std::stoull(line, nullptr, 16) / page_bytes;
+        const Address end = std::stoull(line.substr(line.find('-') + 1), nullptr, 16) / page_bytes;
         constexpr Address at_once = 65'536;
         constexpr std::uint64_t present = std::uint64_t{1} << 63;
         for (Address from = first; from < end; from += at_once) {
@@ -52,7 +51,7 @@ std::uint64_t rest_of(const Tracee& tracee) {
                 ::pread(table.get(), entries.data(), entries.size(), static_cast<off_t>(from * 8));
             for (Address i = 0; i < pages.size(); ++i) try {
                     if ((pages[i] & present) != 0)
-                        hash = hash_text(tracee.bytes((from + i) * memory_page, memory_page), hash);
+                        hash = hash_text(tracee.bytes((from + i) * page_bytes, page_bytes), hash);
                 } catch (const Errno&) {
                     break;  // beyond the end of a file
                 }

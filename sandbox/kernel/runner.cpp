@@ -1,12 +1,12 @@
 #include "sandbox/kernel/runner.hpp"
 
+#include "posix/process_tree.hpp"
 #include "sandbox/kernel/loops.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <ctime>
 #include <fstream>
-#include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -64,7 +64,7 @@ private:
 }  // namespace
 
 Runner::Runner(Kernel& kernel) : kernel_(kernel) {
-    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+    posix::adopt_orphans();
 }
 
 int Runner::await(const Thread& thread, pid_t real) {

@@ -17,7 +17,6 @@
 namespace lockstep::sandbox {
 namespace {
 
-constexpr std::size_t page_bytes = 4096;
 constexpr std::uint64_t no_call = ~std::uint64_t{0};
 
 /// Like an iovec, for memory of another process.

@@ -14,6 +14,7 @@
 namespace lockstep::sandbox {
 
 using Address = std::uint64_t;
+inline constexpr Address page_bytes = 4096;
 using Arguments = std::array<std::uint64_t, 6>;
 
 /// Thrown to end a system call with this error.

@@ -1,4 +1,4 @@
-// What a world needs of the real machine, and what it leaves there.
+// Tests which rights the sandbox needs on the real machine, and that it leaves nothing behind.
 #include "tests/sandbox/stage.hpp"
 #include "tests/support/catch.hpp"
 
@@ -141,6 +141,7 @@ TEST_CASE("machine: a world needs no root") {
 }
 
 TEST_CASE("machine: root may start a guest as another user") {
+    if (::getuid() != 0) WARN("not tested, because it needs root");
     if (must_skip() || ::getuid() != 0) return;
     const Folder folder;
     const std::string outcome = apart([&] {

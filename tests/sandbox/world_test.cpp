@@ -191,7 +191,9 @@ TEST_CASE("world: the seed alone decides random numbers and the order of threads
         CHECK(first == answer_in({.seed = 1, .folder = {}}, order));
         CHECK(first != answer_in({.seed = 2, .folder = {}}, order));
     }
-    CHECK(answer_in({}, "random address") == answer_in({}, "random address"));
+    const std::string address = answer_in({}, "random address");
+    CHECK(address.find_first_not_of("0123456789abcdef") == std::string::npos);
+    CHECK(address == answer_in({}, "random address"));
 }
 
 TEST_CASE("world: two guests draw different numbers") {
@@ -270,6 +272,7 @@ TEST_CASE("world: what others do in a folder outside leaves no mark on a run") {
         });
     };
     const std::string undisturbed = run(false);
+    CHECK(undisturbed.find_first_not_of("0123456789 ") == std::string::npos);
     CHECK(undisturbed == run(true));
 }
 

@@ -5,14 +5,13 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
 
+#include "posix/child.hpp"
 #include "sandbox/world.hpp"
 
 #include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <string>
-#include <sys/wait.h>
-#include <unistd.h>
 #include <utility>
 #include <vector>
 
@@ -54,9 +53,7 @@ sim::Fault planned(sim::FaultKind kind, const char* aim, std::int64_t start_ms,
 std::string played_text(const Subject& subject, const Episode& episode) {
     const test::program::Folder folder;
     std::filesystem::create_directory(folder.path() + "/world");
-    const pid_t child = ::fork();
-    REQUIRE(child >= 0);
-    if (child == 0) {
+    posix::Child::function([&] {
         const EpisodeResult result =
             play_episode(subject, episode, {folder.path() + "/world", folder.path() + "/run"});
         std::string text = result.error + std::string(name_of(result.verdict.outcome)) + '\n';
@@ -66,9 +63,8 @@ std::string played_text(const Subject& subject, const Episode& episode) {
             text += count.kind + ": " + std::to_string(count.started) + " of " +
                     std::to_string(count.planned) + '\n';
         folder.write("result", text);
-        ::_exit(0);
-    }
-    REQUIRE(::waitpid(child, nullptr, 0) == child);
+        return 0;
+    }).wait();
     return folder.read("result");
 }
 

@@ -1,5 +1,5 @@
-// The verdicts about traces with several faults. Each excuse is tried just inside and just outside
-// its cause. No process runs here.
+// A fault can excuse what would otherwise be a failure. These tests check, on made-up traces, that
+// each excuse holds near its fault and ends soon after it. No process runs here.
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 

@@ -133,10 +133,12 @@ TEST_CASE("seeds: a failure is shrunk, and replays twenty times", "[long]") {
     CHECK(edited.code == 0);
     CHECK(says(edited, "HELD"));
     CHECK(says(edited, "because it was edited"));
-    CHECK(project
-              .explore(wrong_lock, "--seeds 1 --first-seed " + failure.at("seed").dump() +
-                                       " --expect told-late,never-told,stuck --shard 1/1")
-              .code != 1);
+    const Answer expected =
+        project.explore(wrong_lock, "--seeds 1 --first-seed " + failure.at("seed").dump() +
+                                        " --expect told-late,never-told,stuck --shard 1/1");
+    INFO(expected.out);
+    CHECK(says(expected, "\n  expected "));
+    CHECK((expected.code == 0 || expected.code == 4));  // 4: one seed may prove too little
 }
 
 TEST_CASE("seeds: a guest that is not deterministic is named, and no replay is promised") {
