@@ -52,7 +52,8 @@ struct Message {
 
 CASE(sockets, pairs) {
     for (const int type : {SOCK_STREAM, SOCK_SEQPACKET, SOCK_DGRAM}) {
-        const auto [one, other] = Pair(type | SOCK_NONBLOCK).ends;
+        const Pair pair(type | SOCK_NONBLOCK);
+        const int one = pair.ends[0], other = pair.ends[1];
         SHOW(option(one, SOL_SOCKET, SO_TYPE));
         SHOW(peer_of(one) == getpid());
         SHOW(Address::of(one).size);
@@ -72,7 +73,8 @@ CASE(sockets, pairs) {
 }
 
 CASE(sockets, ends_of_a_unix_stream) {
-    const auto [one, other] = Pair(SOCK_STREAM).ends;
+    const Pair pair(SOCK_STREAM);
+    const int one = pair.ends[0], other = pair.ends[1];
     SHOW(shutdown(one, SHUT_WR));
     show_events("one", one);
     show_events("other", other);
