@@ -71,4 +71,13 @@ std::shared_ptr<Stamp> touch(const Call& call, const Location& place, bool is_ne
     return call.kernel.disk.touch(file, call.clock(Clock::Wall), is_new);
 }
 
+void touch_folder_of(const Call& call, const Location& place) {
+    std::string path = place.for_us(call);
+    path.erase(path.rfind('/', path.find_last_not_of('/')) + 1);
+    struct stat folder{};
+    if (::stat(path.c_str(), &folder) != 0) return;
+    if (const auto stamp = call.kernel.disk.stamp_of(folder, path))
+        stamp->modified = stamp->changed = call.clock(Clock::Wall);
+}
+
 }  // namespace lockstep::sandbox

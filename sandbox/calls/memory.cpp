@@ -6,11 +6,23 @@
 namespace lockstep::sandbox {
 namespace {
 
+shmid_ds status_of(const Segment& segment) {
+    shmid_ds real{}, seen{};
+    ::shmctl(segment.id(), IPC_STAT, &real);
+    seen.shm_perm.mode = S_IRUSR | S_IWUSR;
+    seen.shm_segsz = real.shm_segsz;
+    seen.shm_nattch = real.shm_nattch - 1;
+    return seen;
+}
+
 /// Guests know a segment by its position plus one.
 Segment& segment_named(const Call& call) {
     const auto position = static_cast<std::size_t>(call.integer(0)) - 1;
     if (position >= call.kernel.segments.size()) throw Errno{EINVAL};
-    return *call.kernel.segments[position];
+    Segment& segment = *call.kernel.segments[position];
+    if (call.kernel.removed_segments.contains(position + 1) && status_of(segment).shm_nattch == 0)
+        throw Errno{EINVAL};
+    return segment;
 }
 
 Answer get_segment(const Call& call) {
@@ -38,15 +50,11 @@ Answer attach_segment(const Call& call) {
 Answer control_segment(const Call& call) {
     const Segment& segment = segment_named(call);
     const auto id = static_cast<std::size_t>(call.integer(0));
-    if (call.integer(1) == IPC_RMID)
+    if (call.integer(1) == IPC_RMID) {
         std::erase_if(call.kernel.segment_keys, [&](const auto& key) { return key.second == id; });
-    if (call.integer(1) != IPC_STAT) return 0;
-    shmid_ds real{}, seen{};
-    ::shmctl(segment.id(), IPC_STAT, &real);
-    seen.shm_perm.mode = S_IRUSR | S_IWUSR;
-    seen.shm_segsz = real.shm_segsz;
-    seen.shm_nattch = real.shm_nattch - 1;
-    call.put(2, seen);
+        call.kernel.removed_segments.insert(id);
+    }
+    if (call.integer(1) == IPC_STAT) call.put(2, status_of(segment));
     return 0;
 }
 

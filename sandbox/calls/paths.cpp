@@ -1,9 +1,11 @@
 // Calls that open, make, move or remove files.
 #include "sandbox/calls/location.hpp"
 #include <climits>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>
+#include <cstring>
 #include <dirent.h>
 #include <filesystem>
 #include <sys/sysmacros.h>
@@ -88,10 +90,40 @@ Answer open_file(const Call& call) {
         ((flags & O_CREAT) != 0 && ::stat(place.for_us(call).c_str(), &before) != 0);
     const Answer descriptor = call.really(call.number, changed);
     if (descriptor < 0) return descriptor;
+    if (is_new && (flags & O_CREAT) != 0) touch_folder_of(call, place);
     return call.install(descriptor, file_behind(call, place, descriptor, flags, is_new));
 }
 
+/// The order and the numbers of the entries depend on the real disk. So they are sorted, as far as
+/// they fit into the guest's buffer, and get the numbers that `stat` shows.
+Answer list_real_folder(const Call& call) {
+    const Answer size = call.really();
+    if (size <= 0) return size;
+    const std::string real = call.guest.bytes(call.args[1], static_cast<std::size_t>(size));
+    const std::string folder = call.guest.proc(fmt::format("fd/{}/", call.integer(0)));
+    std::map<std::string, dirent64> entries;
+    std::vector<off64_t> positions;
+    for (std::size_t at = 0; at < real.size();) {
+        dirent64 entry{};
+        std::memcpy(&entry, &real[at], std::min(sizeof entry, real.size() - at));
+        at += entry.d_reclen;
+        positions.push_back(entry.d_off);
+        entries[std::begin(entry.d_name)] = entry;
+    }
+    std::string sorted;
+    for (std::size_t i = 0; auto& [name, entry] : entries) {
+        if (struct stat file{}; ::lstat((folder + name).c_str(), &file) == 0)
+            if (const auto stamp = call.kernel.disk.stamp_of(file, folder + name))
+                entry.d_ino = stamp->inode;
+        entry.d_off = positions[i++];
+        sorted += bytes_of(entry).substr(0, entry.d_reclen);
+    }
+    call.guest.write(call.args[1], sorted.data(), sorted.size());
+    return size;
+}
+
 Answer list_folder(const Call& call) {
+    if (dynamic_cast<const DiskFile*>(call.file().get()) != nullptr) return list_real_folder(call);
     const auto folder = std::dynamic_pointer_cast<ImitatedFile>(call.file());
     if (!folder) return passes;
     std::string entries;
@@ -142,7 +174,7 @@ Answer get_folder(const Call& call) {
     return return_path(call, call.kernel.disk.seen_path(real), 0, true);
 }
 
-enum class Effect : std::uint8_t { None, Changes, Makes };
+enum class Effect : std::uint8_t { None, Changes, Makes, Links, Moves, Removes };
 
 /// A call that needs only its paths translated. `Effect` is that on the last of them. A negative
 /// position is that of a path after a descriptor.
@@ -150,12 +182,17 @@ template <Effect effect, int... positions>
 Answer with_paths(const Call& call) {
     Arguments changed = call.args;
     std::size_t slot = 0;
-    Location last;
-    ((last = locate_argument(call, std::abs(positions), positions < 0, changed, slot++)), ...);
-    if (effect == Effect::None && changed == call.args) return passes;
-    if (last.imitation && effect != Effect::None) return -EACCES;
+    const std::array places{
+        locate_argument(call, std::abs(positions), positions < 0, changed, slot++)...};
+    if (effect == Effect::None)
+        return changed == call.args ? passes : call.really(call.number, changed);
+    if (places.back().imitation) return -EACCES;
     const Answer answer = call.really(call.number, changed);
-    if (answer == 0 && effect != Effect::None) touch(call, last, effect == Effect::Makes);
+    if (answer != 0) return answer;
+    if (effect == Effect::Changes || effect == Effect::Makes)
+        touch(call, places.back(), effect == Effect::Makes);
+    if (effect != Effect::Changes) touch_folder_of(call, places.back());
+    if (effect == Effect::Moves) touch_folder_of(call, places.front());
     return answer;
 }
 
@@ -183,17 +220,19 @@ Handlers path_calls() {
                  {SYS_symlink, with_paths<Makes, 0, 1>},
                  {SYS_symlinkat, with_paths<Makes, 0, -2>},
                  {SYS_truncate, with_paths<Changes, 0>},
-                 {SYS_link, with_paths<None, 0, 1>},
-                 {SYS_linkat, with_paths<None, -1, -3>},
-                 {SYS_rename, with_paths<None, 0, 1>},
-                 {SYS_renameat, with_paths<None, -1, -3>},
-                 {SYS_renameat2, with_paths<None, -1, -3>}};
-    for (const long number : {SYS_access, SYS_chdir, SYS_rmdir, SYS_unlink, SYS_chmod, SYS_chown,
-                              SYS_lchown, SYS_getxattr, SYS_lgetxattr, SYS_setxattr, SYS_lsetxattr,
-                              SYS_listxattr, SYS_llistxattr, SYS_removexattr, SYS_lremovexattr})
+                 {SYS_rmdir, with_paths<Removes, 0>},
+                 {SYS_unlink, with_paths<Removes, 0>},
+                 {SYS_unlinkat, with_paths<Removes, -1>},
+                 {SYS_link, with_paths<Links, 0, 1>},
+                 {SYS_linkat, with_paths<Links, -1, -3>},
+                 {SYS_rename, with_paths<Moves, 0, 1>},
+                 {SYS_renameat, with_paths<Moves, -1, -3>},
+                 {SYS_renameat2, with_paths<Moves, -1, -3>}};
+    for (const long number : {SYS_access, SYS_chdir, SYS_chmod, SYS_chown, SYS_lchown, SYS_getxattr,
+                              SYS_lgetxattr, SYS_setxattr, SYS_lsetxattr, SYS_listxattr,
+                              SYS_llistxattr, SYS_removexattr, SYS_lremovexattr})
         all.push_back({number, with_paths<None, 0>});
-    for (const long number :
-         {SYS_faccessat, SYS_faccessat2, SYS_unlinkat, SYS_fchmodat, SYS_fchownat})
+    for (const long number : {SYS_faccessat, SYS_faccessat2, SYS_fchmodat, SYS_fchownat})
         all.push_back({number, with_paths<None, -1>});
     for (Handler& handler : all) handler.is_quiet = true;
     return all;

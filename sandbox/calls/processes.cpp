@@ -54,6 +54,7 @@ Answer clone_thread(const Call& call) {
 }
 
 Answer exit_process(const Call& call) {
+    call.kernel.abandon_mutexes(call.process);
     call.thread.tracee.changed_registers().orig_rax = SYS_exit_group;
     call.thread.tracee.go_on();
     call.kernel.bury(call.process);
@@ -62,6 +63,7 @@ Answer exit_process(const Call& call) {
 
 Answer exit_thread(const Call& call) {
     if (call.process.threads.size() == 1) return exit_process(call);
+    call.kernel.abandon_mutexes(call.thread);
     // The kernel would not report the end of the first thread, so that one just stays stopped.
     if (call.guest.id() == call.process.real) {
         call.guest.put(call.thread.clears_at_exit, 0);

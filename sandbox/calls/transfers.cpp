@@ -157,12 +157,11 @@ Answer receive_from(const Call& call) {
     return count;
 }
 
-Answer receive_message(const Call& call) {
+Answer receive_message(const Call& call, Address place, int options) {
     const auto socket = socket_of(call);
-    auto header = call.get<MessageHeader>(1);
-    const bool is_list = call.number == SYS_recvmmsg;
-    const Answer count = receive(call, socket, {call.guest, header.pieces, header.piece_count},
-                                 call.integer(is_list ? 3 : 2));
+    auto header = call.guest.get<MessageHeader>(place);
+    const Answer count =
+        receive(call, socket, {call.guest, header.pieces, header.piece_count}, options);
     if (count < 0) return count;
     const Socket::Message& rest = socket->last_read;
     if (header.name != 0)
@@ -171,9 +170,8 @@ Answer receive_message(const Call& call) {
                                                              header.name_size);
     header.control_size = 0;
     header.flags = rest.bytes.empty() ? 0 : MSG_TRUNC;
-    call.put(1, header);
-    if (is_list) call.guest.put(call.args[1] + sizeof header, static_cast<std::uint32_t>(count));
-    return is_list ? 1 : count;
+    call.guest.put(place, header);
+    return count;
 }
 
 Answer transmit_named(const Call& call, const Pieces& from, int options, Piece name) {
@@ -189,21 +187,40 @@ Answer transmit_to(const Call& call) {
                           {call.args[4], call.args[5]});
 }
 
-/// Of a list, only the first message is sent. Callers have to expect that.
-Answer transmit_message(const Call& call) {
-    const auto header = call.get<MessageHeader>(1);
+Answer transmit_message(const Call& call, Address place, int options) {
+    const auto header = call.guest.get<MessageHeader>(place);
     if (header.control_size >= sizeof(cmsghdr)) {
         const auto control = call.guest.get<cmsghdr>(header.control);
         if (control.cmsg_level == SOL_SOCKET && control.cmsg_type == SCM_RIGHTS)
             return call.lacks("the passing of descriptors through a socket", EOPNOTSUPP);
     }
-    const bool is_list = call.number == SYS_sendmmsg;
-    const Answer count =
-        transmit_named(call, {call.guest, header.pieces, header.piece_count},
-                       call.integer(is_list ? 3 : 2), {header.name, header.name_size});
-    if (count < 0 || !is_list) return count;
-    call.guest.put(call.args[1] + sizeof header, static_cast<std::uint32_t>(count));
-    return 1;
+    return transmit_named(call, {call.guest, header.pieces, header.piece_count}, options,
+                          {header.name, header.name_size});
+}
+
+template <auto transfer>
+Answer one_message(const Call& call) {
+    return transfer(call, call.args[1], call.integer(2));
+}
+
+/// Only the first message of a list is waited for, as with MSG_WAITFORONE.
+template <auto transfer>
+Answer many_messages(const Call& call) {
+    const Answer most = std::min<Answer>(call.args[2] & UINT32_MAX, IOV_MAX);
+    for (Answer done = 0; done < most; ++done) {
+        const Address place = call.args[1] + done * sizeof(mmsghdr);
+        const Answer count = transfer(call, place, call.integer(3) | (done > 0 ? MSG_DONTWAIT : 0));
+        if (count < 0) return done > 0 ? done : count;
+        call.guest.put(place + offsetof(mmsghdr, msg_len), static_cast<std::uint32_t>(count));
+        call.thread.wait.progress = 0;
+        // Bytes of the next message must not follow a part of this one.
+        const auto header = call.guest.get<MessageHeader>(place);
+        if (call.number == SYS_sendmmsg &&
+            static_cast<std::size_t>(count) <
+                Pieces(call.guest, header.pieces, header.piece_count).size())
+            return done + 1;
+    }
+    return most;
 }
 
 }  // namespace
@@ -220,11 +237,11 @@ Handlers transfer_calls() {
             {SYS_ftruncate, change_file},
             {SYS_fallocate, change_file},
             {SYS_recvfrom, receive_from},
-            {SYS_recvmsg, receive_message},
-            {SYS_recvmmsg, receive_message},
+            {SYS_recvmsg, one_message<receive_message>},
+            {SYS_recvmmsg, many_messages<receive_message>},
             {SYS_sendto, transmit_to},
-            {SYS_sendmsg, transmit_message},
-            {SYS_sendmmsg, transmit_message},
+            {SYS_sendmsg, one_message<transmit_message>},
+            {SYS_sendmmsg, many_messages<transmit_message>},
             // Programs then copy the bytes themselves.
             {SYS_sendfile, always<-EINVAL>},
             {SYS_splice, always<-EINVAL>},

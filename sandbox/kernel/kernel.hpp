@@ -17,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -39,6 +40,9 @@ public:
     /// Wakes up to so many waiters of the futex, the oldest first. Returns how many.
     int wake_futex(const Process& process, Address futex, int most, std::uint32_t bits,
                    bool is_shared);
+    /// Call this before the real end, while the memory is still there.
+    void abandon_mutexes(const Thread& thread);
+    void abandon_mutexes(const Process& process);
     /// Call this when a lock on a file may have become free.
     void wake_lock_waiters();
 
@@ -61,6 +65,8 @@ public:
     void explain_signal(Process& process, siginfo_t& info) const;
     /// Those of the thread and its process.
     static SignalSet pending_signals(Thread& thread);
+    /// True if the delivery of this signal ends the process.
+    static bool is_fatal(const Process& process, int signal);
     /// The signal that would end a wait of the thread, or zero.
     static int interruption(Thread& thread);
 
@@ -79,6 +85,7 @@ public:
     std::vector<Thread*> lock_waiters;
     std::vector<std::unique_ptr<Segment>> segments;
     std::map<std::pair<NodeId, int>, std::size_t> segment_keys;
+    std::set<std::size_t> removed_segments;
     std::function<std::int64_t(Pid, const Request&)> on_request;
     Thread* current = nullptr;   ///< whose call is served, or was last
     Time first_wake_up = never;  ///< no sleeping thread is due before this time

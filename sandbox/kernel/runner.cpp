@@ -138,6 +138,7 @@ int Runner::pass_signal(Thread& thread, int signal) {
     }
     ::ptrace(PTRACE_SETSIGINFO, thread.tracee.id(), nullptr, &info);
     kernel_.record.note(kernel_.now(), thread, Signalled, signal);
+    if (Kernel::is_fatal(*thread.process, signal)) kernel_.abandon_mutexes(*thread.process);
     SignalAction& action = thread.process->actions.at(signal);
     if ((action.flags & SA_RESETHAND) != 0) action = {};
     return signal;

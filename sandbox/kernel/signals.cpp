@@ -83,6 +83,7 @@ void Kernel::send_signal(Process& process, Thread* thread, const siginfo_t& caus
     const int signal = cause.si_signo;
     if (process.status || process.threads.empty() || signal == 0) return;
     if (signal == SIGKILL) {
+        abandon_mutexes(process);
         ::kill(process.real, SIGKILL);
         return bury(process);
     }
@@ -136,6 +137,11 @@ SignalSet Kernel::pending_signals(Thread& thread) {
     const SignalSet pending = thread.may_have_signal ? thread.tracee.pending() : 0;
     thread.may_have_signal = pending != 0;
     return pending;
+}
+
+bool Kernel::is_fatal(const Process& process, int signal) {
+    return is_default(process, signal) &&
+           ((harmless_signals | stopping_signals) & bit_of(signal)) == 0;
 }
 
 int Kernel::interruption(Thread& thread) {

@@ -121,7 +121,7 @@ CASE(files, inode_numbers) {
     if (listing == nullptr) return;
     int listed = 0;
     while (const dirent* entry = readdir(listing))
-        if (entry->d_name[0] != '.' && entry->d_ino != 0) ++listed;
+        if (entry->d_name[0] != '.' && entry->d_ino == status_of(entry->d_name).st_ino) ++listed;
     SHOW(listed);
     closedir(listing);
 }
@@ -154,6 +154,35 @@ CASE(files, times_follow_the_clock) {
     SHOW(changed_at("file"));
     SHOW(ftruncate(file, 0));
     SHOW(is_fresh("file"));
+}
+
+CASE(files, times_of_folders) {
+    MUST(mkdir("from", 0700));
+    MUST(mkdir("to", 0700));
+    const auto show_changes = [](const char* what) {
+        const timespec old[2] = {{1000, 0}, {1000, 0}};
+        for (const char* const name : {"from", "to"}) {
+            say("%s: %s %d", what, name, changed_at(name) != old[1].tv_sec * 1000 * ms);
+            MUST(utimensat(AT_FDCWD, name, old, 0));
+        }
+    };
+    show_changes("made");
+    const int file = create("from/file");
+    show_changes("created");
+    put(file, "x");
+    create("from/file");
+    show_changes("written");
+    MUST(link("from/file", "to/same"));
+    show_changes("linked");
+    MUST(rename("from/file", "to/moved"));
+    show_changes("moved");
+    MUST(unlink(InFolder("to/same").path));
+    show_changes("unlinked");
+    MUST(mkdir("from/sub/", 0700));
+    show_changes("folder made");
+    SHOW(rmdir("to"));
+    MUST(rmdir("from/sub"));
+    show_changes("folder removed");
 }
 
 CASE(files, flock) {
@@ -213,7 +242,11 @@ CASE(files, system_v_memory) {
     SHOW(shmdt(text));
     SHOW(shmctl(segment, IPC_STAT, &status));
     SHOW(status.shm_nattch);
+    text = static_cast<char*>(shmat(segment, nullptr, 0));
     SHOW(shmctl(segment, IPC_RMID, nullptr));
+    SHOW(shmctl(segment, IPC_STAT, &status));
+    SHOW(shmdt(text));
+    SHOW(shmctl(segment, IPC_STAT, &status));
 }
 
 }  // namespace guest

@@ -165,6 +165,37 @@ CASE(futexes, semaphores_between_processes) {
     reap(other);
 }
 
+// Locks in shared memory rely on this to outlive their holders.
+CASE(futexes, robust_mutex) {
+    auto* mutex = static_cast<pthread_mutex_t*>(shared_page());
+    pthread_mutexattr_t attributes;
+    pthread_mutexattr_init(&attributes);
+    pthread_mutexattr_setpshared(&attributes, PTHREAD_PROCESS_SHARED);
+    pthread_mutexattr_setrobust(&attributes, PTHREAD_MUTEX_ROBUST);
+    pthread_mutex_init(mutex, &attributes);
+    const auto inherit = [&] {
+        SHOW(pthread_mutex_lock(mutex) == EOWNERDEAD);
+        SHOW(pthread_mutex_consistent(mutex));
+        SHOW(pthread_mutex_unlock(mutex));
+    };
+    for (const int signal : {0, SIGKILL, SIGTERM}) {
+        const Pipe locked;
+        const pid_t holder = child([&] {
+            SHOW(pthread_mutex_lock(mutex));
+            put(locked.writer, "locked");
+            nap();
+            kill(getpid(), signal);
+        });
+        take(locked.reader);
+        inherit();
+        reap(holder);
+    }
+    {
+        const Thread holder([&] { SHOW(pthread_mutex_lock(mutex)); });
+    }
+    inherit();
+}
+
 CASE(futexes, cancelled_thread) {
     const Pipe silent;
     {

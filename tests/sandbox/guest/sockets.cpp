@@ -223,11 +223,17 @@ CASE(sockets, several_messages) {
     iovec piece = {text, 4};
     mmsghdr messages[2] = {};
     for (mmsghdr& message : messages) message.msg_hdr = {nullptr, 0, &piece, 1, nullptr, 0, 0};
-    if (MUST(sendmmsg(own, messages, 2, 0)) == 1) MUST(sendmmsg(own, messages + 1, 1, 0));
+    SHOW(sendmmsg(own, messages, 2, 0));
     for (const mmsghdr& message : messages) {
         SHOW(message.msg_len);
         take(own);
     }
+    const Pair pair(SOCK_DGRAM);
+    put(pair.ends[0], "a");
+    put(pair.ends[0], "bc");
+    SHOW(recvmmsg(pair.ends[1], messages, 2, MSG_WAITFORONE, nullptr));
+    say("%u %u %s", messages[0].msg_len, messages[1].msg_len, text);
+    SHOW(recvmmsg(pair.ends[1], messages, 2, MSG_DONTWAIT, nullptr));
 }
 
 }  // namespace guest
