@@ -91,8 +91,13 @@ std::string known_causes(const Subject& subject, const std::string& version,
     };
     const bool server_was_silent = came_before({Kind::Pause, Kind::Cut, Kind::Delay}, true);
     std::vector<std::string> causes;
-    if (const live::EtcdVersion etcd(version); etcd.old_leader_revokes && server_was_silent)
+    const live::EtcdVersion etcd(version);
+    if (etcd.old_leader_revokes && server_was_silent)
         causes.push_back(etcd.known_bug(true));
+    else if (etcd.old_leader_may_revoke && came_before({Kind::Pause}, true))
+        causes.emplace_back(
+            "This version has the fix of etcd issue 15247. But a paused leader can still revoke "
+            "valid leases when it comes back, before it learns that it was replaced.");
     if (!subject.own_service.starts_with("redis")) return joined(causes, "\n");
     if (came_before({Kind::ClockStep}, true))
         causes.emplace_back(

@@ -357,8 +357,12 @@ std::string version_in(const ServerKind& kind, const Probe& probe, const std::st
 std::string old_leader_limit(const ServerKind& kind, const std::string& version) {
     if (kind.teamwork == Teamwork::Failover)
         return "the old primary grants locks until the sentinels demote it";
-    if (EtcdVersion(version).old_leader_revokes)
-        return "the old leader revokes valid leases (etcd issue 15247, fixed in 3.4.31 and 3.5.13)";
+    const EtcdVersion etcd(version);
+    if (etcd.old_leader_revokes)
+        return "the old leader revokes valid leases (etcd issue 15247, rarer since 3.4.31 and "
+               "3.5.13)";
+    if (etcd.old_leader_may_revoke)
+        return "the old leader can revoke valid leases, despite the fix of etcd issue 15247";
     return "";
 }
 

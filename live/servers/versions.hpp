@@ -17,6 +17,10 @@ struct EtcdVersion {
     bool checks_own_key = true;
     /// etcd issue 15247. Source of the fixed versions: CHANGELOG-3.4.md and CHANGELOG-3.5.md.
     bool old_leader_revokes = false;
+    /// The fix skips its check for 300 ms after each tick, and a leader's first tick after a pause
+    /// can come before it learns of its successor. Source: ensureLeadership in
+    /// server/etcdserver/server.go, the same in 3.5.16 and 3.6.0.
+    bool old_leader_may_revoke = false;
 };
 
 /// Returns what stands after this name in Redis's answer to INFO, or an empty string.

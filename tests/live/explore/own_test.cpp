@@ -170,9 +170,17 @@ TEST_CASE("own-clients: a known bug is named only for its version, and only afte
                                      {"LOCK-1", {adapter::Outcome::TwoHolders}, at.ns}, {pause});
     };
     CHECK(cause("etcd 3.4.23", milliseconds(6'100)).find("15247") != std::string::npos);
-    CHECK(cause("etcd 3.4.31", milliseconds(6'100)).empty());
+    CHECK(cause("etcd 3.5.16", milliseconds(6'100)).find("has the fix") != std::string::npos);
+    CHECK(cause("ZooKeeper 3.8.0", milliseconds(6'100)).empty());
     CHECK(cause("etcd 3.4.23", milliseconds(500)).empty());
     CHECK(cause("etcd 3.4.23", seconds(60)).empty());
+}
+
+TEST_CASE("own-clients: no library is blamed for the old leader of any etcd 3") {
+    const adapter::Subject etcd = own_subject_for("etcd", "etcd-cluster");
+    for (const char* const version : {"etcd 3.4.23", "etcd 3.5.16", "etcd 3.6.0"})
+        CHECK_FALSE(live::old_leader_limit(*etcd.setup.server, version).empty());
+    CHECK(live::old_leader_limit(*etcd.setup.server, "ZooKeeper 3.8.0").empty());
 }
 
 }  // namespace lockstep::test::program
