@@ -188,8 +188,9 @@ Verdict check_tokens(const Trace& trace, const Setup& setup, const std::string& 
         std::size_t losses = 0;
         bool is_unclear = end_of_server_overlap(trace, setup, hold.granted).has_value();
         for (const Fault& fault : trace.faults) {
-            if ((!may_lose_counters(fault) && !fault.may_unseat) || fault.from > hold.granted)
-                continue;
+            // An old leader of etcd revokes leases, but it never takes a revision back.
+            const bool fails_over = fault.may_unseat && setup.teamwork() == Teamwork::Failover;
+            if ((!may_lose_counters(fault) && !fails_over) || fault.from > hold.granted) continue;
             ++losses;
             is_unclear = is_unclear || fault.to >= hold.asked;
         }
@@ -229,7 +230,7 @@ Verdict check_history(const Trace& trace, const Setup& setup, const std::string&
         if (const history::Finding& finding = report.of(id); finding.violations > 0)
             return {Outcome::TwoHolders, finding.violation.text};
     if (report.of(history::PropertyId::Lock2).violations == 0) return {};
-    if (trace.old_leader_back == never)
+    if (trace.old_leader_back == never || setup.teamwork() != Teamwork::Failover)
         if (Verdict tokens = check_tokens(trace, setup, stem); is_failure(tokens.outcome))
             return tokens;
     if (std::ranges::any_of(trace.faults, may_lose_counters))

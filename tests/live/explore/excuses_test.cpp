@@ -260,6 +260,22 @@ TEST_CASE("explore-rules: tokens may fall only across the loss of a server's mem
     CHECK(outcome("etcd", 1, 2) == Outcome::BadToken);
 }
 
+TEST_CASE("explore-rules: a new leader may have lower tokens only after a failover of Redis") {
+    const auto outcome = [](const char* server, Time old_leader_back) {
+        Sketch run(server);
+        run.has_old_leader_limit = old_leader_back == never;
+        run.trace.old_leader_back = old_leader_back;
+        run.hold(party_a, 100, 101, 102, 500).token = 7;
+        run.fault(Kind::Pause, party_n1, 1'000, 5'000).may_have_led = true;
+        run.hold(party_b, 60'000, 60'001, 60'002, 60'500).token = 1;
+        return run.outcome();
+    };
+    for (const Time back : {never, ms(70'000)}) {
+        CHECK(outcome("etcd-cluster", back) == Outcome::BadToken);
+        CHECK(outcome("redis-failover", back) == Outcome::ServerLimit);
+    }
+}
+
 TEST_CASE("explore-rules: an old leader explains two holders only around its own pause") {
     const auto outcome = [](std::int64_t from, std::int64_t to, bool has_led, std::int64_t told) {
         Sketch run("etcd-cluster");
