@@ -21,12 +21,14 @@ ROOT = str(Path.cwd())
 
 
 def digest(*parts: object) -> str:
-    return hashlib.sha256(repr(parts).replace(ROOT, "").encode()).hexdigest()
+    """The same in each checkout."""
+    text = json.dumps(parts, default=str, ensure_ascii=False)
+    return hashlib.sha256(re.sub(f'(?<=[ "=I]){re.escape(ROOT)}', "", text).encode()).hexdigest()
 
 
 def state_of(files: list[str], header_filter: str) -> str:
     judged = re.compile(header_filter)
-    return digest([(name, Path(name).is_file() and hashlib.sha256(Path(name).read_bytes()).digest(),
+    return digest([(name, Path(name).is_file() and hashlib.sha256(Path(name).read_bytes()).hexdigest(),
                     bool(judged.search(name))) for name in files])
 
 
@@ -35,12 +37,10 @@ def name_of_pass(batches: Path, options: list[str], unit: Path) -> str:
                 for entry in json.loads((batches / "compile_commands.json").read_text())}
     # clang-tidy guesses the options of a file without a command from those of all others.
     command = commands.get(unit) or sorted({one.partition(" -o ")[0] for one in commands.values()})
-    settings = [(folder / ".clang-tidy").read_text() for folder in unit.parents
-                if (folder / ".clang-tidy").is_file()]
     program = Path(shutil.which(LINTER) or LINTER).stat()
     # The number of a batch changes with the others.
     place = unit.parent if unit.is_relative_to(batches.resolve()) else unit
-    return digest(place, unit.read_bytes(), command, options, settings, program.st_size, program.st_mtime)
+    return digest(place, unit.read_text(encoding="utf-8"), command, options, program.st_size, program.st_mtime)
 
 
 def main(batches: Path, header_filter: str, options: list[str], unit: Path) -> int:
@@ -60,7 +60,9 @@ def main(batches: Path, header_filter: str, options: list[str], unit: Path) -> i
     read = {Path(word.replace("\\ ", " ")).resolve() for word in words} - {unit}
     # A file that was saved during the check may not have been seen.
     if status == 0 and words and all(file.is_file() and file.stat().st_mtime < began for file in read | {unit}):
-        files = sorted(str(file).removeprefix(ROOT + "/") for file in read)
+        settings = {folder / ".clang-tidy" for file in read | {unit} for folder in file.parents
+                    if folder.is_relative_to(ROOT)}
+        files = sorted(str(file).removeprefix(ROOT + "/") for file in read | settings)
         record.parent.mkdir(parents=True, exist_ok=True)
         record.write_text("\n".join([state_of(files, header_filter), *files]))
     return status
