@@ -192,7 +192,7 @@ endif()
 # A run spends no time in these libraries, so the everyday build optimises them less.
 foreach(name IN ITEMS cli compare gate repro shrink explain timeline live adapter lease_known
     plot posix live_servers live_situations live_drivers live_real live_simulated live_explore
-    live_seeds)
+    live_seeds scenario)
   target_compile_options(lockstep_${name} PRIVATE ${lockstep_rarely_run})
 endforeach()
 # These must be fast, but a debugger rarely needs their line numbers.
