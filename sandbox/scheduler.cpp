@@ -29,9 +29,10 @@ Scheduler::Scheduler(Kernel& kernel, Runner& runner)
     : kernel_(kernel),
       runner_(runner),
       random_(hash_words(kernel.options.seed, hash_name("threads"))) {
-    for (const auto family : {descriptor_calls, exec_calls, futex_calls, machine_calls,
-                              memory_calls, path_calls, poll_calls, process_calls, signal_calls,
-                              socket_calls, status_calls, time_calls, timer_calls, transfer_calls})
+    for (const auto family :
+         {descriptor_calls, exec_calls, folder_calls, futex_calls, machine_calls, memory_calls,
+          path_calls, poll_calls, process_calls, signal_calls, socket_calls, status_calls,
+          time_calls, timer_calls, transfer_calls})
         for (const Handler& handler : family()) {
             const auto number = static_cast<std::size_t>(handler.number);
             if (number >= handlers_.size()) handlers_.resize(number + 1);

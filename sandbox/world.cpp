@@ -176,7 +176,6 @@ public:
     void release(NodeId node) override { kernel_->network.release(node); }
 
     std::uint64_t digest() const override { return kernel_->record.digest; }
-    std::uint64_t calls() const override { return kernel_->record.calls; }
     std::vector<std::string> lacks() const override {
         std::vector<std::string> sentences;
         sentences.reserve(kernel_->record.lacks.size());

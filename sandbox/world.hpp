@@ -186,8 +186,6 @@ public:
     /// Covers the time, thread and result of each simulated call, and each byte of pipes and
     /// sockets.
     virtual std::uint64_t digest() const = 0;
-    /// How many system calls were simulated.
-    virtual std::uint64_t calls() const = 0;
     /// A sentence for each call that a guest has made and the world lacks. It got an error.
     virtual std::vector<std::string> lacks() const = 0;
     /// The real paths of all programs that were executed, and of the files outside the folder and

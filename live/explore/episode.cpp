@@ -56,7 +56,6 @@ EpisodeResult play_episode(const Subject& subject, const Episode& episode,
     if (engine == nullptr) return result;
     const sandbox::World& world = engine->world();
     result.digest = world.digest();
-    result.calls = world.calls();
     result.lacks = world.lacks();
     result.inputs = world.inputs();
     return result;

@@ -62,7 +62,6 @@ struct EpisodeResult {
     std::vector<harness::FaultCount> faults = {};  ///< by kind
     Duration simulated = {};
     std::uint64_t digest = 0;
-    std::uint64_t calls = 0;
     std::vector<std::string> lacks = {};   ///< see sandbox::World
     std::vector<std::string> inputs = {};  ///< see sandbox::World
 };

@@ -237,7 +237,6 @@ private:
                              .grants = clients_.grants(),
                              .simulated = {engine_->now()},
                              .digest = world.digest(),
-                             .calls = world.calls(),
                              .lacks = world.lacks(),
                              .inputs = world.inputs()};
         if (result.version.empty()) result.version = subject_.setup.server->product;

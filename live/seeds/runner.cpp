@@ -59,7 +59,7 @@ std::string encoded(const Played& played) {
         out.text(*text);
     out.duration(result.failed_at);
     out.duration(result.simulated);
-    for (const std::uint64_t number : {result.grants, result.digest, result.calls}) out.u64(number);
+    for (const std::uint64_t number : {result.grants, result.digest}) out.u64(number);
     out.varint(result.story.size());
     for (const StoryLine& line : result.story) {
         out.duration(line.at);
@@ -96,8 +96,7 @@ Played decoded(const std::string& bytes) {
         *text = in.text();
     result.failed_at = in.duration();
     result.simulated = in.duration();
-    for (std::uint64_t* number : {&result.grants, &result.digest, &result.calls})
-        *number = in.u64();
+    for (std::uint64_t* number : {&result.grants, &result.digest}) *number = in.u64();
     for (auto n = in.count(); n > 0 && !in.failed(); --n)
         result.story.push_back({in.duration(), in.text()});
     for (auto n = in.count(); n > 0 && !in.failed(); --n)

@@ -93,6 +93,7 @@ Answer always(const Call& /*call*/) {
 
 Handlers descriptor_calls();
 Handlers exec_calls();
+Handlers folder_calls();
 Handlers futex_calls();
 Handlers machine_calls();
 Handlers memory_calls();

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <sys/ptrace.h>
 #include <sys/shm.h>
+#include <unistd.h>
 
 namespace lockstep::sandbox {
 namespace {
@@ -116,6 +117,8 @@ Answer execute(const Call& call) {
     }
     std::vector<std::string> command = words_at(call.guest, call.args.at(path + 1));
     Tracee& tracee = call.thread.tracee;
+    // Afterwards the memory is gone. Nearly all failures are those of a search through PATH.
+    if (::access(place.for_us(call).c_str(), X_OK) == 0) call.kernel.abandon_mutexes(call.process);
     tracee.begin_call(call.number, changed);
     // With success, the thread gets the number of its process.
     if (is_call_stop(call.runner.await(call.thread, call.process.real)))

@@ -76,8 +76,8 @@ void touch_folder_of(const Call& call, const Location& place) {
     path.erase(path.rfind('/', path.find_last_not_of('/')) + 1);
     struct stat folder{};
     if (::stat(path.c_str(), &folder) != 0) return;
-    if (const auto stamp = call.kernel.disk.stamp_of(folder, path))
-        stamp->modified = stamp->changed = call.clock(Clock::Wall);
+    call.kernel.disk.stamp_of(folder, path);  // gives a folder of the run its number
+    call.kernel.disk.touch(folder, call.clock(Clock::Wall), false);
 }
 
 }  // namespace lockstep::sandbox

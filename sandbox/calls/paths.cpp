@@ -1,12 +1,8 @@
 // Calls that open, make, move or remove files.
 #include "sandbox/calls/location.hpp"
-#include <climits>
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>
-#include <cstring>
-#include <dirent.h>
 #include <filesystem>
 #include <sys/sysmacros.h>
 
@@ -94,51 +90,6 @@ Answer open_file(const Call& call) {
     return call.install(descriptor, file_behind(call, place, descriptor, flags, is_new));
 }
 
-/// The order and the numbers of the entries depend on the real disk. So they are sorted, as far as
-/// they fit into the guest's buffer, and get the numbers that `stat` shows.
-Answer list_real_folder(const Call& call) {
-    const Answer size = call.really();
-    if (size <= 0) return size;
-    const std::string real = call.guest.bytes(call.args[1], static_cast<std::size_t>(size));
-    const std::string folder = call.guest.proc(fmt::format("fd/{}/", call.integer(0)));
-    std::map<std::string, dirent64> entries;
-    std::vector<off64_t> positions;
-    for (std::size_t at = 0; at < real.size();) {
-        dirent64 entry{};
-        std::memcpy(&entry, &real[at], std::min(sizeof entry, real.size() - at));
-        at += entry.d_reclen;
-        positions.push_back(entry.d_off);
-        entries[std::begin(entry.d_name)] = entry;
-    }
-    std::string sorted;
-    for (std::size_t i = 0; auto& [name, entry] : entries) {
-        if (struct stat file{}; ::lstat((folder + name).c_str(), &file) == 0)
-            if (const auto stamp = call.kernel.disk.stamp_of(file, folder + name))
-                entry.d_ino = stamp->inode;
-        entry.d_off = positions[i++];
-        sorted += bytes_of(entry).substr(0, entry.d_reclen);
-    }
-    call.guest.write(call.args[1], sorted.data(), sorted.size());
-    return size;
-}
-
-Answer list_folder(const Call& call) {
-    if (dynamic_cast<const DiskFile*>(call.file().get()) != nullptr) return list_real_folder(call);
-    const auto folder = std::dynamic_pointer_cast<ImitatedFile>(call.file());
-    if (!folder) return passes;
-    std::string entries;
-    for (; folder->position < folder->content.names.size(); ++folder->position) {
-        const std::string& name = folder->content.names[folder->position];
-        const std::size_t size = (offsetof(dirent64, d_name) + name.size() + 8) / 8 * 8;
-        if (entries.size() + size > (call.args[2] & UINT32_MAX)) break;
-        dirent64 entry{1, 0, static_cast<unsigned short>(size), DT_UNKNOWN, {}};
-        name.copy(std::begin(entry.d_name), NAME_MAX);
-        entries += bytes_of(entry).substr(0, size);
-    }
-    call.guest.write(call.args[1], entries.data(), entries.size());
-    return std::ssize(entries);
-}
-
 /// Gives the guest a path that the real kernel would write into a buffer.
 Answer return_path(const Call& call, const std::string& path, std::size_t position, bool has_zero) {
     const std::size_t room = call.args.at(position + 1) & UINT32_MAX;
@@ -209,7 +160,6 @@ Handlers path_calls() {
     Handlers all{{SYS_open, open_file},
                  {SYS_openat, open_file},
                  {SYS_creat, open_file},
-                 {SYS_getdents64, list_folder},
                  {SYS_readlink, read_link},
                  {SYS_readlinkat, read_link},
                  {SYS_getcwd, get_folder},

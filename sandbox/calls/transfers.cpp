@@ -210,6 +210,8 @@ Answer many_messages(const Call& call) {
     for (Answer done = 0; done < most; ++done) {
         const Address place = call.args[1] + done * sizeof(mmsghdr);
         const Answer count = transfer(call, place, call.integer(3) | (done > 0 ? MSG_DONTWAIT : 0));
+        if (count < 0 && count != -EAGAIN && done > 0 && call.number == SYS_recvmmsg)
+            socket_of(call)->error = static_cast<int>(-count);  // for the next call
         if (count < 0) return done > 0 ? done : count;
         call.guest.put(place + offsetof(mmsghdr, msg_len), static_cast<std::uint32_t>(count));
         call.thread.wait.progress = 0;

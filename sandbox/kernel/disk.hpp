@@ -9,6 +9,7 @@
 #include <string>
 #include <sys/stat.h>
 #include <utility>
+#include <vector>
 
 namespace lockstep::sandbox {
 
@@ -49,6 +50,12 @@ private:
     std::uint64_t inodes_ = 0;
 };
 
+struct FolderEntry {
+    std::string name;
+    std::uint64_t inode = 0;
+    unsigned char type = 0;
+};
+
 /// An open file that has a stamp.
 class DiskFile final : public File {
 public:
@@ -57,6 +64,7 @@ public:
     bool is_real() const override { return true; }
 
     const std::shared_ptr<Stamp> stamp;
+    std::vector<FolderEntry> entries;  ///< of a folder, when its listing began
 };
 
 }  // namespace lockstep::sandbox

@@ -38,7 +38,6 @@ void Record::add_bytes(std::string_view bytes) {
 
 void Record::note(Time time, const Thread& thread, long call, std::int64_t result) {
     digest = hash_words(digest, time, thread.id, call, result);
-    ++calls;
     if (trace_.is_open()) trace(time, thread, call_name(call), result);
 }
 

@@ -34,7 +34,6 @@ public:
     void flush() { trace_.flush(); }
 
     std::uint64_t digest = 0;
-    std::uint64_t calls = 0;
     std::map<std::string, std::string> lacks;  ///< what, and who needed it first
     std::set<std::string> inputs;
 

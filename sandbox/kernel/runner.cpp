@@ -32,6 +32,16 @@ bool sleeps_really(const Tracee& tracee) {
     return line.find(") S ") != std::string::npos;
 }
 
+/// Linux takes the handler away if a fault comes while its signal is blocked or ignored.
+bool is_unhandled_fault(const Tracee& tracee, const siginfo_t& info) {
+    constexpr SignalSet faults = bit_of(SIGSEGV) | bit_of(SIGBUS) | bit_of(SIGFPE) | bit_of(SIGILL);
+    if (info.si_code <= 0 || (faults & bit_of(info.si_signo)) == 0) return false;
+    std::ifstream status(tracee.proc("status"));
+    for (std::string word; status >> word && word != "SigCgt:";) continue;
+    SignalSet handled = 0;
+    return status >> std::hex >> handled && (handled & bit_of(info.si_signo)) == 0;
+}
+
 bool has_followers(const Thread& thread) {
     return thread.tracee.id() == thread.process->real && thread.process->threads.size() > 1;
 }
@@ -138,7 +148,8 @@ int Runner::pass_signal(Thread& thread, int signal) {
     }
     ::ptrace(PTRACE_SETSIGINFO, thread.tracee.id(), nullptr, &info);
     kernel_.record.note(kernel_.now(), thread, Signalled, signal);
-    if (Kernel::is_fatal(*thread.process, signal)) kernel_.abandon_mutexes(*thread.process);
+    if (Kernel::is_fatal(*thread.process, signal) || is_unhandled_fault(thread.tracee, info))
+        kernel_.abandon_mutexes(*thread.process);
     SignalAction& action = thread.process->actions.at(signal);
     if ((action.flags & SA_RESETHAND) != 0) action = {};
     return signal;

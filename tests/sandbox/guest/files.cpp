@@ -156,6 +156,31 @@ CASE(files, times_follow_the_clock) {
     SHOW(is_fresh("file"));
 }
 
+CASE(files, long_listing) {
+    for (int i = 0; i < 200; ++i) {
+        char name[256];
+        snprintf(name, sizeof name, "%0250d", i);
+        close(create(name));
+    }
+    DIR* listing = opendir(".");
+    if (listing == nullptr) return;
+    const auto next_number = [&] {
+        const dirent* entry = readdir(listing);
+        return entry == nullptr ? 0 : entry->d_ino;
+    };
+    for (int i = 0; i < 150; ++i) next_number();
+    const long place = telldir(listing);
+    const ino_t number = next_number();
+    seekdir(listing, place);
+    SHOW(number != 0 && next_number() == number);
+    rewinddir(listing);
+    int removed = 0;
+    while (const dirent* entry = readdir(listing))
+        if (entry->d_name[0] == '0' && unlink(entry->d_name) == 0) ++removed;
+    SHOW(removed);
+    closedir(listing);
+}
+
 CASE(files, times_of_folders) {
     MUST(mkdir("from", 0700));
     MUST(mkdir("to", 0700));

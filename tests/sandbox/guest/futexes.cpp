@@ -4,6 +4,7 @@
 #include <linux/futex.h>
 #include <semaphore.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 
 namespace guest {
 namespace {
@@ -178,16 +179,25 @@ CASE(futexes, robust_mutex) {
         SHOW(pthread_mutex_consistent(mutex));
         SHOW(pthread_mutex_unlock(mutex));
     };
-    for (const int signal : {0, SIGKILL, SIGTERM}) {
+    for (const int signal : {0, SIGKILL, SIGTERM, SIGILL, SIGSTOP}) {
         const Pipe locked;
         const pid_t holder = child([&] {
             SHOW(pthread_mutex_lock(mutex));
             put(locked.writer, "locked");
             nap();
+            if (signal == SIGSTOP) become("part.idles");
+            if (signal == SIGILL) {
+                const rlimit no_core = {0, 0};
+                setrlimit(RLIMIT_CORE, &no_core);
+                handle(signal);
+                block(signal);
+                __builtin_trap();
+            }
             kill(getpid(), signal);
         });
         take(locked.reader);
         inherit();
+        if (signal == SIGSTOP) kill(holder, SIGKILL);
         reap(holder);
     }
     {
