@@ -206,7 +206,7 @@ Answer one_message(const Call& call) {
 /// Only the first message of a list is waited for, as with MSG_WAITFORONE.
 template <auto transfer>
 Answer many_messages(const Call& call) {
-    const Answer most = std::min<Answer>(call.args[2] & UINT32_MAX, IOV_MAX);
+    const Answer most = std::min<std::uint32_t>(call.args[2] & UINT32_MAX, IOV_MAX);
     for (Answer done = 0; done < most; ++done) {
         const Address place = call.args[1] + done * sizeof(mmsghdr);
         const Answer count = transfer(call, place, call.integer(3) | (done > 0 ? MSG_DONTWAIT : 0));
