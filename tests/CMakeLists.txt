@@ -116,6 +116,12 @@ add_test(NAME tests_lease.browser
 set_tests_properties(tests_lease.browser PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
   ENVIRONMENT "LOCKSTEP_BUILD=${PROJECT_BINARY_DIR}")
 
+if(CMAKE_GENERATOR STREQUAL "Ninja" AND PROJECT_IS_TOP_LEVEL)
+  add_test(NAME story.without-models COMMAND ${CMAKE_MAKE_PROGRAM} -C ${PROJECT_BINARY_DIR} -t commands story)
+  set_tests_properties(story.without-models PROPERTIES
+    FAIL_REGULAR_EXPRESSION "lockstep_(services_kv|services_lockstepd|harness)\\.dir")
+endif()
+
 # A program whose service crashes in a shared library, for cli/crash_test.cpp.
 add_library(crashing_library SHARED planted/crashing_library.cpp)
 target_compile_features(crashing_library PRIVATE cxx_std_20)
