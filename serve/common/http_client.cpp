@@ -157,9 +157,18 @@ private:
 #endif
     }
 
+    /// Otherwise libcurl keeps --tls-ca for a day, and a running job would refuse a new authority.
+    bool reread_authorities() {
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+        return set(CURLOPT_CA_CACHE_TIMEOUT, 0L);
+#else
+        return true;
+#endif
+    }
+
     bool secure(const TlsFiles& tls) {
         return set(CURLOPT_SSLCERT, tls.cert.c_str()) && set(CURLOPT_SSLKEY, tls.key.c_str()) &&
-               set(CURLOPT_CAINFO, tls.ca.c_str()) &&
+               set(CURLOPT_CAINFO, tls.ca.c_str()) && reread_authorities() &&
                set(CURLOPT_CAPATH, static_cast<const char*>(nullptr)) &&
                set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2}) &&
                set(CURLOPT_SSL_CTX_FUNCTION, demand_server_role);

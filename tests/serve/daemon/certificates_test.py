@@ -3,6 +3,7 @@
 import concurrent.futures
 import json
 import re
+import shutil
 import ssl
 import time
 import unittest
@@ -93,6 +94,23 @@ class Reloading(Case):
         self.assertIn("its authority is no longer in --tls-ca", "".join(server.log() for server in servers))
         self.assertEqual(servers[1].settled("POST", "/locks/job/renew", {"clientId": "a", "fencingToken": token})[0],
                          200)
+
+    def test_a_running_job_keeps_its_lock_while_the_authority_is_replaced(self):
+        server, client = self.start(), self.root.issue("client")
+        old, new = self.root, self.cluster.new_root("new")
+        running = self.cluster.folder / "running"
+        job = 'touch "$0"; while [ -e "$0" ]; do sleep 0.1; done; sleep 4'  # outlasts its lease
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            wrapper = pool.submit(ctl, server.url, *client.options(old), "lock", "job", "--lease", "4s", "--",
+                                  "sh", "-c", job, running)
+            until(running.exists)
+            for issuer, trusted in ((old, (old, new)), (new, (old, new)), (new, (new,))):
+                shutil.copytree(issuer.issue("client").folder, client.folder, dirs_exist_ok=True)
+                client.options(*trusted)
+                install(server, issuer.issue("server"), *trusted)
+                self.assertIn("reloaded", reload(server))
+            running.unlink()
+            self.assertEqual((wrapper.result().returncode, wrapper.result().stderr), (0, ""))
 
     def test_bad_files_keep_the_old_ones(self):
         own = self.root.issue("server")
