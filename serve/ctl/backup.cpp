@@ -73,7 +73,12 @@ Reply backup_at(Service& service, const Json& member) {
     const auto servers = serve::parse_servers(address, service.access().tls);
     if (!servers) return {.server = address, .reason = servers.error().message};
     const Duration timeout = std::min(service.access().timeout, seconds(3));
-    return service.attempt_at(servers.value().front(), {"GET", "/cluster/backup", {}, {}, timeout});
+    const std::string& server = servers.value().front();
+    Reply view = service.attempt_at(server, {"GET", "/cluster", {}, {}, timeout});
+    if (view.status != 200) return view;
+    if (view.body.at("member") != member.at("id"))
+        return {.server = server, .reason = "another server answers at its address"};
+    return service.attempt_at(server, {"GET", "/cluster/backup", {}, {}, timeout});
 }
 
 /// Each server grants leases up to its own --lease-max, which the others do not know.

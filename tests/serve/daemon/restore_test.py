@@ -50,6 +50,17 @@ class RestoreTest(unittest.TestCase):
         self.assertIn(f"lacks the --lease-max of member {other.id}", done.stderr)
         self.assertEqual((done.returncode, json.loads(done.stdout)["coversLeases"]), (0, False))
 
+    def test_a_backup_takes_no_other_member_for_a_dead_one(self):
+        first, moved, dead = Cluster(self, size=3).servers
+        dead.kill()
+        moved.kill()
+        moved.address = dead.address
+        moved.start().healthy()
+        until(lambda: first.groups()[0]["members"][1]["address"] == dead.address)
+        done = run(LOCKSTEPCTL, "--server", first.url, "backup", "-")
+        self.assertIn("member 3: another server answers", done.stderr)
+        self.assertFalse(json.loads(done.stdout)["coversLeases"])
+
     def test_the_limit_in_a_backup_of_the_last_release_is_not_trusted(self):
         cluster = Cluster(self, size=0)
         document = json.loads((ROOT / "tests/released/67e10b6/server-backup.json").read_text())
