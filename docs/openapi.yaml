@@ -117,8 +117,8 @@ paths:
       tags: [cluster]
       summary: Take a lock from its holder
       description: |
-        `lockstepctl release --force` makes this call. The holder's renewals get 409, and those of
-        its session no longer list the lock. The lock passes on when the holder releases it, or when
+        `lockstepctl release --force` makes this call. The holder's renewals get 409, and so do
+        those of its session without `partial`. The lock passes on when the holder releases it, or when
         its promised time is over. A change of leader can make that wait longer. While a server of
         release 0.2.0 leads, the holder can renew again.
       requestBody:
@@ -675,6 +675,7 @@ components:
         term: {$ref: "#/components/schemas/Count"}
         commitIndex: {$ref: "#/components/schemas/Count"}
         appliedIndex: {$ref: "#/components/schemas/Count"}
+        storedIndex: {$ref: "#/components/schemas/Count", description: The last entry on this member's disk.}
         locks: {$ref: "#/components/schemas/Count"}
         sessions: {$ref: "#/components/schemas/Count"}
         quiet: {type: boolean, description: "True after a restore, until locks are granted again."}

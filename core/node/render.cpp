@@ -257,7 +257,7 @@ std::pair<int, std::string> why_refused(Verb verb, const Reply& reply) {
             if (verb == Verb::Acquire) return {409, "the lock is held"};
             return {409,
                     "this clientId does not hold the lock with this token; it has expired, "
-                    "was released, or never existed"};
+                    "was released or revoked, or never existed"};
     }
 }
 
@@ -335,6 +335,7 @@ Response render_status(const Config& config, std::span<const server::Server* con
                         {"term", replica.term().value},
                         {"commitIndex", replica.commit_index().value},
                         {"appliedIndex", table.applied().value},
+                        {"storedIndex", replica.durable_index().value},
                         {"locks", table.size() - table.session_count() - (quiet ? 1 : 0)},
                         {"sessions", table.session_count()},
                         {"quiet", quiet},

@@ -81,7 +81,7 @@ void show_locks(const Options& options) {
 
 void release_lock(const Options& options) {
     if (options.name.empty()) throw Failure(Exit::Usage, "NAME is empty; expected a lock's name");
-    const std::string name = harness::printable(options.name);
+    const std::string name = harness::shell_word(options.name);
     if (!options.force)
         throw Failure(Exit::Usage,
                       "release takes a lock from its holder, so it needs --force; to see the "

@@ -109,8 +109,11 @@ std::uint64_t entries_behind(const Json& member, const std::vector<std::uint64_t
     if (!member.contains("view")) return 0;
     std::uint64_t missing = 0;
     for (std::size_t i = 0; i < committed.size(); ++i) {
-        const Json& applied = member.at("view").at("groups").at(i).at("appliedIndex");
-        missing += committed[i] - std::min(committed[i], applied.get<std::uint64_t>());
+        const Json& group = member.at("view").at("groups").at(i);
+        const auto applied = group.at("appliedIndex").get<std::uint64_t>();
+        // A follower whose disk hangs still applies entries. Release 0.2.0 names no storedIndex.
+        const std::uint64_t stored = group.value("storedIndex", applied);
+        missing += committed[i] - std::min({committed[i], applied, stored});
     }
     return missing;
 }

@@ -218,6 +218,7 @@ class Broken(Case):
             scrapes.take(3)
         scrapes.expect("SlowDisk")
         block_the_disk("last")
+        self.expect_status(cluster, 1, rf"{victim.address} .* entries behind: 1\n[\s\S]*warning: no fault tolerance")
         Scrapes(cluster).take(20).expect("MemberStuck")
 
     def test_calls_keep_failing_from_the_first_one_on(self):

@@ -18,6 +18,7 @@ class Release(unittest.TestCase):
         token = server.acquire("a/b", "stuck", 5000)
         grant = {"clientId": "stuck", "fencingToken": token}
         self.expect(2, "needs --force", ctl(server.url, "release", "a/b"))
+        self.expect(2, "type: lockstepctl locks 'a b;c'", ctl(server.url, "release", "a b;c"))
         self.expect(1, "nobody holds the lock a", ctl(server.url, "release", "--force", "a"))
         self.assertEqual(server.call("POST", "/locks/a%2Fb/renew", grant)[0], 200)
         self.expect(0, rf"a/b is taken from stuck \(token {token}\); the next holder waits",
@@ -26,7 +27,9 @@ class Release(unittest.TestCase):
         server.kill()
         server.start().healthy()
         self.expect(0, r"at least since \d{4}-\S+Z\n +revoked", ctl(server.url, "locks"))
-        self.assertEqual(server.call("POST", "/locks/a%2Fb/renew", grant)[0], 409)
+        status, refusal = server.call("POST", "/locks/a%2Fb/renew", grant)
+        self.assertEqual(status, 409)
+        self.assertIn("revoked", refusal["error"])
         wanted = {"clientId": "next", "leaseDurationMs": 5000, "waitMs": 50_000}
         self.assertEqual(server.call("POST", "/locks/a%2Fb/acquire", wanted)[0], 200)
         self.assertGreaterEqual(time.monotonic() - began, 5)
