@@ -56,7 +56,8 @@ public:
     std::pair<const Node*, bool> extend(const Node& log, const Entry& entry, const Server* reader);
     /// Returns the first entry that was seen with this index and term, or null.
     const Node* find(Index index, std::uint64_t term) const;
-    /// Makes up an entry that no log had, so that a run can go on after it has reported this.
+    bool has_entries() const { return nodes_.size() > 1; }
+    /// Makes up the last entry of a snapshot that founds the group, or of one that is wrong.
     const Node& invent(Index index, std::uint64_t term);
 
 private:

@@ -33,8 +33,7 @@
 /// * The kit makes one call at a time: a step. Functions that you give to Host::post or
 ///   LogStore::sync are steps, too. Use the Host only in steps, not in constructor or destructor.
 /// * `status`, `voters` and `members_after` are also called inside a step, when you write to the
-/// log or apply
-///   an entry. They must only read.
+///   log or apply an entry. They must only read.
 /// * Messages may be lost, delayed, repeated and reordered, but never changed.
 /// * Take time and random numbers from the Host, and keep no static state.
 namespace lockstep::raft_kit {
@@ -133,7 +132,8 @@ public:
     virtual ~Server() = default;
 
     /// The first step. The store has what survived. If it is empty and this server is one of
-    /// Config::founders, create the group.
+    /// Config::founders, create the group. Founders may store the same entries, or install the same
+    /// snapshot, in a term that nobody will lead.
     virtual void start() = 0;
     virtual void receive(ServerId from, std::size_t kind, std::string_view bytes) = 0;
     virtual void tick() = 0;

@@ -44,6 +44,10 @@ Referee::Referee(const scenario::Resolved& settings, bool members_at_commit)
     has_lost_disk(0);
 }
 
+bool Referee::may_found(ServerId server) const {
+    return led_terms_.empty() && !tree_.has_entries() && is_voter(*tree_.empty().members, server);
+}
+
 void Referee::has_lost_disk(ServerId server) {
     servers_[server].log = &tree_.empty();
     servers_[server].durable = nullptr;
@@ -118,10 +122,16 @@ void Referee::changed_members(const Stamp& stamp, const Node& change, bool leads
     }
 }
 
-void Referee::counts_on(const Stamp& stamp, const Servers& voters) {
+void Referee::counts_on(const Stamp& stamp, const Servers& voters, Index commit) {
     if (voters.empty()) return;
-    // A library may follow a change late: when it is durable, or committed.
     const Node& log = log_of(stamp.process.value);
+    // A log may begin with one entry for each founder. A server that is still among these entries
+    // knows only some founders. RAFT-8 objects if it leads with their votes alone.
+    const Node& reached = log.at(std::max<Index>(commit, voters.size()));
+    if (reached.index >= voters.size() && !led_terms_.contains(reached.term) &&
+        std::ranges::includes(tree_.empty().members->voters, voters))
+        return;
+    // A library may follow a change late: when it is durable, or committed.
     const Node* change = log.change;
     while (change != nullptr && change->members->voters != voters)
         change = change->previous_change();

@@ -34,6 +34,9 @@ public:
     /// False if no leader stored some change first. Then the other checkers have missed it.
     bool leaders_showed_changes() const { return leaders_showed_changes_; }
 
+    /// True if the server may still choose how the group's log begins.
+    bool may_found(ServerId server) const;
+
     void has_log(ServerId server, const Node& log) { servers_[server].log = &log; }
     void has_lost_disk(ServerId server);
     void stored_vote(ServerId server, std::uint64_t term, ServerId candidate);
@@ -41,7 +44,8 @@ public:
     void elected(const Stamp& stamp, std::uint64_t term);
     /// `change` is a new entry with other members.
     void changed_members(const Stamp& stamp, const Node& change, bool leads);
-    void counts_on(const Stamp& stamp, const Servers& voters);
+    /// `commit` is the server's commit index in this life.
+    void counts_on(const Stamp& stamp, const Servers& voters, Index commit);
     void commits(const Stamp& stamp, const Node& entry);
     /// The server applies an entry that it has not written yet.
     void applies_ahead(const Stamp& stamp, Index index);

@@ -110,7 +110,8 @@ const Node& Witness::entry_of(const Snapshot& snapshot) {
     if (committed.index == snapshot.index && committed.term == snapshot.term) return committed;
     LogTree& tree = run_.referee.tree();
     const Node* entry = tree.find(snapshot.index, snapshot.term);
-    check(PropertyId::Raft3, "snapshot-of-unknown-entry", entry != nullptr, [&] {
+    const bool is_sound = entry != nullptr || run_.referee.may_found(self());
+    check(PropertyId::Raft3, "snapshot-of-unknown-entry", is_sound, [&] {
         return fmt::format("has a snapshot of entry {} (term {}), which no log ever had",
                            snapshot.index, snapshot.term);
     });
@@ -164,7 +165,7 @@ Status Witness::look(bool step_is_over) {
     follow_role(status);
     if (in_sight_ && (step_is_over || status.leads)) follow_commit(status);
     if (step_is_over && std::exchange(has_news_, false) && in_sight_ && run_.groups != nullptr)
-        run_.referee.counts_on(stamp(), server_->voters());
+        run_.referee.counts_on(stamp(), server_->voters(), commit_);
     return status;
 }
 

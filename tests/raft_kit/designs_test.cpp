@@ -68,7 +68,8 @@ std::string refusal_of(const std::string& service, const std::string& text) {
 }  // namespace
 
 TEST_CASE("designs: correct Rafts pass, and each is judged") {
-    for (const std::string service : {"replica", "toy-joint", "toy-at-commit"}) {
+    for (const std::string service :
+         {"replica", "toy-joint", "toy-at-commit", "toy-from-snapshot"}) {
         const auto held = pass(service, 6);
         for (const char* code :
              {"RAFT-1", "RAFT-2", "RAFT-3", "RAFT-4", "RAFT-5", "RAFT-6", "RAFT-7", "RAFT-8",
@@ -82,7 +83,8 @@ TEST_CASE("designs: correct Rafts pass, and each is judged") {
 }
 
 TEST_CASE("designs: correct Rafts pass many seeds", "[long]") {
-    for (const std::string service : {"replica", "toy-joint", "toy-at-commit"}) pass(service, 200);
+    for (const std::string service : {"replica", "toy-joint", "toy-at-commit", "toy-from-snapshot"})
+        pass(service, 200);
 }
 
 TEST_CASE("designs: a run depends only on scenario and seed") {

@@ -246,6 +246,38 @@ TEST_CASE("judges: a server counts on voters that its log names") {
               "RAFT-9/members-not-in-log: server n2 counts on the voters n1, n2,");
 }
 
+TEST_CASE("judges: founders may begin with the same snapshot") {
+    const auto founding = [](raft_kit::ServerId first, raft_kit::Index index_of_n2) {
+        const auto script = [=](Puppet& p) {
+            p.at(1, {first}, [&] { p.store().install_snapshot({5, 1, p.host.snapshot()}); });
+            p.at(2, {2}, [&p, index_of_n2] { p.store().install_snapshot({index_of_n2, 1, ""}); });
+        };
+        return play(script, "servers = 3\nspares = 1");
+    };
+    CHECK(violations_in(founding(1, 5)).empty());
+    expect_in(founding(1, 6), "RAFT-3/snapshot-of-unknown-entry: server n2");
+    expect_in(founding(4, 5), "RAFT-3/snapshot-of-unknown-entry: server n4");
+}
+
+TEST_CASE("judges: a log may add its founders one by one") {
+    const auto after_one_entry = [](const std::set<raft_kit::ServerId>& voters, bool leads) {
+        const auto script = [=](Puppet& p) {
+            p.at(1, {1}, [&p, voters, leads] {
+                p.add(1);
+                p.vote(2, 1);
+                p.counts_on = voters;
+                p.believes.commit = 1;
+                if (leads) p.lead(2);
+            });
+        };
+        return play(script, "servers = 3\nspares = 1");
+    };
+    CHECK(violations_in(after_one_entry({1}, false)).empty());
+    expect_in(after_one_entry({4}, false), "RAFT-9/members-not-in-log");
+    expect_in(after_one_entry({1, 2}, false), "RAFT-9/members-not-in-log");
+    expect_in(after_one_entry({1}, true), "RAFT-8/leader-without-votes");
+}
+
 TEST_CASE("judges: only a member with a sound disk must not shut itself down") {
     const auto give_up = [](Puppet& p) { p.host.shut_down("tired"); };
     expect_in(after_founding(2, give_up),

@@ -83,14 +83,22 @@ Ids all_of(const Members& members) {
 
 class Raft final : public raft_kit::Server {
 public:
-    Raft(raft_kit::Host& host, bool joint)
+    /// If `first_index` is not zero, a snapshot of that index founds the group.
+    Raft(raft_kit::Host& host, bool joint, Index first_index = 0)
         : host_(host),
           log_(host.store()),
           self_(host.config().self),
           joint_(joint),
+          first_index_(first_index),
           flaw_(flaw.in(host.settings())) {}
 
     void start() override {
+        const Ids& founders = host_.config().founders;
+        if (log_.last() < first_index_ && founders.contains(self_)) {
+            log_.set_term_and_vote(1, 0);
+            log_.install_snapshot({first_index_, 1, host_.snapshot(), bytes_of({founders})});
+            if (!sync()) return;
+        }
         commit_ = log_.snapshot().index;
         if (commit_ != 0) host_.restore(log_.snapshot().state);
         read_changes();
@@ -346,6 +354,7 @@ private:
     raft_kit::LogStore& log_;
     const ServerId self_;
     const bool joint_;
+    const Index first_index_;
     const Flaw flaw_;
     std::map<Index, Members> changes_;  ///< those of the log, and the one before it
     Index commit_ = 0;
@@ -372,6 +381,9 @@ void add_toy_rafts() {
             [joint](raft_kit::Host& host) { return std::make_unique<toy::Raft>(host, joint); },
             library);
     }
+    raft_kit::add_raft(
+        "toy-from-snapshot",
+        [](raft_kit::Host& host) { return std::make_unique<toy::Raft>(host, false, 10); }, library);
     library.pre_vote = true;
     raft_kit::add_raft(
         "toy-boasting",
