@@ -70,6 +70,23 @@ std::vector<Place> unfinished_change(const Chronicle& log) {
     return operated ? places : std::vector<Place>();
 }
 
+/// Names the server's last change of members, if the server may still have to undo it.
+std::string open_change(const Chronicle& log, const Phrases& words, sim::ProcessId server) {
+    LogIndex changed;
+    LogIndex committed;
+    for (Place place = 0; place < log.size(); ++place) {
+        if (log.process(place) != server) continue;
+        if (const auto* e = log.event<events::MembersChanged>(place)) changed = e->index;
+        if (const auto* e = log.event<events::CommitAdvanced>(place))
+            committed = std::max(committed, e->index);
+        if (const auto* e = log.event<events::SnapshotInstalled>(place))
+            committed = std::max(committed, e->index);
+    }
+    if (changed <= committed) return "";
+    return fmt::format(" Entry {} changes the members, and {} had not committed it.", changed.value,
+                       words.who(server));
+}
+
 /// Says who sent the most messages in the last second of the log. Returns "" if it has none.
 std::string flood_in(const Chronicle& log, const Phrases& words) {
     std::map<std::tuple<sim::ProcessId, sim::ProcessId, std::string_view>, std::uint64_t> counts;
@@ -152,6 +169,9 @@ Explanation last_steps(const Outcome& outcome, const scenario::Resolved& setting
     if (active && !operated) {
         out.processes = {active};
         out.cause = last_input(log, words, active, out.at, log.size());
+        // With shards, the indexes of one server belong to several logs.
+        if (!out.cause.empty() && settings.shards == 1)
+            out.cause += open_change(log, words, active);
     }
     if (outcome.end_detail.starts_with("too many messages")) out.cause = flood_in(log, words);
     return out;

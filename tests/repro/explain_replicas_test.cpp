@@ -179,6 +179,20 @@ TEST_CASE("explain: the story of a replica's crash reaches back beyond its routi
     CHECK(steps.story.size() == 4);
 }
 
+TEST_CASE("explain: a crash names the change of members that is not committed") {
+    const auto cause = [](std::uint64_t commit) {
+        FailureLog log;
+        events::MembersChanged change = voters({n1, n2});
+        change.index = LogIndex(7);
+        log.at(1, n2, change)
+            .at(2, n2, events::CommitAdvanced{LogIndex(commit), Term(1), 1, false});
+        log.sent(3, n1, n2, 1).taken(4, n2, n1, 1).outcome().simulated = milliseconds(4);
+        return harness::last_steps(log.outcome(), log.settings()).cause;
+    };
+    CHECK(cause(6).ends_with("Entry 7 changes the members, and n2 had not committed it."));
+    CHECK(cause(7).find("Entry 7") == std::string::npos);
+}
+
 TEST_CASE("explain: an operator that cannot finish is shown with each server's members") {
     FailureLog log;
     log.election(1, n1, 1).at(2, n2, voters({n1, n2})).at(3, n1, voters({n1, n2}));
