@@ -110,6 +110,9 @@ std::string for_needless_loss(const Situation& situation, const Setup& setup) {
                     : "");
     if (lives_in_session(setup))
         return "Keep the session open, and use it for nothing that may end it.";
+    if (const std::string_view name = situation.name; name.starts_with("holder-") || situation.trap)
+        return "A renewal or a cleanup may arrive when another client has the lock. Compare the "
+               "owner and change the entry in one atomic step.";
     if (!setup.renews) return "Do not count the time of waiting as part of the lease.";
     return "Renew the lock while you hold it, about three times in each TTL, and do not count the "
            "time of waiting as part of the lease. If it is meant to have one lease, add "

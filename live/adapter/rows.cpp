@@ -149,6 +149,7 @@ std::vector<std::string> not_tested(const Report& report, bool has_tokens) {
         gaps.insert(gaps.begin(), left_out.begin(), left_out.end());
     if (!has_tokens) add("fencing tokens (no grant had one)");
     if (report.setup.teamwork() == Teamwork::Failover) add("a failover that loses writes");
+    if (report.setup.servers() == 0) add("races between two file operations of one call");
     if (report.setup.servers() > 1) add("cuts between servers");
     add("clocks that jump or drift");
     add("two faults at once");

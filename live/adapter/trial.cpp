@@ -28,6 +28,16 @@ bool may_come_from_stall(Outcome outcome, Duration stall, Duration ttl) {
     return stall > (needs_renewals ? ttl / 4 : ttl * 3 / 4);
 }
 
+/// Such errors are no failure, because many libraries report a taken lock by an exception.
+std::string errors_without_fault(const Trace& trace) {
+    const auto errors = std::ranges::count_if(trace.calls, [](const Call& call) {
+        return call.answer == Answer::Unknown && call.answered != never;
+    });
+    if (errors == 0 || !trace.faults.empty()) return "";
+    return fmt::format("; {} error{} without any fault, see the log", errors,
+                       errors == 1 ? "" : "s");
+}
+
 void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     Verdict& verdict = result.verdict;
     verdict = perform(stage, trial.play);
@@ -40,12 +50,15 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
                    "LOCK_SERVERS"};
     if (verdict.outcome == Outcome::Passed && !has_moved(trace))
         verdict = {Outcome::DidNotHit, "the lock never moved after the fault"};
+    if (const Verdict loss = judge_comebacks(trace, setup); is_failure(loss.outcome))
+        verdict.add(loss);
     Verdict overlaps = judge_holds(trace, setup);
     const Verdict checked = check_history(trace, setup, trial.stem);
     overlaps = with_history(overlaps, checked);
     if (overlaps.outcome != Outcome::Passed) verdict.add(overlaps);
     if (verdict.outcome == Outcome::Passed && !checked.text.empty())
         verdict.text += "; " + checked.text;
+    if (verdict.outcome == Outcome::Passed) verdict.text += errors_without_fault(trace);
     result.needs_force = trace.needs_force && !around && !is_failure(verdict.outcome);
     result.has_tokens =
         std::ranges::any_of(trace.holds, [](const Hold& hold) { return hold.token.has_value(); });

@@ -61,6 +61,8 @@ Verdict pause_holder(Stage& stage, bool is_free_again) {
     if (moved && is_free_again) stage.release(b);
     stage.heal();
     if (moved) stage.observe(a);
+    // If an overdue renewal of a has replaced the entry of b, the next renewal of b shows that.
+    if (moved) stage.wait([&] { return !b.holds(); }, stage.setup().ttl * 3 / 4);
     stage.finish(b);
     return moved ? passed_by_holder(stage) : without_takeover(stage, "pause");
 }

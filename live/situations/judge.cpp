@@ -116,6 +116,30 @@ Verdict harm_of_stale_release(const Trace& trace, const Setup& setup) {
     return {};
 }
 
+bool is_lost_without_need(const Trace& trace, const Setup& setup, const Hold& hold) {
+    const Beliefs beliefs(trace, setup);
+    if (hold.ending != Hold::Ending::Told || beliefs.is_spent(hold, hold.ended) ||
+        !beliefs.is_undisturbed(hold, hold.ended))
+        return false;
+    // An idle client may find the damage of an old fault only during its next hold.
+    Time since = 0;
+    for (const Hold& earlier : trace.holds)
+        if (earlier.client == hold.client && earlier.granted < hold.granted &&
+            earlier.ended - earlier.granted > setup.ttl.ns)
+            since = earlier.granted;
+    // It is safe to stop when the wall clock jumps.
+    return std::ranges::none_of(trace.faults, [&](const Fault& fault) {
+        return fault.hits(hold.client) && fault.from <= hold.ended && fault.to >= since;
+    });
+}
+
+/// True if the hold may have ended only because its library does not renew.
+bool may_have_run_out(const Hold& hold, const Setup& setup) {
+    const bool was_renewed = !hold.confirmations.empty() &&
+                             Duration{hold.confirmations.back().asked - hold.granted} > setup.lease;
+    return !was_renewed && Duration{hold.ended - hold.granted} > setup.ttl * 3 / 4;
+}
+
 }  // namespace
 
 Verdict judge_grant(const Trace& trace, const Setup& setup, const Hold& next) {
@@ -158,27 +182,26 @@ std::optional<Time> end_of_server_overlap(const Trace& trace, const Setup& setup
 }
 
 Verdict judge_losses(const Trace& trace, const Setup& setup) {
-    const Beliefs beliefs(trace, setup);
     for (const Hold& hold : trace.holds) {
-        if (hold.ending != Hold::Ending::Told || beliefs.is_spent(hold, hold.ended) ||
-            !beliefs.is_undisturbed(hold, hold.ended))
-            continue;
-        // An idle client may find the damage of an old fault only during its next hold.
-        Time since = 0;
-        for (const Hold& earlier : trace.holds)
-            if (earlier.client == hold.client && earlier.granted < hold.granted &&
-                earlier.ended - earlier.granted > setup.ttl.ns)
-                since = earlier.granted;
-        // It is safe to stop when the wall clock jumps.
-        if (std::ranges::any_of(trace.faults, [&](const Fault& fault) {
-                return fault.hits(hold.client) && fault.from <= hold.ended && fault.to >= since;
-            }))
-            continue;
+        if (!is_lost_without_need(trace, setup, hold)) continue;
         return {
             Outcome::LostWithoutNeed,
             fmt::format("{} lost the lock after {}, {}", client_name(hold.client),
                         rough_text({hold.ended - hold.granted}),
                         trace.faults.empty() ? "without any fault" : "although no fault hit it")};
+    }
+    return {};
+}
+
+Verdict judge_comebacks(const Trace& trace, const Setup& setup) {
+    for (const Hold& hold : trace.holds) {
+        if (!is_lost_without_need(trace, setup, hold) || may_have_run_out(hold, setup)) continue;
+        for (const Fault& fault : trace.faults)
+            if (!fault.is_of_server() && fault.to <= hold.ended)
+                return {
+                    Outcome::LostWithoutNeed,
+                    fmt::format("{} lost the lock {} after {} came back", client_name(hold.client),
+                                rough_text({hold.ended - fault.to}), client_name(fault.client))};
     }
     return {};
 }

@@ -23,6 +23,9 @@ std::optional<Time> end_of_server_overlap(const Trace& trace, const Setup& setup
 
 /// Finds a holder that was told of a loss, although no fault explains that.
 Verdict judge_losses(const Trace& trace, const Setup& setup);
+/// Finds such a loss after the end of another client's fault, whose late messages may have taken
+/// the lock away. Ignores a lease that was never renewed, because `long-hold` reports that.
+Verdict judge_comebacks(const Trace& trace, const Setup& setup);
 
 /// False if there was a fault, and after it no scripted client but the witness got the lock.
 bool has_moved(const Trace& trace);

@@ -93,9 +93,11 @@ Verdict overtake(Stage& stage, Client& slow, Client& next, const Trap& trap, Pha
     const bool is_release = phase == Phase::Release;
     const bool moved = move_lock(stage, slow, next, trap, is_forced);
     // The delay goes on, so that a holder that waits for its renewal shows whether it knows.
+    // It outlasts the first lease of `next`, whose end could be taken for harm by the late message.
     if (moved)
         stage.wait([&] { return !slow.holds(); },
-                   std::max(setup.ttl, time_to_notice) / (setup.renews ? 1 : 4));
+                   setup.renews ? std::max(setup.lease, time_to_notice) + milliseconds(300)
+                                : std::max(setup.ttl, time_to_notice) / 4);
     if (moved && is_release) {
         stage.client(2).acquire();
         stage.trace().stale_release = stage.now();

@@ -105,6 +105,30 @@ TEST_CASE("adapter-kinds: semaphores, readers and files are judged by their own 
     });
 }
 
+TEST_CASE("adapter-kinds: a late renewal must leave the next holder alone", "[long]") {
+    const std::string late = "holder-paused,holder-cut-off,request-delayed:check-1";
+    require_lock_results({
+        {"redis", "mutex renews-any no-timeout", late, "lost-without-need", "",
+         "Compare the owner"},
+        {"redis", "mutex no-timeout", late, "passed"},
+        {"redis", "one-lease", "holder-paused,holder-cut-off", "passed"},
+    });
+}
+
+TEST_CASE("adapter-kinds: errors without a fault are named") {
+    if (!can_run_python()) return;
+    const Answer answer =
+        Folder().lockstep_says("live redis --ttl 60s --situation calm --adapter '" +
+                               adapter_of("redis", "mutex raises") + "'");
+    INFO(answer.out);
+    if (says(answer, "is not installed")) {
+        WARN("not tested: " << answer.out);
+        return;
+    }
+    CHECK(answer.code == 0);
+    CHECK(says(answer, "without any fault"));
+}
+
 TEST_CASE("adapter-kinds: each situation with waiters or clocks catches a flaw", "[long]") {
     const std::string robbed = "two-holders lost-without-need";
     require_lock_results({
@@ -239,6 +263,7 @@ TEST_CASE("adapter-kinds: a failed start is tried again, and the result says wha
     CHECK(says(answer, "trying calm again"));
     CHECK(says(answer, "1 of 1 done: calm"));
     CHECK(says(answer, "Not tested: 10 other situations; networks, servers and clocks"));
+    CHECK(says(answer, "races between two file operations"));
 }
 
 TEST_CASE("adapter-kinds: a slow start is tried again", "[long]") {

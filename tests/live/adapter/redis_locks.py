@@ -81,11 +81,15 @@ class Mutex:
             raise
         if token and "late-token" in FLAWS:  # draws the token in a second step
             token = self.redis.ask("INCR", "token")
+        if not token and "raises" in FLAWS:  # no flaw: reports a taken lock as an error
+            raise OSError("the lock is taken")
         if not token and "backs-off" in FLAWS:  # no flaw: polls rarely, and at random
             time.sleep(random.uniform(0, 3))
         return token
 
     def check(self):
+        if "renews-any" in FLAWS:  # overwrites the key, and only then sees whose it was
+            return self.redis.ask("SET", "job", self.me, "XX", "GET", "PX", TTL_MS) == self.me
         return self.call(self.RENEW) > 0
 
     def release(self):
