@@ -62,7 +62,8 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     result.needs_force = trace.needs_force && !around && !is_failure(verdict.outcome);
     result.has_tokens =
         std::ranges::any_of(trace.holds, [](const Hold& hold) { return hold.token.has_value(); });
-    result.may_be_chance = may_come_from_stall(verdict.outcome, trace.stall, setup.ttl);
+    result.may_be_chance = may_come_from_stall(verdict.outcome, trace.stall, setup.ttl) ||
+                           (!is_failure(verdict.outcome) && passes_by_stall(trace, setup));
     if (result.may_be_chance)
         verdict = {Outcome::DidNotHit,
                    fmt::format("the machine stalled for {}, so the result `{}` proves nothing",

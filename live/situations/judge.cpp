@@ -160,6 +160,12 @@ Verdict judge_holds(const Trace& trace, const Setup& setup) {
     return verdict;
 }
 
+bool passes_by_stall(Trace trace, const Setup& setup) {
+    if (is_failure(judge_holds(trace, setup).outcome)) return false;
+    trace.stall = {};
+    return is_failure(judge_holds(trace, setup).outcome);
+}
+
 Duration longest_server_overlap(const Setup& setup) {
     // An old primary renews locks until it is demoted. Sentinels watch it for 8 s before they do
     // that, and ask for its role only every 10 s.

@@ -13,6 +13,8 @@ namespace lockstep::adapter {
 Verdict judge_holds(const Trace& trace, const Setup& setup);
 /// The same for one grant of the trace, and the holds before it.
 Verdict judge_grant(const Trace& trace, const Setup& setup, const Hold& next);
+/// True if the holds pass only because a stall of the machine gives clients more time.
+bool passes_by_stall(Trace trace, const Setup& setup);
 
 /// For how long a replaced leader that comes back can keep two correct clients at work.
 Duration longest_server_overlap(const Setup& setup);

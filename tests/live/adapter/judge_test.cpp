@@ -103,11 +103,19 @@ TEST_CASE("adapter-rules: after a pause, a holder has one second to find out") {
     SECTION("in time") {
         story.end(0, 3'950);
         CHECK(story.verdict().outcome == Outcome::Passed);
+        story.trace.stall = milliseconds(400);
+        CHECK_FALSE(passes_by_stall(story.trace, story.setup));
     }
     SECTION("late") {
         story.confirm(0, 4'100, 4'101);
         story.end(0, 4'150);
         CHECK(story.verdict().outcome == Outcome::ToldLate);
+    }
+    SECTION("late, but perhaps because of a stall") {
+        story.confirm(0, 4'700, 4'701);
+        story.end(0, 4'750);
+        story.trace.stall = milliseconds(400);
+        CHECK(passes_by_stall(story.trace, story.setup));
     }
     SECTION("never, however long after the last check the release comes") {
         story.confirm(0, 10'000, 10'001);
