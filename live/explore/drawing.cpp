@@ -30,7 +30,8 @@ public:
     FaultDrawer(const Subject& subject, std::uint64_t seed)
         : setup_(subject.setup),
           knows_calls_(!subject.own),
-          random_(hash_words(seed, std::uint64_t{0xfa17})) {
+          random_(hash_words(seed, std::uint64_t{0xfa17})),
+          steps_back_(hash_words(seed, hash_name("steps back"))) {
         episode_.seed = seed;
         episode_.clients =
             subject.own ? pick({2U, 3U, 3U}) : setup_.permits + pick({1U, 2U, 2U, 3U});
@@ -177,7 +178,24 @@ private:
         if (fault.kind == sim::FaultKind::ClockDrift) fault.duration = episode_.length;
         fault.duration = std::min(fault.duration, in_whole_ms(episode_.length - at));
         episode_.faults.push_back(fault);
+        if (!is_of_server) add_step_back(fault);
         return fault.kind == sim::FaultKind::ClockDrift ? at : at + fault.duration;
+    }
+
+    /// A deadline on the wall clock fails only if that clock jumps back while the holder cannot
+    /// renew. Two faults that are drawn apart almost never meet like that.
+    void add_step_back(const sim::Fault& stall) {
+        const bool costs_lease = stall.duration > setup_.lease &&
+                                 (stall.kind == sim::FaultKind::Cut || stall.amount > setup_.lease);
+        if (!sim::fields_of(stall.kind).peers || !costs_lease || steps_back_.below(3) != 0) return;
+        sim::Fault step;
+        step.kind = sim::FaultKind::ClockStep;
+        step.aim = stall.aim;
+        step.trigger = stall.trigger;
+        step.start = stall.start;
+        step.duration = stall.duration;
+        step.amount = -stall.duration;
+        episode_.faults.push_back(step);
     }
 
     /// One server stays away for so long that a library that waits for it runs out of patience.
@@ -194,6 +212,7 @@ private:
     const Setup& setup_;
     const bool knows_calls_;  ///< see Cast::call_of()
     Prng random_;
+    Prng steps_back_;
     Episode episode_;
     std::vector<sim::FaultKind> kinds_;
     unsigned server_share_ = 0;   ///< in tenths of all faults

@@ -4,6 +4,7 @@
 #include "live/explore/agenda.hpp"
 #include "live/explore/episode.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -88,6 +89,24 @@ TEST_CASE("explore-drawing: seeds differ in their kinds, and together have all")
         INFO(word);
         CHECK(seen.contains(word));
     }
+}
+
+TEST_CASE("explore-drawing: the wall clock of a holder often jumps back while it is cut off") {
+    const Subject subject = subject_on("redis");
+    const Duration lease = subject.setup.lease;
+    std::ptrdiff_t meetings = 0;
+    for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+        const sim::FaultPlan faults = drawn_episode(subject, seed).faults;
+        for (const sim::Fault& cut : faults) {
+            if (cut.kind != sim::FaultKind::Cut || cut.aim.name != "holder" || cut.duration < lease)
+                continue;
+            meetings += std::ranges::count_if(faults, [&](const sim::Fault& step) {
+                return step.amount < -lease && step.duration > lease && step.aim == cut.aim &&
+                       step.start >= cut.start && step.start < cut.start + lease / 2;
+            });
+        }
+    }
+    CHECK(meetings >= 8);
 }
 
 TEST_CASE("explore-drawing: an agenda does not depend on when it is read") {
