@@ -86,6 +86,23 @@ void with_faults_sooner(Candidates& to) {
     }
 }
 
+/// A race may need only one fault, and yet vanish with each removal. A run with nothing but the
+/// last fault is so short that many seeds can be tried.
+void with_last_fault_at_once(Candidates& to) {
+    const std::vector<Duration> starts = starts_in(to.origin());
+    if (starts.empty() || starts.front() == starts.back()) return;
+    Scenario changed = to.origin();
+    std::erase_if(changed.faults,
+                  [&](const sim::Fault& fault) { return fault.start < starts.back(); });
+    Duration longest;
+    for (sim::Fault& fault : changed.faults) {
+        fault.start = seconds(1);
+        longest = std::max(longest, fault.duration);
+    }
+    changed.run.faults_for = longest + seconds(2);
+    to.offer(std::move(changed), "the last fault at once");
+}
+
 /// Numbers get round, but no smaller: a fault that is barely strong enough would miss a program
 /// that has changed a little, and that would look like a repair.
 void with_round_faults(Candidates& to) {
@@ -112,6 +129,7 @@ void with_round_faults(Candidates& to) {
 }
 
 constexpr std::array<harness::Stage, 2> fewer_faults{with_last_faults, harness::without_faults};
+constexpr std::array<harness::Stage, 1> one_short_run{with_last_fault_at_once};
 /// These make all later runs cheaper.
 constexpr std::array<harness::Stage, 2> smaller_runs{harness::without_members, with_faults_sooner};
 constexpr std::array<harness::Stage, 1> round_numbers{with_round_faults};
@@ -225,6 +243,11 @@ void EpisodeSearch::remove_what_can_go() {
 ShrunkEpisode EpisodeSearch::shrink() {
     harness::Shrunk sizes;
     sizes.before = size();
+    // Clusters fail mostly by races, and their long runs would use up the budget.
+    if (runner_.subject.own && runner_.subject.setup.teamwork() == Teamwork::Consensus) {
+        cut_after_failure();
+        if (current_.faults.size() > few_faults) try_other_seeds(one_short_run, most_other_seeds);
+    }
     remove_what_can_go();
     // A removal changes which thread runs when. So a needless fault may look needed with one seed.
     for (std::uint64_t seeds = first_other_seeds; current_.faults.size() > 1 && !over();) {
