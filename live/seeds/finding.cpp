@@ -36,7 +36,7 @@ bool aims_at_server(const sim::Fault& fault) {
 const char* situation_like(const sim::Fault& fault, Outcome outcome, const Setup& setup) {
     using enum sim::FaultKind;
     const bool is_double_grant = outcome == Outcome::TwoHolders;
-    if (fault.kind == ClockStep) return "clock-ahead";
+    if (fault.kind == ClockStep) return aims_at_server(fault) ? "server-restarted" : "clock-ahead";
     if (aims_at_server(fault) && setup.servers() > 1) return "minority-paused";
     if (aims_at_server(fault))
         return fault.kind == CrashKill && !is_double_grant && outcome != Outcome::Stuck
@@ -117,7 +117,19 @@ std::string advice_for(const Subject& subject, const Episode& episode,
     const Outcome outcome = result.verdict.outcome;
     const Situation* const situation = situation_named(
         last == nullptr ? "long-hold" : situation_like(*last, outcome, subject.setup));
-    return situation == nullptr ? "" : advice_for(*situation, outcome, subject.setup);
+    if (situation == nullptr) return "";
+    const auto advice = [&](Outcome like) { return advice_for(*situation, like, subject.setup); };
+    const std::string_view name = situation->name;
+    if (name == "clock-ahead" && (outcome == Outcome::ToldLate || outcome == Outcome::NeverTold))
+        return "Keep the holder's deadline on a monotonic clock. " + advice(outcome);
+    if (outcome != Outcome::TwoHolders) return advice(outcome);
+    // The server has ended a lease early, and its holder has not noticed.
+    if (name == "server-restarted") return advice(Outcome::ToldLate);
+    // A stalled client can also free the lock of the next holder.
+    if (name == "waiter-paused" && subject.setup.expiry != Expiry::Connection)
+        return advice(outcome) + " Or a late release has freed another client's lock. " +
+               advice(Outcome::ReleasedAnothers);
+    return advice(outcome);
 }
 
 void work_out(Finding& finding, const Runner& runner, const SubjectOptions& options,

@@ -160,4 +160,23 @@ TEST_CASE("seeds: merged shards give the report of one machine") {
     CHECK(folder.lockstep_says("merge 2-1.json 2-2.json").code == 4);
 }
 
+TEST_CASE(
+    "seeds: advice tells the clocks of servers from those of clients, and names late releases") {
+    const auto advises = [](sim::FaultKind kind, const char* aim, Outcome outcome,
+                            const char* words) {
+        sim::Fault fault;
+        fault.kind = kind;
+        fault.aim.name = aim;
+        Subject subject;
+        subject.setup.server = live::server_kind("redis");
+        return advice_for(subject, {1, 2, seconds(1), {fault}}, run_with(outcome).result)
+                   .find(words) != std::string::npos;
+    };
+    using enum sim::FaultKind;
+    CHECK(advises(ClockStep, "n1", Outcome::TwoHolders, "A renewal must fail"));
+    CHECK(advises(ClockStep, "n1", Outcome::ToldLate, "A renewal must fail"));
+    CHECK(advises(ClockStep, "holder", Outcome::ToldLate, "monotonic"));
+    CHECK(advises(Pause, "holder", Outcome::TwoHolders, "late release"));
+}
+
 }  // namespace lockstep::adapter
