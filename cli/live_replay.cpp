@@ -166,15 +166,19 @@ void print_sameness(const OpenRepro& open, const adapter::EpisodeResult& result,
                                : "because " + joined(reasons, ", and "));
 }
 
-/// True if the failure is gone although nothing was repaired. The run has then only missed it.
-bool has_only_missed(const OpenRepro& open, const adapter::Played& played) {
+/// True if the failure is absent from a run that is neither the recorded one nor an edited one.
+bool may_have_missed(const OpenRepro& open, const adapter::Played& played) {
     const EpisodeRepro& repro = open.repro;
     const adapter::EpisodeResult& result = played.result;
     if (played.failed() && (result.kind == repro.kind || !open.runner.subject.knows(result.kind)))
         return false;
-    if (repro.edited || adapter::digest_text(result.digest) == repro.digest ||
-        !adapter::changed_files(repro.programs).empty())
-        return false;
+    return !repro.edited && adapter::digest_text(result.digest) != repro.digest;
+}
+
+/// True if no file is known to have changed, so that nothing was repaired.
+bool has_same_files(const OpenRepro& open, const adapter::EpisodeResult& result) {
+    const EpisodeRepro& repro = open.repro;
+    if (!adapter::changed_files(repro.programs).empty()) return false;
     const adapter::Programs now = adapter::programs_of(open.runner.subject.setup, result.inputs);
     if (now.others_hash == repro.programs.others_hash) return true;
     // A run that goes another way may read more files, although none has changed.
@@ -184,25 +188,45 @@ bool has_only_missed(const OpenRepro& open, const adapter::Played& played) {
             repro.folder != fs::current_path(unknown) || repro.build != harness::build_id());
 }
 
-/// Looks for the failure with the same faults and a few other seeds.
-ExitCode print_miss(const OpenRepro& open, const harness::Paint& paint) {
-    constexpr std::uint64_t other_seeds = 5;
+/// Any change of a program shifts its timing, and that alone can hide a failure. So this looks for
+/// the failure with slightly later faults, and then with other seeds.
+ExitCode print_miss(const OpenRepro& open, const adapter::Played& first,
+                    const harness::Paint& paint) {
+    constexpr std::int64_t shifts = 5;
+    constexpr std::int64_t other_runs = shifts + 5;
+    const Duration step = milliseconds(open.runner.subject.setup.lease.ns / milliseconds(16).ns);
     const std::string kind = harness::printable(open.repro.kind);
-    adapter::Episode episode = open.repro.episode;
-    for (std::uint64_t tried = 0; tried < other_seeds; ++tried) {
-        ++episode.seed;
+    for (std::int64_t run = 1; run <= other_runs; ++run) {
+        adapter::Episode episode = open.repro.episode;
+        std::string change;
+        if (run <= shifts && !episode.faults.empty()) {
+            episode.length += step * run;
+            for (sim::Fault& fault : episode.faults) fault.start += step * run;
+            change = fmt::format("all faults {} later", harness::span_text(step * run));
+        } else {
+            episode.seed += static_cast<std::uint64_t>(other_runs + 1 - run);
+            change = fmt::format("seed = {} in [episode]", episode.seed);
+        }
         const auto played = open.runner.play({episode});
         if (!played) return ExitCode::Undecided;
         if (!played->failed() || played->result.kind != open.repro.kind) continue;
-        fmt::print("{}  {}, but not in the run above. With seed = {} in [episode]: {}\n",
-                   paint(harness::Tone::Bad, "FAILS AGAIN"), kind, episode.seed,
+        fmt::print("{}  {}, but not in the run above. With {}: {}\n",
+                   paint(harness::Tone::Bad, "FAILS AGAIN"), kind, change,
                    harness::printable(played->result.verdict.text));
         return ExitCode::Violated;
     }
+    if (!has_same_files(open, first.result)) {
+        const ExitCode code = print_verdict(open.repro, open.runner.subject, first, paint);
+        fmt::print(
+            "  {} similar runs did not show it either. For a rare race, explore again with "
+            "--seeds\n",
+            other_runs);
+        return code;
+    }
     fmt::print(
-        "{}  {} did not occur, nor with {} other seeds. But no file is known to have changed, so "
+        "{}  {} did not occur, nor in {} similar runs. But no file is known to have changed, so "
         "this other run shows no repair. Explore again with --seeds\n",
-        paint(harness::Tone::Warn, "INCONCLUSIVE"), kind, other_seeds);
+        paint(harness::Tone::Warn, "INCONCLUSIVE"), kind, other_runs);
     return ExitCode::Inconclusive;
 }
 
@@ -241,8 +265,8 @@ ExitCode replay_programs(const ReplayArguments& arguments) {
     fmt::print("\n{}", adapter::story_text(result.story, replayed_lines));
     const harness::Paint paint = harness::paint_for(STDOUT_FILENO);
     const ExitCode code =
-        has_only_missed(open, played.value())
-            ? print_miss(open, paint)
+        may_have_missed(open, played.value())
+            ? print_miss(open, played.value(), paint)
             : print_verdict(open.repro, open.runner.subject, played.value(), paint);
     fmt::print("{}{}", labelled("lacking", joined(result.lacks, "\n")), adapter::files_text(stem));
     const bool repeats = played.value().repeats != false;

@@ -115,6 +115,21 @@ TEST_CASE("seeds: the same programs never count as repaired") {
     CHECK(says(lucky, "the environment variables differ"));
 }
 
+TEST_CASE("seeds: a change that only makes a failure rarer is no repair") {
+    if (!can_explore_redis()) return;
+    const LockProject project;
+    project.edit("lock.py", "main()",
+                 "if True:\n"
+                 "    Mutex.acquire = Mutex.check = lambda self: True\n"
+                 "main()");
+    REQUIRE(project.explore("mutex", "--seeds 1").code == 1);
+    // No client of this seed has a limit for its wait.
+    project.edit("lock.py", "if True:", "if 'LOCK_WAIT_MS' in os.environ:");
+    const Answer again = project.run("replay .lockstep/repros/*.toml");
+    CHECK(again.code == 1);
+    CHECK(says(again, "but not in the run above"));
+}
+
 TEST_CASE("seeds: a failure is shrunk, and replays twenty times", "[long]") {
     if (!can_explore_redis()) return;
     const LockProject project;
