@@ -66,6 +66,7 @@ void Sockets::on_signal(sim::ProcessId from, const LinkSignal& signal) {
         if (on_frame(from, {0, node::blob_of(signal.frame), signal.sender}) && id)
             links_.on_closed(*id, "it greets twice", effects_);
     } else if (id) {
+        report_end(sockets_.at(*id));
         sockets_.erase(*id);
         links_.on_closed(*id, "it has closed the connection", effects_);
     }
@@ -76,6 +77,14 @@ void Sockets::on_reset(sim::ProcessId peer) {
         if (entry.second.peer == peer) links_.on_closed(entry.first, "it was reset", effects_);
         return entry.second.peer == peer;
     });
+}
+
+/// The network reports resets only for ordered links. Over datagrams, a peer's restart or a lost
+/// message ends a connection, too, and the properties must know that its frames may be lost.
+void Sockets::report_end(const Socket& socket) {
+    if (socket.carried_frames && scene_.settings.server_link.mode == sim::LinkMode::Datagram)
+        scene_.recorder.on_world_event(process_.true_now(), process_.id(),
+                                       sim::LinkWasReset{socket.peer});
 }
 
 void Sockets::tick() {
@@ -115,8 +124,10 @@ void Sockets::carry_out() {
             dial(wanted);
         for (node::LinkEffects::Send& one : effects_.sends) send(one);
         for (const node::LinkId id : effects_.closes)
-            if (const auto closed = sockets_.extract(id))
+            if (const auto closed = sockets_.extract(id)) {
+                report_end(closed.mapped());
                 signal(closed.mapped(), LinkSignal::What::Close);
+            }
         resets_ = take_resets();
         effects_.clear();
     }
@@ -137,8 +148,9 @@ void Sockets::dial(const node::LinkEffects::Dial& dial) {
 void Sockets::send(node::LinkEffects::Send& send) {
     const auto found = sockets_.find(send.link);
     if (found == sockets_.end()) return;
-    const Socket& socket = found->second;
+    Socket& socket = found->second;
     if (!send.for_node) return signal(socket, LinkSignal::What::Frame, send.frame);
+    socket.carried_frames = true;
     occupy(socket.peer, send.frame.size());
     process_.send_value(socket.peer, PeerFrame{scene_.arrived.size(),
                                                std::move(send.frame),

@@ -38,9 +38,11 @@ private:
         sim::ProcessId peer;
         std::uint64_t connection = 0;
         bool dialed = false;
+        bool carried_frames = false;  ///< the node has sent on it
     };
 
     std::optional<node::LinkId> receiving_end(sim::ProcessId from, ConnectionEnd sender);
+    void report_end(const Socket& socket);
     void carry_out();
     void dial(const node::LinkEffects::Dial& dial);
     void send(node::LinkEffects::Send& send);

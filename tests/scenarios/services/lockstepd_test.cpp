@@ -67,6 +67,15 @@ TEST_CASE("lockstepd: a retry gets its lost grant only with an Idempotency-Key")
     CHECK(times(without, Mark::SessionExpired) == 1);
 }
 
+TEST_CASE("lockstepd: a connection over datagrams that ends is a reset") {
+    // The leader sends a snapshot on a connection to a follower's former life, and must repeat it.
+    const auto storm = harness::load_scenario("lockstepd-storm", {});
+    REQUIRE(storm);
+    const harness::Outcome outcome = harness::run(storm.value(), 701'709);
+    CHECK(times(outcome, Mark::ConnectionReset) > 0);
+    CHECK(outcome.reports.at(static_cast<std::size_t>(PropertyId::Cost1)).violations == 0);
+}
+
 TEST_CASE("lockstepd: without faults, each kind of client is served and loses no lock") {
     const std::string client = GENERATE("keys", "no-keys", "session");
     const harness::Outcome outcome =
