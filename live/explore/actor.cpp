@@ -46,6 +46,13 @@ void Actor::set_paused(bool is_paused) {
         client().resume();
 }
 
+// In a long queue, holds are short. So by chance alone, a waiter rarely expires behind one holder.
+void Actor::notice_silence() {
+    if (!errand_.outlasts_others || !client().holds() || wound_up_ != never) return;
+    const Time latest = client().hold().granted + agenda_.longest_hold().ns;
+    release_at_ = std::max(release_at_, std::min(latest, engine_.now() + setup_.past_lease().ns));
+}
+
 void Actor::wind_up() {
     wound_up_ = engine_.now();
     release_at_ = std::min(release_at_, wound_up_ + last_hold.ns);

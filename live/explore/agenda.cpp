@@ -36,6 +36,7 @@ const Errand& Agenda::errand_after(Duration time) {
         errand_.overtime = part_of_lease(1, 40);
         errand_.releases_late = random_.below(2) == 0;
         errand_.releases_blindly = random_.below(2) == 0;
+        errand_.outlasts_others = random_.below(3) > 0;
     }
     return errand_;
 }

@@ -23,6 +23,8 @@ struct Errand {
     bool releases_late = false;
     /// A release that falls due during a pause is the first thing that the client does after it.
     bool releases_blindly = false;
+    /// If another client falls silent, the holder stays until that one's lease is over.
+    bool outlasts_others = false;
 };
 
 /// What one client does in a run. That depends only on the seed and the client's number, and is
@@ -32,6 +34,8 @@ public:
     Agenda(const Setup& setup, std::uint64_t seed, std::size_t client);
 
     const Role& role() const { return role_; }
+    /// No hold may last longer, or a waiter would seem stuck.
+    Duration longest_hold() const { return longest_; }
     /// The first errand that ends after this time. The time must not fall from call to call.
     const Errand& errand_after(Duration time);
 

@@ -40,6 +40,7 @@ public:
         while (!is_over_) {
             if (healed_ == never && now() >= began_ + episode_.length.ns) heal(player);
             player.act();
+            for (; faults_seen_ < played().size(); ++faults_seen_) announce(played()[faults_seen_]);
             turn(player.next_time());
             if (now() >= judged_ + judge_every.ns) judge();
         }
@@ -128,6 +129,17 @@ private:
         if (point == "after-grant" && setup_.servers() > 0 && bytes == bytes_before_[client])
             went_around_ = true;
         player_->reach(client, point);
+    }
+
+    /// A stall in the middle of a call is left out, because it does most harm if the lock moves.
+    void announce(const PlayedFault& one) {
+        using enum sim::FaultKind;
+        const sim::Fault& fault = one.fault;
+        const bool stalls = (fault.kind == Pause || fault.kind == Cut) && !fault.trigger &&
+                            fault.duration > setup_.lease;
+        if (one.target.is_server || !(stalls || fault.kind == CrashKill)) return;
+        for (Actor& actor : actors_)
+            if (actor.client().number() != one.target.number) actor.notice_silence();
     }
 
     void heal(FaultPlayer& player) {
@@ -391,6 +403,7 @@ private:
     bool went_around_ = false;
     std::map<std::size_t, std::uint64_t> bytes_before_;  ///< when each client began to ask
     std::set<std::size_t> settled_;  ///< the grants whose failure has its last verdict
+    std::size_t faults_seen_ = 0;
     std::size_t tokens_seen_ = 0;
     std::optional<std::uint64_t> last_token_;
 };

@@ -5,6 +5,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
 
+#include "live/explore/agenda.hpp"
 #include "posix/child.hpp"
 #include "sandbox/world.hpp"
 
@@ -111,6 +112,22 @@ TEST_CASE("explore-runs: a wrong clock breaks a lock that trusts it, unless that
     CHECK_FALSE(has_part(text, "all faults are over"));
     subject->known = {"two-holders", "lost-without-need"};
     CHECK(has_part(played_text(*subject, episode), "all faults are over"));
+}
+
+TEST_CASE("explore-runs: some holders stay until the lease of a dead client is over") {
+    const std::optional<Subject> subject = redis_lock("queue");
+    if (!subject) return;
+    const bool stays = GENERATE(false, true);
+    const auto fits = [&](const Errand& errand) {
+        return errand.outlasts_others == stays && errand.to > milliseconds(200) &&
+               errand.to < milliseconds(800);
+    };
+    Episode episode{1, 2, seconds(4), {planned(sim::FaultKind::CrashKill, "client-b", 100, 1'500)}};
+    while (!fits(Agenda(subject->setup, episode.seed, 0).errand_after({}))) ++episode.seed;
+    const std::string text = played_text(*subject, episode);
+    INFO(text);
+    REQUIRE(has_part(text, "client-a releases"));
+    CHECK((text.find("client-a releases") > text.find("client-b starts again")) == stays);
 }
 
 TEST_CASE("explore-runs: clients that never work again are stuck, and an idle run is no pass") {
