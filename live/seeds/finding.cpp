@@ -125,6 +125,13 @@ std::string advice_for(const Subject& subject, const Episode& episode,
     if (outcome != Outcome::TwoHolders) return advice(outcome);
     // The server has ended a lease early, and its holder has not noticed.
     if (name == "server-restarted") return advice(Outcome::ToldLate);
+    // If a waiter has died, too, either death may be the cause.
+    const auto is_waiters_death = [&](const sim::Fault& fault) {
+        return std::string_view(situation_like(fault, outcome, subject.setup)) == "waiter-killed";
+    };
+    if (name == "two-waiters" && std::ranges::any_of(episode.faults, is_waiters_death))
+        return advice_for(*situation_named("waiter-killed"), outcome, subject.setup) + " " +
+               advice(outcome);
     // A stalled client can also free the lock of the next holder.
     if (name == "waiter-paused" && subject.setup.expiry != Expiry::Connection)
         return advice(outcome) + " Or a late release has freed another client's lock. " +

@@ -51,6 +51,7 @@ SeedsReport frame_of(const Json& json) {
     report.subject.known = texts_at(whole, "expect");
     report.clients = text_at(json, "clients");
     Setup& setup = report.subject.setup;
+    if (!whole.value("has_servers", true)) setup.server = live::server_kind("file");
     setup.is_wrapper = json.contains("wrapper");
     if (!setup.is_wrapper && !json.contains("adapter")) report.subject.own.emplace();
     setup.ttl = span_at(json, "ttl_ns");

@@ -198,6 +198,7 @@ std::string exploration_json(const SeedsReport& report) {
     return JsonObject()
         .text("command", printable(report.command))
         .text("build", report.build)
+        .raw("has_servers", truth_json(report.subject.setup.servers() > 0))
         .number("first_seed", report.all_seeds.first)
         .number("seeds", report.all_seeds.count)
         .number("shards", report.shard.value_or(harness::Shard{}).count)

@@ -136,6 +136,8 @@ std::vector<std::string> SeedsReport::not_tested() const {
     if (subject.setup.is_wrapper) gaps.emplace_back("a wrapper that dies without its job");
     if (subject.setup.servers() == 0)
         gaps.emplace_back("races between two file operations of one call");
+    else if (!subject.own)
+        gaps.emplace_back("clients with equal process IDs, as in containers");
     if (command.find(" --server-command ") != std::string::npos)
         gaps.emplace_back(
             "whether your server keeps its locks over a kill or a jump of its wall clock (holders "

@@ -179,4 +179,30 @@ TEST_CASE(
     CHECK(advises(Pause, "holder", Outcome::TwoHolders, "late release"));
 }
 
+TEST_CASE("seeds: a dead waiter gets its advice, even if the holder has died after it") {
+    Episode episode{1, 3, seconds(1), sim::FaultPlan(2)};
+    for (sim::Fault& fault : episode.faults) {
+        fault.kind = sim::FaultKind::CrashKill;
+        fault.aim.name = "holder";
+    }
+    const auto names_waiter = [&] {
+        return advice_for({}, episode, run_with(Outcome::TwoHolders).result).find("waiter") !=
+               std::string::npos;
+    };
+    CHECK_FALSE(names_waiter());
+    episode.faults.front().aim.name = "next-waiter";
+    CHECK(names_waiter());
+}
+
+TEST_CASE("seeds: a merged report still says what its kind of lock was not tested for") {
+    const test::program::Folder folder;
+    const bool is_file = GENERATE(false, true);
+    SeedsReport shard = report_of({run_with(Outcome::Passed)});
+    shard.subject.setup.server = live::server_kind(is_file ? "file" : "redis");
+    const auto merged = merged_report({folder.write("a.json", report_json(shard))}, false);
+    REQUIRE(merged);
+    CHECK(summary_has(merged.value(), "file operations") == is_file);
+    CHECK(summary_has(merged.value(), "process IDs") != is_file);
+}
+
 }  // namespace lockstep::adapter
