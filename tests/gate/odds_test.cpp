@@ -1,5 +1,6 @@
 #include "gate/odds.hpp"
 
+#include "harness/catalogue.hpp"
 #include "harness/explore_shard.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
@@ -238,6 +239,14 @@ TEST_CASE("gate: what a baseline says of the run is compared by property") {
     question.program = "/bin/false-there-is-none";
     question.file = "x";
     CHECK(harness::ask_baseline(question).verdict == Verdict::CouldNotTell);
+}
+
+TEST_CASE("gate: each scenario of the catalogue has measured rates") {
+    for (const harness::CatalogueFile& file : harness::embedded_files("catalogue")) {
+        const std::string name(file.name);
+        INFO("add to gate/catalogue.rates: lockstep explore " << name << " --seeds 200 --rates F");
+        CHECK(harness::catalogue_rates().find("\n" + name + " ") != std::string_view::npos);
+    }
 }
 
 TEST_CASE("junit: whatever the evidence, the text stays XML") {
