@@ -93,7 +93,8 @@ Verdict overtake(Stage& stage, Client& slow, Client& next, const Trap& trap, Pha
     const bool is_release = phase == Phase::Release;
     const bool moved = move_lock(stage, slow, next, trap, is_forced);
     // The delay goes on, so that a holder that waits for its renewal shows whether it knows.
-    // It outlasts the first lease of `next`, whose end could be taken for harm by the late message.
+    // It lasts for more than a lease. If `next` cannot renew, it then loses the lock before the
+    // late message arrives, and that message does not get the blame.
     if (moved)
         stage.wait([&] { return !slow.holds(); },
                    setup.renews ? std::max(setup.lease, time_to_notice) + milliseconds(300)
