@@ -71,6 +71,15 @@ std::shared_ptr<Stamp> touch(const Call& call, const Location& place, bool is_ne
     return call.kernel.disk.touch(file, call.clock(Clock::Wall), is_new);
 }
 
+std::shared_ptr<Stamp> touch_status(const Call& call, const Location& place, int flags) {
+    struct stat file{};
+    const std::string path = place.for_us(call);
+    if (::fstatat(AT_FDCWD, path.c_str(), &file, flags) != 0) return nullptr;
+    std::shared_ptr<Stamp> stamp = call.kernel.disk.stamp_of(file, path);
+    if (stamp) stamp->changed = call.clock(Clock::Wall);
+    return stamp;
+}
+
 void touch_folder_of(const Call& call, const Location& place) {
     std::string path = place.for_us(call);
     path.erase(path.rfind('/', path.find_last_not_of('/')) + 1);

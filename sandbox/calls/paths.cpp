@@ -1,4 +1,5 @@
 // Calls that open, make, move or remove files.
+#include "posix/descriptor.hpp"
 #include "sandbox/calls/location.hpp"
 
 #include <algorithm>
@@ -45,7 +46,7 @@ std::shared_ptr<File> file_behind(const Call& call, const Location& place, Answe
         return std::make_shared<RandomFile>(call.kernel, call.node);
     if (!S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode)) return nullptr;
     Disk& disk = call.kernel.disk;
-    std::shared_ptr<Stamp> stamp = disk.stamp_of(file, link);
+    std::shared_ptr<Stamp> stamp = is_new ? nullptr : disk.stamp_of(file, link);
     const bool writes = (flags & O_ACCMODE) != O_RDONLY;
     if (is_new || (flags & O_TRUNC) != 0 || (!stamp && writes))
         stamp = disk.touch(file, call.clock(Clock::Wall), is_new);
@@ -125,7 +126,19 @@ Answer get_folder(const Call& call) {
     return return_path(call, call.kernel.disk.seen_path(real), 0, true);
 }
 
-enum class Effect : std::uint8_t { None, Changes, Makes, Links, Moves, Removes };
+enum class Effect : std::uint8_t { None, SetsRights, Changes, Makes, Links, Moves, Removes };
+
+/// Makes a call that removes or replaces the name at this place.
+Answer take_name(const Call& call, const Arguments& changed, const Location& place) {
+    const std::string path = place.for_us(call);
+    // While this is open, no other file can get the real number.
+    const posix::Descriptor held(::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+    const Answer answer = call.really(call.number, changed);
+    struct stat file{};
+    if (answer == 0 && ::fstat(held.get(), &file) == 0 && file.st_nlink == 0)
+        call.kernel.disk.remove(file);
+    return answer;
+}
 
 /// A call that needs only its paths translated. `Effect` is that on the last of them. A negative
 /// position is that of a path after a descriptor.
@@ -138,11 +151,17 @@ Answer with_paths(const Call& call) {
     if (effect == Effect::None)
         return changed == call.args ? passes : call.really(call.number, changed);
     if (places.back().imitation) return -EACCES;
-    const Answer answer = call.really(call.number, changed);
+    const Answer answer = effect == Effect::Moves || effect == Effect::Removes
+                              ? take_name(call, changed, places.back())
+                              : call.really(call.number, changed);
     if (answer != 0) return answer;
+    if (effect == Effect::SetsRights) touch_status(call, places.back());
+    if (effect == Effect::Links || effect == Effect::Moves)
+        touch_status(call, places.back(), AT_SYMLINK_NOFOLLOW);
     if (effect == Effect::Changes || effect == Effect::Makes)
         touch(call, places.back(), effect == Effect::Makes);
-    if (effect != Effect::Changes) touch_folder_of(call, places.back());
+    if (effect != Effect::Changes && effect != Effect::SetsRights)
+        touch_folder_of(call, places.back());
     if (effect == Effect::Moves) touch_folder_of(call, places.front());
     return answer;
 }
@@ -170,6 +189,10 @@ Handlers path_calls() {
                  {SYS_symlink, with_paths<Makes, 0, 1>},
                  {SYS_symlinkat, with_paths<Makes, 0, -2>},
                  {SYS_truncate, with_paths<Changes, 0>},
+                 {SYS_chmod, with_paths<SetsRights, 0>},
+                 {SYS_chown, with_paths<SetsRights, 0>},
+                 {SYS_fchmodat, with_paths<SetsRights, -1>},
+                 {SYS_fchownat, with_paths<SetsRights, -1>},
                  {SYS_rmdir, with_paths<Removes, 0>},
                  {SYS_unlink, with_paths<Removes, 0>},
                  {SYS_unlinkat, with_paths<Removes, -1>},
@@ -178,11 +201,11 @@ Handlers path_calls() {
                  {SYS_rename, with_paths<Moves, 0, 1>},
                  {SYS_renameat, with_paths<Moves, -1, -3>},
                  {SYS_renameat2, with_paths<Moves, -1, -3>}};
-    for (const long number : {SYS_access, SYS_chdir, SYS_chmod, SYS_chown, SYS_lchown, SYS_getxattr,
-                              SYS_lgetxattr, SYS_setxattr, SYS_lsetxattr, SYS_listxattr,
-                              SYS_llistxattr, SYS_removexattr, SYS_lremovexattr})
+    for (const long number :
+         {SYS_access, SYS_chdir, SYS_lchown, SYS_getxattr, SYS_lgetxattr, SYS_setxattr,
+          SYS_lsetxattr, SYS_listxattr, SYS_llistxattr, SYS_removexattr, SYS_lremovexattr})
         all.push_back({number, with_paths<None, 0>});
-    for (const long number : {SYS_faccessat, SYS_faccessat2, SYS_fchmodat, SYS_fchownat})
+    for (const long number : {SYS_faccessat, SYS_faccessat2})
         all.push_back({number, with_paths<None, -1>});
     for (Handler& handler : all) handler.is_quiet = true;
     return all;

@@ -3,13 +3,13 @@
 
 #include <sys/statfs.h>
 #include <sys/sysmacros.h>
-#include <utime.h>
 
 namespace lockstep::sandbox {
 namespace {
 
 /// Replaces what differs between runs. `open` is the file, if the guest has named a descriptor.
-void disguise(const Call& call, const Location& place, struct stat& file, const File* open) {
+/// Returns when the file was made.
+timespec disguise(const Call& call, const Location& place, struct stat& file, const File* open) {
     const auto* const on_disk = dynamic_cast<const DiskFile*>(open);
     Stamp seen{file.st_ino};
     if (on_disk != nullptr) {
@@ -20,15 +20,16 @@ void disguise(const Call& call, const Location& place, struct stat& file, const 
         if (const auto stamp = call.kernel.disk.stamp_of(file, place.for_us(call))) {
             seen = *stamp;
         } else if (!S_ISDIR(file.st_mode)) {
-            file.st_atim = file.st_mtim;
-            return;
+            return file.st_atim = file.st_mtim;
         }
     }
     file.st_ino = seen.inode;
-    file.st_atim = file.st_mtim = timespec_of(seen.modified);
+    file.st_atim = timespec_of(seen.accessed);
+    file.st_mtim = timespec_of(seen.modified);
     file.st_ctim = timespec_of(seen.changed);
     if (S_ISDIR(file.st_mode)) file.st_size = file.st_blksize;
     file.st_blocks = (file.st_size + 511) / 512;
+    return timespec_of(seen.born);
 }
 
 void disguise(const Call& call, const Location& place, struct statx& file, const File* open) {
@@ -41,14 +42,16 @@ void disguise(const Call& call, const Location& place, struct statx& file, const
     plain.st_blocks = static_cast<blkcnt_t>(file.stx_blocks);
     plain.st_mtim = {file.stx_mtime.tv_sec, file.stx_mtime.tv_nsec};
     plain.st_ctim = {file.stx_ctime.tv_sec, file.stx_ctime.tv_nsec};
-    disguise(call, place, plain, open);
+    const timespec born = disguise(call, place, plain, open);
     const auto time = [](const timespec& one) {
         return statx_timestamp{one.tv_sec, static_cast<std::uint32_t>(one.tv_nsec), 0};
     };
     file.stx_ino = plain.st_ino;
     file.stx_size = static_cast<std::uint64_t>(plain.st_size);
     file.stx_blocks = static_cast<std::uint64_t>(plain.st_blocks);
-    file.stx_atime = file.stx_btime = file.stx_mtime = time(plain.st_mtim);
+    file.stx_btime = time(born);
+    file.stx_atime = time(plain.st_atim);
+    file.stx_mtime = time(plain.st_mtim);
     file.stx_ctime = time(plain.st_ctim);
 }
 
@@ -80,11 +83,12 @@ Answer get_room(const Call& call) {
     return 0;
 }
 
-/// The time of modification that the call sets. Nothing: it leaves that alone.
-std::optional<std::int64_t> time_to_set(const Call& call, Address times) {
+/// The time of access (0) or modification (1) that the call sets. Nothing: it leaves that alone.
+std::optional<std::int64_t> time_to_set(const Call& call, Address times, std::size_t which) {
     if (times == 0) return call.clock(Clock::Wall);
-    if (call.number == SYS_utime) return seconds(call.guest.get<utimbuf>(times).modtime).ns;
-    const timespec given = call.guest.get<std::array<timespec, 2>>(times)[1];
+    if (call.number == SYS_utime)
+        return seconds(call.guest.get<std::array<time_t, 2>>(times).at(which)).ns;
+    const timespec given = call.guest.get<std::array<timespec, 2>>(times).at(which);
     if (call.number != SYS_utimensat)
         return (seconds(given.tv_sec) + microseconds(given.tv_nsec)).ns;
     if (given.tv_nsec == UTIME_OMIT) return std::nullopt;
@@ -97,9 +101,21 @@ Answer set_times(const Call& call) {
     Arguments changed = call.args;
     const Location place = locate_argument(call, path, path == 1, changed);
     if (const Answer answer = call.really(call.number, changed); answer != 0) return answer;
-    if (const auto time = time_to_set(call, call.args.at(path + 1)))
-        if (const auto stamp = touch(call, place, false)) stamp->modified = *time;
+    const auto accessed = time_to_set(call, call.args.at(path + 1), 0);
+    const auto modified = time_to_set(call, call.args.at(path + 1), 1);
+    if (!accessed && !modified) return 0;
+    if (const auto stamp = modified ? touch(call, place, false) : touch_status(call, place)) {
+        stamp->accessed = accessed.value_or(stamp->accessed);
+        stamp->modified = modified.value_or(stamp->modified);
+    }
     return 0;
+}
+
+Answer set_rights(const Call& call) {
+    const Answer answer = call.really();
+    if (const auto* const file = dynamic_cast<DiskFile*>(call.file().get()); file && answer == 0)
+        file->stamp->changed = call.clock(Clock::Wall);
+    return answer;
 }
 
 }  // namespace
@@ -112,6 +128,8 @@ Handlers status_calls() {
             {SYS_statx, get_status<struct statx, 1, 4>, quiet},
             {SYS_statfs, get_room, quiet},
             {SYS_fstatfs, get_room, quiet},
+            {SYS_fchmod, set_rights, quiet},
+            {SYS_fchown, set_rights, quiet},
             {SYS_utime, set_times<0>, quiet},
             {SYS_utimes, set_times<0>, quiet},
             {SYS_futimesat, set_times<1>, quiet},

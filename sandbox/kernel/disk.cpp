@@ -2,6 +2,7 @@
 
 #include "sandbox/world.hpp"
 
+#include <algorithm>
 #include <fstream>
 #include <string_view>
 #include <tuple>
@@ -10,6 +11,7 @@ namespace lockstep::sandbox {
 namespace {
 
 constexpr std::uint64_t first_inode = 4'000'000'000;
+constexpr off_t smallest_library = 4'096;
 
 /// Puts `to` in place of the folder `from`, if the path is in it.
 std::string moved_path(const std::string& path, std::string_view from, std::string_view to) {
@@ -50,8 +52,7 @@ std::string Disk::seen_path(const std::string& real) const {
 }
 
 std::shared_ptr<Stamp> Disk::stamp_of(const struct stat& file, const std::string& path) {
-    const auto found = stamps_.find({file.st_dev, file.st_ino});
-    if (found != stamps_.end()) return found->second;
+    if (auto stamp = find(file)) return stamp;
     const bool is_old = std::tie(file.st_ctim.tv_sec, file.st_ctim.tv_nsec) <
                         std::tie(began_.tv_sec, began_.tv_nsec);
     if (is_old) return nullptr;
@@ -63,11 +64,39 @@ std::shared_ptr<Stamp> Disk::stamp_of(const struct stat& file, const std::string
 }
 
 std::shared_ptr<Stamp> Disk::touch(const struct stat& file, std::int64_t time, bool is_new) {
-    std::shared_ptr<Stamp>& stamp = stamps_[{file.st_dev, file.st_ino}];
-    if (is_new || !stamp)
-        stamp = std::make_shared<Stamp>(Stamp{is_new ? first_inode + ++inodes_ : file.st_ino});
+    std::shared_ptr<Stamp> stamp = is_new ? nullptr : find(file);
+    if (!stamp)
+        stamps_[{file.st_dev, file.st_ino}] = stamp =
+            std::make_shared<Stamp>(Stamp{is_new ? free_inode() : file.st_ino});
+    if (is_new) stamp->born = stamp->accessed = time;
     stamp->modified = stamp->changed = time;
     return stamp;
+}
+
+void Disk::remove(const struct stat& file) {
+    // A bound socket or a mapped library keeps its number without any descriptor.
+    if (S_ISSOCK(file.st_mode) || (S_ISREG(file.st_mode) && file.st_size >= smallest_library))
+        return;
+    const auto entry = stamps_.extract({file.st_dev, file.st_ino});
+    if (entry && entry.mapped()->inode != file.st_ino)
+        removed_.push_back({entry.key(), entry.mapped()->inode, entry.mapped()});
+}
+
+std::shared_ptr<Stamp> Disk::find(const struct stat& file) const {
+    const Key key{file.st_dev, file.st_ino};
+    if (const auto found = stamps_.find(key); found != stamps_.end()) return found->second;
+    for (const Removed& one : removed_)
+        if (one.key == key && !one.open.expired()) return one.open.lock();
+    return nullptr;
+}
+
+std::uint64_t Disk::free_inode() {
+    const auto closed = std::find_if(removed_.rbegin(), removed_.rend(),
+                                     [](const Removed& one) { return one.open.expired(); });
+    if (closed == removed_.rend()) return first_inode + ++inodes_;
+    const std::uint64_t inode = closed->inode;
+    removed_.erase(std::next(closed).base());
+    return inode;
 }
 
 }  // namespace lockstep::sandbox

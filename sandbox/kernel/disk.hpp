@@ -21,6 +21,8 @@ struct Stamp {
     std::uint64_t inode = 0;
     std::int64_t modified = epoch;
     std::int64_t changed = epoch;
+    std::int64_t accessed = epoch;  ///< reading leaves it alone, as with `noatime`
+    std::int64_t born = epoch;
 };
 
 /// Files are real. But the name of the run's folder, and the times and numbers of new files,
@@ -39,14 +41,27 @@ public:
 
     /// Null if the file is older than the run or outside its folder, and no guest has changed it.
     std::shared_ptr<Stamp> stamp_of(const struct stat& file, const std::string& path);
-    /// Records a change at this wall time. A new file gets a new number.
+    /// Records a change at this wall time. A new file gets a free number.
     std::shared_ptr<Stamp> touch(const struct stat& file, std::int64_t time, bool is_new);
+    /// The file has lost its last name. As on ext4, a new file gets its number once it is closed.
+    void remove(const struct stat& file);
 
 private:
+    using Key = std::pair<dev_t, ino_t>;
+    struct Removed {
+        Key key;
+        std::uint64_t inode = 0;
+        std::weak_ptr<Stamp> open;
+    };
+
+    std::shared_ptr<Stamp> find(const struct stat& file) const;
+    std::uint64_t free_inode();
+
     std::string folder_;
     std::string own_;
     timespec began_{};
-    std::map<std::pair<dev_t, ino_t>, std::shared_ptr<Stamp>> stamps_;
+    std::map<Key, std::shared_ptr<Stamp>> stamps_;
+    std::vector<Removed> removed_;
     std::uint64_t inodes_ = 0;
 };
 

@@ -167,6 +167,11 @@ void Network::arrive(Connection& connection, std::size_t side, Connection::Packe
         socket->state = Socket::State::Open;
         socket->changed(any_event);
     }
+    if (packet.kind == PacketKind::Bytes && connection.is_tcp && socket->is_read_shut &&
+        socket->is_write_shut) {
+        detach(connection, side)->fail(ECONNRESET);
+        return post(connection, side, {PacketKind::Reset});
+    }
     if (packet.kind == PacketKind::Bytes) socket->take({std::move(packet.bytes), {}});
     if (packet.kind == PacketKind::End) socket->take_end();
     socket->watch_peer();

@@ -276,6 +276,20 @@ TEST_CASE("world: what others do in a folder outside leaves no mark on a run") {
     CHECK(undisturbed == run(true));
 }
 
+// Not every real file system does this, but a lock must not know its file by the number alone.
+TEST_CASE("world: a new file gets the number of a removed one") {
+    if (must_skip()) return;
+    const Folder folder;
+    CHECK(apart([&] {
+              Stage stage({.folder = folder.path});
+              Puppet& guest = stage.puppet();
+              expect(guest.ask("replace file"), "ok");
+              const std::string number = guest.ask("inode file");
+              expect(guest.ask("replace file"), "ok");
+              return std::string(guest.ask("inode file") == number ? "same" : "other");
+          }) == "same");
+}
+
 TEST_CASE("world: two traces show where their runs part") {
     if (must_skip()) return;
     const Folder outside;

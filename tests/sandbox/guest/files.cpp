@@ -156,6 +156,45 @@ CASE(files, times_follow_the_clock) {
     SHOW(is_fresh("file"));
 }
 
+CASE(files, each_time_has_its_own_causes) {
+    const int file = create("file");
+    const auto show_changes = [&](const char* what, auto action) {
+        struct statx before = {};
+        struct statx after = {};
+        MUST(statx(file, "", AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_BTIME, &before));
+        nap(25 * ms);  // the kernel reads a coarse clock
+        MUST(action());
+        MUST(statx(file, "", AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_BTIME, &after));
+        const auto differs = [&](auto time) {
+            return (before.*time).tv_sec != (after.*time).tv_sec ||
+                   (before.*time).tv_nsec != (after.*time).tv_nsec;
+        };
+        say("%s: birth %d, access %d, content %d, status %d", what, differs(&statx::stx_btime),
+            differs(&statx::stx_atime), differs(&statx::stx_mtime), differs(&statx::stx_ctime));
+    };
+    const timespec only_access[2] = {{0, UTIME_NOW}, {0, UTIME_OMIT}};
+    show_changes("write", [&] { return put(file, "x"); });
+    show_changes("touch", [&] { return futimens(file, nullptr); });
+    show_changes("touch -a", [&] { return futimens(file, only_access); });
+    show_changes("chmod", [] { return chmod("file", 0640); });
+    show_changes("fchmod", [&] { return fchmod(file, 0600); });
+    show_changes("link", [] { return link("file", "same"); });
+    show_changes("rename", [] { return rename("file", "moved"); });
+}
+
+CASE(files, a_number_stays_taken_while_its_file_is_open_or_named) {
+    const int file = create("open");
+    close(create("named"));
+    const ino_t numbers[] = {status_of("open").st_ino, status_of("named").st_ino};
+    MUST(link("named", "same"));
+    MUST(unlink("named"));
+    MUST(unlink("open"));
+    create("new");
+    for (const ino_t number : numbers) SHOW(status_of("new").st_ino == number);
+    MUST(dup2(file, 20));
+    SHOW(status_of("/proc/self/fd/20").st_ino == numbers[0]);
+}
+
 CASE(files, long_listing) {
     for (int i = 0; i < 200; ++i) {
         char name[256];

@@ -202,6 +202,9 @@ bool act(const Order& order) {
         race();
     } else if (order.is("write")) {
         answer(put(open(order.word, O_WRONLY | O_CREAT, 0644), "written"));
+    } else if (order.is("replace")) {
+        unlink(order.word);
+        answer(close(creat(order.word, 0644)));
     } else if (order.is("detach")) {
         waitpid(child([] { child([] { setsid(), idle(); }); }), nullptr, 0);
         say("%d", child(idle));

@@ -166,6 +166,16 @@ CASE(tcp, half_closed) {
     SHOW(shutdown(tcp.client, 9));
 }
 
+CASE(tcp, write_after_the_peer_has_shut_both_ways) {
+    const Tcp tcp;
+    MUST(shutdown(tcp.server, SHUT_RDWR));
+    take(tcp.client);
+    SHOW(put(tcp.client, "x"));
+    await(tcp.client, 0);
+    SHOW(send_quietly(tcp.client));
+    take(tcp.server);
+}
+
 CASE(tcp, write_after_the_peer_has_closed) {
     const Tcp tcp;
     handle(SIGPIPE);
