@@ -1,5 +1,7 @@
 #include "live/explore/disturbances.hpp"
 
+#include "live/servers/versions.hpp"
+
 #include <algorithm>
 #include <cstdlib>
 #include <set>
@@ -200,13 +202,16 @@ Time able_since(const std::vector<PlayedFault>& played, const Setup& setup, std:
     return has_enough ? since : never;
 }
 
-Duration patience_after(const std::vector<PlayedFault>& played, const Setup& setup) {
+Duration patience_after(const std::vector<PlayedFault>& played, const Setup& setup,
+                        const std::string& version) {
+    const bool jumps_delay =
+        expires_by_wall_clock(setup) || live::EtcdVersion(version).expiry_waits_for_wall_clock;
     Duration patience = setup.patience;
     bool has_hit_server = false;
     for (const PlayedFault& one : played) {
         if (!one.target.is_server) continue;
         has_hit_server = true;
-        if (one.fault.kind == sim::FaultKind::ClockStep && expires_by_wall_clock(setup))
+        if (one.fault.kind == sim::FaultKind::ClockStep && jumps_delay)
             patience += {std::abs(one.fault.amount.ns)};
     }
     // A sentinel that was paused, or whose clock has jumped, does nothing for 30 s.

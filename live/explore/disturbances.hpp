@@ -7,6 +7,7 @@
 #include "live/situations/trace.hpp"
 
 #include <cstddef>
+#include <string>
 #include <vector>
 
 /// What the faults that were played mean for a lock.
@@ -29,7 +30,9 @@ std::vector<Fault> disturbances(const std::vector<PlayedFault>& played, const Se
 /// can keep the lock unseen, and no fault has begun or ended. `never` if it cannot work now.
 Time able_since(const std::vector<PlayedFault>& played, const Setup& setup, std::size_t client,
                 Time now);
-/// For how long such a client may go without a grant or an answer.
-Duration patience_after(const std::vector<PlayedFault>& played, const Setup& setup);
+/// For how long such a client may go without a grant or an answer. With the server's `version`,
+/// this allows for its known bugs, which no library can help.
+Duration patience_after(const std::vector<PlayedFault>& played, const Setup& setup,
+                        const std::string& version = "");
 
 }  // namespace lockstep::adapter

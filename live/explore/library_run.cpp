@@ -274,9 +274,11 @@ private:
         return false;
     }
 
+    Duration longest_wait() const { return patience_after(played(), setup_, result_.version); }
+
     Verdict unless_stuck(const Actor& actor, Time able, bool may_report) const {
         const Client& one = actor.client();
-        const Duration patience = patience_after(played(), setup_);
+        const Duration patience = longest_wait();
         const auto is_overdue = [&](Time since) {
             return now() - std::max(since, able) > patience.ns;
         };
@@ -320,8 +322,8 @@ private:
             }
         }
         if (is_finished) is_over_ = true;
-        if (healed_ == never || now() - std::max(healed_, last_use()) <
-                                    (patience_after(played(), setup_) * 3 + longest_start).ns)
+        if (healed_ == never ||
+            now() - std::max(healed_, last_use()) < (longest_wait() * 3 + longest_start).ns)
             return;
         const char* const text = engine_.are_servers_ready()
                                      ? "not all clients got the lock after the faults were over"

@@ -78,6 +78,12 @@ std::string known_causes(const Subject& subject, const std::string& version,
     if (broken.verdict.outcome == Outcome::ToldLate && subject.own && !subject.own->fencing)
         return "The client had checked its deadline, and was delayed before it wrote. Only the "
                "store can refuse such writes; leave out --fencing none.";
+    const live::EtcdVersion etcd(version);
+    if (broken.verdict.outcome == Outcome::Stuck && etcd.expiry_waits_for_wall_clock &&
+        std::ranges::any_of(faults, [](const PlayedFault& played) {
+            return played.fault.kind == Kind::ClockStep && played.target.is_server;
+        }))
+        return "When its wall clock jumps back, etcd 3.4 ends leases late. That is fixed in 3.5.0.";
     if (broken.verdict.outcome != Outcome::TwoHolders &&
         broken.verdict.outcome != Outcome::LostWithoutNeed)
         return "";
@@ -91,7 +97,6 @@ std::string known_causes(const Subject& subject, const std::string& version,
     };
     const bool server_was_silent = came_before({Kind::Pause, Kind::Cut, Kind::Delay}, true);
     std::vector<std::string> causes;
-    const live::EtcdVersion etcd(version);
     if (etcd.old_leader_revokes && server_was_silent)
         causes.push_back(etcd.known_bug(true));
     else if (etcd.old_leader_may_revoke && came_before({Kind::Pause}, true))

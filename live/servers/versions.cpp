@@ -10,6 +10,7 @@ EtcdVersion::EtcdVersion(const std::string& version) {
     if (std::sscanf(version.c_str(), "etcd 3.%4d.%4d", &minor, &patch) != 2) return;
     checks_own_key = minor >= 5;
     old_leader_may_revoke = true;
+    expiry_waits_for_wall_clock = minor == 4;
     old_leader_revokes = minor < 4 || (minor == 4 && patch < 31) || (minor == 5 && patch < 13);
 }
 

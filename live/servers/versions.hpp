@@ -21,6 +21,9 @@ struct EtcdVersion {
     /// can come before it learns of its successor. Source: ensureLeadership in
     /// server/etcdserver/server.go, the same in 3.5.16 and 3.6.0.
     bool old_leader_may_revoke = false;
+    /// Leases wait for their end in the order of the wall clock, so a jump can delay it. Source:
+    /// UnixNano() in lease/lessor.go of 3.4.0 to 3.4.37; 3.3.27 and 3.5.0 have none.
+    bool expiry_waits_for_wall_clock = false;
 };
 
 /// Returns what stands after this name in Redis's answer to INFO, or an empty string.

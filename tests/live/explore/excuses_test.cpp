@@ -162,6 +162,14 @@ TEST_CASE("explore-rules: a jump of the wall clock excuses only at a server that
     CHECK_FALSE(back.objects_to_check_at(11'000));
 }
 
+TEST_CASE("explore-rules: no library is stuck because etcd 3.4 ends a lease late") {
+    Sketch run("etcd");
+    run.fault(Kind::ClockStep, party_a, 1'000, 2'000).fault.amount = seconds(500);
+    run.fault(Kind::ClockStep, party_n1, 1'000, 2'000).fault.amount = seconds(80);
+    CHECK(patience_after(run.played, run.setup, "etcd 3.4.23") == seconds(95));
+    CHECK(patience_after(run.played, run.setup, "etcd 3.5.16") == seconds(15));
+}
+
 TEST_CASE("explore-rules: drift excuses only beyond the bound") {
     Sketch run;
     run.fault(Kind::ClockDrift, party_a, 0, 30'000).fault.ppm = -5'000;

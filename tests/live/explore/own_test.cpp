@@ -174,6 +174,12 @@ TEST_CASE("own-clients: a known bug is named only for its version, and only afte
     CHECK(cause("ZooKeeper 3.8.0", milliseconds(6'100)).empty());
     CHECK(cause("etcd 3.4.23", milliseconds(500)).empty());
     CHECK(cause("etcd 3.4.23", seconds(60)).empty());
+
+    const adapter::PlayedFault jump{own_fault(sim::FaultKind::ClockStep, "n1"), {true, 0}, {}};
+    const adapter::BrokenPromise stuck{"stuck", {adapter::Outcome::Stuck}, seconds(30).ns};
+    CHECK_FALSE(adapter::known_causes(etcd, "etcd 3.4.23", stuck, {jump}).empty());
+    CHECK(adapter::known_causes(etcd, "etcd 3.4.23", stuck, {pause}).empty());
+    CHECK(adapter::known_causes(etcd, "etcd 3.5.16", stuck, {jump}).empty());
 }
 
 TEST_CASE("own-clients: no library is blamed for the old leader of any etcd 3") {
