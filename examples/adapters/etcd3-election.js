@@ -12,8 +12,10 @@ let leads = false;
 const verbs = {
   acquire: () => new Promise((resolve, reject) => {
     const mine = (campaign = election.campaign(String(process.pid)));
-    mine.on('elected', () => resolve((leads = mine === campaign)));
+    let failed = false; // a campaign can still be elected after its error
+    mine.on('elected', () => failed || resolve((leads = mine === campaign)));
     mine.on('error', (error) => {
+      failed = true;
       if (leads && mine === campaign) say('lost');
       reject(error);
     });
