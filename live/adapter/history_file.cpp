@@ -8,6 +8,7 @@
 #include "live/situations/judge.hpp"
 #include "posix/pipe.hpp"
 #include "text/paths.hpp"
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -179,6 +180,27 @@ bool may_lose_counters(const Fault& fault) {
            (fault.kind == Fault::Kind::ServerKill && fault.to != never && !fault.is_durable);
 }
 
+/// A history cannot order two grants whose calls overlap. But a grant is the later one if no fault
+/// can have held it back, or if it is still confirmed a lease after it came.
+Verdict check_waiters_tokens(const Trace& trace, const Setup& setup) {
+    if (setup.permits > 1) return {};
+    const Beliefs beliefs(trace, setup);
+    std::uint64_t highest = 0;
+    for (const Hold& hold : trace.holds) {
+        if (!hold.token || hold.is_shared) continue;
+        const std::uint64_t token = *hold.token;
+        highest = std::max(highest, token);
+        if (token == highest) continue;
+        const std::vector<Call> checks = beliefs.counted(hold);
+        if (!checks.empty() && (beliefs.is_undisturbed(hold, hold.granted) ||
+                                checks.back().asked > hold.granted + setup.past_lease().ns))
+            return {Outcome::BadToken,
+                    fmt::format("{} got token {}, after an earlier holder had got {}",
+                                client_name(hold.client), token, highest)};
+    }
+    return {};
+}
+
 }  // namespace
 
 Verdict check_tokens(const Trace& trace, const Setup& setup, const std::string& stem) {
@@ -206,6 +228,7 @@ Verdict check_tokens(const Trace& trace, const Setup& setup, const std::string& 
         if (const history::Finding& tokens = report.of(history::PropertyId::Lock2);
             tokens.violations > 0)
             verdict.add({Outcome::BadToken, tokens.violation.text});
+        verdict.add(check_waiters_tokens(part, setup));
     }
     ::unlink((stem + ".tokens.jsonl").c_str());
     return verdict;
@@ -229,7 +252,9 @@ Verdict check_history(const Trace& trace, const Setup& setup, const std::string&
     for (const auto id : {history::PropertyId::Fence2, history::PropertyId::Belief1})
         if (const history::Finding& finding = report.of(id); finding.violations > 0)
             return {Outcome::TwoHolders, finding.violation.text};
-    if (report.of(history::PropertyId::Lock2).violations == 0) return {};
+    if (report.of(history::PropertyId::Lock2).violations == 0 &&
+        !is_failure(check_waiters_tokens(trace, setup).outcome))
+        return {};
     if (trace.old_leader_back == never || setup.teamwork() != Teamwork::Failover)
         if (Verdict tokens = check_tokens(trace, setup, stem); is_failure(tokens.outcome))
             return tokens;

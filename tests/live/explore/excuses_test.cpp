@@ -170,6 +170,21 @@ TEST_CASE("explore-rules: no library is stuck because etcd 3.4 ends a lease late
     CHECK(patience_after(run.played, run.setup, "etcd 3.5.16") == seconds(15));
 }
 
+TEST_CASE("explore-rules: a waiter's token must exceed that of a client that has overtaken it") {
+    Sketch run;
+    run.hold(party_a, 2'000, 2'010, 2'100, 3'000).token = 8;
+    Hold& waiter = run.hold(party_b, 1'000, 5'000, 5'100, 9'500);
+    waiter.token = 9;
+    CHECK_FALSE(run.objects());
+    waiter.token = 7;
+    CHECK(run.outcome() == Outcome::BadToken);
+    // Now the waiter's grant may be the older one.
+    run.fault(Kind::Pause, party_b, 1'001, 4'990);
+    CHECK_FALSE(run.objects());
+    waiter.confirmations.push_back({1, Verb::Check, ms(9'000), ms(9'001), Answer::Ok});
+    CHECK(run.outcome() == Outcome::BadToken);
+}
+
 TEST_CASE("explore-rules: drift excuses only beyond the bound") {
     Sketch run;
     run.fault(Kind::ClockDrift, party_a, 0, 30'000).fault.ppm = -5'000;
