@@ -177,9 +177,24 @@ private:
             fault.duration += seconds(pick({0, 2, 4}));
         if (fault.kind == sim::FaultKind::ClockDrift) fault.duration = episode_.length;
         fault.duration = std::min(fault.duration, in_whole_ms(episode_.length - at));
+        if (!is_of_server && knows_calls_) add_slow_replies(fault);
         episode_.faults.push_back(fault);
         if (!is_of_server) add_step_back(fault);
         return fault.kind == sim::FaultKind::ClockDrift ? at : at + fault.duration;
+    }
+
+    /// A deadline that counts from the reply fails only if the last reply before a cut was slow.
+    void add_slow_replies(const sim::Fault& cut) {
+        if (cut.kind != sim::FaultKind::Cut || cut.trigger || cut.duration <= setup_.lease ||
+            cut.start <= setup_.lease || in_tenths(3))
+            return;
+        sim::Fault delay = cut;
+        delay.kind = sim::FaultKind::Delay;
+        delay.direction = sim::Direction::In;
+        delay.amount = leases(20, 55);
+        delay.duration = leases(60, 100);
+        delay.start = cut.start - delay.duration;
+        episode_.faults.push_back(delay);
     }
 
     /// A deadline on the wall clock fails only if that clock jumps back while the holder cannot

@@ -109,6 +109,21 @@ TEST_CASE("explore-drawing: the wall clock of a holder often jumps back while it
     CHECK(meetings >= 8);
 }
 
+TEST_CASE("explore-drawing: replies to a client are often slow just before it is cut off") {
+    const Subject subject = subject_on("redis");
+    int pairs = 0;
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+        const sim::FaultPlan faults = drawn_episode(subject, seed).faults;
+        for (const sim::Fault& delay : faults)
+            for (const sim::Fault& cut : faults)
+                if (delay.kind == sim::FaultKind::Delay && delay.direction == sim::Direction::In &&
+                    cut.kind == sim::FaultKind::Cut && cut.aim.name == delay.aim.name &&
+                    cut.start == delay.start + delay.duration)
+                    ++pairs;
+    }
+    CHECK(pairs >= 15);
+}
+
 TEST_CASE("explore-drawing: an agenda does not depend on when it is read") {
     const Setup setup = subject_on("redis").setup;
     Agenda often(setup, 7, 1);
