@@ -189,11 +189,12 @@ bool has_same_files(const OpenRepro& open, const adapter::EpisodeResult& result)
 }
 
 /// Any change of a program shifts its timing, and that alone can hide a failure. So this looks for
-/// the failure with slightly later faults, and then with other seeds.
+/// the failure with slightly later faults, then with other seeds, and then with drawn faults.
 ExitCode print_miss(const OpenRepro& open, const adapter::Played& first,
                     const harness::Paint& paint) {
     constexpr std::int64_t shifts = 5;
-    constexpr std::int64_t other_runs = shifts + 5;
+    constexpr std::int64_t similar_runs = shifts + 5;
+    constexpr std::int64_t other_runs = similar_runs + 5;
     const Duration step = milliseconds(open.runner.subject.setup.lease.ns / milliseconds(16).ns);
     const std::string kind = harness::printable(open.repro.kind);
     for (std::int64_t run = 1; run <= other_runs; ++run) {
@@ -203,8 +204,13 @@ ExitCode print_miss(const OpenRepro& open, const adapter::Played& first,
             episode.length += step * run;
             for (sim::Fault& fault : episode.faults) fault.start += step * run;
             change = fmt::format("all faults {} later", harness::span_text(step * run));
+        } else if (run > similar_runs) {
+            episode = adapter::drawn_episode(
+                open.runner.subject,
+                episode.seed + static_cast<std::uint64_t>(run - similar_runs - 1));
+            change = fmt::format("the faults of --seed {}", episode.seed);
         } else {
-            episode.seed += static_cast<std::uint64_t>(other_runs + 1 - run);
+            episode.seed += static_cast<std::uint64_t>(similar_runs + 1 - run);
             change = fmt::format("seed = {} in [episode]", episode.seed);
         }
         const auto played = open.runner.play({episode});
@@ -218,13 +224,13 @@ ExitCode print_miss(const OpenRepro& open, const adapter::Played& first,
     if (!has_same_files(open, first.result)) {
         const ExitCode code = print_verdict(open.repro, open.runner.subject, first, paint);
         fmt::print(
-            "  {} similar runs did not show it either. For a rare race, explore again with "
+            "  {} other runs did not show it either. For a rare race, explore again with "
             "--seeds\n",
             other_runs);
         return code;
     }
     fmt::print(
-        "{}  {} did not occur, nor in {} similar runs. But no file is known to have changed, so "
+        "{}  {} did not occur, nor in {} more runs. But no file is known to have changed, so "
         "this other run shows no repair. Explore again with --seeds\n",
         paint(harness::Tone::Warn, "INCONCLUSIVE"), kind, other_runs);
     return ExitCode::Inconclusive;

@@ -133,6 +133,8 @@ std::vector<std::string> SeedsReport::not_tested() const {
     if (rows.size() < seeds.count)
         gaps.insert(gaps.begin(), fmt::format("{} of the seeds", seeds.count - rows.size()));
     if (!subject.own) gaps.emplace_back("a free lock that stays unused (the situations test that)");
+    if (!subject.own && !subject.setup.is_wrapper)
+        gaps.emplace_back("a lease that ends during a slow check");
     if (subject.setup.is_wrapper) gaps.emplace_back("a wrapper that dies without its job");
     if (subject.setup.servers() == 0)
         gaps.emplace_back("races between two file operations of one call");

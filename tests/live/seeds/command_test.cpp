@@ -130,6 +130,21 @@ TEST_CASE("seeds: a change that only makes a failure rarer is no repair") {
     CHECK(says(again, "but not in the run above"));
 }
 
+TEST_CASE("seeds: a failure that now needs more than its shrunk run is no repair", "[long]") {
+    if (!can_explore_redis()) return;
+    const LockProject project;
+    project.edit("lock.py", "main()",
+                 "if True:\n"
+                 "    Mutex.acquire = Mutex.check = lambda self: True\n"
+                 "main()");
+    REQUIRE(project.explore("mutex", "--seeds 1").code == 1);
+    // The shrunk run has only two clients.
+    project.edit("lock.py", "if True:", "if os.uname().nodename == 'client-c':");
+    const Answer again = project.run("replay .lockstep/repros/*.toml");
+    CHECK(again.code == 1);
+    CHECK(says(again, "With the faults of --seed "));
+}
+
 TEST_CASE("seeds: a failure is shrunk, and replays twenty times", "[long]") {
     if (!can_explore_redis()) return;
     const LockProject project;
