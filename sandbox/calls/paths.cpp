@@ -135,7 +135,7 @@ Answer take_name(const Call& call, const Arguments& changed, const Location& pla
     const posix::Descriptor held(::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
     const Answer answer = call.really(call.number, changed);
     struct stat file{};
-    if (answer == 0 && ::fstat(held.get(), &file) == 0 && file.st_nlink == 0)
+    if (answer == 0 && held && ::fstat(held.get(), &file) == 0 && file.st_nlink == 0)
         call.kernel.disk.remove(file);
     return answer;
 }
