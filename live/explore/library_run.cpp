@@ -131,6 +131,7 @@ private:
         player_->reach(client, point);
     }
 
+    /// Tells the other clients if this fault silences one, so that a holder may stay longer.
     /// A stall in the middle of a call is left out, because it does most harm if the lock moves.
     void announce(const PlayedFault& one) {
         using enum sim::FaultKind;

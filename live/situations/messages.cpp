@@ -93,8 +93,8 @@ Verdict overtake(Stage& stage, Client& slow, Client& next, const Trap& trap, Pha
     const bool is_release = phase == Phase::Release;
     const bool moved = move_lock(stage, slow, next, trap, is_forced);
     // The delay goes on, so that a holder that waits for its renewal shows whether it knows.
-    // It lasts for more than a lease. If `next` cannot renew, it then loses the lock before the
-    // late message arrives, and that message does not get the blame.
+    // With renewals, wait for more than a lease. If those of `next` are broken, it loses the lock
+    // before the late message arrives, so that message does not get the blame.
     if (moved)
         stage.wait([&] { return !slow.holds(); },
                    setup.renews ? std::max(setup.lease, time_to_notice) + milliseconds(300)

@@ -54,7 +54,7 @@ Location locate_argument(const Call& call, std::size_t position, bool is_at, Arg
 
 /// Records that the file has changed now. Returns null if there is no such file.
 std::shared_ptr<Stamp> touch(const Call& call, const Location& place, bool is_new);
-/// The same for a change that leaves the content alone. Also null if the file has no stamp.
+/// Sets only the file's ctime to now. Returns null if the file is missing or has no stamp.
 std::shared_ptr<Stamp> touch_status(const Call& call, const Location& place, int flags = 0);
 /// Records that the folder around this place has gained or lost a name now.
 void touch_folder_of(const Call& call, const Location& place);

@@ -128,10 +128,10 @@ Answer get_folder(const Call& call) {
 
 enum class Effect : std::uint8_t { None, SetsRights, Changes, Makes, Links, Moves, Removes };
 
-/// Makes a call that removes or replaces the name at this place.
+/// Runs unlink, rmdir or rename, and tells the disk if a file has lost its last name.
 Answer take_name(const Call& call, const Arguments& changed, const Location& place) {
     const std::string path = place.for_us(call);
-    // While this is open, no other file can get the real number.
+    // This descriptor lets us count the file's links after its name is gone.
     const posix::Descriptor held(::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
     const Answer answer = call.really(call.number, changed);
     struct stat file{};

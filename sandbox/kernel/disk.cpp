@@ -74,7 +74,7 @@ std::shared_ptr<Stamp> Disk::touch(const struct stat& file, std::int64_t time, b
 }
 
 void Disk::remove(const struct stat& file) {
-    // A bound socket or a mapped library keeps its number without any descriptor.
+    // A socket may still be bound, and a library still mapped. So their inodes are never reused.
     if (S_ISSOCK(file.st_mode) || (S_ISREG(file.st_mode) && file.st_size >= smallest_library))
         return;
     const auto entry = stamps_.extract({file.st_dev, file.st_ino});
