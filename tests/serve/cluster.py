@@ -118,8 +118,11 @@ class Server:
         return self.log_file.read_text()
 
     def signal(self, number: int) -> None:
+        """After SIGSTOP, returns only when no thread can answer any more."""
         assert self.process
         self.process.send_signal(number)
+        if number == signal.SIGSTOP and self.process.returncode is None:
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def stop(self, number: int = 15) -> int:
         """Sends SIGTERM or another signal, and returns the exit code."""
