@@ -22,6 +22,13 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 if(DEFINED ENV{CI})
   list(APPEND own_options -Werror)
+elseif(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # Each of these warnings needs an analysis of its own, so the everyday build leaves them to CI.
+  foreach(warning IN ITEMS array-bounds dangling-pointer format-overflow format-truncation
+      infinite-recursion maybe-uninitialized misleading-indentation mismatched-new-delete nonnull
+      restrict sequence-point stringop-overflow stringop-overread uninitialized use-after-free)
+    list(APPEND own_options -Wno-${warning})
+  endforeach()
 endif()
 
 # Makes file names in messages start at the root of the checkout.

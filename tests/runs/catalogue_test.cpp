@@ -7,6 +7,7 @@
 #include "harness/tally.hpp"
 #include "tests/support/catch.hpp"
 
+#include <cstdlib>
 #include <string>
 #include <vector>
 
@@ -27,9 +28,10 @@ std::uint64_t reached(const Outcome& outcome, Mark mark) {
 }
 
 TEST_CASE("runs: a few seeds of every scenario go as it says") {
+    const std::uint64_t seeds = std::getenv("LOCKSTEP_LONG_TESTS") != nullptr ? 4 : 1;
     for (const CatalogueFile& file : catalogue_files()) {
         const auto scenario = named(file.name);
-        for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
             const Outcome outcome = run(scenario, seed);
             const Judgement judgement = judge(demands_of(scenario, seed).value(), outcome);
             INFO(file.name << " seed " << seed << " " << outcome.end_detail);
