@@ -181,7 +181,8 @@ bool may_lose_counters(const Fault& fault) {
 }
 
 /// A history cannot order two grants whose calls overlap. But a grant is the later one if no fault
-/// can have held it back, or if it is still confirmed a lease after it came.
+/// can have held it back, or if it is still confirmed a lease after it came. A holder that never
+/// renews knows by its own clock when its grant is over, so any confirmation will do.
 Verdict check_waiters_tokens(const Trace& trace, const Setup& setup) {
     if (setup.permits > 1) return {};
     const Beliefs beliefs(trace, setup);
@@ -192,7 +193,7 @@ Verdict check_waiters_tokens(const Trace& trace, const Setup& setup) {
         highest = std::max(highest, token);
         if (token == highest) continue;
         const std::vector<Call> checks = beliefs.counted(hold);
-        if (!checks.empty() && (beliefs.is_undisturbed(hold, hold.granted) ||
+        if (!checks.empty() && (!setup.renews || beliefs.is_undisturbed(hold, hold.granted) ||
                                 checks.back().asked > hold.granted + setup.past_lease().ns))
             return {Outcome::BadToken,
                     fmt::format("{} got token {}, after an earlier holder had got {}",

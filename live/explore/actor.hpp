@@ -45,7 +45,7 @@ public:
     /// Sets the client's goal, and asks it the next question.
     void act();
 
-    /// Another client has fallen silent, for longer than a lease.
+    /// A client has fallen silent, for longer than a lease.
     void notice_silence();
     void set_paused(bool is_paused);
     /// The client stays down until restart().

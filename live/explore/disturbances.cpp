@@ -79,6 +79,13 @@ private:
             Fault{kind, client, played.from, end_of_effect(all_, played, setup_)});
     }
 
+    void add_cut(const PlayedFault& played, std::size_t client, bool is_partial) {
+        const auto of_replies = played.target.is_server ? sim::Direction::Out : sim::Direction::In;
+        Fault& fault = add(Fault::Kind::Cut, played, client);
+        fault.is_partial = is_partial;
+        fault.stops_requests = !is_partial && played.fault.direction != of_replies;
+    }
+
     void add_of_network(const PlayedFault& played) {
         const sim::FaultKind kind = played.fault.kind;
         const HitLinks links(played, setup_);
@@ -88,8 +95,7 @@ private:
             else if (kind == sim::FaultKind::Delay)
                 add(Fault::Kind::Delay, played, client).is_partial = true;
             else
-                add(Fault::Kind::Cut, played, client).is_partial =
-                    links.servers.size() < setup_.servers();
+                add_cut(played, client, links.servers.size() < setup_.servers());
         }
         if (!links.is_among_servers) return;
         Fault& fault = add(Fault::Kind::ServerLink, played);

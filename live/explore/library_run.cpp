@@ -105,7 +105,7 @@ private:
             const auto reach = [this, i](std::string_view point) { arrive(i, point); };
             const auto must_stay = [this] {
                 judge();
-                return suspected_ != never;
+                return suspected_ != never || fallen_.has_value();
             };
             actors_.emplace_back(
                 i, episode_.seed, setup_, engine_, trace_,
@@ -131,7 +131,7 @@ private:
         player_->reach(client, point);
     }
 
-    /// Tells the other clients if this fault silences one, so that a holder may stay longer.
+    /// Tells the clients if this fault silences one of them, so that a holder may stay longer.
     /// A stall in the middle of a call is left out, because it does most harm if the lock moves.
     void announce(const PlayedFault& one) {
         using enum sim::FaultKind;
@@ -140,7 +140,8 @@ private:
                             fault.duration > setup_.lease;
         if (one.target.is_server || !(stalls || fault.kind == CrashKill)) return;
         for (Actor& actor : actors_)
-            if (actor.client().number() != one.target.number) actor.notice_silence();
+            if (fault.kind == Cut || actor.client().number() != one.target.number)
+                actor.notice_silence();
     }
 
     void heal(FaultPlayer& player) {
@@ -237,18 +238,30 @@ private:
         });
     }
 
-    /// Reading the history takes time, so that waits for a token that has not risen.
+    /// Reading the history takes time, so that waits for a token that has not risen. Its grant may
+    /// only have come late, so its holder stays until such a grant would be over.
     void judge_tokens() {
         bool has_fallen = false;
         for (; tokens_seen_ < trace_.holds.size(); ++tokens_seen_)
             if (const Hold& hold = trace_.holds[tokens_seen_]; hold.token && !hold.is_shared) {
-                has_fallen = has_fallen || hold.token <= last_token_;
+                if (hold.token <= last_token_ && setup_.permits == 1) {
+                    has_fallen = true;
+                    fallen_ = tokens_seen_;
+                }
                 last_token_ = hold.token;
             }
-        if (!has_fallen || setup_.permits > 1) return;
+        if (fallen_ && !is_on_probation(trace_.holds[*fallen_]))
+            fallen_.reset();
+        else if (!has_fallen)
+            return;
         if (const Verdict verdict = check_tokens(trace_, setup_, files_.stem);
             verdict.outcome == Outcome::BadToken)
             fail(verdict, now());
+    }
+
+    bool is_on_probation(const Hold& hold) const {
+        return hold.ended == never &&
+               now() < hold.granted + (setup_.past_lease() + time_to_notice).ns;
     }
 
     /// When a client last had the use of the lock.
@@ -409,6 +422,7 @@ private:
     std::size_t faults_seen_ = 0;
     std::size_t tokens_seen_ = 0;
     std::optional<std::uint64_t> last_token_;
+    std::optional<std::size_t> fallen_;  ///< the grant that is watched, as its token has not risen
 };
 
 }  // namespace

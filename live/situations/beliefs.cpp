@@ -123,8 +123,39 @@ bool Beliefs::is_excused(const Hold& hold, Time time) const {
     });
 }
 
+/// A late `ok` may only pass on a reply that a fault has held back, which is like a pause right
+/// before a write. But an `ok` after a wait that brought no reply is the library's own claim.
+Time Beliefs::end_of_vain_wait(const Call& check) const {
+    // From the adapter's decision until its answer is read.
+    const Duration time_to_answer = std::min(setup_.ttl / 20, milliseconds(100)) + trace_.stall * 2;
+    Time end = check.answered - time_to_answer.ns;
+    if (end <= check.asked) return check.asked;
+    Time unheard_until = check.asked;  // no server has seen a request of this check before
+    bool is_silenced = false;
+    bool may_be_held_back = false;
+    for (const Fault& fault : trace_.faults) {
+        if (!fault.hits(check.client) || fault.from > check.answered || fault.to < check.asked)
+            continue;
+        const bool silences = fault.kind == Fault::Kind::Cut ||
+                              (fault.kind == Fault::Kind::Delay && !fault.is_partial);
+        if (fault.stops_requests && fault.from < unheard_until)
+            unheard_until = std::max(unheard_until, fault.to);
+        if (fault.kind == Fault::Kind::Pause)
+            end = std::min(end, fault.from - time_to_answer.ns);
+        else if (silences && fault.to > check.answered)
+            is_silenced = true;
+        else if (is_stall(fault.kind))
+            may_be_held_back = true;
+    }
+    if (!is_silenced || may_be_held_back) end = std::min(end, unheard_until);
+    return std::max(check.asked, end);
+}
+
 std::vector<Call> Beliefs::counted(const Hold& hold) const {
     std::vector<Call> checks = hold.confirmations;
+    for (Call& check : checks)
+        if (const Time end = end_of_vain_wait(check); end > check.asked && !is_excused(hold, end))
+            check.asked = end;
     std::erase_if(checks, [&](const Call& check) { return is_excused(hold, check.asked); });
     return checks;
 }

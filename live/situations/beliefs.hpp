@@ -27,7 +27,8 @@ public:
 
     /// True if no library could have known at this time that the hold was over.
     bool is_excused(const Hold& hold, Time time) const;
-    /// The confirmations that are not excused.
+    /// The confirmations that are not excused. One that has waited for a silent server counts as
+    /// asked when that wait ended.
     std::vector<Call> counted(const Hold& hold) const;
     /// False for a grant that the network has delayed, and that the client never confirmed. Such a
     /// delay is like a pause right before a write, which no library can prevent.
@@ -54,6 +55,7 @@ private:
     Time noticed_by(std::size_t client, Time event) const;
     bool has_caught_grant(const Fault& pause, const Hold& hold) const;
     bool is_held_back(const Hold& hold) const;
+    Time end_of_vain_wait(const Call& check) const;
 
     const Trace& trace_;
     const Setup& setup_;

@@ -253,6 +253,7 @@ void Stage::pause(Client& client) {
 
 void Stage::cut(Client& client, std::size_t first_server) {
     record(Fault::Kind::Cut, client, "is cut off");
+    trace_.faults.back().stops_requests = first_server == 0;
     client.line().cut(first_server);
 }
 

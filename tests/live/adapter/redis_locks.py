@@ -4,6 +4,7 @@
 
 Without flaws, each kind is correct. Each flaw is explained where it acts.
 """
+import contextlib
 import os
 import random
 import select
@@ -73,6 +74,11 @@ class Mutex:
 
     def acquire(self):
         self.me = os.urandom(8).hex()
+        if "early-token" in FLAWS:  # draws the token before it takes the lock
+            token = self.redis.ask("INCR", "early")
+            return self.call(self.TAKE) and token
+        if "late-expiry" in FLAWS:  # gives the key its expiry in a second step
+            return self.redis.ask("SETNX", "job", self.me) > 0 and self.call(self.RENEW) > 0
         try:
             token = self.call(self.TAKE)
         except OSError:
@@ -95,6 +101,8 @@ class Mutex:
     def release(self):
         if "lazy-release" in FLAWS:  # only stops renewing
             return True
+        if "two-step-release" in FLAWS:  # the key may change hands between the look and the deletion
+            return self.redis.ask("GET", "job") == self.me and self.redis.ask("DEL", "job") > 0
         return self.call(self.DROP) > 0
 
 
@@ -113,6 +121,31 @@ class OneLease(Mutex):
 
     def check(self):
         return time.monotonic() < self.deadline or "never-stops" in FLAWS
+
+
+class Deadline(Mutex):
+    """Renews in each check, and works through errors until its own deadline."""
+
+    def __init__(self):
+        self.redis = Redis(SERVERS[0], TTL * 0.8)
+
+    def extend(self, action):
+        sent = time.monotonic()
+        result = action()
+        if "counts-from-reply" in FLAWS:
+            sent = time.monotonic()
+        self.deadline = sent + TTL * 0.9 if result else 0
+        return result
+
+    def acquire(self):
+        return self.extend(super().acquire)
+
+    def check(self):
+        began = time.monotonic()
+        with contextlib.suppress(OSError):
+            self.extend(super().check)
+        # looks-first: does not look at the clock again after a renewal that has timed out
+        return (began if "looks-first" in FLAWS else time.monotonic()) < self.deadline
 
 
 class Resending(OneLease):
@@ -284,7 +317,7 @@ class Failover(Mutex):
 def main():
     kinds = {"mutex": Mutex, "one-lease": OneLease, "resending": Resending, "listening": Listening,
              "by-client-clock": ByClientClock, "queue": Queue, "semaphore": Semaphore, "read-write": ReadWrite,
-             "remembering": Remembering, "redlock": Redlock, "failover": Failover}
+             "remembering": Remembering, "deadline": Deadline, "redlock": Redlock, "failover": Failover}
     lock = kinds[KIND]()
     print("lockstep: ready", flush=True)
     for verb in map(str.strip, sys.stdin):

@@ -130,6 +130,20 @@ TEST_CASE("explore-runs: some holders stay until the lease of a dead client is o
     CHECK((text.find("client-a releases") > text.find("client-b starts again")) == stays);
 }
 
+TEST_CASE("explore-runs: a holder whose token has fallen stays until its grant has proved real") {
+    const bool is_wrong = GENERATE(false, true);
+    const std::optional<Subject> subject = redis_lock(is_wrong ? "mutex early-token" : "mutex");
+    if (!subject) return;
+    sim::Fault pause = planned(sim::FaultKind::Pause, "", 0, 1'700);
+    pause.aim.by = sim::Aim::By::Trigger;
+    pause.trigger = sim::Trigger{sim::Trigger::On::Message, "acquire-reply", std::nullopt};
+    std::string texts;
+    for (std::uint64_t seed = 1; seed <= 2; ++seed)
+        texts += played_text(*subject, {seed, 2, milliseconds(1'701), {pause}});
+    INFO(texts);
+    CHECK(has_part(texts, "bad-token\n") == is_wrong);
+}
+
 TEST_CASE("explore-runs: clients that never work again are stuck, and an idle run is no pass") {
     const std::optional<Subject> subject = redis_lock("mutex no-reconnect");
     if (!subject) return;

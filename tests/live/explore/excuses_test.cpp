@@ -181,8 +181,49 @@ TEST_CASE("explore-rules: a waiter's token must exceed that of a client that has
     // Now the waiter's grant may be the older one.
     run.fault(Kind::Pause, party_b, 1'001, 4'990);
     CHECK_FALSE(run.objects());
+    Sketch one_lease = run;
+    one_lease.setup.renews = false;
+    CHECK_FALSE(one_lease.objects());
+    one_lease.trace.holds.back().confirmations.push_back(
+        {1, Verb::Check, ms(6'100), ms(6'101), Answer::Ok});
+    CHECK(one_lease.outcome() == Outcome::BadToken);
     waiter.confirmations.push_back({1, Verb::Check, ms(9'000), ms(9'001), Answer::Ok});
     CHECK(run.outcome() == Outcome::BadToken);
+}
+
+TEST_CASE("explore-rules: a late ok counts, unless a reply or the client may have been held back") {
+    Sketch run;
+    Call& check = run.hold(party_a, 8'990, 9'000, 10'000, 13'000).confirmations.back();
+    check.answered = ms(12'000);
+    run.hold(party_b, 9'100, 11'000, 11'001, 11'100);
+    PlayedFault& cut = run.fault(Kind::Cut, party_a, 9'500, 20'000, {party_n1});
+    CHECK(run.outcome() == Outcome::ToldLate);
+    SECTION("the answer may have been decided before the next grant") {
+        check.answered = ms(11'050);
+    }
+    SECTION("the machine stalled") {
+        run.trace.stall = milliseconds(600);
+    }
+    SECTION("the client was paused") {
+        run.fault(Kind::Pause, party_a, 10'900, 11'100);
+    }
+    SECTION("a delayed reply may have come during the cut") {
+        cut.from = ms(10'500);
+        CHECK(run.objects());
+        run.fault(Kind::Delay, party_a, 9'500, 11'000, {party_n1});
+    }
+    SECTION("the request got through before a cut that is over") {
+        cut.to = ms(11'999);
+        CHECK(run.objects());
+        cut.from = ms(10'001);
+    }
+    SECTION("a cut that is over has stopped only replies") {
+        cut.to = ms(11'999);
+        cut.fault.direction = sim::Direction::Out;
+        CHECK(run.objects());
+        std::swap(cut.target, cut.peers.front());
+    }
+    CHECK_FALSE(run.objects());
 }
 
 TEST_CASE("explore-rules: drift excuses only beyond the bound") {
