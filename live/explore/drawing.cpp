@@ -184,7 +184,8 @@ private:
     }
 
     /// A deadline that counts from the reply fails only if the last reply before a cut was slow.
-    void add_slow_replies(const sim::Fault& cut) {
+    /// That reply must still get through.
+    void add_slow_replies(sim::Fault& cut) {
         if (cut.kind != sim::FaultKind::Cut || cut.trigger || cut.duration <= setup_.lease ||
             cut.start <= setup_.lease || in_tenths(3))
             return;
@@ -195,6 +196,7 @@ private:
         delay.duration = leases(60, 100);
         delay.start = cut.start - delay.duration;
         episode_.faults.push_back(delay);
+        if (delay.amount > setup_.lease / 3) cut.direction = sim::Direction::Out;
     }
 
     /// A deadline on the wall clock fails only if that clock jumps back while the holder cannot
