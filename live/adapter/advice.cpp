@@ -42,7 +42,8 @@ std::string for_late_holder(const Situation& situation, const Setup& setup) {
     return runs_on(setup, "ZooKeeper")
                ? "Stop at SUSPENDED, not only at LOST: a client that reaches no server does not "
                  "hear that its session has expired."
-               : "Stop by your own clock: one TTL after the last successful renewal was sent.";
+               : "Stop by your own clock: one TTL after the last successful renewal was sent. "
+                 "In a check, read that clock last.";
 }
 
 std::string for_two_holders(const Situation& situation, const Setup& setup) {
@@ -97,9 +98,9 @@ std::string for_stuck(const Situation& situation, const Setup& setup) {
     if (lives_in_session(setup))
         return "Give each request a timeout. After an unknown outcome, close the session, because "
                "it may hold the lock.";
-    return "Give each entry an expiry, and each request a timeout. After an unknown outcome, look "
-           "for "
-           "your own entry before you make another. If the lease is only long, raise --patience.";
+    return "Give each entry its expiry in the step that makes it, and each request a timeout. "
+           "After an unknown outcome, look for your own entry before you make another. If the "
+           "lease is only long, raise --patience.";
 }
 
 std::string for_needless_loss(const Situation& situation, const Setup& setup) {

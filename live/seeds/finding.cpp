@@ -38,16 +38,16 @@ const char* situation_like(const sim::Fault& fault, Outcome outcome, const Setup
     const bool is_double_grant = outcome == Outcome::TwoHolders;
     if (fault.kind == ClockStep) return aims_at_server(fault) ? "server-restarted" : "clock-ahead";
     if (aims_at_server(fault) && setup.servers() > 1) return "minority-paused";
-    if (aims_at_server(fault))
-        return fault.kind == CrashKill && !is_double_grant && outcome != Outcome::Stuck
-                   ? "server-restarted"
-                   : "outage-paused";
+    // To a client, a single server that stalls is like a stall of its own network.
+    if (aims_at_server(fault) && outcome == Outcome::Stuck) return "outage-paused";
+    if (aims_at_server(fault) && fault.kind == CrashKill)
+        return is_double_grant ? "outage-paused" : "server-restarted";
     if (is_double_grant && fault.kind == Reset) return "waiter-reset";
     if (is_double_grant && fault.kind == CrashKill)
         return fault.aim.name == "holder" ? "two-waiters" : "waiter-killed";
     if (is_double_grant) return "waiter-paused";
     if (fault.kind == CrashKill) return "holder-killed";
-    return fault.kind == Pause ? "holder-paused" : "holder-cut-off";
+    return fault.kind == Pause && !aims_at_server(fault) ? "holder-paused" : "holder-cut-off";
 }
 
 /// The line without its numbers, and without the letter of its client.
@@ -122,6 +122,15 @@ std::string advice_for(const Subject& subject, const Episode& episode,
     const std::string_view name = situation->name;
     if (name == "clock-ahead" && (outcome == Outcome::ToldLate || outcome == Outcome::NeverTold))
         return "Keep the holder's deadline on a monotonic clock. " + advice(outcome);
+    const bool has_entries = subject.setup.expiry != Expiry::Connection;
+    const std::string or_late_release =
+        " Or a late release or cleanup has freed another client's lock. " +
+        advice(Outcome::ReleasedAnothers);
+    if (outcome == Outcome::Stuck && name == "outage-paused" && has_entries)
+        return advice(outcome) + " Give each entry its expiry in the step that makes it.";
+    // With several faults, the one that hit the holder need not be what cost it the lock.
+    if (outcome == Outcome::ToldLate && episode.faults.size() > 1 && has_entries)
+        return advice(outcome) + or_late_release;
     if (outcome != Outcome::TwoHolders) return advice(outcome);
     // The server has ended a lease early, and its holder has not noticed.
     if (name == "server-restarted") return advice(Outcome::ToldLate);
@@ -133,10 +142,11 @@ std::string advice_for(const Subject& subject, const Episode& episode,
         return advice_for(*situation_named("waiter-killed"), outcome, subject.setup) + " " +
                advice(outcome);
     // A stalled client can also free the lock of the next holder.
-    if (name == "waiter-paused" && subject.setup.expiry != Expiry::Connection)
-        return advice(outcome) + " Or a late release has freed another client's lock. " +
-               advice(Outcome::ReleasedAnothers);
-    return advice(outcome);
+    if (name == "waiter-paused" && has_entries)
+        return advice(outcome) + or_late_release +
+               " After a timeout, take neither the error for a grant, nor the late reply for the "
+               "next request's.";
+    return advice(outcome) + (name == "waiter-reset" && has_entries ? or_late_release : "");
 }
 
 void work_out(Finding& finding, const Runner& runner, const SubjectOptions& options,

@@ -8,6 +8,7 @@
 
 #include <filesystem>
 #include <string>
+#include <utility>
 
 namespace lockstep::test::program {
 namespace {
@@ -49,6 +50,18 @@ struct LockProject : Folder {
         write(name, text.replace(at, from.size(), to));
     }
 };
+
+/// Finds a bug that all clients have, and replays it when only some have it.
+Answer replay_with_bug_only_if(const std::string& condition) {
+    const LockProject project;
+    project.edit("lock.py", "main()",
+                 "if True:\n"
+                 "    Mutex.acquire = Mutex.check = lambda self: True\n"
+                 "main()");
+    REQUIRE(project.explore("mutex", "--seeds 1").code == 1);
+    project.edit("lock.py", "if True:", "if " + condition + ":");
+    return project.run("replay .lockstep/repros/*.toml");
+}
 
 constexpr const char* wrong_lock = "remembering";
 constexpr const char* first_failure = "--seeds 20 --fail-fast --jobs 1 --json a.json";
@@ -117,32 +130,32 @@ TEST_CASE("seeds: the same programs never count as repaired") {
 
 TEST_CASE("seeds: a change that only makes a failure rarer is no repair") {
     if (!can_explore_redis()) return;
-    const LockProject project;
-    project.edit("lock.py", "main()",
-                 "if True:\n"
-                 "    Mutex.acquire = Mutex.check = lambda self: True\n"
-                 "main()");
-    REQUIRE(project.explore("mutex", "--seeds 1").code == 1);
     // No client of this seed has a limit for its wait.
-    project.edit("lock.py", "if True:", "if 'LOCK_WAIT_MS' in os.environ:");
-    const Answer again = project.run("replay .lockstep/repros/*.toml");
+    const Answer again = replay_with_bug_only_if("'LOCK_WAIT_MS' in os.environ");
     CHECK(again.code == 1);
     CHECK(says(again, "but not in the run above"));
 }
 
 TEST_CASE("seeds: a failure that now needs more than its shrunk run is no repair", "[long]") {
     if (!can_explore_redis()) return;
-    const LockProject project;
-    project.edit("lock.py", "main()",
-                 "if True:\n"
-                 "    Mutex.acquire = Mutex.check = lambda self: True\n"
-                 "main()");
-    REQUIRE(project.explore("mutex", "--seeds 1").code == 1);
     // The shrunk run has only two clients.
-    project.edit("lock.py", "if True:", "if os.uname().nodename == 'client-c':");
-    const Answer again = project.run("replay .lockstep/repros/*.toml");
+    const Answer again = replay_with_bug_only_if("os.uname().nodename == 'client-c'");
     CHECK(again.code == 1);
     CHECK(says(again, "With the faults of --seed "));
+}
+
+TEST_CASE("seeds: exploring finds the usual mistakes, and its advice names them", "[long]") {
+    if (!can_explore_redis()) return;
+    for (const auto& [lock, advice] : {std::pair("deadline looks-first", "read that clock last"),
+                                       {"deadline counts-from-reply", "was sent"},
+                                       {"mutex late-expiry", "its expiry"},
+                                       {"mutex two-step-release", "one atomic step"}}) {
+        const LockProject project;
+        CHECK(project.explore(lock, "--seeds 200 --fail-fast --json a.json").code == 1);
+        INFO(project.json("a.json").at("failures").dump());
+        CHECK(project.read("a.json").find(advice) != std::string::npos);
+    }
+    CHECK(LockProject().explore("deadline", "--seeds 20").code == 0);
 }
 
 TEST_CASE("seeds: a failure is shrunk, and replays twenty times", "[long]") {
