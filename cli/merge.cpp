@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <fstream>
 #include <system_error>
 
 namespace lockstep::cli {
@@ -18,7 +19,9 @@ namespace lockstep::cli {
 ExitCode merge(const MergeArguments& arguments) {
     const auto is_json = [](const std::string& path) {
         std::error_code unknown;
-        return path.ends_with(".json") && !std::filesystem::is_directory(path, unknown);
+        if (std::filesystem::is_directory(path, unknown)) return false;
+        return path.ends_with(".json") || (std::filesystem::is_regular_file(path, unknown) &&
+                                           std::ifstream(path).peek() == '{');
     };
     if (std::ranges::any_of(arguments.directories, is_json)) return merge_seeds(arguments);
     const auto merged = harness::merge(arguments.directories, {arguments.partial, arguments.out});

@@ -139,6 +139,9 @@ TEST_CASE("seeds: merged shards give the report of one machine") {
     REQUIRE(merged);
     CHECK(report_json(merged.value()) == report_json(report_of(runs, {"stuck"})));
     CHECK(folder.lockstep_says("merge 5-1.json 5-2.json").code == 1);
+    folder.write("one.JSON", folder.read("5-1.json"));
+    folder.write("two", folder.read("5-2.json"));
+    CHECK(folder.lockstep_says("merge one.JSON two").code == 1);
 
     const auto error_of = [](const std::vector<std::string>& paths) {
         const auto result = merged_report(paths, false);
@@ -177,6 +180,11 @@ TEST_CASE(
     CHECK(advises(ClockStep, "n1", Outcome::ToldLate, "A renewal must fail"));
     CHECK(advises(ClockStep, "holder", Outcome::ToldLate, "monotonic"));
     CHECK(advises(Pause, "holder", Outcome::TwoHolders, "late release"));
+    for (const char* cause : {"late release", "may be over when it arrives", "the next request's"})
+        CHECK(advises(Cut, "n1", Outcome::TwoHolders, cause));
+    CHECK(advises(Reset, "holder", Outcome::TwoHolders, "late release"));
+    CHECK(advises(Cut, "n1", Outcome::Stuck, "expiry"));
+    CHECK(advises(Cut, "n1", Outcome::LostWithoutNeed, "Compare the owner"));
 }
 
 TEST_CASE("seeds: a dead waiter gets its advice, even if the holder has died after it") {
