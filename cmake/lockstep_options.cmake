@@ -22,13 +22,17 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 if(DEFINED ENV{CI})
   list(APPEND own_options -Werror)
-elseif(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # Each of these warnings needs an analysis of its own, so the everyday build leaves them to CI.
+endif()
+if(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # Each of these warnings needs an analysis of its own, so they are left to the other presets.
   foreach(warning IN ITEMS array-bounds dangling-pointer format-overflow format-truncation
       infinite-recursion maybe-uninitialized misleading-indentation mismatched-new-delete nonnull
       restrict sequence-point stringop-overflow stringop-overread uninitialized use-after-free)
     list(APPEND own_options -Wno-${warning})
   endforeach()
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
+    list(APPEND own_options -ffold-simple-inlines)  # no functions for std::move, even with -O0
+  endif()
 endif()
 
 # Makes file names in messages start at the root of the checkout.
@@ -183,8 +187,7 @@ if(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     tree-dominator-opts tree-dse tree-fre tree-loop-optimize tree-pta tree-reassoc tree-sink
     tree-slsr tree-sra)
   list(TRANSFORM lockstep_rarely_run PREPEND -fno-)
-  # Without those passes, this warning has false positives. The other presets keep it.
-  list(APPEND lockstep_rarely_run -g0 -Wno-maybe-uninitialized)
+  list(APPEND lockstep_rarely_run -g0)
 endif()
 
 # lockstep_link_time_optimised(TARGETS...): optimises the targets when programs are linked, because

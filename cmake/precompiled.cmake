@@ -42,6 +42,6 @@ if(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     string unordered_map variant vector fmt/core.h core/base/codec.hpp core/base/flat_map.hpp
     core/events/event.hpp sim/world.hpp)
   lockstep_precompile(libraries ${everywhere})
-  lockstep_precompile(tests ${everywhere} fstream sstream tests/support/catch.hpp
+  lockstep_precompile(tests ${everywhere} fstream sstream nlohmann/json.hpp tests/support/catch.hpp
     OPTIONS -O0 -g0 -DCATCH_CONFIG_FAST_COMPILE)
 endif()
