@@ -171,8 +171,12 @@ std::string advice_for(const Situation& situation, Outcome outcome, const Setup&
             return "Catch the library's errors, also those of its background tasks. Answer "
                    "`unknown`, or print `lockstep: lost`.";
         case Outcome::BadToken:
-            return "A fencing token must rise with each grant, so draw it in the same atomic step. "
-                   "If this number is only an ID, leave it out of `acquire ok`.";
+            return std::string(
+                       "A fencing token must rise with each grant, so draw it in the same atomic "
+                       "step. "
+                       "If this number is only an ID, leave it out of `acquire ok`.") +
+                   (setup.renews ? ""
+                                 : " If the grant came late, count its lease from the request.");
         case Outcome::ToldLate:
         case Outcome::NeverTold:
             return for_late_holder(situation, setup);

@@ -106,7 +106,7 @@ std::vector<std::string> SeedsReport::doubts() const {
     else if (std::ranges::none_of(rows, [](const SeedRow& row) { return row.faults > 0; }))
         all.emplace_back("no fault hit its target");
     else if (useful * most_idle_for_each_useful < rows.size())
-        all.push_back(fmt::format("faults hit a moving lock in too few seeds: {} of {}", useful,
+        all.push_back(fmt::format("too few seeds had a hand-over under faults: {} of {}", useful,
                                   rows.size()));
     // One seed or one shard need not have each known failure.
     if (is_single || shard) return all;
@@ -134,7 +134,7 @@ std::vector<std::string> SeedsReport::not_tested() const {
         gaps.insert(gaps.begin(), fmt::format("{} of the seeds", seeds.count - rows.size()));
     if (!subject.own) gaps.emplace_back("a free lock that stays unused (the situations test that)");
     if (!subject.own && !subject.setup.is_wrapper)
-        gaps.emplace_back("a lease that ends while the reply to a check is delayed");
+        gaps.emplace_back("a lease that ends while a check is delayed or paused");
     if (subject.setup.is_wrapper) gaps.emplace_back("a wrapper that dies without its job");
     if (subject.setup.servers() == 0)
         gaps.emplace_back("races between two file operations of one call");

@@ -123,8 +123,20 @@ bool Beliefs::is_excused(const Hold& hold, Time time) const {
     });
 }
 
+/// The median time of the confirmations that no fault has hit.
+Duration Beliefs::usual_check() const {
+    std::vector<Duration> spans;
+    for (const Hold& hold : trace_.holds)
+        for (const Call& check : hold.confirmations)
+            if (fault_of(check.client, check.asked, check.answered) == nullptr)
+                spans.push_back({check.answered - check.asked});
+    std::ranges::sort(spans);
+    return spans.empty() ? Duration{} : spans[spans.size() / 2];
+}
+
 /// A late `ok` may only pass on a reply that a fault has held back, which is like a pause right
-/// before a write. But an `ok` after a wait that brought no reply is the library's own claim.
+/// before a write. But an `ok` after a wait for a server that stayed silent is the library's own
+/// claim.
 Time Beliefs::end_of_vain_wait(const Call& check) const {
     // From the adapter's decision until its answer is read.
     const Duration time_to_answer = std::min(setup_.ttl / 20, milliseconds(100)) + trace_.stall * 2;
@@ -137,6 +149,7 @@ Time Beliefs::end_of_vain_wait(const Call& check) const {
         if (!fault.hits(check.client) || fault.from > check.answered || fault.to < check.asked)
             continue;
         const bool silences = fault.kind == Fault::Kind::Cut ||
+                              fault.kind == Fault::Kind::ServerPause ||
                               (fault.kind == Fault::Kind::Delay && !fault.is_partial);
         if (fault.stops_requests && fault.from < unheard_until)
             unheard_until = std::max(unheard_until, fault.to);
@@ -148,7 +161,8 @@ Time Beliefs::end_of_vain_wait(const Call& check) const {
             may_be_held_back = true;
     }
     if (!is_silenced || may_be_held_back) end = std::min(end, unheard_until);
-    return std::max(check.asked, end);
+    // An adapter that is always slow has not waited because of the fault.
+    return end <= check.asked ? check.asked : std::max(check.asked, end - usual_check().ns * 2);
 }
 
 std::vector<Call> Beliefs::counted(const Hold& hold) const {

@@ -55,6 +55,7 @@ private:
     Time noticed_by(std::size_t client, Time event) const;
     bool has_caught_grant(const Fault& pause, const Hold& hold) const;
     bool is_held_back(const Hold& hold) const;
+    Duration usual_check() const;
     Time end_of_vain_wait(const Call& check) const;
 
     const Trace& trace_;

@@ -78,8 +78,8 @@ struct Fault {
     bool may_unseat = false;
     bool is_durable = false;  ///< the killed server is known to keep its locks and counters
     Duration downtime = {};   ///< of a server, before its Restart
-    bool stops_requests =
-        false;  ///< while it lasts, nothing that the client sends reaches a server
+    /// While it lasts, nothing that the client sends reaches a server.
+    bool stops_requests = false;
 
     bool is_of_server() const { return kind >= Kind::Restart; }
     bool hits(std::size_t one) const { return is_of_server() || client == one; }

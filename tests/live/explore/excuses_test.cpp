@@ -204,6 +204,17 @@ TEST_CASE("explore-rules: a late ok counts, unless a reply or the client may hav
     SECTION("the machine stalled") {
         run.trace.stall = milliseconds(600);
     }
+    SECTION("checks are slow without a fault, too") {
+        run.trace.holds.back().confirmations.back().answered = ms(12'000);
+    }
+    SECTION("one of several servers was silent, but may have answered in the end") {
+        run.setup = Sketch("redlock").setup;
+        CHECK(run.objects());
+        cut.fault.kind = Kind::Pause;
+        cut.target = party_n1;
+        CHECK(run.objects());
+        cut.to = ms(11'999);
+    }
     SECTION("the client was paused") {
         run.fault(Kind::Pause, party_a, 10'900, 11'100);
     }

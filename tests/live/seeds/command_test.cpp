@@ -149,7 +149,7 @@ TEST_CASE("seeds: exploring finds the usual mistakes, and its advice names them"
     for (const auto& [lock, advice] : {std::pair("deadline looks-first", "read that clock last"),
                                        {"deadline counts-from-reply", "was sent"},
                                        {"mutex late-expiry", "its expiry"},
-                                       {"mutex two-step-release", "one atomic step"}}) {
+                                       {"mutex two-step-release", "Compare "}}) {
         const LockProject project;
         CHECK(project.explore(lock, "--seeds 200 --fail-fast --json a.json").code == 1);
         INFO(project.json("a.json").at("failures").dump());
