@@ -35,7 +35,7 @@ void add_shrink(CLI::App& app, ShrinkArguments& arguments) {
 
 void add_replay(CLI::App& app, ReplayArguments& arguments) {
     CLI::App* command = app.add_subcommand("replay", "Runs a repro to see whether it still fails");
-    command->add_option("repro", arguments.file, "A file that `shrink` or `explore` wrote")
+    command->add_option("repro", arguments.file, "A file that `shrink`, `explore` or `live` wrote")
         ->required();
     command
         ->add_option("--against", arguments.against, "Compares the events with those in this file")
