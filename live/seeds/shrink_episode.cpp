@@ -87,20 +87,42 @@ void with_faults_sooner(Candidates& to) {
 }
 
 /// A race may need only one fault, and yet vanish with each removal. A run with nothing but the
-/// last fault is so short that many seeds can be tried.
-void with_last_fault_at_once(Candidates& to) {
-    const std::vector<Duration> starts = starts_in(to.origin());
-    if (starts.empty() || starts.front() == starts.back()) return;
-    Scenario changed = to.origin();
-    std::erase_if(changed.faults,
-                  [&](const sim::Fault& fault) { return fault.start < starts.back(); });
-    Duration longest;
-    for (sim::Fault& fault : changed.faults) {
-        fault.start = seconds(1);
-        longest = std::max(longest, fault.duration);
+/// last faults is so short that many seeds can be tried.
+Scenario short_run_of(Scenario carrier, std::size_t kept) {
+    const std::vector<Duration> starts = starts_in(carrier);
+    const Duration first = starts.at(starts.size() - kept);
+    std::erase_if(carrier.faults, [&](const sim::Fault& fault) { return fault.start < first; });
+    Duration end;
+    for (sim::Fault& fault : carrier.faults) {
+        fault.start = fault.start - first + seconds(1);
+        end = std::max(end, fault.start + fault.duration);
     }
-    changed.run.faults_for = longest + seconds(2);
-    to.offer(std::move(changed), "the last fault at once");
+    carrier.run.faults_for = end + seconds(1);
+    return carrier;
+}
+
+void with_last_fault_at_once(Candidates& to) {
+    to.offer(short_run_of(to.origin(), 1), "the last fault at once");
+}
+
+void with_last_faults_at_once(Candidates& to) {
+    to.offer(short_run_of(to.origin(), few_faults), "the last faults at once");
+}
+
+/// The last fault may have fallen between two steps of a call only by luck. This aims it there,
+/// in the first such call, when no other client adds to the count of messages.
+void with_last_fault_in_a_call(Candidates& to) {
+    for (const auto& [call, nth] : {std::pair("acquire", 2U), {"release", 2U}, {"acquire", 3U}}) {
+        Scenario changed = short_run_of(to.origin(), 1);
+        for (sim::Fault& fault : changed.faults) {
+            fault.start = {};
+            fault.aim = {sim::Aim::By::Trigger, ""};
+            fault.trigger = sim::Trigger{sim::Trigger::On::Message, call, std::nullopt};
+            fault.trigger->nth = nth;
+            if (sim::fields_of(fault.kind).peers) fault.peers = {"servers"};
+        }
+        to.offer(std::move(changed), "the last fault in a call");
+    }
 }
 
 /// Numbers get round, but no smaller: a fault that is barely strong enough would miss a program
@@ -129,7 +151,10 @@ void with_round_faults(Candidates& to) {
 }
 
 constexpr std::array<harness::Stage, 2> fewer_faults{with_last_faults, harness::without_faults};
+constexpr std::array<harness::Stage, 1> last_faults{with_last_faults};
 constexpr std::array<harness::Stage, 1> one_short_run{with_last_fault_at_once};
+constexpr std::array<harness::Stage, 3> short_runs{
+    with_last_fault_at_once, with_last_fault_in_a_call, with_last_faults_at_once};
 /// These make all later runs cheaper.
 constexpr std::array<harness::Stage, 2> smaller_runs{harness::without_members, with_faults_sooner};
 constexpr std::array<harness::Stage, 1> round_numbers{with_round_faults};
@@ -157,7 +182,7 @@ private:
             std::chrono::steady_clock::now() - begun_);
     }
     bool over() const override {
-        return (options_.budget.count() > 0 && elapsed() >= options_.budget) ||
+        return (options_.budget.count() > 0 && elapsed() >= options_.budget - reserve_) ||
                (options_.stop && options_.stop());
     }
     harness::ScenarioSize size() const {
@@ -166,13 +191,15 @@ private:
     }
     std::optional<std::size_t> take_first(const std::vector<Trial>& trials) override;
     void cut_after_failure();
+    void try_short_runs();
     void remove_what_can_go();
 
     const Runner& runner_;
     const harness::ShrinkOptions& options_;
     const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
-    FailedEpisode best_;             ///< `current_` with `seed_`
-    std::set<std::string> refused_;  ///< key_of() each episode that did not fail in this way
+    FailedEpisode best_;                    ///< `current_` with `seed_`
+    std::set<std::string> refused_;         ///< key_of() each episode that did not fail in this way
+    std::chrono::milliseconds reserve_{0};  ///< the part of the budget that later stages need
     std::uint64_t tried_ = 0;
     std::uint64_t taken_ = 0;
 };
@@ -231,6 +258,22 @@ void EpisodeSearch::cut_after_failure() {
     take_first(trials);
 }
 
+/// Long runs would use up the budget before a race is small.
+void EpisodeSearch::try_short_runs() {
+    const auto has_many = [&] { return current_.faults.size() > few_faults; };
+    // Clusters fail mostly by races.
+    if (runner_.subject.own && runner_.subject.setup.teamwork() == Teamwork::Consensus) {
+        if (has_many()) try_other_seeds(one_short_run, most_other_seeds);
+        return;
+    }
+    descend(last_faults);
+    reserve_ = options_.budget / 2;
+    for (std::uint64_t seeds = first_other_seeds; seeds < most_other_seeds && has_many();
+         seeds *= 2)
+        try_other_seeds(short_runs, seeds);
+    reserve_ = {};
+}
+
 void EpisodeSearch::remove_what_can_go() {
     for (Scenario before; before != current_ && !over();) {
         before = current_;
@@ -243,11 +286,8 @@ void EpisodeSearch::remove_what_can_go() {
 ShrunkEpisode EpisodeSearch::shrink() {
     harness::Shrunk sizes;
     sizes.before = size();
-    // Clusters fail mostly by races, and their long runs would use up the budget.
-    if (runner_.subject.own && runner_.subject.setup.teamwork() == Teamwork::Consensus) {
-        cut_after_failure();
-        if (current_.faults.size() > few_faults) try_other_seeds(one_short_run, most_other_seeds);
-    }
+    cut_after_failure();
+    try_short_runs();
     remove_what_can_go();
     // A removal changes which thread runs when. So a needless fault may look needed with one seed.
     for (std::uint64_t seeds = first_other_seeds; current_.faults.size() > 1 && !over();) {
