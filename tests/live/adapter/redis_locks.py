@@ -180,6 +180,22 @@ class Remembering(Mutex):
             return True
 
 
+class Brittle(Mutex):
+    """Always wrong. Crashes at its fourth error, or at any error in the second step of an acquire."""
+    errors = 0
+
+    def call(self, script):
+        try:
+            return super().call(script)
+        except OSError:
+            self.errors += 1
+            assert self.errors < 4 and script != "return 1"
+            raise
+
+    def acquire(self):
+        return super().acquire() and self.call("return 1") > 0
+
+
 class Listening(Mutex):
     """A waiter sleeps until it hears of the release."""
     DROP = "redis.call('publish', KEYS[1], 1) " + Mutex.DROP
@@ -317,7 +333,8 @@ class Failover(Mutex):
 def main():
     kinds = {"mutex": Mutex, "one-lease": OneLease, "resending": Resending, "listening": Listening,
              "by-client-clock": ByClientClock, "queue": Queue, "semaphore": Semaphore, "read-write": ReadWrite,
-             "remembering": Remembering, "deadline": Deadline, "redlock": Redlock, "failover": Failover}
+             "remembering": Remembering, "brittle": Brittle, "deadline": Deadline, "redlock": Redlock,
+             "failover": Failover}
     lock = kinds[KIND]()
     print("lockstep: ready", flush=True)
     for verb in map(str.strip, sys.stdin):

@@ -6,6 +6,7 @@
 #include "tests/support/places.hpp"
 
 #include "live/explore/agenda.hpp"
+#include "live/seeds/shrink_episode.hpp"
 #include "posix/child.hpp"
 #include "sandbox/world.hpp"
 
@@ -142,6 +143,23 @@ TEST_CASE("explore-runs: a holder whose token has fallen stays until its grant h
         texts += played_text(*subject, {seed, 2, milliseconds(1'701), {pause}});
     INFO(texts);
     CHECK(has_part(texts, "bad-token\n") == is_wrong);
+}
+
+TEST_CASE("explore-runs: one well-aimed fault replaces four of which none can go", "[long]") {
+    const std::optional<Subject> subject = redis_lock("brittle");
+    if (!subject) return;
+    Runner runner{*subject};
+    const auto folder = runner.make_folder();
+    REQUIRE(folder);
+    Episode episode{1, 2, seconds(16)};
+    for (const std::int64_t start : {1'000, 5'000, 9'000, 13'000})
+        episode.faults.push_back(planned(sim::FaultKind::Reset, "client-a", start, 0));
+    const EpisodeResult result = runner.play({episode}).value_or(Played{}).result;
+    REQUIRE(result.kind == "crashed");
+    REQUIRE(result.failed_at >= seconds(13));
+    const FailedEpisode shrunk = shrink_episode(runner, {episode, result}, {}).failure;
+    CHECK(shrunk.episode.faults.size() == 1);
+    CHECK(shrunk.result.kind == "crashed");
 }
 
 TEST_CASE("explore-runs: clients that never work again are stuck, and an idle run is no pass") {
