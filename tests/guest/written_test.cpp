@@ -157,7 +157,8 @@ TEST_CASE("written: a repro keeps drawn values that nobody may write by hand") {
     some_seed_draws("run.faults_for = '1h'\nswarm.kinds = ['crash-kill']", "faults; expected");
 }
 
-TEST_CASE("written: the shrunk repro of every service replays, and tells each of its faults") {
+TEST_CASE("written: the shrunk repro of every service replays, and tells each of its faults",
+          "[long]") {
     for (const std::string& service : all_services()) {
         INFO(service);
         const Scenario scenario = careless(service, true);

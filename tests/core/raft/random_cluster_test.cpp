@@ -28,7 +28,7 @@ Move random_move(lockstep::Prng& prng) {
 
 }  // namespace
 
-TEST_CASE("raft: long random schedules keep every promise") {
+TEST_CASE("raft: long random schedules keep every promise", "[long]") {
     std::uint64_t leaders = 0;
     std::uint64_t snapshots = 0;
     std::uint64_t confirmed = 0;

@@ -112,7 +112,7 @@ TEST_CASE("seeds: a repro fails again, and replay names a changed program") {
     CHECK((repaired.code == 0 || repaired.code == 3));
 }
 
-TEST_CASE("seeds: the same programs never count as repaired") {
+TEST_CASE("seeds: the same programs never count as repaired", "[long]") {
     if (!can_explore_redis()) return;
     const LockProject project;
     project.edit("lock.py", "main()",
