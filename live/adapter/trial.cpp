@@ -80,9 +80,7 @@ void add_findings_of(const sandbox::World& world, TrialResult& result) {
     result.lacks = world.lacks();
     if (result.error.empty() && result.verdict.outcome != Outcome::Crashed) return;
     std::string& text = result.error.empty() ? result.verdict.details : result.error;
-    if (!result.lacks.empty())
-        text += "\nThe cause may be what the sandbox lacks; try it without --simulate:";
-    for (const std::string& lack : result.lacks) text += "\n    " + lack;
+    text += lacks_text(world);
 }
 
 }  // namespace

@@ -18,15 +18,18 @@ Subject surveyed(const Subject& subject, const EpisodeFiles& files) {
     if (subject.own) return own_surveyed(subject, files);
     const auto engine =
         make_simulated_engine(subject.setup, {1, files.folder, files.stem + ".log", files.trace});
-    Stage stage(subject.setup, *engine);
     Subject measured = subject;
     try {
+        Stage stage(subject.setup, *engine);
         begin(stage, Play{});
         const Survey survey = take_survey(stage);
         measured.setup.lease = std::max(subject.setup.ttl, survey.takeover);
         measured.setup.hand_over = survey.hand_over;
     } catch (const Curtain& curtain) {
-        throw Refusal(curtain.verdict.text + " at its first grant\n" + curtain.verdict.details);
+        throw Refusal(curtain.verdict.text + " at its first grant\n" + curtain.verdict.details +
+                      lacks_text(engine->world()));
+    } catch (const Refusal& refusal) {
+        throw Refusal(refusal.what() + lacks_text(engine->world()));
     }
     return measured;
 }

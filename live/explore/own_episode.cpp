@@ -39,9 +39,14 @@ std::unique_ptr<SimulatedEngine> engine_with_servers(const Subject& subject, std
                                                      const EpisodeFiles& files) {
     auto engine = make_simulated_engine(
         subject.setup, {seed, files.folder, files.stem + ".log", files.trace, true});
-    engine->start_servers();
-    // The engine throws if they take too long.
-    while (!engine->are_servers_ready()) engine->wait_until(engine->now() + milliseconds(100).ns);
+    try {
+        engine->start_servers();
+        // The engine throws if they take too long.
+        while (!engine->are_servers_ready())
+            engine->wait_until(engine->now() + milliseconds(100).ns);
+    } catch (const Refusal& refusal) {
+        throw Refusal(refusal.what() + lacks_text(engine->world()));
+    }
     return engine;
 }
 
@@ -283,7 +288,8 @@ Subject own_surveyed(const Subject& subject, const EpisodeFiles& files) {
         if (engine->now() >= give_up)
             throw Refusal(
                 fmt::format("no client got the lock and wrote within {}, without any fault. {}",
-                            harness::span_text(subject.setup.patience), clients.server_error()));
+                            harness::span_text(subject.setup.patience), clients.server_error()) +
+                lacks_text(engine->world()));
         engine->wait_until(give_up);
     }
     Subject known = subject;

@@ -198,4 +198,11 @@ std::unique_ptr<SimulatedEngine> make_simulated_engine(const Setup& setup,
     throw Refusal(failure.what());
 }
 
+std::string lacks_text(const sandbox::World& world) {
+    if (world.lacks().empty()) return "";
+    std::string text = "\nThe cause may be what the sandbox lacks; try it without --simulate:";
+    for (const std::string& lack : world.lacks()) text += "\n    " + lack;
+    return text;
+}
+
 }  // namespace lockstep::adapter

@@ -46,6 +46,9 @@ struct Simulation {
 std::unique_ptr<SimulatedEngine> make_simulated_engine(const Setup& setup,
                                                        const Simulation& simulation);
 
+/// Lines to append to an error, which name the missing calls. Empty if no guest has needed one.
+std::string lacks_text(const sandbox::World& world);
+
 /// The variables of this process that guests get: all but those that differ between two shells of
 /// one user. Sorted.
 std::vector<std::string> inherited_environment();

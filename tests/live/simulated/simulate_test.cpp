@@ -174,6 +174,15 @@ TEST_CASE("simulate: a call that the sandbox lacks is reported") {
     INFO(failed.out);
     CHECK(failed.code == 2);
     CHECK(says(failed, "The cause may be what the sandbox lacks"));
+    folder.write("server", "#!/bin/sh\n[ $1 = --version ] || exec sh " + folder.path() + "/client");
+    REQUIRE(shell("chmod +x " + folder.path() + "/server").code == 0);
+    for (const std::string subject :
+         {"file --wrapper 'sh client {job}'", "redis --server ./server"}) {
+        const Answer explored = folder.lockstep_says("live " + subject + " --simulate --seeds 2");
+        INFO(explored.out);
+        CHECK(explored.code == 2);
+        CHECK(says(explored, "The cause may be what the sandbox lacks"));
+    }
 }
 
 TEST_CASE("simulate: a client that spins ends the test with its name") {
