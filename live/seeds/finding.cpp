@@ -120,7 +120,7 @@ std::string advice_for(const Subject& subject, const Episode& episode,
     if (situation == nullptr) return "";
     const auto advice = [&](Outcome like) { return advice_for(*situation, like, subject.setup); };
     const std::string_view name = situation->name;
-    if (name == "clock-ahead" && (outcome == Outcome::ToldLate || outcome == Outcome::NeverTold))
+    if (name == "clock-ahead" && is_unsafe(outcome) && outcome != Outcome::BadToken)
         return "Keep the holder's deadline on a monotonic clock. " + advice(outcome);
     const bool has_entries = subject.setup.expiry != Expiry::Connection;
     const std::string or_late_release =

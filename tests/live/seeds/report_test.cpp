@@ -179,6 +179,7 @@ TEST_CASE(
     CHECK(advises(ClockStep, "n1", Outcome::TwoHolders, "A renewal must fail"));
     CHECK(advises(ClockStep, "n1", Outcome::ToldLate, "A renewal must fail"));
     CHECK(advises(ClockStep, "holder", Outcome::ToldLate, "monotonic"));
+    CHECK(advises(ClockStep, "holder", Outcome::TwoHolders, "monotonic"));
     CHECK(advises(Pause, "holder", Outcome::TwoHolders, "late release"));
     for (const char* cause : {"late release", "may be over when it arrives", "the next request's"})
         CHECK(advises(Cut, "n1", Outcome::TwoHolders, cause));
