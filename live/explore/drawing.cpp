@@ -184,7 +184,7 @@ private:
     }
 
     /// A deadline that counts from the reply fails only if the last reply before a cut was slow.
-    /// That reply must still get through.
+    /// So this may turn the cut into one that stops only requests, and lets that reply arrive.
     void add_slow_replies(sim::Fault& cut) {
         if (cut.kind != sim::FaultKind::Cut || cut.trigger || cut.duration <= setup_.lease ||
             cut.start <= setup_.lease || in_tenths(3))

@@ -238,8 +238,8 @@ private:
         });
     }
 
-    /// Reading the history takes time, so that waits for a token that has not risen. Its grant may
-    /// only have come late, so its holder stays until such a grant would be over.
+    /// Reads the history only after a token has not risen, because reading is slow. The holder of
+    /// that token stays for over a lease, which tells a new grant from an old one that came late.
     void judge_tokens() {
         bool has_fallen = false;
         for (; tokens_seen_ < trace_.holds.size(); ++tokens_seen_)

@@ -258,7 +258,7 @@ void EpisodeSearch::cut_after_failure() {
     take_first(trials);
 }
 
-/// Long runs would use up the budget before a race is small.
+/// Comes first, because removing faults one by one from a long run can use up the whole budget.
 void EpisodeSearch::try_short_runs() {
     const auto has_many = [&] { return current_.faults.size() > few_faults; };
     // Clusters fail mostly by races.

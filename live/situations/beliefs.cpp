@@ -134,9 +134,8 @@ Duration Beliefs::usual_check() const {
     return spans.empty() ? Duration{} : spans[spans.size() / 2];
 }
 
-/// A late `ok` may only pass on a reply that a fault has held back, which is like a pause right
-/// before a write. But an `ok` after a wait for a server that stayed silent is the library's own
-/// claim.
+/// Returns until when the check has waited for a silent server, or else when it began. A wait for
+/// a delayed reply does not count, because that is like a pause right before a write.
 Time Beliefs::end_of_vain_wait(const Call& check) const {
     // From the adapter's decision until its answer is read.
     const Duration time_to_answer = std::min(setup_.ttl / 20, milliseconds(100)) + trace_.stall * 2;
@@ -161,7 +160,7 @@ Time Beliefs::end_of_vain_wait(const Call& check) const {
             may_be_held_back = true;
     }
     if (!is_silenced || may_be_held_back) end = std::min(end, unheard_until);
-    // An adapter that is always slow has not waited because of the fault.
+    // The time that this adapter needs for any check is not part of the wait.
     return end <= check.asked ? check.asked : std::max(check.asked, end - usual_check().ns * 2);
 }
 
