@@ -84,17 +84,20 @@ lockstep_library(services_none scenarios/services/none lockstep::world)
 lockstep_library(services_kubernetes scenarios/services/kubernetes lockstep::services_kv)
 lockstep_library(services_dynamodb scenarios/services/dynamodb lockstep::services_kv)
 lockstep_library(services_postgres scenarios/services/postgres lockstep::services_kv)
-# Only `cli` links this service, so that the first story of script/run need not wait for it.
+# Only `cli` links these two services, so that the first story of script/run need not wait for them.
 lockstep_library(services_lockstepd scenarios/services/lockstepd lockstep::services_raft lockstep::node
   lockstep::holder)
 target_link_libraries(lockstep_services_lockstepd PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+lockstep_library(services_adversary scenarios/services/adversary lockstep::services_raft
+  lockstep::node)
+target_link_libraries(lockstep_services_adversary PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(workloads scenarios/workloads lockstep::world)
 lockstep_library(harness harness lockstep::text lockstep::properties lockstep::services_raft
   lockstep::services_redis lockstep::services_redlock lockstep::services_zookeeper
   lockstep::services_etcd lockstep::services_consul lockstep::services_chubby
   lockstep::services_consumers lockstep::services_none lockstep::services_kubernetes
   lockstep::services_dynamodb lockstep::services_postgres lockstep::workloads)
-lockstep_embed_catalogue(story_harness catalogue histories incidents troubles)
+lockstep_embed_catalogue(story_harness adversaries catalogue histories incidents troubles)
 target_link_libraries(lockstep_harness PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 include(cmake/backtrace.cmake)
 lockstep_library(repro repro lockstep::harness)
@@ -151,7 +154,7 @@ set_source_files_properties(${command_line} PROPERTIES UNITY_GROUP command_line)
 
 # The whole program except main(), for programs that test your own service.
 lockstep_library(cli cli lockstep::live_seeds lockstep::timeline lockstep::gate lockstep::compare
-  lockstep::lease_known lockstep::services_lockstepd)
+  lockstep::lease_known lockstep::services_lockstepd lockstep::services_adversary)
 target_compile_definitions(lockstep_cli PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
 target_link_libraries(lockstep_cli PRIVATE $<BUILD_INTERFACE:CLI11::CLI11>)
 lockstep_embed_text(lockstep_cli docs/properties.md cli/commands.hpp cli::properties_page)

@@ -7,6 +7,7 @@
 #include "harness/services.hpp"
 #include "harness/worker.hpp"
 #include "scenarios/scenario_fields.hpp"
+#include "scenarios/services/adversary/adversary_service.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 
 #include "live/drivers/job.hpp"
@@ -196,6 +197,8 @@ int lockstep::cli_main(int argc, char** argv) {
             return live::run_guest(argv[2]);
         }
         harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
+        harness::add_built_in(services::adversary::service_name, services::make_adversary,
+                              services::adversary_face());
         harness::begin_program(std::string(path.substr(path.rfind('/') + 1)));
         const int code = dispatch(argc, argv);
         // If a full disk cuts off a table, report an error. Otherwise the table would look

@@ -179,6 +179,9 @@ struct GateArguments {
     bool reproduce_without_config = false;  ///< the command that reproduces a run needs --no-config
     std::string swarm_seeds = {};           ///< empty: the default, or none if `seeds` was chosen
     bool seeds_given = false;
+    bool corpus_given = false;
+    std::string adversary_seeds = {};  ///< empty: as for `swarm_seeds`, like the next
+    std::string min_random_runs = {};
 };
 ExitCode gate(const GateArguments& arguments);
 

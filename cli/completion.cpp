@@ -34,7 +34,8 @@ Words set_keys() {
 Words scenario_names() {
     Words names;
     for (const auto& file : harness::catalogue_files()) names.emplace_back(file.name);
-    for (const auto& file : harness::embedded_files("incidents")) names.emplace_back(file.name);
+    for (const char* folder : {"adversaries", "incidents"})
+        for (const auto& file : harness::embedded_files(folder)) names.emplace_back(file.name);
     return names;
 }
 

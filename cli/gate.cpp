@@ -4,6 +4,7 @@
 #include "cli/gate_files.hpp"
 #include "cli/input.hpp"
 #include "cli/progress.hpp"
+#include "harness/catalogue.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
@@ -31,6 +32,10 @@ using GateTime = std::chrono::steady_clock::time_point;
 /// Shrinks at most this many failures, because a broken build can have hundreds. The baseline runs
 /// up to twice as many.
 constexpr std::size_t looked_into = 8;
+/// Most scenarios of the catalogue list their faults, so each seed shows nearly the same.
+constexpr std::uint64_t catalogue_corpus = 2;
+constexpr std::uint64_t catalogue_seeds = 10;
+constexpr std::uint64_t usual_adversary_seeds = 10'000;
 constexpr const char* default_regressions = "scenarios/regressions";
 constexpr const char* default_known = "known.toml";
 
@@ -80,31 +85,59 @@ Result<std::vector<harness::Rate>> rates_of(const GateArguments& arguments) {
     return harness::parse_rates(text.value(), arguments.rates);
 }
 
+std::uint64_t number_or(const std::string& given, std::uint64_t otherwise) {
+    return given.empty() ? otherwise : std::strtoull(given.c_str(), nullptr, 10);
+}
+
+/// False if the user has chosen the number of seeds. The gate then adds no random search by itself.
+bool has_usual_seeds(const GateArguments& arguments) {
+    return !arguments.seeds_given && arguments.seeds == GateArguments().seeds;
+}
+
+std::vector<std::string> names_of(const GateArguments& arguments, bool whole_catalogue) {
+    std::vector<std::string> names = or_catalogue(arguments.scenarios);
+    if (whole_catalogue &&
+        number_or(arguments.adversary_seeds, has_usual_seeds(arguments) ? 1 : 0) > 0)
+        for (const harness::CatalogueFile& file : harness::embedded_files("adversaries"))
+            names.emplace_back(file.name);
+    return names;
+}
+
+void choose_seeds(const GateArguments& arguments, harness::GatePlan& plan) {
+    const bool usual = has_usual_seeds(arguments);
+    const bool few = usual && arguments.scenarios.empty();
+    const bool usual_corpus = !arguments.corpus_given && arguments.corpus == GateArguments().corpus;
+    plan.corpus = few && usual_corpus ? catalogue_corpus : arguments.corpus;
+    plan.seeds =
+        few ? std::clamp(number_or(arguments.min_seeds, 0), catalogue_seeds, arguments.seeds)
+            : arguments.seeds;
+    plan.min_seeds = number_or(arguments.min_seeds, (plan.seeds + 9) / 10);
+    plan.swarm_seeds = number_or(arguments.swarm_seeds, usual ? usual_swarm_seeds(plan) : 0);
+    plan.adversary_seeds = number_or(arguments.adversary_seeds, usual ? usual_adversary_seeds : 0);
+    plan.min_random_runs =
+        number_or(arguments.min_random_runs, usual ? usual_random_runs(plan) : 0);
+}
+
 Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
     harness::GatePlan plan;
-    auto scenarios = load_scenarios(
-        {arguments.scenarios, arguments.sets, arguments.scenarios_from, arguments.sets_from});
-    if (!scenarios) return scenarios.error();
-    plan.scenarios = std::move(scenarios).value();
-    for (const auto& name : or_catalogue(arguments.scenarios))
-        plan.repeats.push_back({name, arguments.sets, arguments.reproduce_without_config});
     plan.whole_catalogue = arguments.scenarios.empty() && arguments.sets.empty() &&
                            harness::default_service() == "raft";
+    const std::vector<std::string> names = names_of(arguments, plan.whole_catalogue);
+    auto scenarios =
+        load_scenarios({plan.whole_catalogue ? names : arguments.scenarios, arguments.sets,
+                        arguments.scenarios_from, arguments.sets_from});
+    if (!scenarios) return scenarios.error();
+    plan.scenarios = std::move(scenarios).value();
+    for (const auto& name : names)
+        plan.repeats.push_back({name, arguments.sets, arguments.reproduce_without_config});
     plan.base = base_of(arguments);
-    plan.corpus = arguments.corpus;
-    plan.seeds = arguments.seeds;
-    if (!arguments.swarm_seeds.empty())
-        plan.swarm_seeds = std::strtoull(arguments.swarm_seeds.c_str(), nullptr, 10);
-    else if (!arguments.seeds_given && arguments.seeds == GateArguments().seeds)
-        plan.swarm_seeds = harness::usual_swarm_seeds(plan);
-    plan.min_seeds = arguments.min_seeds.empty()
-                         ? (arguments.seeds + 9) / 10
-                         : std::strtoull(arguments.min_seeds.c_str(), nullptr, 10);
+    choose_seeds(arguments, plan);
     if (plan.min_seeds > plan.seeds)
         return Error{fmt::format("--min-seeds: found {}; expected at most {}, as --seeds",
                                  plan.min_seeds, plan.seeds),
                      {}};
-    for (const std::uint64_t seeds : {plan.corpus, plan.seeds, plan.swarm_seeds})
+    for (const std::uint64_t seeds :
+         {plan.corpus, plan.seeds, plan.swarm_seeds, plan.adversary_seeds})
         if (seeds > 0)
             if (const auto fits = check_seeds(1, seeds); !fits) return fits.error();
     if (plan.corpus + plan.seeds == 0)

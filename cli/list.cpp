@@ -61,6 +61,8 @@ Result<std::string> scenarios_text(const Paint& paint) {
     std::vector<harness::CatalogueFile> files = harness::catalogue_files();
     const auto variants = std::erase_if(
         files, [](const auto& file) { return file.name.ends_with(harness::variant_suffix); });
+    if (harness::default_service() == "raft")
+        for (const auto& file : harness::embedded_files("adversaries")) files.push_back(file);
     auto text = stories_text(files, paint);
     if (!text || variants == 0) return text;
     const auto add = [&text](const std::string& words) {

@@ -205,13 +205,18 @@ void add_gate(CLI::App& app, GateArguments& arguments) {
     const auto number = [&](const char* name, auto& value, const char* help) {
         return command->add_option(name, value, help)->type_name("N")->check(whole_number());
     };
-    number("--seeds", arguments.seeds, "New seeds of each scenario (default 50)")
+    number("--seeds", arguments.seeds, "New seeds of each scenario (default 50; catalogue: 10)")
         ->each([&arguments](const std::string&) { arguments.seeds_given = true; });
     number("--swarm-seeds", arguments.swarm_seeds,
            "More for random faults (up to 5000; with --seeds, 0)");
-    number("--corpus", arguments.corpus, "Fixed seeds of each scenario (default 20)");
+    number("--adversary-seeds", arguments.adversary_seeds,
+           "More for the adversary (default 10000; with --seeds, 0)");
+    number("--corpus", arguments.corpus, "Fixed seeds of each scenario (default 20; catalogue: 2)")
+        ->each([&arguments](const std::string&) { arguments.corpus_given = true; });
     number("--min-seeds", arguments.min_seeds,
            "New seeds that must finish in time (default: a tenth)");
+    number("--min-random-runs", arguments.min_random_runs,
+           "Random runs that must finish (up to 1000; with --seeds, 0)");
     add_jobs(command, arguments.jobs);
     const auto span = [&](const char* name, std::string& value, const char* help) {
         command->add_option(name, value, help)->type_name("SPAN")->check(wall_time());

@@ -30,7 +30,8 @@ std::string left_text(const harness::ExploreProgress& progress) {
 Progress::Progress(std::string command) : command_(std::move(command)) {}
 
 void Progress::enter(const std::string& stage) {
-    if (std::exchange(stage_, stage) != stage) line_.hurry();
+    stage_ = stage;
+    if (entered_.insert(stage).second) line_.hurry();
 }
 
 void Progress::show(const harness::ExploreProgress& progress) {

@@ -4,6 +4,7 @@
 #include "harness/explore.hpp"
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 namespace lockstep::cli {
@@ -23,6 +24,7 @@ public:
 
 private:
     std::string command_;
+    std::set<std::string> entered_;  ///< stages take turns, so only the first is news
     std::string stage_;
     StatusLine line_;
     std::uint64_t failures_ = 0;

@@ -43,6 +43,25 @@ std::uint64_t fewest_runs(const Batch& batch) {
     return batch.tallies.empty() ? 0 : fewest;
 }
 
+void add_missing_runs(const GateReport& report, std::vector<std::string>& all) {
+    if (const auto runs = fewest_runs(report.corpus); runs < report.corpus_seeds)
+        all.push_back(
+            fmt::format("the corpus has not finished: a scenario ran only {} of its {} seeds; "
+                        "increase --budget or --jobs",
+                        runs, report.corpus_seeds));
+    else if (const auto fresh = fewest_runs(report.fresh); fresh < report.min_seeds)
+        all.push_back(
+            fmt::format("a scenario ran only {} fresh seeds; expected at least {} (--min-seeds); "
+                        "increase --budget or --jobs",
+                        fresh, report.min_seeds));
+    for (const RandomSearch& search : report.searches)
+        if (search.runs < search.least)
+            all.push_back(
+                fmt::format("too little random search: {} runs of {}; expected at least {} "
+                            "(--min-random-runs); increase --budget or --jobs",
+                            grouped(search.runs), search.name, grouped(search.least)));
+}
+
 }  // namespace
 
 std::string_view to_string(GateStage stage) {
@@ -136,16 +155,7 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& known, D
 std::vector<std::string> too_little(const GateReport& report) {
     std::vector<std::string> all;
     if (report.interrupted) all.emplace_back("interrupted before all runs had finished");
-    if (const auto runs = fewest_runs(report.corpus); runs < report.corpus_seeds)
-        all.push_back(
-            fmt::format("the corpus has not finished: a scenario ran only {} of its {} seeds; "
-                        "increase --budget or --jobs",
-                        runs, report.corpus_seeds));
-    else if (const auto fresh = fewest_runs(report.fresh); fresh < report.min_seeds)
-        all.push_back(
-            fmt::format("a scenario ran only {} fresh seeds; expected at least {} (--min-seeds); "
-                        "increase --budget or --jobs",
-                        fresh, report.min_seeds));
+    if (!report.stopped_at_failure) add_missing_runs(report, all);
     for (const Batch* batch : {&report.corpus, &report.fresh})
         for (const GivenUp& seed : batch->exploration.given_up)
             all.push_back(

@@ -104,6 +104,14 @@ struct ServiceTime {
     std::chrono::microseconds time{0};
 };
 
+/// The runs with new random faults: those of all swarms, or of one scenario of the adversary.
+struct RandomSearch {
+    std::string name;
+    std::uint64_t runs = 0;
+    std::uint64_t least = 0;            ///< with fewer runs, the gate is undecided
+    std::chrono::microseconds time{0};  ///< processor time
+};
+
 struct GateReport {
     std::string base;  ///< the text from which the fresh seeds are computed
     std::uint64_t fresh_from = 0;
@@ -138,6 +146,10 @@ struct GateReport {
     /// Crashes among the second runs that did not repeat. The tallies have those of the first.
     std::vector<StrayCrash> stray_crashes = {};
     std::vector<ServiceTime> service_times = {};  ///< the longest first
+    Exploration adversary = {};  ///< like `swarm`, for the scenarios of the adversary
+    std::uint64_t adversary_failed = 0;
+    std::vector<RandomSearch> searches = {};
+    bool stopped_at_failure = false;  ///< the verdict was certain, so no more seeds were started
 };
 
 /// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are

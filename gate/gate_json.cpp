@@ -86,6 +86,12 @@ Json summary_json(const GateReport& report) {
     Json services = Json::array();
     for (const ServiceTime& one : report.service_times)
         services.push_back({{"service", one.service}, {"processor_ms", one.time.count() / 1'000}});
+    Json searches = Json::array();
+    for (const RandomSearch& one : report.searches)
+        searches.push_back({{"of", one.name},
+                            {"runs", one.runs},
+                            {"least", one.least},
+                            {"processor_ms", one.time.count() / 1'000}});
     const StageCount all = all_stages(report);
     return {{"runs", all.runs},
             {"planned", all.planned},
@@ -94,6 +100,7 @@ Json summary_json(const GateReport& report) {
             {"ended", why_it_ended(report)},
             {"stages", stages},
             {"services", services},
+            {"random_search", searches},
             {"failures", failures}};
 }
 

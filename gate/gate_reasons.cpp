@@ -1,3 +1,4 @@
+#include "harness/built_in.hpp"
 #include "harness/crash_kind.hpp"
 #include "harness/failure_kinds.hpp"
 #include "harness/stop_signals.hpp"
@@ -124,7 +125,8 @@ private:
                              return other.why == one.why && (!plan_.pr || other.also == one.also);
                          });
         // These fingerprints say too little, so the baseline must be asked about each seed.
-        const bool vague = one.why.property ? !one.why.cause
+        const bool has_no_cause = is_adversary(plan_.scenarios[one.subject].service);
+        const bool vague = one.why.property ? !one.why.cause && !has_no_cause
                                             : lacks_place(one.evidence) || one.why.kind == "stuck";
         if (same == report_.failures.end() ||
             (plan_.pr && one.stage == GateStage::Fresh && vague)) {

@@ -7,9 +7,12 @@
 #include "harness/services.hpp"
 
 #include "gate/seed_order.hpp"
+#include "gate/turns.hpp"
 
 #include <algorithm>
+#include <array>
 #include <ctime>
+#include <deque>
 #include <functional>
 #include <iterator>
 #include <numeric>
@@ -28,13 +31,17 @@ constexpr std::chrono::milliseconds least_watchdog{10'000};
 /// the baseline and its repro.
 constexpr int seeds_until = 92;
 constexpr int seeds_until_after_failure = 60;
-/// Swarm seeds end at this percentage of these times, if other scenarios still have seeds to run.
-constexpr int swarm_share = 80;
+/// A turn takes about this part of the budget, within these limits.
+constexpr int turns_in_budget = 60;
+constexpr std::chrono::milliseconds shortest_turn{100};
+constexpr std::chrono::milliseconds longest_turn{5'000};
 /// Finding the cause of a failure takes at most about as long as this many runs.
 constexpr std::uint64_t runs_for_a_cause = 20;
 
 constexpr std::uint64_t most_swarm_seeds = 5'000;
 constexpr std::uint64_t catalogue_swarm_runs = 16'000;
+constexpr std::uint64_t least_random_runs = 1'000;
+constexpr std::uint64_t least_runs_of_one = 100;
 
 /// A user's program tests the service that it adds. Lockstep tests all but its models.
 bool is_own(const std::string& service) {
@@ -109,7 +116,8 @@ public:
         : plan_(plan),
           begin_(begin),
           on_progress_(on_progress),
-          sampler_(plan.scenarios.size(), plan.twice_ppm) {}
+          sampler_(plan.scenarios.size(), plan.twice_ppm),
+          fresh_times_(plan.scenarios.size()) {}
 
     Result<GateReport> go() {
         report_.base = plan_.base;
@@ -121,19 +129,9 @@ public:
         report_.budget = plan_.budget;
         for (Batch* batch : {&report_.corpus, &report_.fresh, &report_.all})
             if (const auto error = begin_batch(*batch)) return *error;
-        std::vector<std::size_t> all(plan_.scenarios.size());
-        std::iota(all.begin(), all.end(), 0);
-        report_.swarm.total = swarm_order(plan_, 0).size();
-        explore_stage({"corpus", {all, 1, plan_.corpus}, plan_.corpus}, report_.corpus);
-        const auto swarms = swarm_subjects(plan_);
-        report_.swarm_seeds = plan_.swarm_seeds;
-        for (const std::size_t i : swarms)
-            report_.swarm_scenarios.push_back(plan_.scenarios[i].name);
-        if (swarms.empty() || plan_.swarm_seeds == 0)
-            explore_stage({"fresh seeds", {all, report_.fresh_from, plan_.seeds}, plan_.min_seeds},
-                          report_.fresh);
-        else
-            explore_swarms_first(all, swarms);
+        plan_stages();
+        take_turns();
+        count_searches();
         if (!report_.interrupted) run_twice();
         std::ranges::stable_sort(report_.service_times, std::greater(), &ServiceTime::time);
         report_.elapsed = elapsed();
@@ -170,32 +168,138 @@ private:
     struct Stage {
         std::string name;
         SeedOrder order;
-        std::uint64_t needed = 0;  ///< with fewer seeds of a subject, the gate is undecided
-        bool extra = false;
-        int share = 100;  ///< the stage ends at this percentage of the time for seeds
+        Batch* batch;
+        bool needed = false;  ///< the gate is undecided without it
+        /// For the seeds beyond GatePlan::seeds, which the report counts apart.
+        Exploration* extra = nullptr;
+        std::uint64_t* extra_failed = nullptr;
+        std::uint64_t done = 0;
     };
+    struct Queue {
+        std::deque<Stage> stages;
+        std::uint64_t runs = 0;  ///< so far, like the next
+        Clock::duration time{};
+    };
+    Queue& queue(Lane lane) { return queues_.at(static_cast<std::size_t>(lane)); }
 
-    /// Runs the swarm seeds as early as a verdict allows, so that a short budget goes to them. Each
-    /// scenario still runs its seeds in ascending order.
-    void explore_swarms_first(const std::vector<std::size_t>& all,
-                              const std::vector<std::size_t>& swarms) {
+    void add_stage(Lane lane, Stage stage) {
+        const std::uint64_t size = stage.order.size();
+        stage.batch->exploration.total += size;
+        report_.all.exploration.total += size;
+        if (stage.extra != nullptr) stage.extra->total = size;
+        if (size > 0) queue(lane).stages.push_back(std::move(stage));
+    }
+
+    /// Each scenario has all its fresh seeds in one lane, so it runs them in ascending order.
+    void plan_stages() {
+        swarms_ = swarm_subjects(plan_);
+        report_.swarm_seeds = plan_.swarm_seeds;
+        for (const std::size_t i : swarms_)
+            report_.swarm_scenarios.push_back(plan_.scenarios[i].name);
+        std::vector<std::size_t> all(plan_.scenarios.size());
+        std::iota(all.begin(), all.end(), 0);
+        add_stage(Lane::Fixed, {"corpus", {all, 1, plan_.corpus}, &report_.corpus, true});
+        std::array<std::vector<std::size_t>, lane_count> subjects;
+        for (const std::size_t i : all)
+            subjects.at(static_cast<std::size_t>(lane_of(i))).push_back(i);
         const std::uint64_t from = report_.fresh_from;
         const std::uint64_t needed = std::min(plan_.min_seeds, plan_.seeds);
-        explore_stage({"fresh seeds", {all, from, needed}, needed}, report_.fresh);
-        ends_at_failure_ = plan_.every_failure_blocks;
-        explore_stage({"fresh seeds", {swarms, from + needed, plan_.seeds - needed}},
-                      report_.fresh);
-        SeedOrder rest{{}, from + needed, plan_.seeds - needed};
-        std::ranges::set_difference(all, swarms, std::back_inserter(rest.major));
-        report_.swarm.out_of_time = report_.all.exploration.out_of_time;
-        if (!report_.swarm.out_of_time) {
-            const std::uint64_t failed_before = totals(report_.fresh).failed;
-            report_.swarm = explore_stage({"swarm seeds", swarm_order(plan_, from + plan_.seeds), 0,
-                                           true, rest.size() == 0 ? 100 : swarm_share},
-                                          report_.fresh);
-            report_.swarm_failed = totals(report_.fresh).failed - failed_before;
+        for (const Lane lane : {Lane::Adversary, Lane::Swarms, Lane::Fixed}) {
+            const auto& own = subjects.at(static_cast<std::size_t>(lane));
+            add_stage(lane, {"fresh seeds", {own, from, needed}, &report_.fresh, true});
+            add_stage(lane,
+                      {"fresh seeds", {own, from + needed, plan_.seeds - needed}, &report_.fresh});
         }
-        explore_stage({"fresh seeds", rest}, report_.fresh);
+        add_stage(Lane::Adversary, {"adversary",
+                                    {subjects.front(), from + plan_.seeds, plan_.adversary_seeds},
+                                    &report_.fresh,
+                                    false,
+                                    &report_.adversary,
+                                    &report_.adversary_failed});
+        add_stage(Lane::Swarms, {"swarm seeds", swarm_order(plan_, from + plan_.seeds),
+                                 &report_.fresh, false, &report_.swarm, &report_.swarm_failed});
+    }
+
+    Lane lane_of(std::size_t subject) const {
+        if (plan_.adversary_seeds > 0 && is_adversary(plan_.scenarios[subject].service))
+            return Lane::Adversary;
+        const bool draws = plan_.swarm_seeds > 0 && std::ranges::binary_search(swarms_, subject);
+        return draws ? Lane::Swarms : Lane::Fixed;
+    }
+
+    /// Drops the stages that are over, and returns what each lane has left.
+    Turns::Open open_work() {
+        using Work = Turns::Work;
+        const bool late = plan_.budget.count() > 0 && elapsed() >= plan_.budget * seeds_until / 100;
+        Turns::Open open{};
+        for (std::size_t lane = 0; lane < lane_count; ++lane) {
+            std::deque<Stage>& stages = queues_[lane].stages;
+            for (; !stages.empty(); stages.pop_front()) {
+                const Stage& stage = stages.front();
+                if (stage.done == stage.order.size() || report_.interrupted) continue;
+                if (!late && !yields_to_failures(stage)) break;
+                if (!is_decided()) note_out_of_time(stage);
+            }
+            if (!stages.empty()) open[lane] = stages.front().needed ? Work::Needed : Work::Optional;
+        }
+        if (plan_.min_random_runs == 0 && std::ranges::count(open, Work::Needed) > 0)
+            std::ranges::replace(open, Work::Optional, Work::None);
+        return open;
+    }
+
+    void note_out_of_time(const Stage& stage) {
+        if (stage.extra != nullptr)
+            stage.extra->out_of_time = true;
+        else
+            stage.batch->exploration.out_of_time = report_.all.exploration.out_of_time = true;
+    }
+
+    void take_turns() {
+        const auto length = plan_.budget.count() == 0 ? longest_turn
+                                                      : std::clamp(plan_.budget / turns_in_budget,
+                                                                   shortest_turn, longest_turn);
+        Turns turns(length * 2);
+        for (Turns::Open open = open_work(); const auto lane = turns.next(open);
+             open = open_work()) {
+            Queue& own = queue(*lane);
+            Stage& stage = own.stages.front();
+            // A turn has a number of runs, not a time: so each run that has begun counts.
+            std::uint64_t runs = 2 * std::uint64_t{plan_.jobs};
+            if (own.runs > 0)
+                runs = std::clamp(own.runs *
+                                      static_cast<std::uint64_t>(Clock::duration(length).count()) /
+                                      static_cast<std::uint64_t>(own.time.count() + 1),
+                                  runs, std::max(runs, 4 * own.runs));
+            if (std::ranges::count(open, Turns::Work::None) == lane_count - 1) runs = UINT64_MAX;
+            const auto began = Clock::now();
+            const std::uint64_t before = stage.done;
+            const bool whole = take_turn(stage, std::min(runs, stage.order.size() - stage.done));
+            const auto time = Clock::now() - began;
+            own.runs += stage.done - before;
+            own.time += time;
+            turns.took(*lane, open, std::chrono::duration_cast<std::chrono::microseconds>(time));
+            if (!whole) own.stages.pop_front();
+        }
+        report_.stopped_at_failure = is_decided() && plan_.min_random_runs > 0;
+    }
+
+    void count_searches() {
+        RandomSearch swarms{"the swarms"};
+        for (std::size_t i = 0; i < plan_.scenarios.size(); ++i) {
+            const std::uint64_t runs = report_.fresh.tallies[i].runs();
+            if (is_adversary(plan_.scenarios[i].service)) {
+                report_.searches.push_back(
+                    {plan_.scenarios[i].name, runs,
+                     std::min(plan_.min_random_runs, plan_.seeds + plan_.adversary_seeds),
+                     fresh_times_[i]});
+            } else if (std::ranges::binary_search(swarms_, i)) {
+                swarms.runs += runs;
+                swarms.time += fresh_times_[i];
+            }
+        }
+        swarms.least =
+            std::min(plan_.min_random_runs, swarms_.size() * plan_.seeds + report_.swarm.total);
+        if (!swarms_.empty()) report_.searches.push_back(std::move(swarms));
     }
 
     void count_time(std::size_t subject, const Outcome& outcome) {
@@ -207,12 +311,15 @@ private:
         own->time += std::chrono::microseconds(outcome.measured.front());
     }
 
-    bool is_decided() const { return failed_ && ends_at_failure_; }
+    bool is_decided() const {
+        return failed_ && plan_.every_failure_blocks &&
+               report_.swarm.total + report_.adversary.total > 0;
+    }
 
-    bool must_turn_to_failures(const Stage& stage) const {
-        if (is_decided()) return true;
-        if (plan_.budget.count() == 0) return false;
-        return elapsed() >= plan_.budget * seeds_until_after_failure / 100 * stage.share / 100 ||
+    bool yields_to_failures(const Stage& stage) const {
+        if (is_decided()) return !stage.needed || plan_.min_random_runs > 0;
+        if (!failed_ || stage.needed || plan_.budget.count() == 0) return false;
+        return elapsed() >= plan_.budget * seeds_until_after_failure / 100 ||
                (plan_.causes_decide &&
                 elapsed() + time_for_causes() >= plan_.budget * seeds_until / 100);
     }
@@ -227,28 +334,34 @@ private:
     /// Counts the runs of all stages together, so that the count never starts again.
     void tell_progress(const std::string& stage) const {
         if (!on_progress_) return;
-        const std::uint64_t planned =
-            (plan_.corpus + plan_.seeds) * plan_.scenarios.size() + report_.swarm.total;
-        on_progress_(stage, {totals(report_.all).runs, planned, 0, elapsed(), plan_.budget});
+        on_progress_(stage, {totals(report_.all).runs, report_.all.exploration.total, 0, elapsed(),
+                             plan_.budget});
     }
 
-    Exploration explore_stage(const Stage& stage, Batch& batch) {
+    void count_run(Stage& stage, std::size_t subject, const Outcome& outcome) {
+        Tally& tally = stage.batch->tallies[subject];
+        const std::uint64_t failed_before = tally.failed();
+        tally.add(outcome);
+        report_.all.tallies[subject].add(outcome);
+        sampler_.offer(subject, outcome);
+        count_time(subject, outcome);
+        if (stage.batch == &report_.fresh && !outcome.measured.empty())
+            fresh_times_[subject] += std::chrono::microseconds(outcome.measured.front());
+        if (stage.extra != nullptr) *stage.extra_failed += tally.failed() - failed_before;
+        failed_ = failed_ || tally.failed() > 0;
+        ++stage.done;
+    }
+
+    /// Runs the next seeds of the stage. Returns false if something ended the stage meanwhile.
+    bool take_turn(Stage& stage, std::uint64_t runs) {
         const SeedOrder& order = stage.order;
-        if (order.size() == 0 || report_.interrupted || is_decided()) {
-            Exploration skipped;
-            skipped.total = order.size();
-            return skipped;
-        }
+        const std::uint64_t first = stage.done;
         // The "seeds" of this exploration are the places in the order.
-        ExplorePlan plan = plan_until(seeds_until * stage.share / 100);
-        plan.first_seed = 0;
-        plan.seeds = order.size();
-        std::uint64_t done = 0;
-        if (stage.needed < order.seeds)
-            plan.enough = [&] {
-                return failed_ && done >= stage.needed * order.major.size() &&
-                       must_turn_to_failures(stage);
-            };
+        ExplorePlan plan = plan_until(seeds_until);
+        plan.first_seed = first;
+        plan.seeds = runs;
+        if (!stage.needed || plan_.min_random_runs > 0)
+            plan.enough = [&] { return yields_to_failures(stage); };
         Exploration ran = explore(
             plan,
             [&](std::size_t, std::uint64_t place) {
@@ -260,28 +373,23 @@ private:
             [&](std::size_t, Outcome outcome) {
                 const auto [subject, seed] = order[outcome.seed];
                 outcome.seed = seed;
-                batch.tallies[subject].add(outcome);
-                report_.all.tallies[subject].add(outcome);
-                sampler_.offer(subject, outcome);
-                count_time(subject, outcome);
-                failed_ = failed_ || batch.tallies[subject].failed() > 0;
-                ++done;
+                count_run(stage, subject, outcome);
             },
             [&](const ExploreProgress&) { tell_progress(stage.name); });
-        ran.done = done;  // without the runs that came too late to count
-        report_.interrupted = ran.interrupted;
+        const std::uint64_t done = stage.done - first;  // without the runs that came too late
+        report_.interrupted = stage.batch->exploration.interrupted = ran.interrupted;
         for (GivenUp& one : ran.given_up) one = {order[one.seed].subject, order[one.seed].seed};
-        ran.out_of_time = ran.out_of_time || (ran.ended_early && !is_decided() &&
-                                              ran.given_up.empty() && done < order.size());
-        for (Exploration* sum : {&batch.exploration, &report_.all.exploration}) {
-            sum->done += ran.done;
-            sum->total += ran.total;
+        for (Exploration* sum :
+             {&stage.batch->exploration, &report_.all.exploration, stage.extra}) {
+            if (sum == nullptr) continue;
+            sum->done += done;
             sum->given_up.insert(sum->given_up.end(), ran.given_up.begin(), ran.given_up.end());
             sum->elapsed += ran.elapsed;
-            sum->out_of_time = sum->out_of_time || (!stage.extra && ran.out_of_time);
         }
-        batch.exploration.interrupted = ran.interrupted;
-        return ran;
+        if (done < runs && !is_decided() &&
+            (ran.out_of_time || (ran.ended_early && ran.given_up.empty())))
+            note_out_of_time(stage);
+        return done == runs;
     }
 
     /// Runs the sample again with other workers, in a different order, and with heap noise.
@@ -323,7 +431,9 @@ private:
     Sampler sampler_;
     GateReport report_;
     bool failed_ = false;
-    bool ends_at_failure_ = false;
+    std::vector<std::size_t> swarms_;  ///< in ascending order
+    std::array<Queue, lane_count> queues_;
+    std::vector<std::chrono::microseconds> fresh_times_;  ///< by scenario
 };
 
 }  // namespace
@@ -334,6 +444,13 @@ std::uint64_t usual_swarm_seeds(const GatePlan& plan) {
     round.seeds = SeedOrder::major_weight;
     const std::uint64_t rounds = catalogue_swarm_runs / std::max<std::uint64_t>(round.size(), 1);
     return std::min(most_swarm_seeds, rounds * round.seeds);
+}
+
+std::uint64_t usual_random_runs(const GatePlan& plan) {
+    const auto adversaries = std::ranges::count_if(
+        plan.scenarios, [](const auto& scenario) { return is_adversary(scenario.service); });
+    return std::min(least_random_runs, least_runs_of_one * (swarm_subjects(plan).size() +
+                                                            static_cast<std::size_t>(adversaries)));
 }
 
 std::chrono::milliseconds time_left(const GatePlan& plan, Clock::time_point begin, int percent) {

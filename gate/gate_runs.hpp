@@ -29,30 +29,39 @@ struct GatePlan {
     /// far as the budget allows. These scenarios find the bugs that nobody wrote a scenario for.
     /// If some of them draw patterns, the others get a fifth of this number.
     std::uint64_t swarm_seeds = 0;
-    /// Neither known.toml nor a baseline can let a failure pass. After a failure, a gate with swarm
-    /// seeds then finishes only the corpus and `min_seeds`.
+    /// Neither known.toml nor a baseline can let a failure pass. A gate with swarm seeds then ends
+    /// at its first failure; without `min_random_runs`, after the corpus and `min_seeds`.
     bool every_failure_blocks = false;
     /// known.toml names a cause, so the gate must find the cause of each failing run. It keeps time
     /// for that.
     bool causes_decide = false;
+    /// Like `swarm_seeds`, for each scenario of the adversary.
+    std::uint64_t adversary_seeds = 0;
+    /// The gate passes only after so many fresh runs of all swarms together, and of each scenario
+    /// of the adversary, or after all planned ones. Zero: the corpus and `min_seeds` run first.
+    std::uint64_t min_random_runs = 0;
 };
 
 /// Returns GatePlan::swarm_seeds for a gate that names none: 5,000. The swarms of the whole
 /// catalogue share a fixed number of runs, so that a new scenario does not make the gate longer.
 std::uint64_t usual_swarm_seeds(const GatePlan& plan);
+/// Returns GatePlan::min_random_runs for a gate that names none: 1,000, or less for a few
+/// scenarios.
+std::uint64_t usual_random_runs(const GatePlan& plan);
 
 /// Returns the time until `percent` of the budget is used up, and at least a millisecond. Returns
 /// zero, which means "no limit", if the plan has no budget.
 std::chrono::milliseconds time_left(const GatePlan& plan,
                                     std::chrono::steady_clock::time_point begin, int percent = 100);
 
-/// Called a few times a second. `what` is "corpus", "fresh seeds", "swarm seeds", "second runs" or
-/// "causes". The first three share one count of runs.
+/// Called a few times a second. `what` is "corpus", "fresh seeds", "swarm seeds", "adversary",
+/// "second runs" or "causes". The first four share one count of runs.
 using GateProgress = std::function<void(const std::string& what, const ExploreProgress&)>;
 
-/// Runs the corpus, then fresh seeds, then a sample of both a second time, within the budget. The
-/// report does not yet contain the regressions, the reasons of failures, and the minimums. `begin`
-/// is the time at which the gate started. Returns an error if a scenario is invalid.
+/// Runs the corpus and fresh seeds in turns, then a sample of both a second time, within the
+/// budget. The report does not yet contain the regressions, the reasons of failures, and the
+/// minimums. `begin` is the time at which the gate started. Returns an error if a scenario is
+/// invalid.
 Result<GateReport> run_corpus_and_fresh(const GatePlan& plan,
                                         std::chrono::steady_clock::time_point begin,
                                         const GateProgress& on_progress);

@@ -118,6 +118,7 @@ std::string gate_markdown(const GateReport& report) {
         "\nBase {}, fresh seeds from {}. Repeated {} of {} sampled runs; {} had another result.\n",
         markdown_code(report.base), report.fresh_from, grouped(report.ran_twice),
         grouped(report.sampled), report.differing.size());
+    out += fmt::format("Random search: {}.\n", markdown_escaped(search_sentence(report)));
     if (const std::string shares = shares_sentence(report); !shares.empty())
         out += fmt::format("Services: {}.\n", shares);
     out += failures_table(report) + regressions_table(report);

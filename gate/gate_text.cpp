@@ -58,6 +58,7 @@ std::string stage_lines(const GateReport& report, std::size_t width) {
                                         grouped(report.ran_twice), grouped(report.sampled),
                                         grouped(report.differing.size())),
                             width);
+    out += summary_line("random search", search_sentence(report), width);
     if (const std::string shares = shares_sentence(report); !shares.empty())
         out += summary_line("services", shares, width);
     const auto met = std::ranges::count_if(report.minimums,

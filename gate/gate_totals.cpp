@@ -31,8 +31,13 @@ std::vector<StageCount> stage_counts(const GateReport& report) {
     std::vector<StageCount> stages{
         {"corpus", corpus.runs, report.corpus_seeds * scenarios, corpus.failed,
          report.corpus.exploration.out_of_time},
-        {"fresh seeds", fresh.runs - report.swarm.done, report.fresh_seeds * scenarios,
-         fresh.failed - report.swarm_failed, report.fresh.exploration.out_of_time}};
+        {"fresh seeds", fresh.runs - report.swarm.done - report.adversary.done,
+         report.fresh_seeds * scenarios,
+         fresh.failed - report.swarm_failed - report.adversary_failed,
+         report.fresh.exploration.out_of_time}};
+    if (report.adversary.total > 0)
+        stages.insert(stages.begin(), {"adversary", report.adversary.done, report.adversary.total,
+                                       report.adversary_failed, report.adversary.out_of_time});
     if (report.swarm.total > 0)
         stages.push_back({"swarm seeds", report.swarm.done, report.swarm.total, report.swarm_failed,
                           report.swarm.out_of_time});
@@ -55,6 +60,22 @@ std::string runs_sentence(const GateReport& report) {
     const StageCount all = all_stages(report);
     return fmt::format("{} of {} planned runs in {}; {}", grouped(all.runs), grouped(all.planned),
                        wall_text(report.elapsed), why_it_ended(report));
+}
+
+std::string search_sentence(const GateReport& report) {
+    std::chrono::microseconds all{1};
+    for (const ServiceTime& one : report.service_times) all += one.time;
+    std::chrono::microseconds random{0};
+    std::string runs;
+    for (const RandomSearch& search : report.searches) {
+        random += search.time;
+        runs +=
+            fmt::format("{}{} {}of {}{}", runs.empty() ? "" : ", ", grouped(search.runs),
+                        runs.empty() ? "new runs " : "", search.name,
+                        search.least > 0 ? fmt::format(" ({} needed)", grouped(search.least)) : "");
+    }
+    if (runs.empty()) return "none: no scenario draws random faults";
+    return fmt::format("{}% of the processor time: {}", random * 100 / all, runs);
 }
 
 std::string shares_sentence(const GateReport& report) {

@@ -17,8 +17,8 @@ struct StageCount {
     std::uint64_t failed = 0;
     bool out_of_time = false;  ///< the budget ended the stage before its last run
 };
-/// Returns the corpus, the fresh seeds and, if any were planned, the swarm seeds. No run counts
-/// twice.
+/// Returns the corpus, the fresh seeds and, if any were planned, the further seeds of the adversary
+/// and of the swarms. No run counts twice.
 std::vector<StageCount> stage_counts(const GateReport& report);
 /// Returns the sum of these stages. `out_of_time` is also true if second runs are missing.
 StageCount all_stages(const GateReport& report);
@@ -27,6 +27,9 @@ StageCount all_stages(const GateReport& report);
 std::string why_it_ended(const GateReport& report);
 /// Returns "70 of 90 planned runs in 5 min; the budget of 5 min cut it short".
 std::string runs_sentence(const GateReport& report);
+
+/// Returns "71% of the processor time: 1,630 new runs of the swarms (1,000 needed)".
+std::string search_sentence(const GateReport& report);
 
 /// Returns "lockstepd 71%, raft 25%, others 4% of 9 min of processor time". Returns "" unless the
 /// gate ran several services.

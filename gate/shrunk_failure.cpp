@@ -51,7 +51,10 @@ std::string reduction_text(const Shrunk& shrunk) {
         else
             parts.push_back(fmt::format("{} {}{}", before, what, before == 1 ? "" : "s"));
     };
-    count(shrunk.before.faults, shrunk.after.faults, "fault");
+    if (shrunk.before.moves > 0)
+        count(shrunk.before.moves, shrunk.after.moves, "move");
+    else
+        count(shrunk.before.faults, shrunk.after.faults, "fault");
     count(shrunk.before.servers, shrunk.after.servers, "server");
     count(shrunk.before.clients, shrunk.after.clients, "client");
     if (shrunk.before.locks != 1) count(shrunk.before.locks, shrunk.after.locks, "lock");

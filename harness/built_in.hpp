@@ -16,4 +16,7 @@ std::vector<ServiceEntry> models();
 /// nothing.
 void add_built_in(const std::string& name, MakeService make, world::ServiceFace face);
 
+/// True if this program has the service, and it is the one of scenarios/services/adversary.
+bool is_adversary(const std::string& service);
+
 }  // namespace lockstep::harness

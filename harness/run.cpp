@@ -32,7 +32,8 @@ Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOpt
     }
     watched.stop_following();
     simulation.report(outcome);
-    if (outcome.end == End::Finished) outcome.exercise = meter.exercise();
+    if (outcome.end == End::Finished && !simulation.is_scheduled())
+        outcome.exercise = meter.exercise();
     return outcome;
 }
 

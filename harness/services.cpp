@@ -10,6 +10,7 @@
 #include "scenarios/operations.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
+#include "scenarios/services/adversary/scheduler.hpp"
 #include "scenarios/services/kv/library.hpp"
 #include "scenarios/services/raft/raft_service.hpp"
 #include "scenarios/world/payloads.hpp"
@@ -254,6 +255,10 @@ bool changes(const scenario::Scenario& scenario, std::string_view key) {
 /// names, so it takes a user's own `lockstepd` for Lockstep's.
 std::optional<scenario::Objection> check_abilities(const ServiceEntry& service,
                                                    const scenario::Scenario& scenario) {
+    if (is_adversary(service.name) && (scenario.swarm || !scenario.faults.empty()))
+        return {{scenario.swarm ? "swarm" : "fault[1].kind",
+                 "leave the faults out, because the adversary makes its own; "
+                 "service_settings.moves can list its moves"}};
     if (is_lockstepd(service)) {
         if (changes(scenario, "lease.hold_max"))
             return {{"lease.hold_max", "leave it out, because lockstepd never ends a hold"}};
@@ -467,6 +472,8 @@ scenario::Vocabulary message_names(const ServiceEntry& service) {
 bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
     using properties::PropertyId;
     if (const BoundRaft* bound = bound_raft(service.name)) return bound->judges(id);
+    if (is_adversary(service.name))
+        return std::ranges::count(services::adversary::judged, id) > 0;
     if (id == PropertyId::Own1) return service.built_in_as.empty() && service.name != "raft";
     if (service.name == "raft") return id != PropertyId::Http1;
     if (is_lockstepd(service)) return why_not_for_node(id).empty();
@@ -567,6 +574,11 @@ void begin_program(std::string name) {
     ThisProgram& program = this_program();
     if (!name.empty()) program.name = std::move(name);
     if (first_added() != program.services.end()) program.service = first_added()->name;
+}
+
+bool is_adversary(const std::string& service) {
+    const ServiceEntry* entry = find_service(service);
+    return entry != nullptr && entry->built_in_as == services::adversary::service_name;
 }
 
 void add_built_in(const std::string& name, MakeService make, world::ServiceFace face) {

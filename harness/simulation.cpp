@@ -8,6 +8,7 @@
 #include "harness/observers.hpp"
 #include "harness/services.hpp"
 #include "scenarios/operations.hpp"
+#include "scenarios/services/adversary/scheduler.hpp"
 #include "scenarios/services/lockstepd/restore.hpp"
 #include "scenarios/services/lockstepd/rude_settings.hpp"
 #include "scenarios/services/raft/operator.hpp"
@@ -182,6 +183,7 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     world_.set_timer_resolution(settings_.timer_resolution);
     world_.keep_checkpoints(options_.checkpoints);
     service_ = make_service(settings_, recorder_);
+    scheduler_ = dynamic_cast<services::adversary::Scheduler*>(service_.get());
     roles_ = std::make_unique<ServiceRoles>(*service_);
     add_processes();
     set_links();
@@ -335,6 +337,8 @@ void Simulation::start_all() {
 }
 
 void Simulation::run() {
+    if (scheduler_ != nullptr)
+        return scheduler_->play([this](sim::SimTime to) { return advance(to); });
     start_all();
     injector_->arm();
     world_.at(sim::SimTime{settings_.faults_for.ns}, heal_order, [this] { heal(); });
@@ -495,6 +499,11 @@ void Simulation::report(Outcome& outcome) const {
     for (properties::Report& report : outcome.reports)
         if (!can_be_judged(settings_, report.id))
             report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};
+    if (scheduler_ != nullptr) {
+        scheduler_->report(outcome.reports);
+        outcome.digest = scheduler_->digest();
+        outcome.steps = scheduler_->steps();
+    }
     const auto* own = dynamic_cast<const services::Deployment*>(service_.get());
     for (std::size_t i = 0; i < mark_count; ++i) {
         const auto mark = static_cast<Mark>(i);

@@ -16,7 +16,10 @@
 
 namespace lockstep::services {
 class Operator;
+namespace adversary {
+class Scheduler;
 }
+}  // namespace lockstep::services
 
 namespace lockstep::harness {
 
@@ -41,6 +44,8 @@ public:
     std::vector<LoggedEvent> take_log();
     const sim::World& simulated_world() const { return world_; }
     std::uint64_t events_so_far() const { return recorder_.events(); }
+    /// True if the service plays the run by itself, so that there are no workers.
+    bool is_scheduled() const { return scheduler_ != nullptr; }
 
 private:
     class Log;
@@ -84,6 +89,7 @@ private:
     bool cut_ = false;      ///< the run ended at RunOptions::until
     sim::SimTime settles_;  ///< by this time, all messages on faulty links have arrived
     sim::RunEnd end_ = sim::RunEnd::ReachedEnd;
+    services::adversary::Scheduler* scheduler_ = nullptr;  ///< the service, if it is one
 };
 
 }  // namespace lockstep::harness

@@ -1,5 +1,6 @@
 #include "repro/cause_finder.hpp"
 
+#include "harness/built_in.hpp"
 #include "harness/services.hpp"
 #include "scenarios/resolve.hpp"
 
@@ -210,7 +211,8 @@ Cause CauseFinder::worst_trouble(const Wanted& wanted, std::size_t count) {
 
 std::optional<Cause> CauseFinder::cause_of(const Fingerprint& why) {
     const auto at = failed_at(rerun(strikes_.size()).outcome, why, true);
-    if (!why.property || !at) return std::nullopt;
+    // The adversary has no plan from which faults could be left out.
+    if (!why.property || !at || is_adversary(scenario_.service)) return std::nullopt;
     // Later faults did not matter.
     const auto before = std::count_if(strikes_.begin(), strikes_.end(),
                                       [&](const Strike& strike) { return strike.at <= *at; });

@@ -107,7 +107,8 @@ set(whole_program_tests tests_runs tests_cli tests_history tests_lease)
 foreach(name IN LISTS whole_program_tests)
   string(REPLACE "tests_" "" part ${name})
   lockstep_tests(${name} "${${part}_sources}" lockstep::live lockstep::history lockstep::timeline
-    lockstep::gate lockstep::compare lockstep::lease_known lockstep::services_lockstepd)
+    lockstep::gate lockstep::compare lockstep::lease_known lockstep::services_lockstepd
+    lockstep::services_adversary)
   add_dependencies(${name} lockstep)
 endforeach()
 

@@ -1,9 +1,11 @@
 #include "repro/explain/explanation.hpp"
 
 #include "harness/bound_rafts.hpp"
+#include "harness/built_in.hpp"
 
 #include "repro/explain/causality.hpp"
 #include "repro/explain/one_group.hpp"
+#include "repro/explain/tell_moves.hpp"
 #include "repro/explain/traces.hpp"
 #include <fmt/core.h>
 
@@ -364,6 +366,11 @@ std::string due_text(const Telling& t) {
 
 Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
                     const properties::Violation& violation) {
+    if (is_adversary(settings.service)) {
+        Explanation told = tell_moves(outcome, violation.at, violation.evidence);
+        told.property = violation.id;
+        return told;
+    }
     std::optional<Outcome> of_group;
     if (violation.group) of_group = seen_by_group(outcome, *violation.group);
     const Chronicle log(of_group ? *of_group : outcome);

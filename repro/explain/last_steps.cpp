@@ -1,5 +1,8 @@
 #include "repro/explain/last_steps.hpp"
 
+#include "harness/built_in.hpp"
+
+#include "repro/explain/tell_moves.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -148,6 +151,9 @@ std::string last_input(const Chronicle& log, const Phrases& words, sim::ProcessI
 Explanation last_steps(const Outcome& outcome, const scenario::Resolved& settings) {
     Explanation out;
     if (outcome.log.empty()) return out;
+    if (is_adversary(settings.service))
+        return tell_moves(outcome, sim::SimTime{} + outcome.simulated,
+                          "The run crashed after these steps:");
     const Chronicle log(outcome);
     const Phrases words(log, settings);
     out.at = sim::SimTime{} + outcome.simulated;

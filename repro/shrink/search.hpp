@@ -13,6 +13,9 @@ namespace lockstep::harness {
 /// Offers candidates of one kind.
 using Stage = void (*)(Candidates&);
 
+/// Returns zero unless the scenario is one of the adversary.
+std::size_t count_moves(const Scenario& scenario, std::uint64_t seed);
+
 /// Looks for the simplest scenario that fails. A derived class says how candidates are run, and
 /// chooses the stages.
 class Search {
@@ -34,6 +37,8 @@ protected:
     void descend(std::span<const Stage> stages);
     /// Tries each candidate with the seeds from 1 to `seeds`. Returns true if one was taken.
     bool try_other_seeds(std::span<const Stage> stages, std::uint64_t seeds);
+    /// For a scenario of the adversary, in place of both: lists its moves, and makes them fewer.
+    void shrink_moves();
 
     Scenario current_;
     std::uint64_t seed_ = 0;

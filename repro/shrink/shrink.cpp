@@ -1,5 +1,6 @@
 #include "repro/shrink/shrink.hpp"
 
+#include "harness/built_in.hpp"
 #include "harness/isolated.hpp"
 #include "harness/services.hpp"
 
@@ -45,8 +46,12 @@ Duration since_start(sim::SimTime at) {
 }
 
 ScenarioSize size_of(const Scenario& scenario, std::size_t faults, sim::SimTime failed) {
-    return {faults, scenario.cluster.servers, scenario.cluster.clients, scenario.cluster.locks,
-            since_start(failed)};
+    return {faults,
+            scenario.cluster.servers,
+            scenario.cluster.clients,
+            scenario.cluster.locks,
+            since_start(failed),
+            count_moves(scenario, 1)};
 }
 
 /// Returns the first multiple of `unit` that is greater than `d`.
@@ -99,6 +104,7 @@ private:
     }
     std::optional<std::size_t> take_first(const std::vector<Trial>& trials, bool to_its_end);
     void tell();
+    void shrink_faults();
     void drop_all_faults();
     void cut_to_failure();
     bool one_removal_still_fails();
@@ -226,6 +232,15 @@ void Shrinker::forget_other_expectations() {
     if (fewer != current_) take_first({{&fewer, seed_}}, true);
 }
 
+void Shrinker::shrink_faults() {
+    if (why_.cause == Cause()) drop_all_faults();
+    cut_to_failure();
+    do {
+        descend(stages);
+    } while (!over() &&
+             (try_other_seeds(stages_for_other_seeds, other_seeds) || one_removal_still_fails()));
+}
+
 Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     Shrunk result;
     result.fingerprint = why_;
@@ -248,12 +263,10 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     result.failed_again = failed.has_value() || outcome.end == End::OutOfTime;
     if (failed) {
         if (why_.property) step_limit_ = outcome.steps * most_longer + free_steps;
-        if (why_.cause == Cause()) drop_all_faults();
-        cut_to_failure();
-        do {
-            descend(stages);
-        } while (!over() && (try_other_seeds(stages_for_other_seeds, other_seeds) ||
-                             one_removal_still_fails()));
+        if (is_adversary(current_.service))
+            shrink_moves();
+        else
+            shrink_faults();
         result.minimal = !over();
         forget_other_expectations();
         outcome = why_.property ? harness::run(current_, seed_) : run_isolated(current_, seed_);
@@ -280,7 +293,7 @@ std::string shrinking_remark(const Shrunk& shrunk) {
     const ScenarioSize& after = shrunk.after;
     if (!shrunk.failed_again)
         return "nothing was removed: the run did not fail again with its faults written out";
-    const bool same_faults = before.faults == after.faults;
+    const bool same_faults = before.faults == after.faults && before.moves == after.moves;
     const bool nothing = same_faults && before.servers == after.servers &&
                          before.clients == after.clients && before.locks == after.locks;
     if (shrunk.minimal) {

@@ -18,7 +18,8 @@ struct ScenarioSize {
     std::uint32_t servers = 0;
     std::uint32_t clients = 0;
     std::uint32_t locks = 0;
-    Duration horizon;  ///< time until the violation
+    Duration horizon;       ///< time until the violation
+    std::size_t moves = 0;  ///< of the adversary
 };
 
 struct ShrinkProgress {

@@ -35,6 +35,7 @@ const std::vector<Arrows>& arrows() {
         {"scenarios/services", {"scenarios/services/kv"}},
         {"scenarios/services/lockstepd",
          {"scenarios/services", "core/node", "core/holder", "properties"}},
+        {"scenarios/services/adversary", {"scenarios/services", "core/node", "properties"}},
         {"scenarios/workloads", {"scenarios/world"}},
         {"text", {"core/base"}},
         {"text/plot", {"text"}},
@@ -103,7 +104,8 @@ const std::vector<Guest>& guests() {
           "repro/timeline/", "gate/gate_json", "gate/baseline", "lease/report_json",
           "compare/compare_json", "live/etcd", "live/lockstepd", "live/guest",
           "live/seeds/merge_json", "input/json_wrappers", "lease/logs/format_prometheus_range",
-          "scenarios/services/lockstepd/answers", "tests/"}},
+          "scenarios/services/lockstepd/answers", "scenarios/services/adversary/http_answers",
+          "tests/"}},
         {"rapidcheck", {"tests/rapid/", "tests/support/rapid.hpp"}},
         {"yaml-cpp/", {"tests/released/"}},
         {"catch2/", {"tests/"}},
@@ -161,9 +163,9 @@ bool is_of_system(std::string_view name) {
 
 const Arrows* arrows_of(std::string_view room) {
     // Each service has a folder of its own. All of them may use the store in `kv`.
-    // Only `lockstepd` may use the node, and the parts of another service.
+    // Only `lockstepd` and `adversary` may use the node, and the parts of another service.
     if (room.starts_with("scenarios/services/") && room != "scenarios/services/kv" &&
-        room != "scenarios/services/lockstepd")
+        room != "scenarios/services/lockstepd" && room != "scenarios/services/adversary")
         room = "scenarios/services";
     const auto it = std::ranges::find(arrows(), room, &Arrows::room);
     return it == arrows().end() ? nullptr : &*it;

@@ -1,0 +1,134 @@
+#include "scenarios/moves.hpp"
+
+#include "core/base/hash.hpp"
+#include "core/base/joined.hpp"
+#include "core/base/prng.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <optional>
+#include <sstream>
+
+namespace lockstep::scenario {
+namespace {
+
+constexpr std::size_t move_kinds = static_cast<std::size_t>(Move::Kind::Stop) + 1;
+constexpr std::array<std::string_view, move_kinds> move_names{
+    "tick",     "elect",   "wait",    "power-loss", "kill", "late",    "drop",
+    "cut",      "mute",    "stall",   "pause",      "heal", "reset",   "members",
+    "transfer", "propose", "confirm", "compact",    "open", "acquire", "renew",
+    "release",  "cancel",  "close",   "repeat",     "read", "revoke",  "stop"};
+constexpr std::uint32_t move_variants = 100'000;
+
+bool is_played(Move::Kind kind, Layer layer) {
+    if (kind < Move::Kind::Propose) return true;
+    if (kind < Move::Kind::Open) return layer == Layer::Raft;
+    return kind < Move::Kind::Read ? layer != Layer::Raft : layer == Layer::Node;
+}
+
+/// Work and repairs come in every run, or nothing would be at stake. A third of the other kinds is
+/// left out, so that the rest comes more often.
+std::uint64_t draw_weight(Move::Kind kind, Prng& prng) {
+    using enum Move::Kind;
+    if (kind == Propose || kind == Acquire) return 8U << prng.below(3);
+    if (kind == Tick || kind == Release) return 4U << prng.below(3);
+    if (kind == Heal || kind == Elect || kind == Open) return 1U << prng.below(3);
+    if (prng.below(3) == 0) return 0;
+    if (kind == Renew) return 2U << prng.below(4);
+    if (kind == Wait || kind == Stop || kind == Pause) return 1U << prng.below(2);
+    return 1U << prng.below(4);
+}
+
+/// Returns how many of eight such moves go to a leader.
+std::uint64_t aims_at_leader(Move::Kind kind, Layer layer) {
+    using enum Move::Kind;
+    if (kind == Elect || kind == Members || kind == Transfer || kind == Reset) return 0;
+    if (kind == Propose || kind == Confirm) return 8;
+    if (kind == Tick) return layer == Layer::Node ? 6 : 8;
+    if (kind >= Open && layer == Layer::Server) return 7;
+    return kind == Compact || kind == Cut ? 4 : 1;
+}
+
+std::optional<std::uint32_t> move_number(std::string_view word) {
+    std::uint32_t number = 0;
+    const char* end = word.data() + word.size();
+    const auto [rest, failed] = std::from_chars(word.data(), end, number);
+    if (failed != std::errc() || rest != end) return std::nullopt;
+    return number;
+}
+
+std::optional<std::uint32_t> move_server(std::string_view word) {
+    if (word == "leader") return 0;
+    const auto number = word.starts_with('n') ? move_number(word.substr(1)) : std::nullopt;
+    return number == 0U ? std::nullopt : number;
+}
+
+std::optional<Move> parse_move(const std::string& text) {
+    std::array<std::string, 5> words;
+    std::istringstream in(text);
+    for (std::string& word : words) in >> word;
+    const auto* const kind = std::ranges::find(move_names, words[0]);
+    const auto server = move_server(words[1]);
+    const auto steps = words[2] == "all" ? Move::all : move_number(words[2]);
+    const auto variant = move_number(words[3]);
+    if (kind == move_names.end() || !server || !steps || !variant || !words[4].empty())
+        return std::nullopt;
+    return Move{static_cast<Move::Kind>(kind - move_names.begin()), *server,
+                std::min(*steps, Move::all), *variant};
+}
+
+}  // namespace
+
+std::vector<Move> draw_moves(std::uint64_t seed, Layer layer, std::uint32_t servers,
+                             std::uint64_t count) {
+    Prng prng(hash_words(seed, hash_name("adversary/moves")));
+    std::vector<Move::Kind> bag;
+    for (std::size_t i = 0; i < move_kinds; ++i)
+        if (const auto kind = static_cast<Move::Kind>(i); is_played(kind, layer))
+            bag.insert(bag.end(), draw_weight(kind, prng), kind);
+    const std::uint64_t usual_steps = std::uint64_t{layer == Layer::Raft ? 3U : 5U}
+                                      << prng.below(4);
+    std::vector<Move> moves(count);
+    for (Move& move : moves) {
+        move.kind = bag[prng.below(bag.size())];
+        if (prng.below(8) >= aims_at_leader(move.kind, layer))
+            move.server = static_cast<std::uint32_t>(1 + prng.below(servers));
+        while (prng.below(usual_steps) != 0) ++move.steps;
+        move.variant = static_cast<std::uint32_t>(prng.below(move_variants));
+    }
+    return moves;
+}
+
+std::string moves_text(const std::vector<Move>& moves) {
+    std::string text;
+    for (const Move& move : moves)
+        text +=
+            fmt::format("{}{} {} {} {}", text.empty() ? "" : "; ",
+                        move_names.at(static_cast<std::size_t>(move.kind)),
+                        move.server == 0 ? "leader" : fmt::format("n{}", move.server),
+                        move.steps >= Move::all ? "all" : std::to_string(move.steps), move.variant);
+    return text.empty() ? "none" : text;
+}
+
+Result<std::vector<Move>> parse_moves(std::string_view text) {
+    std::vector<Move> moves;
+    if (text == "none") return moves;
+    std::istringstream in{std::string(text)};
+    for (std::string one; std::getline(in, one, ';');) {
+        if (one.find_first_not_of(" \t\r\n") == std::string::npos) continue;
+        const auto move = parse_move(one);
+        if (!move)
+            return Error{fmt::format("move {} to be KIND SERVER STEPS VARIANT, such as \"elect n2 "
+                                     "all 0\", with a semicolon between moves. The kinds are {}",
+                                     moves.size() + 1, joined(move_names)),
+                         {}};
+        moves.push_back(*move);
+    }
+    if (moves.empty()) return Error{"\"drawn\", \"none\" or moves such as \"elect n2 all 0\"", {}};
+    return moves;
+}
+
+}  // namespace lockstep::scenario

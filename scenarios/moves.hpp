@@ -1,0 +1,75 @@
+#pragma once
+
+#include "core/base/result.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// The moves of the service `adversary` (docs/adversary.md). They take the place of a fault plan.
+/// Any list of moves can be played, so a shrinker may remove or change each one.
+namespace lockstep::scenario {
+
+/// The part of the core that the adversary plays against. Each contains the one before it.
+enum class Layer : std::uint8_t { Raft, Server, Node };
+
+struct Move {
+    enum class Kind : std::uint8_t {
+        Tick,
+        Elect,
+        Wait,
+        PowerLoss,
+        Kill,
+        Late,
+        Drop,
+        Cut,
+        Mute,
+        Stall,
+        Pause,
+        Heal,
+        Reset,
+        Members,
+        Transfer,
+        // Only Layer::Raft has these.
+        Propose,
+        Confirm,
+        Compact,
+        // Callers make these.
+        Open,
+        Acquire,
+        Renew,
+        Release,
+        Cancel,
+        Close,
+        Repeat,
+        // Only Layer::Node has these.
+        Read,
+        Revoke,
+        Stop,
+    };
+    static constexpr std::uint32_t all = 9'999;  ///< as `steps`: until nothing is left to do
+
+    Kind kind = Kind::Tick;
+    std::uint32_t server = 0;  ///< 0: a server that leads
+    std::uint32_t steps = 0;   ///< how many messages arrive and syncs finish after the move
+    /// Seeds all further choices of the move. With 0, each choice takes its plainest value.
+    std::uint32_t variant = 0;
+
+    bool operator==(const Move&) const = default;
+};
+
+/// The setting that lists the moves, and its value if the seed draws them.
+inline constexpr const char* moves_setting = "moves";
+inline constexpr const char* drawn_moves = "drawn";
+
+/// Each seed also draws how often each kind comes, and leaves some kinds out.
+std::vector<Move> draw_moves(std::uint64_t seed, Layer layer, std::uint32_t servers,
+                             std::uint64_t count);
+
+/// Returns "elect n2 all 0; kill leader 3 17", or "none".
+std::string moves_text(const std::vector<Move>& moves);
+/// Reads what moves_text() returns. The error says what was expected.
+Result<std::vector<Move>> parse_moves(std::string_view text);
+
+}  // namespace lockstep::scenario

@@ -1,0 +1,91 @@
+#include "scenarios/services/adversary/adversary_service.hpp"
+
+#include "scenarios/services/adversary/cluster.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace lockstep::services {
+namespace adversary {
+namespace {
+
+class Adversary final : public world::Service, public Scheduler {
+public:
+    Adversary(const scenario::Resolved& settings, world::Recorder& recorder)
+        : stage_{settings, recorder} {}
+
+    void play(const Advance& advance) override;
+    void report(std::vector<properties::Report>& reports) const override;
+    std::uint64_t digest() const override { return stage_.digest; }
+    std::uint64_t steps() const override { return stage_.now.step; }
+
+    // The simulation starts no process of a Scheduler.
+    std::unique_ptr<sim::Program> make_server(sim::Process&, std::size_t) override { return {}; }
+    std::unique_ptr<world::LockClient> make_client(sim::Process&, world::ClientSlot) override {
+        return {};
+    }
+    std::optional<sim::ProcessId> who_is(std::string_view) const override { return {}; }
+    void on_event(const world::Stamp&, const events::Event&) override {}
+    void on_world_event(const world::Stamp&, const sim::WorldEvent&) override {}
+
+private:
+    Stage stage_;
+    std::optional<properties::Violation> violation_;
+};
+
+void Adversary::play(const Advance& advance) {
+    const scenario::Layer played = layer.in(stage_.settings);
+    const auto cluster = played == scenario::Layer::Raft     ? make_replicas(stage_)
+                         : played == scenario::Layer::Server ? make_servers(stage_)
+                                                             : make_nodes(stage_);
+    try {
+        cluster->play(moves_of(stage_.settings), advance);
+    } catch (const Broken& broken) {
+        violation_ = {broken.id, stage_.now.time, 0, broken.what(), std::nullopt, broken.kind};
+    } catch (const CutOff&) {
+        return;  // the simulation knows why
+    }
+}
+
+void Adversary::report(std::vector<properties::Report>& reports) const {
+    using properties::Verdict;
+    for (properties::Report& report : reports) {
+        report.checks = stage_.checks.at(static_cast<std::size_t>(report.id));
+        report.verdict = report.checks > 0 ? Verdict::Held : Verdict::NotExercised;
+        if (!violation_ || violation_->id != report.id) continue;
+        report.verdict = Verdict::Violated;
+        report.first = violation_;
+        report.violations = 1;
+    }
+}
+
+std::optional<std::string> objection_to_moves(std::string_view text) {
+    if (text == scenario::drawn_moves) return std::nullopt;
+    const auto moves = scenario::parse_moves(text);
+    return moves ? std::nullopt : std::optional(moves.error().message);
+}
+
+}  // namespace
+}  // namespace adversary
+
+std::unique_ptr<world::Service> make_adversary(const scenario::Resolved& settings,
+                                               world::Recorder& recorder) {
+    return std::make_unique<adversary::Adversary>(settings, recorder);
+}
+
+world::ServiceFace adversary_face() {
+    world::ServiceFace face;
+    face.about = "Lockstep's own core, under a scheduler that owns each message, sync and clock";
+    face.settings = {adversary::layer,
+                     adversary::length,
+                     adversary::joiners,
+                     adversary::shards,
+                     adversary::pre_vote,
+                     {scenario::moves_setting, scenario::drawn_moves,
+                      "the moves to play, as in a repro", adversary::objection_to_moves}};
+    face.roles.clear();
+    return face;
+}
+
+}  // namespace lockstep::services

@@ -1,0 +1,259 @@
+#include "scenarios/services/adversary/cluster.hpp"
+
+#include "core/raft/codec.hpp"
+#include "core/wire/codec.hpp"
+#include "scenarios/services/raft/server_settings.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace lockstep::services::adversary {
+namespace {
+
+constexpr std::size_t most_flying = 80;  ///< beyond these, the oldest messages are lost
+constexpr std::size_t most_past = 256;
+/// Without faults and with instant messages, a cluster needs one or two election timeouts.
+constexpr std::int64_t timeouts_to_recover = 60;
+
+std::uint32_t founders_of(const scenario::Resolved& settings) {
+    const std::uint64_t servers = settings.servers.size();
+    return static_cast<std::uint32_t>(servers - std::min(joiners.in(settings), servers - 1));
+}
+
+}  // namespace
+
+Cluster::Cluster(Stage& run, std::uint32_t groups)
+    : stage(run),
+      groups_(groups),
+      founders_(founders_of(run.settings)),
+      deaf_(run.settings.servers.size() + 1),
+      muted_(Packet::Kinds) {}
+
+void Cluster::play(const std::vector<Move>& moves, const Scheduler::Advance& advance) {
+    advance_ = &advance;
+    begin();
+    for (const Move& move : moves) play(move);
+    recover();
+}
+
+void Cluster::begin() {
+    for (NodeId id(1); id.value <= stage.settings.servers.size(); id = id.next()) {
+        Host& host = hosts_.emplace_back();
+        host.id = id;
+        host.clock = LocalTime() + seconds(1'000) * id.value;
+        for (std::uint32_t group = 0; group < groups_; ++group)
+            host.disks.emplace_back(stage, raft::Identity{1, id, group, groups_});
+    }
+    const Servers founding = (Servers{2} << founders_) - 2;
+    for (std::uint32_t group = 0; group < groups_; ++group) {
+        std::vector<LogDisk*> disks;
+        for (Host& host : hosts_) disks.push_back(&host.disks[group]);
+        judges_.emplace_back(stage, group, first_log(), founding, std::move(disks));
+    }
+    for (Host& host : hosts_) open_disks(host);
+    for (Host& host : hosts_) follow_disks(host);
+}
+
+std::vector<NodeId> Cluster::founders() const {
+    std::vector<NodeId> ids;
+    for (NodeId id(1); id.value <= founders_; id = id.next()) ids.push_back(id);
+    return ids;
+}
+
+Prng Cluster::prng_of(const Host& host) const {
+    return Prng(hash_words(stage.settings.seed, host.id.value, host.lives));
+}
+
+server::Config Cluster::settings_of(const Host& host) const {
+    server::Config config = server_settings(stage.settings);
+    mix_settings(config, stage.settings.ttl, Prng(~prng_of(host).next()));
+    config.ttl_min = milliseconds(1);
+    config.ttl_max = scenario::limits::longest;
+    config.raft.self = host.id;
+    config.raft.pre_vote = pre_vote.in(stage.settings);
+    return config;
+}
+
+void Cluster::open_disks(Host& host) {
+    ++host.lives;
+    const raft::Stored first = is_founder(host) ? first_log() : raft::Stored();
+    for (LogDisk& disk : host.disks) disk.open(first);
+}
+
+void Cluster::follow_disks(Host& host) {
+    if (!host.up) {
+        std::vector<raft::Stored> logs;
+        for (const LogDisk& disk : host.disks)
+            if (disk.opened) logs.push_back(*disk.opened);
+        if (logs.size() < groups_) return;
+        for (std::uint32_t group = 0; group < groups_; ++group)
+            judge(group).on_opened(host.id, logs[group]);
+        host.up = true;
+        start(host, std::move(logs));
+    }
+    for (std::uint32_t group = 0; group < groups_; ++group)
+        if (const PersistId id = std::exchange(host.disks[group].durable, {}))
+            persisted(host, group, id);
+}
+
+void Cluster::stepped(Host& host, std::uint32_t group, std::span<const raft::Persist> writes) {
+    stage.step();
+    judge(group).on_step(host.id, replica(host, group), writes);
+    if (!writes.empty()) host.disks[group].write(writes);
+}
+
+void Cluster::send(Packet packet) {
+    if (packet.message) {
+        packet.kind = packet.message->index();
+        judge(packet.group).on_send(packet.from, packet.to, *packet.message);
+    }
+    packet.sent = stage.now.step;
+    stage.add_to_digest(packet.to.value, packet.kind);
+    if (packet.to.value > hosts_.size()) return;  // a member that was added, but never started
+    const bool blocked = (deaf_[packet.to.value] & only(packet.from)) != 0 ||
+                         (muted_[packet.kind] & only(packet.to)) != 0;
+    if (blocked && loses_) return shelve(std::move(packet));
+    flying_.push_back(std::move(packet));
+}
+
+void Cluster::shelve(Packet packet) {
+    if (past_.size() == most_past) past_.pop_front();
+    past_.push_back(std::move(packet));
+}
+
+bool Cluster::is_held(const Packet& packet) const {
+    return (deaf_[packet.to.value] & only(packet.from)) != 0 ||
+           ((muted_[packet.kind] | paused_) & only(packet.to)) != 0 ||
+           !hosts_[packet.to.value - 1].up;
+}
+
+std::string Cluster::describe(const Packet& packet) const {
+    if (packet.message) return raft::to_string(*packet.message) + stage.in_shard(packet.group);
+    return packet.request ? wire::to_string(*packet.request) : "a message";
+}
+
+void Cluster::deliver(Packet packet) {
+    Host& host = hosts_[packet.to.value - 1];
+    if (packet.message)
+        judge(packet.group)
+            .on_delivery(packet.from, packet.to, replica(host, packet.group), *packet.message,
+                         packet.sent);
+    receive(host, std::move(packet));
+}
+
+/// Delivers one message or finishes one sync. Returns false if none can be.
+bool Cluster::take_step(bool in_order, Choices& choices) {
+    const auto is_free = [this](const Packet& packet) { return !is_held(packet); };
+    const auto packets = static_cast<std::uint64_t>(std::ranges::count_if(flying_, is_free));
+    const auto syncs_of = [this](const Host& host, const LogDisk& disk) {
+        return ((stalled_ | paused_) & only(host.id)) != 0 ? 0 : disk.open_syncs();
+    };
+    std::uint64_t all = packets;
+    for (const Host& host : hosts_)
+        for (const LogDisk& disk : host.disks) all += syncs_of(host, disk);
+    if (all == 0) return false;
+    std::uint64_t pick = choices.below(all);
+    if (pick < packets) {
+        auto next = std::ranges::find_if(flying_, is_free);
+        for (; !in_order && pick > 0; --pick) next = std::find_if(next + 1, flying_.end(), is_free);
+        Packet packet = std::move(*next);
+        flying_.erase(next);
+        if (stage.tells())
+            stage.tell(packet.to, "{}receives from {}: {}", detail, stage.name(packet.from),
+                       describe(packet));
+        if (repeats_messages()) shelve(packet);
+        deliver(std::move(packet));
+        return true;
+    }
+    pick -= packets;
+    for (Host& host : hosts_)
+        for (std::uint32_t group = 0; group < groups_; ++group) {
+            LogDisk& disk = host.disks[group];
+            if (const std::uint64_t syncs = syncs_of(host, disk); pick >= syncs) {
+                pick -= syncs;
+                continue;
+            }
+            disk.finish_sync(pick);
+            judge(group).check_disk(host.id);
+            follow_disks(host);
+            return true;
+        }
+    return true;
+}
+
+void Cluster::flow(std::uint32_t steps, Choices& choices) {
+    const auto too_many = std::ssize(flying_) - std::ptrdiff_t{most_flying};
+    for (std::ptrdiff_t i = 0; i < too_many; ++i) shelve(std::move(flying_[std::size_t(i)]));
+    if (too_many > 0) flying_.erase(flying_.begin(), flying_.begin() + too_many);
+    const bool in_order = choices.below(2) == 0;
+    for (std::uint32_t taken = 0; taken < steps; ++taken)
+        if (!take_step(in_order, choices)) return;
+}
+
+void Cluster::pass(Duration span, Servers frozen) {
+    stage.now.time = stage.now.time + span;
+    if (!(*advance_)(stage.now.time)) throw CutOff();
+    for (Host& host : hosts_)
+        if ((frozen & only(host.id)) == 0) host.clock = host.clock + span;
+}
+
+/// Time passes as in real life: each timer fires when it is due, and messages take no time.
+void Cluster::run_for(Duration span, const std::function<bool()>& done) {
+    const sim::SimTime end = stage.now.time + span;
+    Choices plain(0);
+    for (flow(Move::all, plain); stage.now.time < end && !done(); flow(Move::all, plain)) {
+        Duration soonest = end - stage.now.time;
+        Host* first = nullptr;
+        for (Host& host : hosts_) {
+            if (!host.up || (paused_ & only(host.id)) != 0) continue;
+            const Duration wait = std::max(wake_at(host), host.clock) - host.clock;
+            if (wait >= soonest) continue;
+            soonest = wait;
+            first = &host;
+        }
+        pass(std::max(soonest, microseconds(100)));
+        if (first != nullptr) tick(*first);
+    }
+}
+
+/// Returns what the group still lacks, or nothing.
+std::string Cluster::unsettled(std::uint32_t group, std::uint64_t since) {
+    std::string lack = "has no leader that a majority answers";
+    for (const Host& host : hosts_) {
+        if (!host.up) continue;
+        const raft::Replica& own = replica(host, group);
+        if (!own.leads() || !judge(group).is_confirmed(host.id, since)) continue;
+        const auto lags = [&](const raft::Member& member) {
+            return member.id.value <= hosts_.size() &&
+                   !judge(group).keeps(member.id, own.last_index(), own.log().last_term());
+        };
+        const auto behind = std::ranges::find_if(own.members().members, lags);
+        if (behind != own.members().members.end())
+            lack = fmt::format("has not brought n{} up to date", behind->id.value);
+        else if (own.commit_index() < own.last_index())
+            lack = fmt::format("has not committed entry {}", own.last_index().value);
+        else
+            return {};
+    }
+    return lack;
+}
+
+void Cluster::recover() {
+    pass(milliseconds(1));
+    stage.tell({}, "all faults end, and time passes");
+    heal();
+    for (Host& host : hosts_)
+        if (host.up && is_stopping(host)) restart(host);
+    const std::uint64_t healed = stage.now.step;
+    for (std::uint32_t group = 0; group < groups_; ++group) {
+        run_for(stage.settings.election_max * timeouts_to_recover,
+                [&] { return unsettled(group, healed).empty(); });
+        const std::string lack = unsettled(group, healed);
+        LOCKSTEP_PROMISE(stage, Live1, "no-recovery", lack.empty(),
+                         "{} election timeouts after the last fault, the cluster {}{}",
+                         timeouts_to_recover, lack, stage.in_shard(group));
+    }
+    run_for(std::max(promised_until(), stage.now.time) - stage.now.time, [] { return false; });
+}
+
+}  // namespace lockstep::services::adversary

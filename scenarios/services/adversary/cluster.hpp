@@ -1,0 +1,152 @@
+#pragma once
+
+#include "core/server/server.hpp"
+#include "scenarios/moves.hpp"
+#include "scenarios/services/adversary/log_disk.hpp"
+#include "scenarios/services/adversary/raft_judge.hpp"
+#include "scenarios/services/adversary/stage.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace lockstep::services::adversary {
+
+using scenario::Move;
+
+inline constexpr world::Setting<std::uint64_t> joiners{
+    "joiners", 0, "so many of the servers are no members at first", 0, 8};
+inline constexpr world::Setting<bool> pre_vote{"pre_vote", true,
+                                               "a server asks before it begins an election"};
+
+/// A message on its way.
+struct Packet {
+    /// The kinds of Raft's messages come first, in their order.
+    enum Kind : std::uint8_t { Request = std::variant_size_v<raft::Message>, Reply, Other, Kinds };
+
+    NodeId from;
+    NodeId to;
+    std::uint32_t group = 0;
+    std::size_t kind = Other;
+    std::optional<raft::Message> message{};
+    std::optional<wire::Request> request{};  ///< of a caller
+    Blob frame{};                            ///< between nodes; it also contains `message`
+    std::uint64_t sent = 0;                  ///< the step
+};
+
+/// Thrown when the run is cut off before its end.
+struct CutOff : std::exception {};
+
+/// Servers under a scheduler that owns each message, sync and clock. A derived class runs one
+/// layer of the core on each server, and plays that layer's own moves.
+///
+/// A server's clock may stand still, but it never runs faster than the simulated time. So no lease
+/// may end early, and the timers of Raft can fire in any order.
+class Cluster {
+public:
+    virtual ~Cluster() = default;
+    Cluster(const Cluster&) = delete;
+    Cluster& operator=(const Cluster&) = delete;
+
+    /// Plays the moves. Then it ends all faults, and the cluster must recover. Throws Broken.
+    void play(const std::vector<Move>& moves, const Scheduler::Advance& advance);
+
+protected:
+    struct Host {
+        NodeId id;
+        LocalTime clock;
+        std::uint64_t lives = 0;
+        bool up = false;            ///< false while it reads its logs
+        std::deque<LogDisk> disks;  ///< by group
+    };
+
+    Cluster(Stage& run, std::uint32_t groups);
+
+    /// What a founder's disk has at first.
+    virtual raft::Stored first_log() const = 0;
+    virtual void start(Host& host, std::vector<raft::Stored> logs) = 0;
+    virtual const raft::Replica& replica(const Host& host, std::uint32_t group) const = 0;
+    virtual LocalTime wake_at(const Host& host) const = 0;
+    virtual void tick(Host& host) = 0;
+    virtual void receive(Host& host, Packet packet) = 0;
+    virtual void persisted(Host& host, std::uint32_t group, PersistId id) = 0;
+    virtual void reset_link(Host& host, NodeId peer) = 0;
+    virtual void change(const raft::Change& asked, Host& leader, Choices& choices) = 0;
+    /// Plays a move of this layer at a server that is up. Ignores the moves of other layers.
+    virtual void act(Move::Kind kind, Host& host, Choices& choices) = 0;
+    virtual std::string describe(const Packet& packet) const;
+    /// False if the layer's contract says that no message arrives twice.
+    virtual bool repeats_messages() const { return true; }
+    /// True if the process is about to end by itself.
+    virtual bool is_stopping(const Host& /*host*/) const { return false; }
+    /// Until then, the end of a lease could break a promise.
+    virtual sim::SimTime promised_until() const { return {}; }
+
+    /// Call this after each step of a server, for each group, before its messages are sent.
+    void stepped(Host& host, std::uint32_t group, std::span<const raft::Persist> writes);
+    void send(Packet packet);
+    /// Each life of a server gets slightly other settings.
+    server::Config settings_of(const Host& host) const;
+    Prng prng_of(const Host& host) const;
+    std::vector<NodeId> founders() const;
+    bool is_founder(const Host& host) const { return host.id.value <= founders_; }
+    RaftJudge& judge(std::uint32_t group) { return judges_[group]; }
+    std::uint32_t groups() const { return groups_; }
+
+    Stage& stage;
+
+private:
+    // cluster.cpp
+    void begin();
+    void open_disks(Host& host);
+    void follow_disks(Host& host);
+    bool is_held(const Packet& packet) const;
+    void shelve(Packet packet);
+    void deliver(Packet packet);
+    bool take_step(bool in_order, Choices& choices);
+    void flow(std::uint32_t steps, Choices& choices);
+    void pass(Duration span, Servers frozen = 0);
+    void run_for(Duration span, const std::function<bool()>& done);
+    std::string unsettled(std::uint32_t group, std::uint64_t since);
+    void recover();
+
+    // cluster_moves.cpp
+    void play(const Move& move);
+    Host* a_leader(Choices& choices);
+    void disturb(Move::Kind kind, Host& host, Choices& choices);
+    void wake(Host& host, Duration least, Servers frozen);
+    void elect(Host& host, Choices& choices);
+    void restart(Host& host);
+    void deliver_late(Choices& choices);
+    void drop(const Host& host, Choices& choices);
+    void cut(const Host& host, Choices& choices);
+    void mute(const Host& host, Choices& choices);
+    void heal();
+    void operate(Move::Kind kind, const Host& server, Choices& choices);
+
+    const std::uint32_t groups_;
+    const std::uint32_t founders_;
+    const Scheduler::Advance* advance_ = nullptr;
+    std::deque<Host> hosts_;
+    std::deque<RaftJudge> judges_;
+    std::vector<Packet> flying_;
+    std::deque<Packet> past_;  ///< these may still come late
+
+    // The faults that last until `heal`.
+    std::vector<Servers> deaf_;   ///< by receiver: whose messages do not arrive
+    std::vector<Servers> muted_;  ///< by Packet::Kind: the servers that get none
+    bool loses_ = false;          ///< such messages are lost, and not only held up
+    Servers stalled_ = 0;         ///< their disks finish no sync
+    Servers paused_ = 0;
+};
+
+std::unique_ptr<Cluster> make_replicas(Stage& stage);
+std::unique_ptr<Cluster> make_servers(Stage& stage);
+std::unique_ptr<Cluster> make_nodes(Stage& stage);
+
+}  // namespace lockstep::services::adversary

@@ -1,0 +1,205 @@
+#include "scenarios/services/adversary/grant_judge.hpp"
+
+#include "scenarios/audit/objection.hpp"
+
+#include <algorithm>
+
+namespace lockstep::services::adversary {
+namespace {
+
+/// server::first_state() begins each log with a snapshot of this entry.
+constexpr LogIndex first_entry(1);
+
+std::int64_t ms_between(sim::SimTime from, sim::SimTime to) {
+    return ((to - from).ns + million - 1) / million;
+}
+
+}  // namespace
+
+GrantJudge::GrantJudge(Stage& stage, std::uint32_t group, ConsentTo consent, bool modelled)
+    : stage_(stage),
+      group_(group),
+      consent_(std::move(consent)),
+      table_(lock::Table::after(first_entry)),
+      hashes_{lock::Table().state_hash(), table_.state_hash()},
+      grants_(stage.settings.locks.size()) {
+    if (modelled) audit_.emplace(first_entry);
+}
+
+void GrantJudge::follow(const RaftJudge& log, NodeId server, const lock::Table& table) {
+    while (hashes_.size() <= log.committed()) {
+        const raft::Entry& entry = log.committed_entry(hashes_.size());
+        apply(entry);
+        follow_sessions();
+        for (std::size_t lock = 0; lock < grants_.size(); ++lock) follow_lock(lock);
+        hashes_.push_back(table_.state_hash());
+    }
+    const std::uint64_t applied = table.applied().value;
+    LOCKSTEP_PROMISE(stage_, Raft5, "states-differ",
+                     applied < hashes_.size() && hashes_[applied] == table.state_hash(),
+                     "after entry {}{}, the table of n{} is not what the committed log gives",
+                     applied, stage_.in_shard(group_), server.value);
+}
+
+void GrantJudge::apply(const raft::Entry& entry) {
+    const auto bytes = entry.command.bytes();
+    outcome_.clear();
+    lock::Command command;
+    if (bytes.empty() || entry.kind != raft::EntryKind::Command)
+        table_.skip(entry.index);
+    else if (const auto order = lock::decode_order(bytes))
+        table_.apply(*order, entry.index, outcome_);
+    else if (const auto settings = lock::decode_settings(bytes))
+        table_.configure(*settings, entry.index);
+    else if (lock::decode(bytes, command))
+        table_.apply(command, entry.index, entry.term, outcome_);
+    else
+        throw Broken(properties::PropertyId::Raft5, "entry-unreadable",
+                     fmt::format("the committed entry {} is no command", entry.index.value));
+    if (!audit_) return;
+    ++stage_.checks[static_cast<std::size_t>(properties::PropertyId::Audit1)];
+    try {
+        audit_->applied(entry, hashes_.back(), table_.state_hash());
+    } catch (const audit::Objection& objection) {
+        throw Broken(properties::PropertyId::Audit1, objection.promise(), objection.what());
+    }
+}
+
+void GrantJudge::follow_sessions() {
+    for (const events::Event& event : outcome_.events) {
+        if (const auto* opened = std::get_if<events::SessionOpened>(&event))
+            leases_[opened->session] = {opened->client, opened->ttl, stage_.now};
+        const auto* ended = std::get_if<events::SessionEnded>(&event);
+        if (ended == nullptr) continue;
+        Lease& lease = leases_[ended->session];
+        lease.ended = stage_.now;
+        lease.expired = ended->reason == events::EndReason::Expired;
+        if (lease.expired && stage_.tells())
+            stage_.tell({}, "session {} expires{}", ended->session.value, stage_.in_shard(group_));
+        check_end(ended->session, lease);
+    }
+}
+
+void GrantJudge::follow_lock(std::size_t lock) {
+    const LockId id = table_.number_of(std::string_view(stage_.settings.locks[lock]));
+    const FencingToken token = table_.token_of(id);
+    const SessionId holder = table_.holder(id);
+    std::vector<Grant>& all = grants_[lock];
+    if (!all.empty() && !all.back().ended) {
+        Grant& last = all.back();
+        if (last.token == token && last.session == holder) return;
+        last.ended = stage_.now;
+        last.expired = leases_[last.session].expired;
+        last.hold_ended = std::ranges::any_of(outcome_.events, [&](const events::Event& event) {
+            const auto* ended = std::get_if<events::HoldEnded>(&event);
+            return ended != nullptr && ended->token == last.token;
+        });
+        if (stage_.tells()) stage_.tell({}, "the log ends {}", text_of(last));
+        check_end(last);
+    }
+    if (!holder) return;
+    Grant grant{lock, token, holder};
+    grant.began = stage_.now;
+    std::vector<wire::HeldGrant> held;
+    table_.grants(holder, held);
+    for (const wire::HeldGrant& one : held)
+        if (one.lock == id) grant.seq = one.seq;
+    if (const auto* caller = table_.callers().find(holder)) grant.label = caller->label.text();
+    if (stage_.tells()) stage_.tell({}, "the log makes {}", text_of(grant));
+    check_new(grant);
+    all.push_back(std::move(grant));
+}
+
+void GrantJudge::check_new(const Grant& grant) {
+    const std::vector<Grant>& earlier = grants_[grant.lock];
+    if (earlier.empty()) return;
+    const Grant& last = earlier.back();
+    LOCKSTEP_PROMISE(stage_, Lock2, "token-not-higher", grant.token > last.token, "{} follows {}",
+                     text_of(grant), text_of(last));
+    const auto same_request = [&](const Grant& other) {
+        return other.session == grant.session && other.seq == grant.seq;
+    };
+    LOCKSTEP_PROMISE(stage_, Lock6, "granted-twice", std::ranges::none_of(earlier, same_request),
+                     "{} is the second one for the same acquire", text_of(grant));
+    const Duration delay = stage_.settings.lock_delay;
+    if (!last.expired || !last.ended || delay.ns == 0) return;
+    LOCKSTEP_PROMISE(stage_, Time2, "ended-early", grant.began.time - last.ended->time >= delay,
+                     "{} comes {} ms after its holder's lease expired; the lock delay is {} ms",
+                     text_of(grant), ms_between(last.ended->time, grant.began.time),
+                     delay.ns / million);
+}
+
+/// Either may come first: the end of the grant, or the answer that names it.
+void GrantJudge::check_end(const Grant& grant) {
+    if (!grant.ended) return;
+    if (grant.hold_ended)
+        LOCKSTEP_PROMISE(stage_, Time3, "ended-early",
+                         stage_.settings.hold_max.ns > 0 &&
+                             grant.ended->time - grant.began.time >= stage_.settings.hold_max,
+                         "{} is ended after {} ms, before lease.hold_max is over", text_of(grant),
+                         ms_between(grant.began.time, grant.ended->time));
+    if (!grant.named || grant.hold_ended) return;
+    const Consent consent = consent_(grant);
+    LOCKSTEP_PROMISE(stage_, Lock6, "ended-by-other-request",
+                     grant.expired || consent != Consent::None,
+                     "an answer has named {}, and it ends although its lease has not expired and "
+                     "no request has meant this grant",
+                     text_of(grant));
+    LOCKSTEP_PROMISE(stage_, Lock3, "expired-early",
+                     consent == Consent::AtOnce || grant.ended->time >= grant.promised,
+                     "{} ends {} ms before the time that an answer has promised", text_of(grant),
+                     ms_between(grant.ended->time, grant.promised));
+}
+
+void GrantJudge::check_end(SessionId id, const Lease& lease) {
+    if (!lease.expired || !lease.ended) return;
+    LOCKSTEP_PROMISE(stage_, Lock3, "expired-early", lease.ended->time >= lease.promised,
+                     "session {}{} expires {} ms before the time that an answer has promised",
+                     id.value, stage_.in_shard(group_),
+                     ms_between(lease.ended->time, lease.promised));
+}
+
+Grant& GrantJudge::name(NodeId caller, std::size_t lock, FencingToken token, sim::SimTime until) {
+    std::vector<Grant>& all = grants_.at(lock);
+    const auto grant = std::ranges::find(all, token, &Grant::token);
+    LOCKSTEP_PROMISE(stage_, Grant1, "grant-never-applied", grant != all.end(),
+                     "{} is told of a grant of {} with token {}, which the committed log lacks",
+                     stage_.name(caller), stage_.settings.locks[lock], token.value);
+    grant->named = true;
+    grant->promised = std::max(grant->promised, until);
+    promised_until_ = std::max(promised_until_, until);
+    check_end(*grant);
+    return *grant;
+}
+
+Lease& GrantJudge::promise(NodeId caller, SessionId session, sim::SimTime until) {
+    const auto lease = leases_.find(session);
+    LOCKSTEP_PROMISE(stage_, Grant1, "session-not-committed", lease != leases_.end(),
+                     "{} is told of a session {}{}, which the committed log lacks",
+                     stage_.name(caller), session.value, stage_.in_shard(group_));
+    lease->second.promised = std::max(lease->second.promised, until);
+    promised_until_ = std::max(promised_until_, until);
+    check_end(session, lease->second);
+    return lease->second;
+}
+
+const Grant* GrantJudge::find(std::size_t lock, FencingToken token) const {
+    const std::vector<Grant>& all = grants_.at(lock);
+    const auto grant = std::ranges::find(all, token, &Grant::token);
+    return grant == all.end() ? nullptr : &*grant;
+}
+
+const Lease* GrantJudge::find(SessionId session) const {
+    const auto lease = leases_.find(session);
+    return lease == leases_.end() ? nullptr : &lease->second;
+}
+
+std::string GrantJudge::text_of(const Grant& grant) const {
+    const Lease* lease = find(grant.session);
+    const std::string client = lease == nullptr ? "nobody" : stage_.name(lease->client);
+    return fmt::format(
+        "the grant of {} to {} (token {}, session {})", stage_.settings.locks[grant.lock],
+        grant.label.empty() ? client : grant.label, grant.token.value, grant.session.value);
+}
+
+}  // namespace lockstep::services::adversary

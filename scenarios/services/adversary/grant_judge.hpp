@@ -1,0 +1,100 @@
+#pragma once
+
+#include "core/lock/table.hpp"
+#include "scenarios/audit/table_audit.hpp"
+#include "scenarios/services/adversary/raft_judge.hpp"
+#include "scenarios/services/adversary/stage.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace lockstep::services::adversary {
+
+/// A grant in the committed log.
+struct Grant {
+    std::size_t lock = 0;  ///< its place in the scenario's locks
+    FencingToken token{};
+    SessionId session{};
+    RequestSeq seq{};
+    std::string label{};  ///< the clientId, if the grant was made for an HTTP call
+    Moment began{};       ///< when its entry was committed, like the next
+    std::optional<Moment> ended{};
+    bool expired = false;         ///< it ended because its session expired
+    bool hold_ended = false;      ///< it ended because of lease.hold_max
+    bool named = false;           ///< some answer has named it
+    sim::SimTime promised{};      ///< an answer has promised it until then
+    std::size_t acquired_by = 0;  ///< the HTTP call that got it, or the first with the same key
+
+    bool ended_before(std::uint64_t step) const { return ended && ended->step < step; }
+};
+
+struct Lease {
+    NodeId client{};
+    Duration ttl{};
+    Moment began{};
+    std::optional<Moment> ended{};
+    bool expired = false;
+    sim::SimTime promised{};
+};
+
+/// What callers have asked for that could end a grant.
+enum class Consent : std::uint8_t {
+    None,
+    AfterLease,  ///< a revocation that waits
+    AtOnce,      ///< a release of this grant, the end of its session, and so on
+};
+
+/// Follows the committed log of one group, and judges what happens to each grant that an answer
+/// has named. It applies the log to a table of its own, which never restarts or gets a snapshot.
+/// It looks only at who holds each lock, so its verdicts do not depend on that table being right.
+class GrantJudge {
+public:
+    using ConsentTo = std::function<Consent(const Grant&)>;
+
+    /// With `modelled`, each entry is also compared with audit::LockModel, which knows no orders.
+    GrantJudge(Stage& stage, std::uint32_t group, ConsentTo consent, bool modelled);
+
+    /// Applies what was committed since the last call. Then the server's table must be the one
+    /// that the log gives.
+    void follow(const RaftJudge& log, NodeId server, const lock::Table& table);
+
+    /// An answer to `caller` names this grant, and promises it until that time. Objects unless the
+    /// grant is committed.
+    Grant& name(NodeId caller, std::size_t lock, FencingToken token, sim::SimTime until = {});
+    /// The same for a session.
+    Lease& promise(NodeId caller, SessionId session, sim::SimTime until);
+
+    /// These return null if the committed log has no such thing.
+    const Grant* find(std::size_t lock, FencingToken token) const;
+    const Lease* find(SessionId session) const;
+    /// The lock's grants, oldest first.
+    const std::vector<Grant>& grants_of(std::size_t lock) const { return grants_.at(lock); }
+    sim::SimTime promised_until() const { return promised_until_; }
+
+private:
+    void apply(const raft::Entry& entry);
+    void follow_sessions();
+    void follow_lock(std::size_t lock);
+    void check_new(const Grant& grant);
+    void check_end(const Grant& grant);
+    void check_end(SessionId id, const Lease& lease);
+    std::string text_of(const Grant& grant) const;
+
+    Stage& stage_;
+    const std::uint32_t group_;
+    const ConsentTo consent_;
+    std::optional<audit::TableAudit> audit_;
+    lock::Table table_;
+    lock::Outcome outcome_;
+    std::vector<std::uint64_t> hashes_;       ///< of the table, by index
+    std::vector<std::vector<Grant>> grants_;  ///< by lock
+    std::map<SessionId, Lease> leases_;
+    sim::SimTime promised_until_;
+};
+
+}  // namespace lockstep::services::adversary

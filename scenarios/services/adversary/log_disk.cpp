@@ -1,0 +1,144 @@
+#include "scenarios/services/adversary/log_disk.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace lockstep::services::adversary {
+namespace {
+
+/// Far smaller than a real one, so that short logs have many.
+constexpr std::size_t sector = 64;
+
+}  // namespace
+
+void LogDisk::open(const raft::Stored& first) {
+    ++lives_;
+    raft::LogFile::Disk& disk = *this;
+    raft::LogFile::Owner& owner = *this;
+    log_.emplace(disk, owner, identity_).open(first);
+    LOCKSTEP_PROMISE(stage_, Raft7, "log-damaged", !refused_,
+                     "n{} refuses its log file{}, although its disk kept all synced data",
+                     identity_.member.value, stage_.in_shard(identity_.group));
+}
+
+void LogDisk::finish_sync(std::size_t which) {
+    check_torn();
+    const auto place = syncs_.begin() + static_cast<std::ptrdiff_t>(which);
+    OpenSync done = std::move(*place);
+    syncs_.erase(place);
+    if (done.file)
+        done.file->synced = std::max(done.file->synced, done.size);
+    else
+        synced_folder_ = std::move(done.folder);
+    at_worst_.clear();
+    if (stage_.tells())
+        stage_.tell(identity_.member, "{}finishes a sync of its {}{}", detail,
+                    done.file ? "file" : "folder", stage_.in_shard(identity_.group));
+    log_->on_synced(done.purpose, true);
+}
+
+void LogDisk::kill() {
+    syncs_.clear();
+    opened.reset();
+    durable = {};
+}
+
+void LogDisk::lose_power(Choices& choices) {
+    if (choices.below(2) == 0) folder_ = synced_folder_;
+    synced_folder_ = folder_;
+    for (const auto& [name, file] : folder_) {
+        const std::size_t unsynced = file->bytes.size() - file->synced;
+        const std::uint64_t damage = choices.below(4);
+        if (damage < 2) file->bytes.resize(file->synced + damage * choices.below(unsynced + 1));
+        bool lost = false;
+        for (std::size_t i = file->synced; i < file->bytes.size(); ++i) {
+            if (i == file->synced || i % sector == 0) lost = choices.rarely(3);
+            if (lost) file->bytes[i] = {};
+        }
+        file->synced = file->bytes.size();
+    }
+    at_worst_.clear();
+}
+
+std::span<const raft::wal::Promises> LogDisk::at_worst() {
+    if (!at_worst_.empty()) return at_worst_;
+    const File* looked_at = nullptr;
+    for (const Folder* folder : {&synced_folder_, &folder_}) {
+        const auto found = folder->find(log_->name());
+        const File* file = found == folder->end() ? nullptr : found->second.get();
+        if (file != nullptr && file == looked_at) continue;
+        looked_at = file;
+        at_worst_.push_back(file == nullptr
+                                ? raft::wal::Promises()
+                                : raft::wal::promises(std::span(file->bytes).first(file->synced)));
+    }
+    return at_worst_;
+}
+
+/// The worst tear loses the first sector without a sync, and keeps all later ones.
+void LogDisk::check_torn() {
+    const auto found = synced_folder_.find(log_->name());
+    if (found == synced_folder_.end()) return;
+    const File& file = *found->second;
+    const std::size_t end = (file.synced / sector + 1) * sector;
+    if (end >= file.bytes.size()) return;
+    std::vector<std::byte> torn = file.bytes;
+    std::ranges::fill(std::span(torn).subspan(file.synced, end - file.synced), std::byte{});
+    LOCKSTEP_PROMISE(stage_, Raft7, "log-would-be-damaged", !raft::wal::promises(torn).refused,
+                     "n{} would refuse its log file{} if a power loss now took bytes {} to {}, "
+                     "which have had no sync, and kept the later ones",
+                     identity_.member.value, stage_.in_shard(identity_.group), file.synced, end);
+}
+
+const std::shared_ptr<LogDisk::File>& LogDisk::find(const std::string& file) const {
+    const auto found = folder_.find(file);
+    LOCKSTEP_ASSERT(found != folder_.end(), "there is no file {}", file);
+    return found->second;
+}
+
+void LogDisk::install(const std::string& file, std::span<const std::byte> bytes) {
+    append(file, bytes);
+    find(file)->synced = bytes.size();
+    synced_folder_ = folder_;
+    at_worst_.clear();
+}
+
+bool LogDisk::append(const std::string& file, std::span<const std::byte> bytes) {
+    std::shared_ptr<File>& to = folder_[file];
+    if (!to) to = std::make_shared<File>();
+    to->bytes.insert(to->bytes.end(), bytes.begin(), bytes.end());
+    return true;
+}
+
+void LogDisk::truncate(const std::string& file, std::uint64_t size) {
+    const std::shared_ptr<File>& cut = find(file);
+    cut->bytes.resize(size);
+    cut->synced = std::min(cut->synced, cut->bytes.size());
+    for (OpenSync& open : syncs_)
+        if (open.file == cut) open.size = std::min(open.size, cut->bytes.size());
+    at_worst_.clear();
+}
+
+void LogDisk::rename(const std::string& from, const std::string& to) {
+    folder_[to] = find(from);
+    remove(from);
+}
+
+void LogDisk::remove(const std::string& file) {
+    folder_.erase(file);
+    at_worst_.clear();
+}
+
+void LogDisk::sync(const std::string& file, raft::LogFile::Sync purpose) {
+    syncs_.push_back({purpose, find(file), size(file)});
+}
+
+void LogDisk::sync_folder(raft::LogFile::Sync purpose) {
+    syncs_.push_back({purpose, nullptr, 0, folder_});
+}
+
+void LogDisk::on_event(const events::Event& event) {
+    refused_ = refused_ || std::holds_alternative<events::StorageRefused>(event);
+}
+
+}  // namespace lockstep::services::adversary

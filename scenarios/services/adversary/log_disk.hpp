@@ -1,0 +1,83 @@
+#pragma once
+
+#include "core/raft/log_file.hpp"
+#include "scenarios/services/adversary/stage.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace lockstep::services::adversary {
+
+/// The real raft::LogFile of one replica, on a disk that finishes a sync only when it is told to.
+class LogDisk final : raft::LogFile::Disk, raft::LogFile::Owner {
+public:
+    LogDisk(Stage& stage, const raft::Identity& identity) : stage_(stage), identity_(identity) {}
+
+    /// Begins a life of the process. A new disk gets the content `first`.
+    void open(const raft::Stored& first);
+    void write(std::span<const raft::Persist> requests) { log_->write(requests); }
+    std::size_t open_syncs() const { return syncs_.size(); }
+    void finish_sync(std::size_t which);
+    /// Ends the life of the process. The page cache stays.
+    void kill();
+    /// Any sector and any rename without a sync may be lost. Call kill() first.
+    void lose_power(Choices& choices);
+
+    /// What a power loss could leave now if it took all data without a sync. There are two
+    /// results while a rename is not durable.
+    std::span<const raft::wal::Promises> at_worst();
+
+    std::optional<raft::Stored> opened;  ///< the owner takes this and the next
+    PersistId durable;
+
+private:
+    struct File {
+        std::vector<std::byte> bytes;
+        std::size_t synced = 0;
+    };
+    using Folder = std::map<std::string, std::shared_ptr<File>>;
+    struct OpenSync {
+        raft::LogFile::Sync purpose;
+        std::shared_ptr<File> file;  ///< null for the folder
+        std::size_t size = 0;
+        Folder folder{};
+    };
+
+    bool exists(const std::string& file) override { return folder_.contains(file); }
+    std::vector<std::byte> read(const std::string& file) override { return find(file)->bytes; }
+    void install(const std::string& file, std::span<const std::byte> bytes) override;
+    std::uint64_t size(const std::string& file) override { return find(file)->bytes.size(); }
+    bool append(const std::string& file, std::span<const std::byte> bytes) override;
+    void truncate(const std::string& file, std::uint64_t size) override;
+    void rename(const std::string& from, const std::string& to) override;
+    void remove(const std::string& file) override;
+    void sync(const std::string& file, raft::LogFile::Sync purpose) override;
+    void sync_folder(raft::LogFile::Sync purpose) override;
+
+    void on_opened(raft::Stored stored) override { opened = std::move(stored); }
+    void on_durable(PersistId id, bool /*rewritten*/) override { durable = id; }
+    void on_event(const events::Event& event) override;
+    void on_failed() override { refused_ = true; }
+    std::uint64_t life() override { return lives_; }
+
+    const std::shared_ptr<File>& find(const std::string& file) const;
+    void check_torn();
+
+    Stage& stage_;
+    const raft::Identity identity_;
+    Folder folder_;
+    Folder synced_folder_;
+    std::vector<OpenSync> syncs_;
+    std::optional<raft::LogFile> log_;
+    std::uint64_t lives_ = 0;
+    bool refused_ = false;
+    std::vector<raft::wal::Promises> at_worst_;  ///< empty: not known since the last change
+};
+
+}  // namespace lockstep::services::adversary

@@ -1,0 +1,340 @@
+#include "scenarios/services/adversary/raft_judge.hpp"
+
+#include "core/base/joined.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <functional>
+#include <string>
+
+namespace lockstep::services::adversary {
+namespace {
+
+bool is_majority(Servers some, Servers voters) {
+    return 2 * std::popcount(some & voters) > std::popcount(voters);
+}
+
+Servers set_of(const std::vector<NodeId>& ids) {
+    Servers set = 0;
+    for (const NodeId id : ids) set |= only(id);
+    return set;
+}
+
+std::string servers_text(Servers set) {
+    std::vector<std::string> names;
+    for (; set != 0; set &= set - 1) names.push_back(fmt::format("n{}", std::countr_zero(set)));
+    return names.empty() ? "nobody" : joined(names);
+}
+
+/// A replica that has compacted its log in this step has the entry only in its writes.
+const raft::Entry* own_entry(const raft::Replica& replica, std::span<const raft::Persist> writes,
+                             LogIndex index) {
+    if (index >= replica.first_index()) return &replica.log().entry_at(index);
+    for (const raft::Persist& write : writes)
+        for (const raft::Entry& entry : write.entries)
+            if (entry.index == index) return &entry;
+    return nullptr;
+}
+
+}  // namespace
+
+RaftJudge::RaftJudge(Stage& stage, std::uint32_t group, const raft::Stored& first, Servers founders,
+                     std::vector<LogDisk*> disks)
+    : stage_(stage), group_(group), founders_(founders), disks_(std::move(disks)) {
+    std::vector<const Made*> log;
+    for (LogIndex index; index <= first.snapshot.index; index = index.next()) {
+        const Term term = index ? first.snapshot.term : Term();
+        log.push_back(&made_.emplace_back(Made{{index, term, {}}, founders}));
+        committed_.push_back({log.back(), term});
+        reign(term).log = log;
+    }
+}
+
+const RaftJudge::Made* RaftJudge::find(LogIndex index, Term term) const {
+    const auto found = reigns_.find(term.value);
+    if (found == reigns_.end() || index.value >= found->second.log.size()) return nullptr;
+    const Made* made = found->second.log[index.value];
+    return made->entry.term == term ? made : nullptr;
+}
+
+const RaftJudge::Made& RaftJudge::entry_of(NodeId id, const raft::Replica& replica,
+                                           LogIndex index) {
+    const Term term = replica.log().term_at(index);
+    const Made* made = find(index, term);
+    LOCKSTEP_PROMISE(stage_, Raft3, "entry-of-no-leader", made != nullptr,
+                     "n{} has an entry {} of term {}{}, which no leader has made", id.value,
+                     index.value, term.value, stage_.in_shard(group_));
+    return *made;
+}
+
+bool RaftJudge::contains(const raft::wal::Promises& log, LogIndex index, Term term) const {
+    return index <= log.last_index && find(log.last_index, log.last_term) != nullptr &&
+           reigns_.at(log.last_term.value).log[index.value]->entry.term == term;
+}
+
+bool RaftJudge::keeps(NodeId id, LogIndex index, Term term) {
+    return std::ranges::all_of(disks_.at(id.value - 1)->at_worst(),
+                               [&](const auto& left) { return contains(left, index, term); });
+}
+
+bool RaftJudge::is_confirmed(NodeId leader, std::uint64_t step) const {
+    const auto found = reigns_.find(seen_.at(leader.value).led.value);
+    return found != reigns_.end() && found->second.confirmed > step;
+}
+
+void RaftJudge::on_opened(NodeId id, const raft::Stored& stored) {
+    check_log(id, stored, LogIndex());
+    const bool empty = stored.entries.empty();
+    check_kept(id,
+               {stored.hard, empty ? stored.snapshot.index : stored.entries.back().index,
+                empty ? stored.snapshot.term : stored.entries.back().term},
+               true);
+    seen(id).term = stored.hard.term;
+    seen(id).commit = {};
+    seen(id).voters = 0;
+}
+
+void RaftJudge::on_delivery(NodeId from, NodeId to, const raft::Replica& receiver,
+                            const raft::Message& message, std::uint64_t sent) {
+    if (const auto* request = std::get_if<raft::VoteRequest>(&message)) {
+        std::pair own(receiver.log().last_term(), receiver.last_index());
+        for (const raft::wal::Promises& left : disks_.at(to.value - 1)->at_worst())
+            own = std::min(own, {left.last_term, left.last_index});
+        seen(to).deserves[{from, request->term, request->pre}] |=
+            std::pair(request->last_term, request->last_index) >= own;
+        return;
+    }
+    // Any other message shows the term in which its sender was.
+    const auto* vote = std::get_if<raft::VoteReply>(&message);
+    if (vote != nullptr && vote->pre) return;
+    const Term term = std::visit([](const auto& any) { return any.term; }, message);
+    if (term != receiver.term()) return;
+    if (Reign& then = reign(term); then.leader == to)
+        then.heard.at(from.value) = std::max(then.heard.at(from.value), sent);
+}
+
+void RaftJudge::on_step(NodeId id, const raft::Replica& replica,
+                        std::span<const raft::Persist> writes) {
+    Seen& own = seen(id);
+    if (replica.leads() && own.led != replica.term()) on_elected(id, replica);
+    const std::size_t known = made_.size();
+    if (own.led && (replica.leads() || own.led == replica.log().last_term()))
+        learn_entries(id, replica, writes);
+    for (const raft::Persist& write : writes)
+        if (write.rewrite || !write.entries.empty())
+            check_log(id, replica.stored(), write.rewrite ? LogIndex() : write.entries[0].index);
+    const Made& last = entry_of(id, replica, replica.last_index());
+    // A server that joins learns the members only from an entry that changes them.
+    if (!writes.empty() && (last.voters_since || (founders_ & only(id)) != 0))
+        LOCKSTEP_PROMISE(stage_, Raft9, "members-not-from-log",
+                         set_of(replica.voters()) == last.voters,
+                         "n{} counts on the voters {}{}, but its log names {}", id.value,
+                         servers_text(set_of(replica.voters())), stage_.in_shard(group_),
+                         servers_text(last.voters));
+    if (replica.commit_index() != own.commit) on_commit(id, replica, last.voters);
+    for (std::size_t i = known; i < made_.size(); ++i)
+        check_change(id, *reign(own.led).log.at(made_[i].entry.index.value - 1), made_[i]);
+    if (own.led == replica.term()) {
+        count_answers(id, last.voters);
+        if (own.voters != last.voters) count_answers(id, own.voters);
+    }
+    own.term = replica.term();
+    own.commit = replica.commit_index();
+    own.voters = last.voters;
+    stage_.add_to_digest(id.value, own.term.value, own.commit.value, replica.last_index().value);
+}
+
+void RaftJudge::on_elected(NodeId id, const raft::Replica& replica) {
+    const Term term = replica.term();
+    const std::string shard = stage_.in_shard(group_);
+    stage_.tell(id, "leads term {}{}", term.value, shard);
+    Reign& begun = reign(term);
+    LOCKSTEP_PROMISE(stage_, Raft1, "two-leaders", !begun.leader, "n{} and n{} both lead term {}{}",
+                     begun.leader.value, id.value, term.value, shard);
+    LogIndex inherited = replica.last_index();
+    while (inherited >= replica.first_index() && replica.log().term_at(inherited) == term)
+        inherited = inherited.prev();
+    const Made& last = entry_of(id, replica, inherited);
+    const std::vector<const Made*>& before = reign(last.entry.term).log;
+    begun.log.assign(before.begin(), before.begin() + std::ptrdiff_t(inherited.next().value));
+    begun.leader = id;
+    seen(id).led = term;
+
+    std::size_t needed = committed();
+    while (needed > 0 && committed_[needed].known_in >= term) --needed;
+    LOCKSTEP_PROMISE(stage_, Raft4, "leader-lacks-commit",
+                     needed < begun.log.size() && begun.log[needed] == committed_[needed].made,
+                     "n{} leads term {}{} without entry {}, which was committed in term {}",
+                     id.value, term.value, shard, needed, committed_[needed].known_in.value);
+    on_vote(id, {term, id});
+    Servers for_it = 0;
+    for (std::uint32_t voter = 1; voter < ids; ++voter)
+        if (begun.votes.at(voter) == id) for_it |= only(NodeId(voter));
+    LOCKSTEP_PROMISE(stage_, Raft8, "leader-without-votes", is_majority(for_it, last.voters),
+                     "n{} leads term {}{} with the votes of {}; the voters are {}", id.value,
+                     term.value, shard, servers_text(for_it), servers_text(last.voters));
+}
+
+void RaftJudge::learn_entries(NodeId id, const raft::Replica& replica,
+                              std::span<const raft::Persist> writes) {
+    const Term term = seen(id).led;
+    std::vector<const Made*>& log = reign(term).log;
+    if (replica.leads())
+        LOCKSTEP_PROMISE(stage_, Raft2, "leader-truncated-log",
+                         replica.last_index().next().value >= log.size(),
+                         "n{} leads term {}{}, and has lost its entry {}", id.value, term.value,
+                         stage_.in_shard(group_), log.size() - 1);
+    for (LogIndex index(log.size()); index <= replica.last_index(); index = index.next()) {
+        const raft::Entry* entry = own_entry(replica, writes, index);
+        LOCKSTEP_PROMISE(stage_, Raft2, "leader-takes-entry", entry && entry->term == term,
+                         "n{} leads term {}{}, but has not made its entry {}", id.value, term.value,
+                         stage_.in_shard(group_), index.value);
+        Made made{*entry, log.back()->voters, log.back()->voters_since};
+        const bool of_members = entry->kind == raft::EntryKind::Members;
+        if (const auto members = of_members ? raft::decode_members(entry->command) : std::nullopt) {
+            if (stage_.tells())
+                stage_.tell(id, "appends entry {}{}, with the members {}", index.value,
+                            stage_.in_shard(group_), raft::to_string(*members));
+            const Servers voters = set_of(members->voters());
+            if (std::exchange(made.voters, voters) != voters) made.voters_since = index;
+        }
+        log.push_back(&made_.emplace_back(std::move(made)));
+    }
+}
+
+/// From this index on, the log must be the one that the leader of its last entry had.
+void RaftJudge::check_log(NodeId id, const raft::Stored& stored, LogIndex from) {
+    const raft::Entry base{stored.snapshot.index, stored.snapshot.term, {}};
+    const raft::Entry& last = stored.entries.empty() ? base : stored.entries.back();
+    const std::vector<const Made*>& log = reign(last.term).log;
+    const auto check = [&](const raft::Entry& own) {
+        const raft::Entry* made =
+            own.index.value < log.size() ? &log[own.index.value]->entry : nullptr;
+        LOCKSTEP_PROMISE(
+            stage_, Raft3, "logs-differ",
+            made && made->term == own.term && (&own == &base || made->command == own.command),
+            "n{} has entry {} of term {}{}, but another entry {} than that term's "
+            "leader",
+            id.value, last.index.value, last.term.value, stage_.in_shard(group_), own.index.value);
+    };
+    check(base);
+    for (auto own = stored.entries.rbegin(); own != stored.entries.rend(); ++own) {
+        check(*own);
+        if (own->index < from) break;
+    }
+}
+
+/// Otherwise two sets of voters could be in force whose majorities do not overlap.
+void RaftJudge::check_change(NodeId id, const Made& before, const Made& change) {
+    if (before.voters == change.voters) return;
+    const bool settled = before.voters_since.value <= committed() &&
+                         committed_.back().made->entry.term >= change.entry.term;
+    LOCKSTEP_PROMISE(stage_, Raft9, "changes-overlap",
+                     settled && std::has_single_bit(before.voters ^ change.voters),
+                     "n{} changes the voters{} from {} to {}, while another change can still win",
+                     id.value, stage_.in_shard(group_), servers_text(before.voters),
+                     servers_text(change.voters));
+}
+
+void RaftJudge::on_commit(NodeId id, const raft::Replica& replica, Servers voters) {
+    const LogIndex index = replica.commit_index();
+    const Term term = entry_of(id, replica, index).entry.term;
+    const std::vector<const Made*>& log = reign(term).log;
+    const std::uint64_t common = std::min(index.value, committed());
+    LOCKSTEP_PROMISE(stage_, Raft5, "commits-differ", log[common] == committed_[common].made,
+                     "n{} commits entry {} of term {}{}, but that of term {} is committed",
+                     id.value, common, log[common]->entry.term.value, stage_.in_shard(group_),
+                     committed_[common].made->entry.term.value);
+    if (index.value <= committed()) return;
+    if (stage_.tells())
+        stage_.tell(id, "commits the log up to entry {}{}", index.value, stage_.in_shard(group_));
+    Servers keep = 0;
+    for (NodeId other(1); other.value <= disks_.size(); other = other.next())
+        if (keeps(other, index, term)) keep |= only(other);
+    // One step may commit first, and then change the voters.
+    LOCKSTEP_PROMISE(stage_, Quorum1, "commit-not-durable",
+                     is_majority(keep, voters) || is_majority(keep, seen(id).voters),
+                     "n{} commits entry {}{}, but after a power loss only {} would have it; the "
+                     "voters are {}",
+                     id.value, index.value, stage_.in_shard(group_), servers_text(keep),
+                     servers_text(voters));
+    // A server whose log ends in a later term could still be elected (the thesis's figure 3.7).
+    LOCKSTEP_PROMISE(
+        stage_, Raft4, "old-term-committed", term >= seen(id).term || (voters & ~keep) == 0,
+        "in term {}, n{} commits entry {} of term {}{}, which a later leader can "
+        "still replace",
+        seen(id).term.value, id.value, index.value, term.value, stage_.in_shard(group_));
+    while (committed() < index.value)
+        committed_.push_back({log[committed_.size()], std::max(term, seen(id).term)});
+}
+
+void RaftJudge::count_answers(NodeId id, Servers voters) {
+    Reign& own = reign(seen(id).led);
+    own.heard.at(id.value) = stage_.now.step;
+    for (const std::uint64_t step : own.heard) {
+        if (step <= own.confirmed) continue;
+        Servers later = 0;
+        for (std::uint32_t other = 1; other <= disks_.size(); ++other)
+            if (own.heard[other] >= step) later |= only(NodeId(other));
+        if (is_majority(later, voters)) own.confirmed = step;
+    }
+    confirmed_ = std::max(confirmed_, own.confirmed);
+}
+
+void RaftJudge::on_send(NodeId from, NodeId to, const raft::Message& message) {
+    std::pair<Term, LogIndex> acknowledged;
+    if (const auto* append = std::get_if<raft::AppendReply>(&message)) {
+        if (append->success) acknowledged = {append->term, append->index};
+    } else if (const auto* snapshot = std::get_if<raft::SnapshotReply>(&message)) {
+        acknowledged = {snapshot->term, snapshot->index};
+    } else if (const auto* vote = std::get_if<raft::VoteReply>(&message); vote && vote->granted) {
+        const auto asked = seen(from).deserves.find({to, vote->term, vote->pre});
+        LOCKSTEP_PROMISE(stage_, Raft4, vote->pre ? "pre-vote-for-older-log" : "vote-for-older-log",
+                         asked == seen(from).deserves.end() || asked->second,
+                         "n{} gives n{} its {} for term {}{}, although its own log is newer",
+                         from.value, to.value, vote->pre ? "pre-vote" : "vote", vote->term.value,
+                         stage_.in_shard(group_));
+        if (!vote->pre) on_vote(from, {vote->term, to});
+    }
+    if (!acknowledged.second || acknowledged <= seen(from).acknowledged) return;
+    seen(from).acknowledged = acknowledged;
+    check_disk(from);
+}
+
+void RaftJudge::on_vote(NodeId id, raft::HardState vote) {
+    NodeId& given = reign(vote.term).votes.at(id.value);
+    LOCKSTEP_PROMISE(stage_, Raft6, "two-votes", !given || given == vote.vote,
+                     "n{} votes for n{} and for n{} in term {}{}", id.value, given.value,
+                     vote.vote.value, vote.term.value, stage_.in_shard(group_));
+    given = vote.vote;
+    if (vote.term > seen(id).vote.term) seen(id).vote = vote;
+    check_disk(id);
+}
+
+void RaftJudge::check_disk(NodeId id) {
+    for (const raft::wal::Promises& left : disks_.at(id.value - 1)->at_worst())
+        check_kept(id, left, false);
+}
+
+void RaftJudge::check_kept(NodeId id, const raft::wal::Promises& left, bool restarted) {
+    const char* lost = restarted ? "it starts again without" : "a power loss now could take";
+    LOCKSTEP_PROMISE(stage_, Raft7, "log-would-be-damaged", !left.refused,
+                     "n{} would refuse its log file{} if it lost power now", id.value,
+                     stage_.in_shard(group_));
+    const raft::HardState& vote = seen(id).vote;
+    LOCKSTEP_PROMISE(stage_, Raft7, restarted ? "vote-lost" : "vote-not-durable",
+                     !vote.vote || left.hard.term > vote.term || left.hard == vote,
+                     "n{} has voted for n{} in term {}{}, but {} this vote", id.value,
+                     vote.vote.value, vote.term.value, stage_.in_shard(group_), lost);
+    // A later leader may replace the entry. It was then not committed.
+    const auto [term, index] = seen(id).acknowledged;
+    if (!index || left.hard.term > term) return;
+    const std::vector<const Made*>& log = reign(term).log;
+    LOCKSTEP_PROMISE(
+        stage_, Raft7, restarted ? "entries-lost" : "entries-not-durable",
+        index.value < log.size() && contains(left, index, log[index.value]->entry.term),
+        "n{} has acknowledged entry {} in term {}{}, but {} this entry", id.value, index.value,
+        term.value, stage_.in_shard(group_), lost);
+}
+
+}  // namespace lockstep::services::adversary

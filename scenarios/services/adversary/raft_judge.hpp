@@ -1,0 +1,118 @@
+#pragma once
+
+#include "core/raft/replica.hpp"
+#include "scenarios/services/adversary/log_disk.hpp"
+#include "scenarios/services/adversary/stage.hpp"
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <span>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+namespace lockstep::services::adversary {
+
+/// One bit for each server's id.
+using Servers = std::uint64_t;
+constexpr Servers only(NodeId id) {
+    return id.value < 64 ? Servers{1} << id.value : 0;
+}
+
+/// Judges each promise of one Raft group at the moment when a replica makes it.
+///
+/// A replica only says what it claims: that it leads, which log it has, and what is committed. The
+/// evidence comes from the disks, and from the messages that were really sent and received.
+class RaftJudge {
+public:
+    /// `first` is the content with which the `founders` begin. `disks` has that of n1 first.
+    RaftJudge(Stage& stage, std::uint32_t group, const raft::Stored& first, Servers founders,
+              std::vector<LogDisk*> disks);
+
+    /// Call this when a replica's file has been read, before the replica exists.
+    void on_opened(NodeId id, const raft::Stored& stored);
+    /// Call this before the replica receives the message. `sent` is the step that sent it.
+    void on_delivery(NodeId from, NodeId to, const raft::Replica& receiver,
+                     const raft::Message& message, std::uint64_t sent);
+    /// Call this after each step of a replica, before on_send().
+    void on_step(NodeId id, const raft::Replica& replica, std::span<const raft::Persist> writes);
+    void on_send(NodeId from, NodeId to, const raft::Message& message);
+    /// Checks that a power loss would still keep what the replica has acknowledged.
+    void check_disk(NodeId id);
+
+    std::uint64_t committed() const { return committed_.size() - 1; }
+    const raft::Entry& committed_entry(std::uint64_t index) const {
+        return committed_.at(index).made->entry;
+    }
+    /// True if a majority has answered this server, as the leader of its latest term, with
+    /// messages that were sent after `step`.
+    bool is_confirmed(NodeId leader, std::uint64_t step) const;
+    /// The same for any leader.
+    bool any_confirmed(std::uint64_t step) const { return confirmed_ > step; }
+    /// True if no power loss could take the entry from the server.
+    bool keeps(NodeId id, LogIndex index, Term term);
+
+private:
+    static constexpr std::size_t ids = scenario::limits::servers + 1;
+
+    /// An entry that some leader has made.
+    struct Made {
+        raft::Entry entry;
+        Servers voters = 0;       ///< in a log that ends with this entry
+        LogIndex voters_since{};  ///< zero for the founders
+    };
+    struct Reign {
+        NodeId leader;
+        /// By index. The last entry of any log names that log: it is a prefix of its term's log.
+        std::vector<const Made*> log;
+        std::array<NodeId, ids> votes{};
+        /// When each server sent the latest answer that the leader has received.
+        std::array<std::uint64_t, ids> heard{};
+        std::uint64_t confirmed = 0;  ///< a majority of `heard` is this late
+    };
+    struct Commit {
+        const Made* made;
+        Term known_in;
+    };
+    /// What is remembered of a server, across its lives.
+    struct Seen {
+        Term term{};  ///< after its previous step, like the next two
+        LogIndex commit{};
+        Servers voters = 0;
+        Term led{};
+        std::pair<Term, LogIndex> acknowledged{};
+        raft::HardState vote{};
+        /// By candidate, term and pre-vote: has a request come with a log that was new enough?
+        std::map<std::tuple<NodeId, Term, bool>, bool> deserves{};
+    };
+
+    Seen& seen(NodeId id) { return seen_.at(id.value); }
+    Reign& reign(Term term) { return reigns_[term.value]; }
+    const Made* find(LogIndex index, Term term) const;
+    const Made& entry_of(NodeId id, const raft::Replica& replica, LogIndex index);
+    bool contains(const raft::wal::Promises& log, LogIndex index, Term term) const;
+
+    void on_elected(NodeId id, const raft::Replica& replica);
+    void learn_entries(NodeId id, const raft::Replica& replica,
+                       std::span<const raft::Persist> writes);
+    void check_log(NodeId id, const raft::Stored& stored, LogIndex from);
+    void check_change(NodeId id, const Made& before, const Made& change);
+    void on_commit(NodeId id, const raft::Replica& replica, Servers voters);
+    void count_answers(NodeId id, Servers voters);
+    void on_vote(NodeId id, raft::HardState vote);
+    void check_kept(NodeId id, const raft::wal::Promises& left, bool restarted);
+
+    Stage& stage_;
+    const std::uint32_t group_;
+    const Servers founders_;
+    const std::vector<LogDisk*> disks_;
+    std::deque<Made> made_;
+    std::map<std::uint64_t, Reign> reigns_;  ///< by term
+    std::vector<Commit> committed_;          ///< by index
+    std::array<Seen, ids> seen_{};
+    std::uint64_t confirmed_ = 0;
+};
+
+}  // namespace lockstep::services::adversary

@@ -1,0 +1,63 @@
+#pragma once
+
+#include "properties/property.hpp"
+#include "scenarios/moves.hpp"
+#include "scenarios/resolve.hpp"
+#include "scenarios/world/guest_settings.hpp"
+#include "sim/types.hpp"
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <string_view>
+#include <vector>
+
+/// What the harness must know about the service `adversary`. It needs no code of that service.
+namespace lockstep::services::adversary {
+
+inline constexpr const char* service_name = "adversary";
+
+/// The properties that some layer judges.
+inline constexpr auto judged = [] {
+    using enum properties::PropertyId;
+    return std::array{Raft1, Raft2, Raft3, Raft4,  Raft5, Raft6,   Raft7, Raft8, Raft9, Lock2,  Lock3,
+                      Lock6, Grant1, Keep1, Quorum1, Live1, Time2, Time3, Lin1,  Audit1, Http1};
+}();
+
+/// Begins the note for a single message or sync. Explanations leave most of these out.
+inline constexpr std::string_view detail = "- ";
+
+inline constexpr world::Choice<scenario::Layer, 3> layer{
+    "layer",
+    scenario::Layer::Raft,
+    "raft: replicas and their log files; server: with the lock table; node: with HTTP",
+    {"raft", "server", "node"}};
+inline constexpr world::Setting<std::uint64_t> length{"length", 400, "how many moves a seed draws",
+                                                      1, 100'000};
+
+/// Returns the moves that the scenario lists, or else those that the seed draws.
+inline std::vector<scenario::Move> moves_of(const scenario::Resolved& settings) {
+    for (const auto& [key, text] : settings.service_settings)
+        if (key == scenario::moves_setting && text != scenario::drawn_moves)
+            return scenario::parse_moves(text).value();
+    return scenario::draw_moves(settings.seed, layer.in(settings), settings.first_servers(),
+                                length.in(settings));
+}
+
+/// A service that schedules its own messages, syncs and clocks, and judges its own run. Of the
+/// simulated world, it uses only the time and the names of the processes.
+class Scheduler {
+public:
+    /// Lets the simulated time pass. Returns false if the run must end before that time.
+    using Advance = std::function<bool(sim::SimTime)>;
+
+    virtual ~Scheduler() = default;
+    /// Plays the whole run, or up to the first broken promise.
+    virtual void play(const Advance& advance) = 0;
+    /// `reports` has one element for each property.
+    virtual void report(std::vector<properties::Report>& reports) const = 0;
+    virtual std::uint64_t digest() const = 0;
+    virtual std::uint64_t steps() const = 0;
+};
+
+}  // namespace lockstep::services::adversary

@@ -1,0 +1,100 @@
+#pragma once
+
+#include "core/base/hash.hpp"
+#include "core/base/prng.hpp"
+#include "properties/property.hpp"
+#include "scenarios/resolve.hpp"
+#include "scenarios/services/adversary/scheduler.hpp"
+#include "scenarios/world/recorder.hpp"
+
+#include <fmt/core.h>
+
+#include <array>
+#include <cstdint>
+#include <stdexcept>
+#include <string>
+#include <utility>
+
+namespace lockstep::services::adversary {
+
+/// Ends a run at its first broken promise.
+struct Broken : std::runtime_error {
+    Broken(properties::PropertyId property, const char* its_kind, const std::string& evidence)
+        : std::runtime_error(evidence), id(property), kind(its_kind) {}
+
+    properties::PropertyId id;
+    const char* kind;  ///< a literal. Users store it in fingerprints, so it never changes
+};
+
+/// Steps order everything that happens. The time only serves to judge leases.
+struct Moment {
+    std::uint64_t step = 0;
+    sim::SimTime time;
+};
+
+/// What all parts of one run share.
+struct Stage {
+    const scenario::Resolved& settings;
+    world::Recorder& recorder;
+    Moment now{};
+    std::uint64_t digest = 0;
+    std::array<std::uint64_t, properties::property_count> checks{};
+
+    /// Begins a step, and returns its moment.
+    Moment step() {
+        ++now.step;
+        return now;
+    }
+    template <class... Words>
+    void add_to_digest(Words... words) {
+        ((digest = fold(digest, static_cast<std::uint64_t>(words))), ...);
+    }
+    /// False in most runs. Check this before you compute an argument of tell().
+    bool tells() const { return recorder.keeps_notes(); }
+    template <class... Args>
+    void tell(NodeId who, fmt::format_string<Args...> format, Args&&... args) {
+        recorder.note(who, format, std::forward<Args>(args)...);
+    }
+    /// Returns " in shard 1", or nothing if there is only one.
+    std::string in_shard(std::uint32_t group) const;
+    /// Servers have the ids from 1. The callers follow them.
+    NodeId caller_id(std::size_t caller) const {
+        return NodeId(static_cast<std::uint32_t>(settings.servers.size() + caller + 1));
+    }
+    std::string name(NodeId id) const;
+};
+
+/// The choices of one move. Write each choice so that 0 is its plainest value.
+class Choices {
+public:
+    explicit Choices(std::uint32_t variant) : plain_(variant == 0), prng_(variant) {}
+    std::uint64_t below(std::uint64_t n) { return plain_ ? 0 : prng_.below(n); }
+    /// True once in `n` times.
+    bool rarely(std::uint64_t n) { return below(n) == n - 1; }
+    /// Returns one of the items. Later items come more often. There must be one.
+    template <class Items>
+    auto& recent(Items& items) {
+        const std::uint64_t reach = std::min<std::uint64_t>(items.size(), 1U << below(7));
+        return items[items.size() - 1 - below(reach)];
+    }
+
+private:
+    bool plain_;
+    Prng prng_;
+};
+
+inline constexpr world::Setting<std::uint64_t> shards{
+    "shards", 1, "Raft groups on each server; only the layer node has several", 1, 4};
+
+}  // namespace lockstep::services::adversary
+
+/// Counts a check of the property, and ends the run unless `condition` holds. The other arguments
+/// are evaluated only then.
+#define LOCKSTEP_PROMISE(stage, property, kind, condition, ...)                        \
+    do {                                                                               \
+        constexpr auto promise_id = ::lockstep::properties::PropertyId::property;      \
+        ++(stage).checks[static_cast<std::size_t>(promise_id)];                        \
+        if (!(condition)) [[unlikely]]                                                 \
+            throw ::lockstep::services::adversary::Broken(promise_id, kind,            \
+                                                          ::fmt::format(__VA_ARGS__)); \
+    } while (false)
