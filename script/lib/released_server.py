@@ -6,7 +6,7 @@ from typing import Optional
 from checkout import ROOT
 from real_cluster import Failure
 
-RELEASE = "67e10b6"
+RELEASE = "a2db2d0"
 PROGRAMS = ("lockstepd", "lockstepctl")
 
 

@@ -141,10 +141,17 @@ TEST_CASE("released: no kind of violation has been renamed, and none shadows ano
         CHECK((code.find('"' + words.at(1) + '"') != code.npos));
         CHECK(read_as(words.at(0) + "/" + words.at(2)) == words.at(0) + "/" + words.at(1));
     }
+    // Audits and the Raft kit name their kinds themselves.
+    const std::string others =
+        program::shell(
+            fmt::format("cd '{}' && cat scenarios/audit/*pp scenarios/services/*/*pp raft_kit/*pp",
+                        places::source_dir))
+            .out;
     for (const std::string& line : Stored(releases.back()).lines_of("fingerprints.txt")) {
         INFO(line);
         const std::string kind = line.substr(line.rfind('/') + 1);
-        CHECK((code.find('"' + kind + '"') != code.npos));
+        const std::string quoted = '"' + kind + '"';
+        CHECK((code.find(quoted) != code.npos || others.find(quoted) != others.npos));
     }
 }
 

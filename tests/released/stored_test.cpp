@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <map>
 #include <string>
 
 namespace lockstep::test::released {
@@ -63,6 +64,27 @@ TEST_CASE("released: merged results count each property as their release did") {
     }
 }
 
+TEST_CASE("released: shards of live merge, and keep their failures") {
+    const Stored files("a2db2d0");
+    files.expect("merge live-2.json live-1.json --json all.json", 1, "BELIEF-1");
+    const auto all = nlohmann::json::parse(files.read("all.json"));
+    const auto one = nlohmann::json::parse(files.read("live-1.json"));
+    const auto two = nlohmann::json::parse(files.read("live-2.json"));
+    for (const char* key : {"runs", "failed", "grants"})
+        CHECK(all.at(key) == one.at(key).get<int>() + two.at(key).get<int>());
+    CHECK(all.at("seeds").at(0) == one.at("seeds").at(0));
+    CHECK(all.at("failures").at(0).at("text") == one.at("failures").at(0).at("text"));
+}
+
+TEST_CASE("released: a repro of real programs fails again") {
+    const Stored files("a2db2d0");
+    if (program::shell("command -v redis-server").code != 0) {
+        WARN("skipped: install redis-server to replay repro-live.toml");
+        return;
+    }
+    CHECK_FALSE(says(files.expect("replay repro-live.toml", 1, "FAILS AGAIN"), "edited"));
+}
+
 TEST_CASE("released: results of a later format are refused as such") {
     const Stored files("157646f");
     files.edit("explored/results", "results 2", "results 9");
@@ -82,8 +104,9 @@ TEST_CASE("released: shards of lease merge across releases, unless their results
         for (const char* other : releases)
             files.expect(from + stored_by(other) + "/lease-2.json", 0, whole);
         // The two releases of version 0.1.0 are named by their commits.
-        const std::string name = release == std::string("67e10b6") ? "release 0.2.0" : release;
-        files.expect(from + "other.json", 2, name);
+        const std::map<std::string, std::string> names{{"67e10b6", "release 0.2.0"},
+                                                       {"a2db2d0", "release 0.3.0"}};
+        files.expect(from + "other.json", 2, names.contains(release) ? names.at(release) : release);
     }
 }
 
