@@ -355,8 +355,11 @@ Reply LeaderSide::change(const Ask& ask, LocalTime now) {
         asked.server = unused_id(members);
     } else if (asked.kind == events::ChangeKind::AddLearner) {
         const raft::Member* known = members.find(asked.server);
-        if (ask.kind == Ask::Kind::Move && known == nullptr)
+        if (ask.kind == Ask::Kind::Move && known == nullptr) {
+            // The member gives up after this answer, so its removal must be committed.
+            if (members.since > server_.replica().commit_index()) return {ask.id, Status::Later};
             return answer(Status::Changing, ChangeStatus::NotAMember, asked.server);
+        }
         // Another server has got this id, after the entry that first named it was lost.
         if (ask.kind == Ask::Kind::Change && known != nullptr && known->address != asked.address)
             return answer(Status::Changing, ChangeStatus::IdUsed, asked.server);

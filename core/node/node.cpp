@@ -49,8 +49,9 @@ struct Node::Parts {
         server::Effects effects;
         server::Server server;
         LeaderSide leader_side;
-        /// The members in which this node has last looked for its address.
-        LogIndex address_checked;
+        /// This node has looked for its address in the present members. Their index cannot tell
+        /// that, because a new leader may replace them by others with the same index.
+        bool address_checked = false;
         bool moving = false;        ///< a call to correct the address is open
         bool handing_over = false;  ///< because the node leaves
     };
@@ -84,8 +85,10 @@ void Node::Parts::collect(std::uint32_t number, Now now, Effects& effects) {
         post({send.to, number, std::move(send.message)}, effects);
     for (raft::Persist& persist : group.effects.persist)
         effects.writes.push_back({number, std::move(persist)});
-    for (const events::Event& event : group.effects.events)
+    for (const events::Event& event : group.effects.events) {
+        if (std::holds_alternative<events::MembersChanged>(event)) group.address_checked = false;
         effects.reports.push_back({number, event});
+    }
     group.effects.clear();
 
     const raft::Replica& replica = group.server.replica();
@@ -97,10 +100,8 @@ void Node::Parts::collect(std::uint32_t number, Now now, Effects& effects) {
 
 void Node::Parts::check_address(std::uint32_t number, Now now) {
     Group& group = groups[number];
-    const raft::Membership& members = group.server.replica().members();
-    const LogIndex version = members.since.next();
-    if (group.moving || std::exchange(group.address_checked, version) == version) return;
-    const raft::Member* own = members.find(config.self);
+    if (group.moving || std::exchange(group.address_checked, true)) return;
+    const raft::Member* own = group.server.replica().members().find(config.self);
     if (own == nullptr || config.address.empty() || own->address == config.address) return;
     group.moving = true;
     gateway.begin(

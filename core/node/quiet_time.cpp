@@ -34,9 +34,12 @@ void QuietTime::begin(const lock::Table& table, LocalTime now) {
 }
 
 void QuietTime::read_notes(const raft::Log& log, LocalTime now) {
+    // A new leader may have replaced entries that were read. It does no harm to read a note again.
+    if (!log.has(read_, read_term_)) read_ = LogIndex();
     for (read_ = std::max(read_, log.base_index()); read_ < log.last_index();) {
         read_ = read_.next();
         const raft::Entry& entry = log.entry_at(read_);
+        read_term_ = entry.term;
         if (entry.kind != raft::EntryKind::Command) continue;
         const auto note = lock::decode_order(entry.command.bytes());
         if (note && note->name.text() == quiet_lock && note->ttl < ends_at_ - now)

@@ -29,7 +29,8 @@ private:
     bool over_ = false;     ///< then the group is never quiet again
     lock::Hold delayed_{};  ///< of `quiet_lock`; zero until the table shows it
     LocalTime ends_at_;
-    LogIndex read_;  ///< the log has been searched for notes up to here
+    LogIndex read_;   ///< the log has been searched for notes up to here
+    Term read_term_;  ///< of that entry
     Duration note_every_;
     LocalTime note_at_;
     Term ended_in_;  ///< the last term in which this member has proposed the end

@@ -60,14 +60,17 @@ void News::look_at(const node::Node& node, Metrics& metrics) {
             log_info(groups_.size() == 1 ? text : fmt::format("shard {}: {}", group, text));
         };
         const NodeId leader = replica.leader();
-        const Seen now{leader, leader ? replica.term() : Term(), replica.members().since};
+        const Term term = leader ? replica.term() : Term();
         Seen& seen = groups_[group];
-        if (now.members != seen.members) tell(members_text(replica.members(), node.config().self));
-        if (now.leader != seen.leader || now.term != seen.term) {
+        if (replica.members().since) seen.beyond_first = true;
+        if (seen.members.changed(replica) && seen.beyond_first)
+            tell(members_text(replica.members(), node.config().self));
+        if (leader != seen.leader || term != seen.term) {
             tell(leader_text(replica));
             if (leader) metrics.count_leader_change();
         }
-        seen = now;
+        seen.leader = leader;
+        seen.term = term;
     }
 }
 

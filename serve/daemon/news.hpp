@@ -2,6 +2,7 @@
 
 #include "core/base/strong.hpp"
 #include "core/node/node.hpp"
+#include "core/raft/members_watch.hpp"
 
 #include "serve/daemon/metrics.hpp"
 
@@ -17,8 +18,9 @@ public:
 private:
     struct Seen {
         NodeId leader;
-        Term term;         ///< of that leader
-        LogIndex members;  ///< Membership::since
+        Term term;  ///< of that leader
+        raft::MembersWatch members;
+        bool beyond_first = false;  ///< its members have not always been the first ones
     };
 
     std::vector<Seen> groups_;

@@ -76,7 +76,7 @@ void NodeAudit::check_reply(const node::Effects::Frame& frame) {
 void NodeAudit::check_address(std::uint32_t number) {
     Group& group = groups_[number];
     const raft::Membership& members = replica(number).members();
-    if (std::exchange(group.members, members.since) != members.since) {
+    if (group.members.changed(replica(number))) {
         const raft::Member* own = members.find(process_.id());
         const bool wrong = own != nullptr && own->address != node_.config().address;
         group.wrong_since = wrong ? process_.true_now() : sim::SimTime::never();

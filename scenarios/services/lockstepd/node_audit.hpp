@@ -2,6 +2,7 @@
 
 #include "core/node/ask.hpp"
 #include "core/node/node.hpp"
+#include "core/raft/members_watch.hpp"
 #include "scenarios/audit/replica_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 #include "sim/process.hpp"
@@ -33,7 +34,7 @@ private:
     struct Group {
         const raft::Replica& replica;
         audit::ReplicaAudit audit;
-        std::optional<LogIndex> members{};  ///< the newest in which the address was looked up
+        raft::MembersWatch members{};
         sim::SimTime wrong_since = sim::SimTime::never();  ///< its address in these members
         LogIndex owed{};  ///< it must have this entry when `catch_up_by_` comes
     };
