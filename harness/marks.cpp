@@ -46,7 +46,7 @@ constexpr std::array<Text, mark_count> texts{{
     {"quorum-lost", "a leader stepped down because no quorum answered"},
     {"disk-hung", "a leader stepped down because its own disk did not answer"},
     {"holder-crashed", "a client crashed while it believed that it held a lock"},
-    {"server-restarted", "a server restarted after a crash"},
+    {"server-restarted", "a server that had crashed or stopped started again"},
     {"power-lost", "a process lost power, and all data that it had not synced"},
     {"grant-told-by-next-leader",
      "a client learned of a grant only after a new leader had been elected"},

@@ -362,6 +362,8 @@ void Simulation::run() {
 bool Simulation::restart_servers() {
     const ServiceEntry* service = find_service(settings_.service);
     if (service == nullptr || !has_evidence(*service, properties::PropertyId::Raft7)) return true;
+    // Every run has these power cuts. A mark that they reached could never be missing.
+    final_marks_ = count_marks();
     for (std::uint32_t p = 1; p <= settings_.servers.size(); ++p) {
         if (!world_.up(sim::ProcessId(p))) continue;
         world_.crash(sim::ProcessId(p), sim::CrashKind::Power);
@@ -461,6 +463,18 @@ const char* way_it_got_stuck(sim::RunEnd end) {
 
 }  // namespace
 
+std::vector<MarkCount> Simulation::count_marks() const {
+    const auto* own = dynamic_cast<const services::Deployment*>(service_.get());
+    std::vector<MarkCount> counts;
+    counts.reserve(mark_count);
+    for (std::size_t i = 0; i < mark_count; ++i) {
+        const auto mark = static_cast<Mark>(i);
+        const std::uint64_t unreported = own != nullptr ? own->reached(to_string(mark)) : 0;
+        counts.push_back({std::string(to_string(mark)), marks_.count(mark) + unreported});
+    }
+    return counts;
+}
+
 void Simulation::report(Outcome& outcome) const {
     outcome.digest = world_.digest();
     outcome.steps = world_.steps();
@@ -495,12 +509,7 @@ void Simulation::report(Outcome& outcome) const {
     for (properties::Report& report : outcome.reports)
         if (!can_be_judged(settings_, report.id))
             report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};
-    const auto* own = dynamic_cast<const services::Deployment*>(service_.get());
-    for (std::size_t i = 0; i < mark_count; ++i) {
-        const auto mark = static_cast<Mark>(i);
-        const std::uint64_t unreported = own != nullptr ? own->reached(to_string(mark)) : 0;
-        outcome.marks.push_back({std::string(to_string(mark)), marks_.count(mark) + unreported});
-    }
+    outcome.marks = final_marks_.empty() ? count_marks() : final_marks_;
     for (std::size_t i = 0; i < sim::fault_kinds; ++i) {
         const auto& tally = injector_->tally()[i];
         if (tally.planned == 0) continue;

@@ -39,6 +39,8 @@ public:
     void report(Outcome& outcome) const;
     /// Returns the records that the log has gained since the last call, and removes them from it.
     std::vector<LoggedEvent> take_log();
+    /// Adds an observer behind all others. Call this before `run`.
+    void observe(world::Observer& observer) { recorder_.add(observer); }
     const sim::World& simulated_world() const { return world_; }
     std::uint64_t events_so_far() const { return recorder_.events(); }
 
@@ -59,6 +61,7 @@ private:
     bool operator_works() const;
     bool advance(sim::SimTime to);
     properties::Setup setup() const;
+    std::vector<MarkCount> count_marks() const;
 
     const scenario::Resolved settings_;
     const RunOptions options_;
@@ -78,6 +81,7 @@ private:
     std::unique_ptr<Log> log_;
     std::unique_ptr<Triggers> triggers_;
     Marks marks_;
+    std::vector<MarkCount> final_marks_;  ///< empty until the power cuts at the end of the run
     bool healed_ = false;
     bool unsettled_ = false;
     bool out_of_time_ = false;
