@@ -2,6 +2,7 @@
 #include "scenarios/resolve.hpp"
 
 #include "gate/gate_totals.hpp"
+#include "gate/unchecked.hpp"
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
@@ -52,7 +53,7 @@ Json regression_json(const GateRegression& one) {
 Json minimum_json(const Minimum& one) {
     return {{"scenario", one.scenario}, {"what", to_string(one.feat)}, {"name", one.name},
             {"runs", one.runs},         {"found", one.found},          {"least", one.least},
-            {"met", one.met()}};
+            {"met", one.met()},         {"checked", one.least > 0}};
 }
 
 Json stage_json(const Batch& batch, std::uint64_t first, std::uint64_t seeds) {
@@ -130,6 +131,7 @@ std::string gate_json(const GateReport& report, const Provenance& provenance) {
     Json minimums = Json::array();
     for (const auto& one : report.minimums) minimums.push_back(minimum_json(one));
     json["minimums"] = std::move(minimums);
+    json["not_checked"] = unchecked_demands(report);
     json["short"] = too_little(report);
     json["doubts"] = gate_doubts(report);
     return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";

@@ -1,6 +1,7 @@
 #include "gate/gate.hpp"
 #include "gate/gate_totals.hpp"
 #include "gate/junit.hpp"
+#include "gate/unchecked.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -17,9 +18,10 @@ std::string text_of(const GateFailure& failure, std::uint64_t runs, std::uint64_
     if (!failure.known.empty()) out += failure.known + "\n";
     const std::string baseline = baseline_words(failure.baseline);
     if (!baseline.empty()) out += baseline + "\n";
-    if (!failure.report.empty()) out += failure.report;
+    out += "  reproduce: " + failure.again + "\n";
     if (!failure.repro.empty()) out += "  repro: " + failure.repro + "\n";
-    return out + "  reproduce: " + failure.again + "\n";
+    // The report tells another run, and has the command for that.
+    return failure.report.empty() ? out : out + "\n" + failure.report;
 }
 
 /// Replaces the plain list of seeds in a failed case with the reasons that the gate found.
@@ -96,6 +98,8 @@ JunitCase summary_case(const GateReport& report) {
     one.body = fmt::format("{} of {} planned runs; {}\n", grouped(all.runs), grouped(all.planned),
                            why_it_ended(report));
     for (const std::string& line : failure_sentences(report)) one.body += line + "\n";
+    for (const std::string& demand : unchecked_demands(report))
+        one.body += "not checked: " + demand + "\n";
     return one;
 }
 

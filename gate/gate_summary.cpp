@@ -2,6 +2,7 @@
 #include "harness/services.hpp"
 
 #include "gate/gate_totals.hpp"
+#include "gate/unchecked.hpp"
 #include "text/html.hpp"
 #include "text/markdown.hpp"
 #include "text/paths.hpp"
@@ -72,9 +73,9 @@ std::string failures_table(const GateReport& report) {
     }
     for (const DistinctFailure& distinct : distinct_failures(report)) {
         const GateFailure& one = report.failures[distinct.shown];
-        out += fmt::format("\n    {}\n", printable(one.again));
+        out += fmt::format("\n    # the original run\n    {}\n", printable(one.again));
         if (!one.repro.empty())
-            out += fmt::format("    {} replay {}\n", shell_word(program_name()),
+            out += fmt::format("    # its repro\n    {} replay {}\n", shell_word(program_name()),
                                shell_path(one.repro));
         if (one.report.empty()) continue;
         out += fmt::format("\n<details><summary>{}</summary>\n\n{}\n</details>\n",
@@ -100,6 +101,15 @@ std::string list(const char* title, const std::vector<std::string>& lines) {
     return out;
 }
 
+std::string unchecked_list(const GateReport& report) {
+    const std::vector<std::string> all = unchecked_demands(report);
+    if (all.empty()) return "";
+    std::string out = fmt::format(
+        "\n<details><summary>Demands that were not checked: {}</summary>\n\n", all.size());
+    for (const auto& line : all) out += "- " + markdown_escaped(line) + "\n";
+    return out + "\n</details>\n";
+}
+
 }  // namespace
 
 std::string gate_markdown(const GateReport& report) {
@@ -120,7 +130,7 @@ std::string gate_markdown(const GateReport& report) {
         grouped(report.sampled), report.differing.size());
     if (const std::string shares = shares_sentence(report); !shares.empty())
         out += fmt::format("Services: {}.\n", shares);
-    out += failures_table(report) + regressions_table(report);
+    out += failures_table(report) + regressions_table(report) + unchecked_list(report);
     out += list("Undecided", too_little(report));
     return out + list("Inconclusive", gate_doubts(report));
 }

@@ -1,4 +1,5 @@
 #include "gate/gate_totals.hpp"
+#include "gate/unchecked.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -110,26 +111,6 @@ std::string failure_lines(const GateReport& report, const GateFailure& failure, 
     return out;
 }
 
-/// "LOCK-3 judged", "fault pause"
-std::string counted_by(const Minimum& minimum) {
-    if (minimum.feat == Feat::Judged) return minimum.name + " judged";
-    return fmt::format("{} {}", to_string(minimum.feat), minimum.name);
-}
-
-std::string undemanded_line(const GateReport& report, std::size_t width) {
-    const auto rare = not_demanded(report);
-    if (rare.empty()) return "";
-    std::string list;
-    for (std::size_t i = 0; i < std::min(rare.size(), lines_printed); ++i)
-        list += fmt::format("{}{} in {}", i == 0 ? "" : ", ", counted_by(*rare[i]),
-                            rare[i]->scenario.empty() ? "all scenarios" : rare[i]->scenario);
-    if (rare.size() > lines_printed)
-        list += fmt::format(" and {} more", rare.size() - lines_printed);
-    return fmt::format(
-        "  {}\n",
-        wrapped("these minimums need more runs, and were not checked: " + list, 2, width));
-}
-
 std::string verdict_line(const GateReport& report, const Paint& paint) {
     switch (exit_code(report)) {
         case ExitCode::AsExpected:
@@ -146,7 +127,7 @@ std::string verdict_line(const GateReport& report, const Paint& paint) {
 }  // namespace
 
 std::string gate_text(const GateReport& report, const Paint& paint, std::size_t width) {
-    std::string out = undemanded_line(report, width);
+    std::string out = unchecked_text(report, width);
     for (const Tally& tally : report.all.tallies)
         if (const std::string warning = warning_of(tally); !warning.empty())
             out += paint(Tone::Warn, "warning  ") +

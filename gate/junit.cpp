@@ -1,5 +1,6 @@
 #include "gate/junit.hpp"
 
+#include "harness/batch_unchecked.hpp"
 #include "harness/failure_kinds.hpp"
 
 #include <fmt/core.h>
@@ -127,9 +128,11 @@ JunitCase group_case(const Batch& batch, std::size_t subject, const std::string&
     return one;
 }
 
-JunitCase demands_case(std::string name, const std::vector<std::string>& doubts) {
+JunitCase demands_case(std::string name, const std::vector<std::string>& doubts,
+                       const std::vector<std::string>& unchecked) {
     JunitCase one;
     one.name = std::move(name);
+    for (const auto& demand : unchecked) one.body += "not checked: " + demand + "\n";
     if (doubts.empty()) return one;
     one.result = CaseResult::Error;
     one.kind = "untrustworthy";
@@ -151,8 +154,9 @@ std::vector<JunitSuite> junit_suites(const Batch& batch) {
         suite.cases.push_back(endings(batch, i));
         for (const auto& group : groups()) suite.cases.push_back(group_case(batch, i, group));
         if (!batch.shard)
-            suite.cases.push_back(
-                demands_case("marks, faults and expectations", batch.tallies[i].doubts()));
+            suite.cases.push_back(demands_case("marks, faults and expectations",
+                                               batch.tallies[i].doubts(),
+                                               unchecked_demands(batch.tallies[i])));
         suites.push_back(std::move(suite));
     }
     return suites;
@@ -162,7 +166,8 @@ std::string batch_junit(const Batch& batch) {
     auto suites = junit_suites(batch);
     if (!batch.shard)
         suites.push_back({"all scenarios",
-                          {demands_case("marks, faults and expectations", batch_doubts(batch))}});
+                          {demands_case("marks, faults and expectations", batch_doubts(batch),
+                                        unchecked_together(batch))}});
     return junit_text("lockstep", suites);
 }
 

@@ -1,6 +1,7 @@
 #include "harness/batch.hpp"
 
 #include "core/base/joined.hpp"
+#include "harness/batch_unchecked.hpp"
 #include "harness/exercise.hpp"
 #include "harness/failure_kinds.hpp"
 #include "harness/kind_list.hpp"
@@ -351,7 +352,7 @@ std::string batch_text(const Batch& batch, const Printing& how) {
     std::string out = how.verbose ? scenario_table(batch, how, true) + fault_table(batch, how) +
                                         mark_table(batch, how) + property_table(batch, how) + "\n"
                                   : scenario_table(batch, how, false) + overview(batch, how) + "\n";
-    out += failures_text(batch, how);
+    out += unchecked_text(batch, how) + failures_text(batch, how);
     for (const GivenUp& seed : batch.exploration.given_up)
         out += how.paint(Tone::Warn,
                          fmt::format("GAVE UP  {} seed {}: no result within the time limit",

@@ -1,5 +1,6 @@
 #include "harness/export_json.hpp"
 
+#include "harness/batch_unchecked.hpp"
 #include "harness/crash_kind.hpp"
 #include "harness/describe.hpp"
 #include "harness/exercise.hpp"
@@ -164,6 +165,7 @@ Json scenario_json(const Tally& tally, const Repeat& repeat) {
     }
     json["properties"] = std::move(all);
     json["doubts"] = tally.doubts();
+    json["not_checked"] = unchecked_demands(tally);
     json["warning"] = warning_of(tally);
     Json failures = Json::array();
     for (const auto& failure : tally.failures()) failures.push_back(failure_json(failure, repeat));
@@ -266,6 +268,7 @@ std::string batch_json(const Batch& batch, const Provenance& provenance) {
     }
     json["properties"] = std::move(all);
     json["doubts"] = batch_doubts(batch);
+    json["not_checked"] = unchecked_together(batch);
     return written(json, 2) + "\n";
 }
 

@@ -1,6 +1,7 @@
 #include "harness/tally.hpp"
 
 #include "core/base/hash.hpp"
+#include "harness/batch_unchecked.hpp"
 #include "harness/crash_kind.hpp"
 #include "harness/exercise.hpp"
 #include "harness/failure_kinds.hpp"
@@ -16,9 +17,6 @@ using properties::PropertyId;
 using properties::Verdict;
 
 namespace {
-
-/// A minimum share is checked only in batches with at least this many runs.
-constexpr std::uint64_t runs_enough = 100;
 
 std::size_t index_of(PropertyId id) {
     return static_cast<std::size_t>(id);
@@ -151,7 +149,7 @@ std::vector<std::string> Tally::doubts() const {
             doubts.push_back(
                 fmt::format("fault {} was planned {} times and never fired", kind, fault.planned));
     for (const auto& [id, share] : demands_.minimum_share) {
-        if (runs_ < runs_enough) break;
+        if (runs_ < runs_for_a_share) break;
         const PropertyTally& tally = properties_[index_of(id)];
         const std::uint64_t judged = tally.judged;
         // Tests judged / runs < share with integers.

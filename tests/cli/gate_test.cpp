@@ -48,9 +48,9 @@ TEST_CASE("gate: values that are set are those of its runs, and of the commands 
 TEST_CASE("gate: rates of the catalogue are not asked of scenarios that were changed") {
     const Folder folder;
     const std::string few = "--seeds 15 --corpus 15 --jobs 1 --no-shrink ";
-    CHECK(says(folder.lockstep_says("gate chaos " + few), "these minimums need more runs"));
-    CHECK_FALSE(says(folder.lockstep_says("gate chaos --set run.slack=2s " + few),
-                     "these minimums need more runs"));
+    CHECK(says(folder.lockstep_says("gate chaos " + few), "(needs more runs)"));
+    CHECK_FALSE(
+        says(folder.lockstep_says("gate chaos --set run.slack=2s " + few), "(needs more runs)"));
 }
 
 TEST_CASE("gate: GitHub Actions gets annotations, and a summary behind what is there") {

@@ -138,10 +138,10 @@ TEST_CASE("gate: lines of the terminal stay within its width") {
         report.minimums.push_back({"a-scenario-of-a-long-name", harness::Feat::Fault, "pause", 5});
     const std::string text = harness::gate_text(report, {}, 80);
     INFO(text);
-    const auto from = text.find("  these minimums need more runs");
+    const auto from = text.find("  these demands were not checked");
     REQUIRE(from != std::string::npos);
     const std::string line = text.substr(from, text.find("FAIL", from) - from);
-    CHECK(holds(line, "and 8 more"));
+    CHECK(holds(line, "8 more"));
     std::size_t begin = 0;
     while (begin < line.size()) {
         const std::size_t end = std::min(line.find('\n', begin), line.size());

@@ -1,0 +1,26 @@
+#pragma once
+
+#include "harness/batch.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+/// Names the demands that a batch had too few runs to check. They do not change the exit code.
+namespace lockstep::harness {
+
+/// A minimum share is checked only in batches with at least this many runs.
+inline constexpr std::uint64_t runs_for_a_share = 100;
+
+/// "LOCK-1 is judged in 95% of runs"
+std::string share_demand(properties::PropertyId id, Ppm share);
+
+/// Returns the demands of the scenario that Tally::doubts leaves out, grouped by the reason.
+std::vector<std::string> unchecked_demands(const Tally& tally);
+/// The same for the demands on all scenarios together, which batch_doubts() leaves out.
+std::vector<std::string> unchecked_together(const Batch& batch);
+
+/// Returns lines for a terminal. Returns "" for a shard, because `merge` checks its demands.
+std::string unchecked_text(const Batch& batch, const Printing& how);
+
+}  // namespace lockstep::harness
