@@ -4,7 +4,7 @@
 #include "cli/input.hpp"
 #include "cli/live_seeds.hpp"
 #include "cli/shrink_progress.hpp"
-#include "harness/isolated.hpp"
+#include "harness/crash_log.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 #include "scenarios/fault_file.hpp"
@@ -89,7 +89,7 @@ ExitCode shrink(const ShrinkArguments& arguments) {
         return harness::StopSignals::caught() ||
                (span.value().count() > 0 && std::chrono::steady_clock::now() > hangs_at);
     };
-    const harness::Outcome outcome = harness::run_isolated(scenario, seed, bare);
+    const harness::Outcome outcome = harness::run_with_last_results(scenario, seed, bare);
     if (outcome.end == harness::End::OutOfTime) {
         if (!harness::StopSignals::caught())
             fmt::print(stderr,

@@ -95,15 +95,18 @@ BaselineAnswer read_baseline(std::string_view text, const Fingerprint& why,
     if (!json.is_object() || !json.contains("properties") || !json["properties"].is_array())
         return no_answer("its output is not that of `run --json`");
     const std::string end = text_in(json, "end", "finished");
-    if (end == "stuck" || end == "crashed") {
+    const bool ended_badly = end == "stuck" || end == "crashed";
+    if (!ended_badly && end != "finished")
+        return no_answer(fmt::format("its run ended early ({})", end));
+    BaselineAnswer bad_end;
+    if (ended_badly) {
         Outcome theirs;
         theirs.end = end == "stuck" ? End::Stuck : End::Crashed;
         theirs.end_detail = text_in(json, "end_detail");
-        return compare_bad_end(theirs, why);
+        bad_end = compare_bad_end(theirs, why);
     }
-    if (end != "finished") return no_answer(fmt::format("its run ended early ({})", end));
     std::string others;
-    bool same = false;
+    bool same = bad_end.verdict == Verdict::FailsToo;
     std::vector<std::string> violated;
     for (const auto& one : json["properties"]) {
         if (!one.is_object() || text_in(one, "verdict") != "violated") continue;
@@ -122,8 +125,10 @@ BaselineAnswer read_baseline(std::string_view text, const Fingerprint& why,
             if (const std::string code(properties::code_of(id));
                 std::find(violated.begin(), violated.end(), code) == violated.end())
                 return {Verdict::FailsOtherwise, fmt::format("it does not violate {}", code)};
+        if (!why.property) return bad_end;
         return {Verdict::FailsToo, std::string(properties::code_of(*why.property))};
     }
+    if (ended_badly) return bad_end;
     if (!others.empty()) return {Verdict::FailsOtherwise, others};
     return {Verdict::Held, ""};
 }

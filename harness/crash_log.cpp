@@ -5,8 +5,10 @@
 #include "harness/isolated.hpp"
 #include "harness/observers.hpp"
 #include "harness/results_file.hpp"
+#include "harness/run_witness.hpp"
 #include "harness/services.hpp"
 #include "harness/simulation.hpp"
+#include "harness/summary.hpp"
 
 #include <algorithm>
 #include <array>
@@ -39,6 +41,11 @@ public:
         record.u32(static_cast<std::uint32_t>(body.size()));
         record.raw(body.bytes());
         if (results_file::write_at(file_, record.bytes(), at_)) at_ += record.size();
+    }
+    /// All records must have the same size.
+    void replace_all(const Writer& body) {
+        at_ = 0;
+        append(body);
     }
     /// Returns false after the last complete record.
     bool read(std::vector<std::byte>& body) {
@@ -189,21 +196,75 @@ void read_journal(Journal& journal, bool position_known, Outcome& outcome) {
     outcome.simulated = outcome.log.back().at - sim::SimTime();
 }
 
-void add_reports(const scenario::Scenario& scenario, RunOptions options, Outcome& outcome) {
-    if (outcome.simulated.ns == 0) return;
-    options.keep_log = false;
-    options.until = sim::SimTime{outcome.simulated.ns - 1};
-    Outcome before = run_isolated(scenario, outcome.seed, options);
-    if (before.end != End::Cut) return;
-    outcome.messages = before.messages;
-    outcome.reports = std::move(before.reports);
-    outcome.marks = std::move(before.marks);
-    outcome.faults = std::move(before.faults);
-    outcome.roles = std::move(before.roles);
-    outcome.triggers = before.triggers;
+/// Runs in the child. The process may die at any moment after the last event but one, and its heap
+/// may be damaged by then. So this writes the results at each chance, and the last record counts.
+class LastResults final : public RunWitness {
+public:
+    /// With zero `events`, it only writes the number of each event.
+    LastResults(Journal& journal, std::uint64_t events) : journal_(journal), last_(events) {}
+
+    void begin(const Simulation& simulation) override { simulation_ = &simulation; }
+    void on_event(const world::Stamp&, const events::Event&) override { look(); }
+    void on_world_event(const world::Stamp&, const sim::WorldEvent&) override { look(); }
+    void look() override {
+        const std::uint64_t events = simulation_->events_so_far();
+        Writer record;
+        if (last_ == 0) {
+            record.u64(events);
+            journal_.replace_all(record);
+        } else if (events == last_ || events + 1 == last_) {
+            Outcome so_far;
+            simulation_->report(so_far);
+            encode_summary(so_far, record);
+            journal_.append(record);
+        }
+    }
+
+private:
+    Journal& journal_;
+    const std::uint64_t last_;
+    const Simulation* simulation_ = nullptr;
+};
+
+/// Returns the last record of LastResults. It is empty if there was none.
+std::vector<std::byte> witness_job(const std::function<Outcome()>& job, std::uint64_t events,
+                                   const std::function<bool()>& stop) {
+    Journal journal;
+    const Outcome ended = IsolatedJobs([&](std::size_t) {
+                              LastResults witness(journal, events);
+                              RunWitness::of_this_process() = &witness;
+                              return job();
+                          }).run(0, stop);
+    std::vector<std::byte> last;
+    if (ended.end == End::OutOfTime) return last;
+    for (std::vector<std::byte> body; journal.read(body);) last = body;
+    return last;
 }
 
 }  // namespace
+
+void add_last_results(Outcome& crash, const std::function<Outcome()>& job,
+                      const std::function<bool()>& stop) {
+    if (!is_fatal(crash.end_detail)) return;
+    std::uint64_t events = crash.events;
+    // After SIGKILL or _exit(), nobody knows how far the run has come.
+    if (events == 0) events = Reader(witness_job(job, 0, stop)).u64();
+    Outcome last;
+    if (events == 0 || !decode_summary(witness_job(job, events, stop), last)) return;
+    crash.messages = last.messages;
+    crash.reports = std::move(last.reports);
+    crash.marks = std::move(last.marks);
+    crash.faults = std::move(last.faults);
+    crash.roles = std::move(last.roles);
+    crash.triggers = last.triggers;
+}
+
+Outcome run_with_last_results(const scenario::Scenario& scenario, std::uint64_t seed,
+                              const RunOptions& options) {
+    Outcome outcome = run_isolated(scenario, seed, options);
+    add_last_results(outcome, [&] { return run(scenario, seed, options); }, options.stop);
+    return outcome;
+}
 
 Outcome with_crash_log(const scenario::Scenario& scenario, const Outcome& crash,
                        const RunOptions& options) {
@@ -219,7 +280,8 @@ Outcome with_crash_log(const scenario::Scenario& scenario, const Outcome& crash,
         return Outcome();
     }).run(0, options.stop);
     read_journal(journal, position_known, outcome);
-    add_reports(scenario, again, outcome);
+    again.keep_log = false;
+    add_last_results(outcome, [&] { return run(scenario, crash.seed, again); }, options.stop);
     return outcome;
 }
 

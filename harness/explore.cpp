@@ -1,8 +1,10 @@
 #include "harness/explore.hpp"
 
 #include "core/base/assert.hpp"
+#include "harness/crash_log.hpp"
 #include "harness/explore_store.hpp"
 #include "harness/failure_kinds.hpp"
+#include "harness/isolated.hpp"
 #include "harness/stop_signals.hpp"
 #include "harness/worker.hpp"
 
@@ -286,13 +288,29 @@ private:
                            [](const auto& w) { return w == nullptr || w->idle(); });
     }
 
+    /// Runs in a fresh worker. The run gets a child, so that the worker survives a crash and can
+    /// find out what the run had violated until then.
+    Outcome repeat(std::size_t subject, std::uint64_t seed) const {
+        // The crash must reach the parent before the watchdog gives the seed up.
+        const auto deadline = Clock::now() + plan_.watchdog * 3 / 4;
+        const auto job = [&] { return run_seed_(subject, seed); };
+        Outcome outcome = IsolatedJobs([&](std::size_t) { return job(); }).run(0, nullptr);
+        add_last_results(outcome, job, [&] { return Clock::now() > deadline; });
+        return outcome;
+    }
+
     /// Replaces idle workers by fresh ones that repeat crashed runs, even after the budget.
     void hand_out_repeats() {
         for (auto& worker : workers_) {
             if (to_repeat_.empty()) return;
             if (worker != nullptr && !worker->idle()) continue;
             worker.reset();
-            worker = std::make_unique<Worker>(run_seed_, open_fds());
+            const RunSeed repeat_first = [this, first = true](std::size_t subject,
+                                                              std::uint64_t seed) mutable {
+                return std::exchange(first, false) ? repeat(subject, seed)
+                                                   : run_seed_(subject, seed);
+            };
+            worker = std::make_unique<Worker>(repeat_first, open_fds());
             // If the worker has died already, collect() notices.
             worker->give(to_repeat_.front());
             to_repeat_.pop_front();

@@ -19,9 +19,10 @@ constexpr std::string_view stray_words = "crashed only after other runs: ";
 }  // namespace
 
 std::vector<std::string> kind_names(const Failure& failure) {
-    if (failure.end == End::Crashed) return {"end/" + crash_kind(failure.end_detail)};
-    if (failure.end != End::Finished) return {"end/stuck"};
     std::vector<std::string> names;
+    if (failure.end != End::Finished)
+        names.push_back(failure.end == End::Crashed ? "end/" + crash_kind(failure.end_detail)
+                                                    : "end/stuck");
     for (const properties::Report& report : failure.violated) {
         std::string kind = report.first ? report.first->kind : "";
         if (kind.empty() && report.first) kind = dashed(report.first->evidence);

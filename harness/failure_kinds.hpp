@@ -11,7 +11,7 @@
 namespace lockstep::harness {
 
 /// Returns what went wrong in the run, as fingerprints without causes: "end/stuck",
-/// "LOCK-1/granted-while-held".
+/// "LOCK-1/granted-while-held". A bad end comes first, then the order is that of Failure::violated.
 std::vector<std::string> kind_names(const Failure& failure);
 
 /// Chooses failures to show, in the order of their seeds. Takes the first run with each name,

@@ -15,7 +15,7 @@ namespace {
 
 /// True if nothing in the run went wrong before the failure with this position in kind_names().
 bool comes_first(const Failure& failure, std::size_t position) {
-    if (failure.end != End::Finished) return failure.violated.empty();
+    if (failure.end != End::Finished && position-- == 0) return failure.violated.empty();
     const auto moment = [](const properties::Report& report) {
         return report.first ? std::pair(report.first->at, report.first->ordinal)
                             : std::pair(sim::SimTime::never(), std::uint64_t{0});

@@ -2,6 +2,7 @@
 
 #include "harness/crash_trap.hpp"
 #include "harness/exercise_meter.hpp"
+#include "harness/run_witness.hpp"
 #include "harness/services.hpp"
 #include "harness/simulation.hpp"
 
@@ -18,7 +19,13 @@ Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOpt
     metered.observer = &meter;
     WatchedRun watched(&scenario, seed);
     Simulation simulation(settings, metered);
-    watched.follow([&simulation] {
+    RunWitness* witness = RunWitness::of_this_process();
+    if (witness != nullptr) {
+        witness->begin(simulation);
+        simulation.observe(*witness);
+    }
+    watched.follow([&simulation, witness] {
+        if (witness != nullptr) witness->look();
         const sim::World& now = simulation.simulated_world();
         return RunPosition{now.steps(), simulation.events_so_far(), now.digest(), now.now().ns};
     });

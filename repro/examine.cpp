@@ -18,15 +18,10 @@ bool ended_badly(const Failure& failure) {
     return failure.end == End::Crashed || failure.end == End::Stuck;
 }
 
-Fingerprint of_bad_end(const Failure& failure) {
+std::vector<Fingerprint> without_causes(const Failure& failure) {
     Outcome outcome;
     outcome.end = failure.end;
     outcome.end_detail = failure.end_detail;
-    return fingerprints(outcome).front();
-}
-
-std::vector<Fingerprint> without_causes(const Failure& failure) {
-    Outcome outcome;
     outcome.reports = failure.violated;
     return fingerprints(outcome);
 }
@@ -65,7 +60,7 @@ std::vector<std::vector<Fingerprint>> examine(
     std::vector<std::size_t> again;
     for (std::size_t i = 0; i < runs.size(); ++i) {
         if (ended_badly(*runs[i].failure))
-            all[i] = {of_bad_end(*runs[i].failure)};
+            all[i] = without_causes(*runs[i].failure);
         else
             again.push_back(i);
     }

@@ -19,7 +19,7 @@ struct FailedRun {
 
 /// Finds out why runs failed: returns the fingerprints of the unexpected violations of each run,
 /// with their causes and in order of time. If a run crashed or got stuck, returns the fingerprint
-/// of that.
+/// of that, and then those of its violations without causes.
 ///
 /// Runs the other seeds again, in `jobs` worker processes. The list of a run is empty if it did not
 /// fail again, or if SIGINT or SIGTERM came first. Its fingerprints have no causes if the

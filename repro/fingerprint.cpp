@@ -64,8 +64,9 @@ Fingerprint fingerprint_of(const Outcome& outcome, const properties::Violation& 
 }
 
 std::vector<Fingerprint> fingerprints(const Outcome& outcome) {
-    if (outcome.end == End::Stuck) return {{std::nullopt, "stuck"}};
-    if (outcome.end == End::Crashed) return {{std::nullopt, crash_kind(outcome.end_detail)}};
+    std::vector<Fingerprint> all;
+    if (outcome.end == End::Stuck) all.push_back({std::nullopt, "stuck"});
+    if (outcome.end == End::Crashed) all.push_back({std::nullopt, crash_kind(outcome.end_detail)});
     std::vector<const properties::Violation*> violations;
     for (const auto& report : outcome.reports)
         if (report.verdict == Verdict::Violated && report.first)
@@ -73,7 +74,6 @@ std::vector<Fingerprint> fingerprints(const Outcome& outcome) {
     std::stable_sort(violations.begin(), violations.end(), [](const auto* a, const auto* b) {
         return a->at != b->at ? a->at < b->at : a->ordinal < b->ordinal;
     });
-    std::vector<Fingerprint> all;
     for (const auto* violation : violations) all.push_back(fingerprint_of(outcome, *violation));
     return all;
 }
@@ -87,8 +87,14 @@ std::optional<sim::SimTime> failed_at(const Outcome& outcome, const Fingerprint&
         if (!covers_crash(why.kind, fingerprints(outcome).front().kind)) return std::nullopt;
         return sim::SimTime{} + outcome.simulated;
     }
+    return violated_at(outcome, why, with_excused);
+}
+
+std::optional<sim::SimTime> violated_at(const Outcome& outcome, const Fingerprint& why,
+                                        bool with_excused) {
+    if (outcome.end == End::OutOfTime) return std::nullopt;
     for (const auto& report : outcome.reports)
-        if (report.id == *why.property && report.first &&
+        if (report.id == why.property && report.first &&
             (report.verdict == Verdict::Violated || with_excused) &&
             fingerprint_of(outcome, *report.first).kind == kind_today(why))
             return report.first->at;

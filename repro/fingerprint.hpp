@@ -43,11 +43,14 @@ Fingerprint fingerprint_of(const Outcome& outcome, const properties::Violation& 
 /// Returns the first violation of the fingerprint's property, or null if there is none.
 const properties::Violation* violation_of(const Outcome& outcome, const Fingerprint& why);
 /// Returns the fingerprints of all violations that are not excused, in order of time and without
-/// their causes. If the run crashed or got stuck, returns only the fingerprint of that.
+/// their causes. If the run crashed or got stuck, the fingerprint of that stands before them.
 std::vector<Fingerprint> fingerprints(const Outcome& outcome);
 /// Returns when the run failed in this way, or std::nullopt if it did not. Ignores the cause.
 /// Excused violations count only `with_excused`.
 std::optional<sim::SimTime> failed_at(const Outcome& outcome, const Fingerprint& why,
                                       bool with_excused = false);
+/// Like failed_at(), but only for violations, and even if the run then crashed or got stuck.
+std::optional<sim::SimTime> violated_at(const Outcome& outcome, const Fingerprint& why,
+                                        bool with_excused = false);
 
 }  // namespace lockstep::harness

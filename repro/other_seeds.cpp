@@ -1,3 +1,4 @@
+#include "harness/crash_log.hpp"
 #include "harness/isolated.hpp"
 
 #include "repro/repro.hpp"
@@ -35,13 +36,15 @@ bool needs_other_seeds(const Repro& repro, const Replay& own) {
     return !is_intended(repro) || std::ranges::none_of(own.found, unintended);
 }
 
-Replay fatal_replay(const Repro& repro, const Outcome& outcome) {
+Replay fatal_replay(const Repro& repro, const Outcome& outcome, const RunOptions& options) {
     Replay result;
     result.outcome = outcome;
-    result.found = fingerprints(outcome);
-    result.result = covers(repro.fingerprint, result.found.front())
-                        ? Replay::Result::FailsAgain
-                        : Replay::Result::FailsOtherwise;
+    add_last_results(
+        result.outcome, [&] { return run(repro.scenario, outcome.seed); }, options.stop);
+    result.found = failures_in_replay(repro, result.outcome);
+    const auto again = [&](const Fingerprint& found) { return covers(repro.fingerprint, found); };
+    result.result = std::ranges::any_of(result.found, again) ? Replay::Result::FailsAgain
+                                                             : Replay::Result::FailsOtherwise;
     return result;
 }
 
@@ -54,7 +57,7 @@ Replay replay_and_survive(const Repro& repro, const RunOptions& options) {
     result.outcome = child.run(0, options.stop);
     result.outcome.seed = repro.seed;
     if (result.outcome.end == End::OutOfTime) return result;
-    return is_fatal(result.outcome.end_detail) ? fatal_replay(repro, result.outcome)
+    return is_fatal(result.outcome.end_detail) ? fatal_replay(repro, result.outcome, options)
                                                : replay(repro, options);
 }
 
@@ -75,7 +78,8 @@ public:
         Replay brief;
         brief.outcome = child_.run(seed, options_.stop);
         brief.outcome.seed = seed;
-        if (is_fatal(brief.outcome.end_detail)) return fatal_replay(repro_, brief.outcome);
+        if (is_fatal(brief.outcome.end_detail))
+            return fatal_replay(repro_, brief.outcome, options_);
         if (brief.outcome.end == End::OutOfTime) return brief;
         if (brief.outcome.measured.empty()) return in_full(brief);  // judge() threw
         brief.result = static_cast<Replay::Result>(brief.outcome.measured.front());

@@ -1,6 +1,7 @@
 #include "repro/repro.hpp"
 
 #include "harness/catalogue.hpp"
+#include "harness/crash_log.hpp"
 #include "harness/explore_store.hpp"
 #include "harness/isolated.hpp"
 #include "harness/judge.hpp"
@@ -267,16 +268,19 @@ std::string replay_doubt(const Repro& repro, const std::function<bool()>& stop) 
     if (!parse_fingerprint(read.value().repro->fingerprint))
         return "the repro's fingerprint cannot be read";
     const auto wanted = [&](const Outcome& outcome) {
-        return failed_at(outcome, repro.fingerprint, true).has_value();
+        return failed_at(outcome, repro.fingerprint, true) ||
+               violated_at(outcome, repro.fingerprint, true);
     };
+    const auto job = [&] { return harness::run(read.value(), read.value().repro->seed); };
     // Only the child has the names that a fingerprint may need.
     IsolatedJobs child([&](std::size_t) {
-        Outcome outcome = harness::run(read.value(), read.value().repro->seed);
+        Outcome outcome = job();
         outcome.measured = {wanted(outcome) ? 1 : 0};
         return outcome;
     });
-    const Outcome outcome = child.run(0, stop);
-    if (outcome.end == End::OutOfTime) return "";
+    Outcome outcome = child.run(0, stop);
+    if (repro.fingerprint.property) add_last_results(outcome, job, stop);
+    if (outcome.end == End::OutOfTime || (stop && stop())) return "";
     if (outcome.measured.empty() ? !wanted(outcome) : outcome.measured.front() == 0)
         return "the repro does not fail in this way when it is replayed";
     if (!is_fatal(outcome.end_detail) && outcome.digest != repro.digest)
@@ -299,6 +303,16 @@ bool is_intended(const Repro& repro) {
                      properties::code_of(*repro.fingerprint.property)) != expected.end();
 }
 
+std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& outcome) {
+    std::vector<Fingerprint> all = fingerprints(outcome);
+    if (outcome.end != End::Crashed && outcome.end != End::Stuck) return all;
+    const auto intended = harness::resolve(repro.scenario, repro.seed).expected_violations;
+    std::erase_if(all, [&](const Fingerprint& why) {
+        return why.property && std::ranges::count(intended, properties::code_of(*why.property)) > 0;
+    });
+    return all;
+}
+
 Replay replay(const Repro& repro, const RunOptions& options) {
     Replay replay;
     replay.outcome = harness::run(repro.scenario, repro.seed, options);
@@ -310,7 +324,7 @@ Replay replay(const Repro& repro, const RunOptions& options) {
                            replay.outcome.end != End::OutOfTime;
     const auto resolved = harness::resolve(repro.scenario, repro.seed);
     const auto& intended = resolved.expected_violations;
-    std::vector<Fingerprint> all = fingerprints(replay.outcome);
+    std::vector<Fingerprint> all = failures_in_replay(repro, replay.outcome);
     if (repro.fingerprint.cause) add_causes(all, repro.scenario, repro.seed, options);
     if (options.stop && options.stop()) replay.outcome.end = End::OutOfTime;
     // The very same run has the same failure, even if another release named another cause.

@@ -84,6 +84,9 @@ struct Replay {
     std::uint64_t other_seeds = 0;
     std::uint64_t others_held = 0;  ///< those of them in which all faults hit and nothing failed
 };
+/// Returns fingerprints(outcome). After a bad end, leaves out the violations that [[expect]] names,
+/// so that a run which crashes never counts as intended.
+std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& outcome);
 /// Runs a repro again. Ignores violations that [[expect]] names, except those of the property in
 /// the repro's own fingerprint.
 Replay replay(const Repro& repro, const RunOptions& options = {});

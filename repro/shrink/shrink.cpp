@@ -1,5 +1,6 @@
 #include "repro/shrink/shrink.hpp"
 
+#include "harness/crash_log.hpp"
 #include "harness/isolated.hpp"
 #include "harness/services.hpp"
 
@@ -93,6 +94,9 @@ private:
     }
     RunOptions limits(bool to_its_end) const;
     Outcome run(bool to_its_end);
+    std::optional<sim::SimTime> failure_time(const Outcome& outcome) const {
+        return (before_bad_end_ ? violated_at : failed_at)(outcome, why_, options_.with_excused);
+    }
     Outcome judge(const Trial& trial, bool to_its_end) const;
     std::optional<std::size_t> take_first(const std::vector<Trial>& trials) override {
         return take_first(trials, false);
@@ -110,6 +114,9 @@ private:
     sim::SimTime failed_;           ///< when `current_` failed with `seed_`
     bool seen_on_the_way_ = false;  ///< the failure shows before the run has ended
     bool fatal_ = false;            ///< the failure ends the process
+    /// The failure is a violation, after which the first run crashed or got stuck. So may
+    /// candidates.
+    bool before_bad_end_ = false;
     std::chrono::milliseconds hangs_after_{0};
     std::uint64_t step_limit_ = 0;
     std::uint64_t tried_ = 0;
@@ -128,14 +135,14 @@ Outcome Shrinker::run(bool to_its_end) {
     ++tried_;
     RunOptions run_options = limits(to_its_end);
     run_options.stop = options_.stop;
-    return run_isolated(current_, seed_, run_options);
+    return (why_.property ? run_with_last_results : run_isolated)(current_, seed_, run_options);
 }
 
 /// Runs in the child. If the trial fails for the same reason, `measured` has the time of that.
 Outcome Shrinker::judge(const Trial& trial, bool to_its_end) const {
     const auto fails = [&](bool whole) {
-        return failed_at(harness::run(*trial.scenario, trial.seed, limits(whole)), why_,
-                         options_.with_excused);
+        const auto run_trial = before_bad_end_ ? run_with_last_results : harness::run;
+        return failure_time(run_trial(*trial.scenario, trial.seed, limits(whole)));
     };
     Outcome answer;
     const auto failed = fails(to_its_end);
@@ -186,7 +193,7 @@ void Shrinker::drop_all_faults() {
 void Shrinker::cut_to_failure() {
     seen_on_the_way_ = true;  // assumed; the next run checks it
     const Duration at = since_start(failed_);
-    seen_on_the_way_ = failed_at(run(false), why_, options_.with_excused).has_value();
+    seen_on_the_way_ = failure_time(run(false)).has_value();
     Scenario unlimited = current_;
     unlimited.run.budget = scenario::Budget::Unlimited;
     unlimited.run.quiet.reset();
@@ -240,9 +247,10 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     seed_ = seed;
     Outcome outcome = run(true);
     hangs_after_ = elapsed() * most_slower + free_time;
-    fatal_ = is_fatal(outcome.end_detail);
+    before_bad_end_ = why_.property && (outcome.end == End::Crashed || outcome.end == End::Stuck);
+    fatal_ = !why_.property && is_fatal(outcome.end_detail);
     if (fatal_) outcome.simulated = time_survived(current_, seed_, options_.stop);
-    const auto failed = failed_at(outcome, why_, options_.with_excused);
+    const auto failed = failure_time(outcome);
     failed_ = failed.value_or(sim::SimTime{} + outcome.simulated);
     result.before = size_of(current_, current_.faults.size(), failed_);
     result.failed_again = failed.has_value() || outcome.end == End::OutOfTime;
@@ -256,7 +264,8 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
                              one_removal_still_fails()));
         result.minimal = !over();
         forget_other_expectations();
-        outcome = why_.property ? harness::run(current_, seed_) : run_isolated(current_, seed_);
+        outcome = why_.property && !before_bad_end_ ? harness::run(current_, seed_)
+                                                    : run_isolated(current_, seed_);
         if (fatal_) failed_ = sim::SimTime{} + time_survived(current_, seed_, options_.stop);
     }
     result.scenario = current_;

@@ -235,6 +235,71 @@ TEST_CASE("crash: a known frequent crash does not let a rare one pass the gate")
     CHECK(bench.files_in("repros").size() == 1);
 }
 
+/// Loses an update at about 5 s.
+constexpr const char* loses_update = R"(lease.ttl = "2s"
+resource.fencing = "none"
+run.faults_for = "12s"
+[[fault]]
+kind = "pause"
+aim = "trigger"
+at = "1s"
+for = "4s"
+when = { point = "before-write" }
+)";
+
+TEST_CASE("crash: explore keeps, shrinks and explains what a run violated before it crashed") {
+    const std::string bug = GENERATE("entry", "vanish");
+    const std::string late = "CRASH_AFTER=10 CRASH=" + bug;
+    const Bench bench;
+    bench.write("s.toml", loses_update);
+    const Answer explored =
+        bench.crashing(late, "explore s.toml --seeds 2 --jobs 1 --shrink-for 1s --json e.json");
+    INFO(explored.out);
+    CHECK(says(explored, "FAIL  s seed 1  crashed: "));
+    CHECK(says(explored, "FAIL  s seed 1  FENCE-2 NoLostUpdate"));
+    CHECK(explored.out.find("FAIL s seed 1  FENCE-2") <
+          explored.out.find("FAIL s seed 1  the process"));
+    CHECK_FALSE(says(explored, "warning"));
+    CHECK(bench.json("e.json")["scenarios"][0]["failure_kinds"].size() == 2);
+    CHECK(says(bench.crashing(late, "merge .lockstep"), "FENCE-2 NoLostUpdate"));
+    CHECK(says(bench.crashing(late, "replay .lockstep/repros/s-FENCE-2-1.toml"), "FAILS AGAIN"));
+
+    // This repro is not shrunk, so its run still crashes.
+    CHECK(bench.crashing(late, "shrink s.toml --property FENCE-2 --for 1ms --out r.toml").code ==
+          0);
+    const Answer replayed = bench.crashing(late, "replay r.toml");
+    CHECK(says(replayed, "FAILS AGAIN"));
+    CHECK(says(replayed, "FENCE-2/lost-update"));
+}
+
+TEST_CASE("crash: a known or pre-existing crash does not let an earlier violation pass the gate") {
+    const Bench bench;
+    bench.write("s.toml", loses_update);
+    const std::string late = "CRASH_AFTER=10 CRASH=entry";
+    const std::string gate = "gate s.toml --corpus 0 --seeds 1 --jobs 1 --no-shrink";
+    for (const std::string fencing : {"none", "fenced"}) {
+        bench.write("old", "#!/bin/sh\nexec " + std::string(places::build_dir) +
+                               "/tests/crashing \"$@\" --set resource.fencing=" + fencing + "\n");
+        std::filesystem::permissions(bench.path() + "/old", std::filesystem::perms::owner_all);
+        CHECK(bench.crashing(late, gate + " --pr --baseline ./old").code ==
+              (fencing == "none" ? 0 : 1));
+    }
+    bench.know(entry_crash);
+    const Answer known = bench.crashing(late, gate);
+    CHECK(known.code == 1);
+    CHECK(says(known, "blocks: FENCE-2/lost-update"));
+    CHECK(bench.crashing(late, gate + " --set resource.fencing=fenced").code == 0);
+}
+
+TEST_CASE("crash: a regression fails if it crashes after its intended violation") {
+    const Bench bench;
+    bench.write("i.toml", std::string(loses_update) + "[[expect]]\nviolated = \"FENCE-2\"\n");
+    std::filesystem::create_directory(bench.path() + "/kept");
+    REQUIRE(bench.crashing("", "shrink i.toml --for 1ms --out kept/a.toml").code == 0);
+    CHECK(says(bench.crashing("CRASH_AFTER=10 CRASH=entry", "replay kept/a.toml"),
+               "FAILS OTHERWISE  " + entry_crash));
+}
+
 TEST_CASE("crash: known.toml and baselines of version 0.2.0 name only the signal") {
     const Bench bench;
     const std::string gate = "gate s.toml --corpus 0 --seeds 2 --jobs 1 --no-shrink";
