@@ -21,6 +21,7 @@
 #include "repro/explain/every_fault.hpp"
 #include "repro/explain/failure_report.hpp"
 #include "repro/explain/last_steps.hpp"
+#include "repro/fingerprint.hpp"
 #include "repro/story.hpp"
 #include "repro/timeline/timeline.hpp"
 #include <fmt/core.h>
@@ -177,11 +178,20 @@ const properties::Violation* first_violation(const Outcome& outcome) {
     return first;
 }
 
+/// A repro was written for one failure, even if its run has an earlier violation.
+const properties::Violation* violation_to_explain(const scenario::Scenario& scenario,
+                                                  const Outcome& outcome) {
+    if (scenario.repro)
+        if (const auto named = harness::parse_fingerprint(scenario.repro->fingerprint))
+            if (harness::violated_at(outcome, *named)) return violation_of(outcome, *named);
+    return first_violation(outcome);
+}
+
 /// Returns the cause of the first violation, or std::nullopt if the run has none.
 std::optional<harness::Explanation> why_violated(const scenario::Scenario& scenario,
                                                  const Outcome& outcome,
                                                  const harness::RunOptions& options) {
-    const properties::Violation* violation = first_violation(outcome);
+    const properties::Violation* violation = violation_to_explain(scenario, outcome);
     if (violation == nullptr || harness::StopSignals::caught()) return std::nullopt;
     const auto settings = harness::resolve(scenario, outcome.seed);
     const auto tell = scenario.repro ? harness::explain_repro : harness::explain;

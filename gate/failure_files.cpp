@@ -176,11 +176,15 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
     // budget.
     shrinking.budget = options.shrink ? options.shrink_for : std::chrono::milliseconds(1);
     shrinking.stop = options.stop;
-    auto told = shrink_and_explain(
-        {&scenario, {name, {}}, failure.seed, failure.why, failure.of_runs, failure.runs},
-        shrinking);
+    const FailureToTell original{&scenario,   {name, {}},      failure.seed,
+                                 failure.why, failure.of_runs, failure.runs};
+    auto told = shrink_and_explain(original, shrinking);
     told.facts.scenario = name;
-    if (!options.shrink) told.facts.reduction.clear();
+    if (!options.shrink) {
+        told.facts.reduction.clear();
+        told.facts.story_of =
+            fmt::format("of the repro's run (seed {}), not of the original", told.repro.seed);
+    }
     if (!failure.again.empty()) told.facts.again = failure.again;
     const auto kept =
         keep_repro(told.repro, options.directory, repro_name(name, failure.why, failure.seed));
@@ -189,6 +193,8 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
         tell_where(told.facts, kept.value(), told.repro.seed);
     } else {
         failure.trouble = fmt::format("{}: {}", kept.error().file, kept.error().message);
+        told.shrunk.minimal = false;  // `original` lacks the settings that `shrink` would need
+        tell_without_repro(original, told);
     }
     failure.report = failure_report(told.facts);
 }

@@ -4,8 +4,10 @@
 #include "harness/crash_log.hpp"
 #include "harness/isolated.hpp"
 #include "harness/services.hpp"
+#include "harness/stop_signals.hpp"
 
 #include "repro/explain/every_fault.hpp"
+#include "repro/explain/last_steps.hpp"
 #include "text/paths.hpp"
 #include <fmt/core.h>
 
@@ -40,6 +42,44 @@ bool write_whole(const fs::path& path, const std::string& text) {
     return false;
 }
 
+/// Repeats the run that had this outcome, and keeps its log.
+Outcome with_log(const scenario::Scenario& scenario, std::uint64_t seed, const Outcome& outcome) {
+    RunOptions logged;
+    logged.keep_log = true;
+    logged.keep_messages = true;
+    // A run that ends its process would end this one, too.
+    return is_fatal(outcome.end_detail) ? with_crash_log(scenario, outcome, logged)
+                                        : run(scenario, seed, logged);
+}
+
+/// The story of a repro names each of its faults.
+void add_story(const Outcome& outcome, const scenario::Resolved& settings, const Fingerprint& why,
+               bool of_repro, FailureFacts& facts) {
+    facts.process_names = outcome.process_names;
+    facts.ended.clear();
+    facts.before_end = {};
+    if (const auto* violation = violation_of(outcome, why)) {
+        facts.explanation = of_repro ? explain_repro(outcome, settings, *violation)
+                                     : explain(outcome, settings, *violation);
+        return;
+    }
+    facts.ended = outcome.end == End::Finished    ? "did not fail when it ran again"
+                  : outcome.end == End::OutOfTime ? "interrupted"
+                                                  : outcome.end_detail;
+    if (outcome.end == End::Crashed || outcome.end == End::Stuck)
+        facts.before_end =
+            of_repro ? last_steps_of_repro(outcome, settings) : last_steps(outcome, settings);
+}
+
+std::string shrink_command(const FailureToTell& failure) {
+    std::string out = fmt::format("{} shrink {} --seed {}", shell_word(program_name()),
+                                  shell_path(failure.repeat.scenario), failure.seed);
+    if (failure.why.property)
+        out += fmt::format(" --property {}", properties::code_of(*failure.why.property));
+    for (const std::string& set : failure.repeat.sets) out += " --set " + shell_word(set);
+    return failure.repeat.without_config ? out + " --no-config" : out;
+}
+
 }  // namespace
 
 std::string reduction_text(const Shrunk& shrunk) {
@@ -71,42 +111,44 @@ std::optional<Fingerprint> failure_in(const Outcome& outcome,
 ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptions& options) {
     ShrunkFailure told;
     told.shrunk = shrink(*failure.scenario, failure.seed, failure.why, options);
-    RunOptions logged;
-    logged.keep_log = true;
-    logged.keep_messages = true;
-    // A run that ends its process would end this one, too.
-    if (is_fatal(told.shrunk.outcome.end_detail))
-        told.outcome = with_crash_log(told.shrunk.scenario, told.shrunk.outcome, logged);
-    else if (told.shrunk.outcome.end == End::OutOfTime && !failure.why.property)
-        told.outcome = told.shrunk.outcome;
-    else
-        told.outcome = run(told.shrunk.scenario, told.shrunk.seed, logged);
+    told.outcome = told.shrunk.outcome.end == End::OutOfTime && !failure.why.property
+                       ? told.shrunk.outcome
+                       : with_log(told.shrunk.scenario, told.shrunk.seed, told.shrunk.outcome);
     FailureFacts& facts = told.facts;
     facts.scenario = failure.scenario->name;
     facts.seed = failure.seed;
     if (failure.why.cause) facts.note = to_string(*failure.why.cause);
     facts.runs = failure.runs;
     facts.failed = failure.failed;
-    facts.process_names = told.outcome.process_names;
     facts.reduction = reduction_text(told.shrunk);
     facts.again = repeat_command(failure.repeat, failure.seed);
+    facts.story_of =
+        fmt::format("of the shrunk run (seed {}), not of the original", told.shrunk.seed);
     scenario::Scenario pinned = told.shrunk.scenario;
-    if (const auto* violation = violation_of(told.outcome, failure.why)) {
-        facts.explanation = explain_repro(
-            told.outcome, harness::resolve(told.shrunk.scenario, told.shrunk.seed), *violation);
-        pinned.story = facts.explanation.harm + "\n\n" + facts.explanation.cause;
-    } else {
-        facts.ended = told.outcome.end == End::Finished    ? "did not fail when it ran again"
-                      : told.outcome.end == End::OutOfTime ? "interrupted"
-                                                           : told.outcome.end_detail;
-        pinned.story = told.outcome.end_detail;
-        if (told.outcome.end == End::Crashed || told.outcome.end == End::Stuck)
-            facts.before_end =
-                last_steps_of_repro(told.outcome, harness::resolve(pinned, told.shrunk.seed));
-    }
+    add_story(told.outcome, harness::resolve(pinned, told.shrunk.seed), failure.why, true, facts);
+    pinned.story = violation_of(told.outcome, failure.why) != nullptr
+                       ? facts.explanation.harm + "\n\n" + facts.explanation.cause
+                       : told.outcome.end_detail;
     told.repro = make_repro(pinned, told.outcome, failure.why);
     if (told.outcome.end != End::OutOfTime) facts.doubt = replay_doubt(told.repro, options.stop);
     return told;
+}
+
+void tell_without_repro(const FailureToTell& failure, ShrunkFailure& told) {
+    FailureFacts& facts = told.facts;
+    if (told.shrunk.minimal && facts.doubt.empty()) {
+        facts.story_again = shrink_command(failure);
+        return;
+    }
+    RunOptions bare;
+    bare.stop = StopSignals::caught;
+    const scenario::Scenario& scenario = *failure.scenario;
+    const Outcome first = run_isolated(scenario, failure.seed, bare);
+    if (first.end == End::OutOfTime) return;
+    add_story(with_log(scenario, failure.seed, first), harness::resolve(scenario, failure.seed),
+              failure.why, scenario.repro.has_value(), facts);
+    facts.story_of.clear();
+    if (!facts.reduction.empty()) facts.reduction += "; the story is of the original run";
 }
 
 std::string repro_name(const std::string& scenario, const Fingerprint& why, std::uint64_t seed) {
@@ -146,7 +188,9 @@ void tell_where(FailureFacts& facts, const std::string& path, std::uint64_t seed
     // The repro already contains the settings of this file.
     std::error_code code;
     const bool without_config = fs::exists(settings_file, code);
-    facts.look = repeat_command({path, {}, without_config, facts.until}, seed) + " --html why.html";
+    const std::string again = repeat_command({path, {}, without_config, facts.until}, seed);
+    if (facts.doubt.empty()) facts.story_again = again;
+    facts.look = again + " --html why.html";
     facts.keep = fmt::format("{} accept {}", shell_word(program_name()), shell_path(path));
 }
 

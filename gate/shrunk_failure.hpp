@@ -48,7 +48,10 @@ Result<std::string> keep_repro(const Repro& repro, const std::string& directory,
                                const std::string& name);
 Result<std::string> keep_repro_text(const std::string& text, const std::string& directory,
                                     const std::string& name);
-/// Fills in `look` and `keep`, which contain the repro's path.
+/// Fills in the commands that contain the repro's path: `story_again`, `look` and `keep`.
 void tell_where(FailureFacts& facts, const std::string& path, std::uint64_t seed);
+/// Call this in place of tell_where() if the repro has no file. `shrink` then shows the story's
+/// run, but only if time did not end the shrinking. Otherwise this tells the original run instead.
+void tell_without_repro(const FailureToTell& failure, ShrunkFailure& told);
 
 }  // namespace lockstep::harness

@@ -95,7 +95,7 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
         headline += fmt::format("  {} of {} run{}", grouped(facts.failed), grouped(facts.runs),
                                 facts.runs == 1 ? "" : "s");
     if (!facts.note.empty()) headline += fmt::format("  ({})", printable(facts.note));
-    std::string out = headline + "\n";
+    std::string out = headline + "\n" + labelled("story", facts.story_of, paint, width);
     if (facts.ended.empty())
         out += explanation_text(facts.explanation, facts.process_names, paint, width);
     else if (!facts.before_end.story.empty())
@@ -103,15 +103,18 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
     out += labelled("shrunk", facts.reduction, paint, width);
     out += labelled("baseline", baseline_text(facts.baseline, facts.baseline_name), paint, width,
                     facts.baseline == Baseline::Held ? Tone::Bad : Tone::Plain);
-    out += command("reproduce", facts.again, paint);
+    const bool other_run = !facts.story_of.empty();
+    const std::string original = other_run ? command("original", facts.again, paint) : "";
+    out += command("reproduce", other_run ? facts.story_again : facts.again, paint);
     if (!facts.doubt.empty())
-        return out + labelled("warning",
-                              facts.doubt + ". Keep the seed instead, and check with `digest " +
-                                  "--twice` that the service is deterministic.",
-                              paint, width, Tone::Warn);
+        return out + original +
+               labelled("warning",
+                        facts.doubt + ". Keep the seed instead, and check with `digest " +
+                            "--twice` that the service is deterministic.",
+                        paint, width, Tone::Warn);
     out += command("timeline", facts.look, paint);
     out += command("keep", facts.keep, paint);
-    return out;
+    return out + original;
 }
 
 }  // namespace lockstep::harness

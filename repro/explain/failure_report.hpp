@@ -40,6 +40,10 @@ struct FailureFacts {
     Explanation before_end = {};
     /// Why the repro does not replay. The report then shows no commands that need the repro.
     std::string doubt = {};
+    /// Which run the story tells, unless it is the one that `seed` and `again` name.
+    std::string story_of = {};
+    /// The command that shows that other run. Empty if none does.
+    std::string story_again = {};
 };
 
 /// Returns the report for a terminal. Wraps lines at `width` columns; 0 means no wrapping. The text
