@@ -10,6 +10,7 @@
 
 #include "gate/shrunk_failure.hpp"
 #include "repro/examine.hpp"
+#include "repro/worth_explaining.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -39,12 +40,17 @@ constexpr std::size_t most_examined = 1'000;
 /// One kind of failure of one scenario.
 struct Kind {
     std::size_t subject = 0;
-    std::uint64_t seed = 0;  ///< the first that fails in this way
+    std::uint64_t seed = 0;  ///< the first in which this failure leads, or else the first of all
     Fingerprint why;
     /// How many runs failed in this way. A violation counts only the runs that were examined. Zero
     /// if they were not counted.
     std::uint64_t failed = 0;
+    bool leads = false;  ///< it is the harness::leading_name() of that seed's run
 };
+
+std::string name_without_cause(const Fingerprint& why) {
+    return to_string(Fingerprint{why.property, why.kind});
+}
 
 /// Returns how many failures of each scenario to examine.
 std::size_t examined_of_each(const harness::Batch& batch) {
@@ -82,15 +88,19 @@ Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario
             const auto same = std::find_if(kinds.begin(), kinds.end(), [&](const Kind& kind) {
                 return kind.subject == subjects[i] && kind.why == why;
             });
-            if (same == kinds.end())
-                kinds.push_back({subjects[i], runs[i].failure->seed, why, 1});
-            else
-                ++same->failed;
+            const Kind one{subjects[i], runs[i].failure->seed, why, 1,
+                           harness::leading_name(*runs[i].failure) == name_without_cause(why)};
+            if (same == kinds.end()) {
+                kinds.push_back(one);
+                continue;
+            }
+            ++same->failed;
+            if (one.leads && !std::exchange(same->leads, true)) same->seed = one.seed;
         }
     // A crash needs no second run to tell its kind, so the tally has counted all of them.
     std::size_t examined = runs.size();
     for (Kind& kind : kinds)
-        for (const harness::FailureKind& counted : batch.tallies[kind.subject].kinds())
+        for (const harness::FailureKind& counted : kinds_by_name(batch.tallies[kind.subject]))
             if (!kind.why.property && counted.names == std::vector{to_string(kind.why)})
                 examined += counted.runs - std::exchange(kind.failed, counted.runs);
     std::stable_sort(kinds.begin(), kinds.end(), [](const Kind& a, const Kind& b) {
@@ -99,18 +109,33 @@ Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario
     return {std::move(kinds), examined};
 }
 
-/// Runs only the example of each kind again. Leaves out consequences of other failures.
-Kinds examples_of(const std::vector<harness::BatchKind>& all,
+/// Runs only one example of each kind again, if possible one in which the kind leads. Leaves out
+/// violations that came only after other failures, and led no run.
+Kinds examples_of(std::vector<harness::BatchKind> all, const harness::Batch& batch,
                   const std::vector<scenario::Scenario>& scenarios, unsigned jobs) {
+    const auto leads = [](const harness::BatchKind& kind) {
+        return harness::leading_name(*kind.example) == kind.name;
+    };
+    for (std::size_t subject = 0; subject < batch.tallies.size(); ++subject)
+        for (const Failure& failure : batch.tallies[subject].failures()) {
+            const auto kind =
+                std::ranges::find(all, harness::leading_name(failure), &harness::BatchKind::name);
+            if (kind == all.end() || leads(*kind)) continue;
+            kind->subject = subject;
+            kind->example = &failure;
+        }
+    std::erase_if(all, [&](const harness::BatchKind& kind) {
+        return !kind.comes_first && !leads(kind) && !kind.name.starts_with("end/");
+    });
     std::vector<harness::FailedRun> runs;
     for (const harness::BatchKind& kind : all)
-        if (kind.comes_first) runs.push_back({&scenarios[kind.subject], kind.example});
+        runs.push_back({&scenarios[kind.subject], kind.example});
     const auto found = harness::examine(runs, jobs);
     Kinds kinds{{}, runs.size()};
     for (std::size_t i = 0; i < runs.size(); ++i)
         for (const Fingerprint& why : found[i])
-            if (to_string(Fingerprint{why.property, why.kind}) == all[i].name)
-                kinds.all.push_back({all[i].subject, all[i].example->seed, why, 0});
+            if (name_without_cause(why) == all[i].name)
+                kinds.all.push_back({all[i].subject, all[i].example->seed, why, 0, leads(all[i])});
     return kinds;
 }
 
@@ -154,10 +179,9 @@ void tell(const ExploreArguments& arguments, const harness::Batch& batch,
     const Tally& tally = batch.tallies[kind.subject];
     const bool all_examined =
         kind.failed > 0 && (!kind.why.property || tally.failed() <= examined_of_each(batch));
-    auto told =
-        harness::shrink_and_explain({&scenario, batch.repeats[kind.subject], kind.seed, kind.why,
-                                     all_examined ? tally.runs() : 0, kind.failed},
-                                    options);
+    const harness::FailureToTell failure{&scenario, batch.repeats[kind.subject],     kind.seed,
+                                         kind.why,  all_examined ? tally.runs() : 0, kind.failed};
+    auto told = harness::shrink_and_explain(failure, options);
     progress.finish();
     if (!arguments.no_out) {
         const auto path =
@@ -172,23 +196,18 @@ void tell(const ExploreArguments& arguments, const harness::Batch& batch,
             fmt::print(stderr, "explore: {}: {}\n", path.error().file, path.error().message);
     }
     if (!shrinks) return;
+    if (told.facts.story_again.empty()) harness::tell_without_repro(failure, told);
     fmt::print("\n{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
                                                harness::width_for(STDOUT_FILENO)));
 }
 
-/// Returns each fingerprint once. Those that differ from an earlier one only in their cause come
-/// last.
+/// Returns each fingerprint once. Those to explain come first.
 std::vector<const Kind*> distinct_kinds(const std::vector<Kind>& kinds) {
+    std::vector<harness::Explainable> candidates;
+    for (const Kind& kind : kinds) candidates.push_back({kind.why, kind.leads});
     std::vector<const Kind*> all;
-    for (const bool by_cause : {false, true})
-        for (const Kind& kind : kinds) {
-            const auto same = [&](const Kind* other) {
-                return other->why.property == kind.why.property &&
-                       other->why.kind == kind.why.kind &&
-                       (!by_cause || other->why.cause == kind.why.cause);
-            };
-            if (std::ranges::none_of(all, same)) all.push_back(&kind);
-        }
+    for (const std::size_t i : harness::order_of_explaining(candidates, kinds_told))
+        all.push_back(&kinds[i]);
     return all;
 }
 
@@ -199,7 +218,7 @@ void tell_failures(const ExploreArguments& arguments, const harness::Batch& batc
     const harness::StopSignals signals;
     const auto by_name = harness::kinds_in(batch);
     const bool many = harness::are_many(by_name, batch);  // then they have been listed
-    const Kinds found = many ? examples_of(by_name, scenarios, jobs_of(arguments.jobs))
+    const Kinds found = many ? examples_of(by_name, batch, scenarios, jobs_of(arguments.jobs))
                              : kinds_of(batch, scenarios, jobs_of(arguments.jobs));
     if (!many && found.all.size() > 1) fmt::print("\n{}", list_of(found, batch));
     const std::vector<const Kind*> kinds = distinct_kinds(found.all);
