@@ -93,8 +93,7 @@ marks.required = ["leader-crashed", "server-restarted", "power-lost", "connectio
 
 TEST_CASE("truthful: explore and gate name a demand that they did not check") {
     const Folder folder;
-    folder.write("s.toml",
-                 "run.faults_for = \"1s\"\nrun.quiet = \"1s\"\n[properties]\nLOCK-1 = \"95%\"\n");
+    folder.write("s.toml", "run.faults_for = \"1s\"\n[properties]\nLOCK-1 = \"95%\"\n");
     const std::string files = " --jobs 1 --json r.json --junit r.xml";
     const auto names = [&](const std::string& command, const std::string& demand) {
         const Answer answer = folder.lockstep_says(command + files);

@@ -36,6 +36,7 @@ std::map<std::string, std::string> needs() {
          "answer-repeated wait-timed-out waiter-left cancel-crossed-grant http-forwarded "
          "http-grant-repeated http-place-kept http-same-client-refused http-hung-up "
          "http-grant-withdrawn http-listed-lock-used GRANT-2 KEEP-1 TIME-1 HTTP-1"},
+        {"second leader", "RAFT-4"},
         {"server crash", "leader-crashed server-restarted tail-lost"},
         {"client crash", "holder-crashed"},
         {"power cut", "power-lost torn-tail-cut"},
@@ -80,7 +81,7 @@ World with_fault(World world, const std::string& kind, const std::string& aim,
                               kind, aim);
     world.causes.merge(causes);
     // After a fault, every client may repeat or give up a request.
-    world.causes.insert({"trouble", "callers", "fault " + kind});
+    world.causes.insert({"trouble", "second leader", "callers", "fault " + kind});
     return world;
 }
 
@@ -97,6 +98,8 @@ std::vector<World> worlds() {
         all.push_back({calm.text + "cluster.clients = 1\n", calm.causes});
         calm.causes.insert("rivals");
         all.push_back({calm.text + "cluster.servers = 1\n", calm.causes});
+        // A sole lockstepd leads again right after the final power cut, and RAFT-4 judges its log.
+        if (service == "lockstepd") all.back().causes.insert("second leader");
         all.push_back(calm);
         all.push_back(with_fault(calm, "pause", "leader", {"pause"}));
         all.push_back(with_fault(calm, "crash-kill", "holder", {"client crash", "crash or cut"}));
