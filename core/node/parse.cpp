@@ -11,6 +11,7 @@
 #include <charconv>
 #include <cmath>
 #include <utility>
+#include <vector>
 
 namespace lockstep::node {
 namespace {
@@ -76,14 +77,62 @@ bool is_plain_text(const std::string& text) {
            json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
+/// Collects the members of a JSON object from the parser's events, which costs much less than a
+/// document. No call reads an array or object inside the body, so these stay without a value.
+class BodyMembers {
+public:
+    /// Returns false unless the text is one JSON object.
+    bool read(std::string_view text) {
+        members_.reserve(4);
+        return Json::sax_parse(text, this);
+    }
+    /// Of members with the same name, the last counts. Returns nullptr if that is null.
+    const Json* find(std::string_view name) const {
+        const Json* found = nullptr;
+        for (const auto& [key, value] : members_)
+            if (key == name) found = &value;
+        return found == nullptr || found->is_null() ? nullptr : found;
+    }
+
+    // The events of nlohmann::json_sax. False ends the parsing.
+    bool null() { return take(nullptr); }
+    bool boolean(bool value) { return take(value); }
+    bool number_integer(std::int64_t value) { return take(value); }
+    bool number_unsigned(std::uint64_t value) { return take(value); }
+    bool number_float(double value, const std::string& /*text*/) { return take(value); }
+    bool string(std::string& value) { return take(std::move(value)); }
+    static bool binary(Json::binary_t& /*value*/) { return false; }
+    bool key(const std::string& name) {
+        if (depth_ == 1) members_.emplace_back(name, Json::value_t::discarded);
+        return true;
+    }
+    bool start_object(std::size_t /*size*/) { return ++depth_ > 0; }
+    bool end_object() { return depth_-- > 0; }
+    bool start_array(std::size_t /*size*/) { return depth_++ > 0; }
+    bool end_array() { return depth_-- > 0; }
+    static bool parse_error(std::size_t /*at*/, const std::string& /*token*/,
+                            const Json::exception& /*error*/) {
+        return false;
+    }
+
+private:
+    template <class Value>
+    bool take(Value&& value) {
+        if (depth_ == 1) members_.back().second = std::forward<Value>(value);
+        return depth_ > 0;
+    }
+
+    std::vector<std::pair<std::string, Json>> members_;
+    std::size_t depth_ = 0;  ///< how many objects and arrays are open
+};
+
 /// Reads the members of the body and the parameters of the query. Keeps the first complaint.
 class Fields {
 public:
     Fields(std::string_view body, const Target& target) : target_(target) {
         if (body.empty()) return;
-        body_ = Json::parse(body, nullptr, false);
         // The parser takes a NUL for the end of the text.
-        if (!body_.is_object() || body.find('\0') != std::string_view::npos)
+        if (!body_.read(body) || body.find('\0') != std::string_view::npos)
             complain(R"(the body is not a JSON object; expected {"clientId":"worker-7", ...})");
     }
 
@@ -154,12 +203,7 @@ public:
     }
 
 private:
-    const Json* in_body(std::string_view name) const {
-        if (!body_.is_object()) return nullptr;
-        for (const auto& [key, value] : body_.get_ref<const Json::object_t&>())
-            if (key == name && !value.is_null()) return &value;
-        return nullptr;
-    }
+    const Json* in_body(std::string_view name) const { return body_.find(name); }
     const std::string* in_query(std::string_view name) const {
         for (const auto& [key, value] : target_.query)
             if (key == name) return &value;
@@ -170,7 +214,7 @@ private:
     }
 
     const Target& target_;
-    Json body_;
+    BodyMembers body_;
     std::string complaint_;
 };
 

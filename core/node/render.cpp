@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <concepts>
 #include <functional>
 #include <utility>
 
@@ -48,60 +49,109 @@ std::string dump(const Body& body) {
     return body.dump(-1, ' ', false, Body::error_handler_t::replace) + '\n';
 }
 
+/// Appends the text as a JSON string. Most texts have nothing to escape.
+void append_quoted(std::string_view text, std::string& out) {
+    const auto is_plain = [](unsigned char c) {
+        return c >= ' ' && c <= '~' && c != '"' && c != '\\';
+    };
+    if (std::all_of(text.begin(), text.end(), is_plain))
+        out.append(1, '"').append(text).append(1, '"');
+    else
+        out += Body(text).dump(-1, ' ', false, Body::error_handler_t::replace);
+}
+
+/// Writes a JSON object straight into its text. A document would cost
+/// several times as much. The names of members must have nothing to escape.
+class ObjectText {
+public:
+    ObjectText() {
+        text_.reserve(160);
+        text_ += '{';
+    }
+
+    void add_json(std::string_view name, std::string_view json) { begin(name) += json; }
+    void add_text(std::string_view name, std::string_view text) {
+        append_quoted(text, begin(name));
+    }
+    template <std::integral Number>
+    void add_number(std::string_view name, Number number) {
+        add_json(name, std::to_string(number));
+    }
+    void add_flag(std::string_view name, bool flag) { add_json(name, flag ? "true" : "false"); }
+    void add_ms(std::string_view name, Duration span) { add_number(name, span.ns / million); }
+    /// Adds an array of objects. `object_of` returns the ObjectText of an item.
+    template <class Items, class ObjectOf>
+    void add_list(std::string_view name, const Items& items, const ObjectOf& object_of) {
+        begin(name) += '[';
+        for (const auto& item : items) {
+            if (text_.back() != '[') text_ += ',';
+            text_ += object_of(item).close();
+        }
+        text_ += ']';
+    }
+    std::string close() { return std::move(text_ += '}'); }
+    std::string close_body() { return std::move(text_ += "}\n"); }
+
+private:
+    std::string& begin(std::string_view name) {
+        if (text_.size() > 1) text_ += ',';
+        text_ += '"';
+        return text_.append(name).append("\":");
+    }
+
+    std::string text_;
+};
+
 std::string timestamp(std::int64_t unix_ms) {
     const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(unix_ms)};
     const auto day = std::chrono::floor<std::chrono::days>(time);
     const std::chrono::year_month_day date(day);
     const std::chrono::hh_mm_ss clock(time - day);
-    return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
-                       static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
-                       clock.hours().count(), clock.minutes().count(), clock.seconds().count(),
-                       clock.subseconds().count());
+    std::string text = "0000-00-00T00:00:00.000Z";
+    const auto put = [&text](std::size_t last_digit, auto number) {
+        for (; number > 0; number /= 10) text[last_digit--] = static_cast<char>('0' + number % 10);
+    };
+    put(6, static_cast<unsigned>(date.month()));
+    put(9, static_cast<unsigned>(date.day()));
+    put(12, clock.hours().count());
+    put(15, clock.minutes().count());
+    put(18, clock.seconds().count());
+    put(22, clock.subseconds().count());
+    const int year = static_cast<int>(date.year());
+    if (year < 0 || year > 9'999) return fmt::format("{:04}{}", year, text.substr(4));
+    put(3, year);
+    return text;
 }
 
 std::string cluster_name(const Config& config) {
     return fmt::format("{:016x}", config.cluster);
 }
 
-struct LeaseShown {
-    std::string expires_at;
-    std::int64_t valid_for_ms;
-};
-
-LeaseShown lease_shown(const Ending& ending, Now now) {
+void add_lease(std::string_view expiry, const Ending& ending, Now now, ObjectText& body) {
     const Duration ttl = std::ranges::min_element(ending.replies, {}, &Reply::ttl)->ttl;
-    return {timestamp(now.unix_ms + (ttl - ending.lease_age).ns / million),
-            (ending.waited + ttl).ns / million};
+    body.add_text(expiry, timestamp(now.unix_ms + (ttl - ending.lease_age).ns / million));
+    body.add_ms("validForMs", ending.waited + ttl);
 }
 
-void add_lease(const char* expiry, const Ending& ending, Now now, Body& body) {
-    const LeaseShown lease = lease_shown(ending, now);
-    body[expiry] = lease.expires_at;
-    body["validForMs"] = lease.valid_for_ms;
-}
-
-std::string acquired_text(const Ending& ending, Now now) {
-    const LeaseShown lease = lease_shown(ending, now);
-    return fmt::format(R"({{"acquired":true,"fencingToken":{},"expiresAt":"{}","validForMs":{}}})"
-                       "\n",
-                       ending.replies.front().token.value, lease.expires_at, lease.valid_for_ms);
-}
-
-Body describe(const LockView& lock, Now now) {
-    Body body{{"resourceKey", lock.name}, {"held", bool(lock.token)}};
-    if (lock.token)
-        body["holder"] = {{"clientId", lock.holder},
-                          {"fencingToken", lock.token.value},
-                          {"leaseDurationMs", lock.ttl.ns / million}};
-    if (lock.times) {
-        Body& holder = body["holder"];
-        holder["heldSince"] = timestamp(now.unix_ms - lock.times->held_for.ns / million);
-        holder["heldForMs"] = lock.times->held_for.ns / million;
-        holder["heldForIsExact"] = lock.times->exact;
-        holder["remainingMs"] = lock.times->left.ns / million;
-        holder["revoked"] = lock.times->revoked;
+ObjectText describe(const LockView& lock, Now now) {
+    ObjectText body;
+    body.add_text("resourceKey", lock.name);
+    body.add_flag("held", bool(lock.token));
+    ObjectText holder;
+    if (lock.token) {
+        holder.add_text("clientId", lock.holder);
+        holder.add_number("fencingToken", lock.token.value);
+        holder.add_ms("leaseDurationMs", lock.ttl);
     }
-    body["waiterCount"] = lock.waiting;
+    if (lock.times) {
+        holder.add_text("heldSince", timestamp(now.unix_ms - lock.times->held_for.ns / million));
+        holder.add_ms("heldForMs", lock.times->held_for);
+        holder.add_flag("heldForIsExact", lock.times->exact);
+        holder.add_ms("remainingMs", lock.times->left);
+        holder.add_flag("revoked", lock.times->revoked);
+    }
+    if (lock.token || lock.times) body.add_json("holder", holder.close());
+    body.add_number("waiterCount", lock.waiting);
     return body;
 }
 
@@ -114,26 +164,32 @@ std::vector<std::reference_wrapper<const LockView>> locks_in(const Ending& endin
     return locks;
 }
 
-void add_shown(const Ending& ending, Now now, Body& body) {
+void add_shown(const Ending& ending, Now now, ObjectText& body) {
     for (const LockView& lock : ending.replies.front().locks) {
         body = describe(lock, now);
-        Body& waiters = body["waiters"] = Body::array();
-        for (const std::string& waiter : lock.waiters) waiters.push_back({{"clientId", waiter}});
+        body.add_list("waiters", lock.waiters, [](const std::string& name) {
+            ObjectText waiter;
+            waiter.add_text("clientId", name);
+            return waiter;
+        });
     }
 }
 
-void add_list(const Intent& intent, const Ending& ending, Now now, Body& body) {
+void add_locks(const Intent& intent, const Ending& ending, Now now, ObjectText& body) {
     const auto locks = locks_in(ending);
-    Body& list = body["locks"] = Body::array();
-    for (const LockView& lock : locks)
-        if (list.size() < intent.limit) list.push_back(describe(lock, now));
-    body["more"] = locks.size() > intent.limit;
+    const std::size_t listed = std::min<std::size_t>(locks.size(), intent.limit);
+    body.add_list("locks", std::span(locks).first(listed),
+                  [now](const LockView& lock) { return describe(lock, now); });
+    body.add_flag("more", listed < locks.size());
 }
 
-void add_grants(const Ending& ending, Body& body) {
-    Body& list = body["locks"] = Body::array();
-    for (const LockView& lock : locks_in(ending))
-        list.push_back({{"resourceKey", lock.name}, {"fencingToken", lock.token.value}});
+void add_grants(const Ending& ending, ObjectText& body) {
+    body.add_list("locks", locks_in(ending), [](const LockView& lock) {
+        ObjectText grant;
+        grant.add_text("resourceKey", lock.name);
+        grant.add_number("fencingToken", lock.token.value);
+        return grant;
+    });
 }
 
 std::string session_name(const Ending& ending) {
@@ -145,15 +201,15 @@ std::string session_name(const Ending& ending) {
 
 Response success(const Intent& intent, const Ending& ending, const Config& config, Now now) {
     const Naming name = naming(intent.verb);
-    // The two most frequent answers have nothing to escape, so they save the cost of a document.
-    if (intent.verb == Verb::Acquire) return {200, acquired_text(ending, now), {}, name.call};
-    if (intent.verb == Verb::Release) return {200, "{\"released\":true}\n", {}, name.call};
-    Body body = Body::object();
-    body.get_ref<Body::object_t&>().reserve(4);
-    if (name.flag != nullptr) body[name.flag] = true;
+    ObjectText body;
+    if (name.flag != nullptr) body.add_flag(name.flag, true);
     switch (intent.verb) {
+        case Verb::Acquire:
+            body.add_number("fencingToken", ending.replies.front().token.value);
+            add_lease("expiresAt", ending, now, body);
+            break;
         case Verb::OpenSession:
-            body["sessionId"] = session_name(ending);
+            body.add_text("sessionId", session_name(ending));
             add_lease("expiresAt", ending, now, body);
             break;
         case Verb::Renew:
@@ -165,33 +221,33 @@ Response success(const Intent& intent, const Ending& ending, const Config& confi
             add_shown(ending, now, body);
             break;
         case Verb::List:
-            add_list(intent, ending, now, body);
+            add_locks(intent, ending, now, body);
             break;
         case Verb::Revoke:
-            body["clientId"] = intent.caller.text();
-            body["fencingToken"] = intent.token.value;
-            body["remainingMs"] = ending.replies.front().ttl.ns / million;
+            body.add_text("clientId", intent.caller.text());
+            body.add_number("fencingToken", intent.token.value);
+            body.add_ms("remainingMs", ending.replies.front().ttl);
             break;
         case Verb::Join:
-            body = {{"cluster", cluster_name(config)},
-                    {"member", ending.replies.front().member.value},
-                    {"shards", config.groups}};
+            body.add_text("cluster", cluster_name(config));
+            body.add_number("member", ending.replies.front().member.value);
+            body.add_number("shards", config.groups);
             break;
         case Verb::Backup:
-            body = {
-                {"format", "lockstep-backup"},
-                {"version", 1},
-                {"cluster", cluster_name(config)},
-                {"shards", config.groups},
-                {"takenAt", timestamp(now.unix_ms)},
-                {"highestToken", std::ranges::max(ending.replies, {}, &Reply::token).token.value},
-                {"leaseMaxMs", lease_max_ms(ending.replies, config.server)},
-                {"coversLeases", covers_leases(ending.replies)}};
+            body.add_text("format", "lockstep-backup");
+            body.add_number("version", 1);
+            body.add_text("cluster", cluster_name(config));
+            body.add_number("shards", config.groups);
+            body.add_text("takenAt", timestamp(now.unix_ms));
+            body.add_number("highestToken",
+                            std::ranges::max(ending.replies, {}, &Reply::token).token.value);
+            body.add_number("leaseMaxMs", lease_max_ms(ending.replies, config.server));
+            body.add_flag("coversLeases", covers_leases(ending.replies));
             break;
         default:
             break;
     }
-    return {200, dump(body), {}, name.call};
+    return {200, body.close_body(), {}, name.call};
 }
 
 std::string why_unchanged(const Reply& reply) {
@@ -269,15 +325,17 @@ bool succeeded(const Reply& reply) {
 }  // namespace
 
 Response error_response(int status, std::string_view message) {
-    return {status, dump({{"error", message}}), {}, "other"};
+    ObjectText body;
+    body.add_text("error", message);
+    return {status, body.close_body(), {}, "other"};
 }
 
 Response refusal(Verb verb, int status, std::string_view message) {
     const Naming name = naming(verb);
-    Body body = Body::object();
-    if (name.flag != nullptr && status != 504) body[name.flag] = false;
-    body["error"] = message;
-    return {status, dump(body), {}, name.call};
+    ObjectText body;
+    if (name.flag != nullptr && status != 504) body.add_flag(name.flag, false);
+    body.add_text("error", message);
+    return {status, body.close_body(), {}, name.call};
 }
 
 Response render(const Intent& intent, const Ending& ending, const Config& config, Now now) {
@@ -316,7 +374,7 @@ Response render(const Intent& intent, const Ending& ending, const Config& config
 
 Response render_health(std::string_view trouble) {
     if (!trouble.empty()) return refusal(Verb::Health, 503, trouble);
-    return {200, dump({{"healthy", true}}), {}, naming(Verb::Health).call};
+    return {200, "{\"healthy\":true}\n", {}, naming(Verb::Health).call};
 }
 
 Response render_status(const Config& config, std::span<const server::Server* const> groups,

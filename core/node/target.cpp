@@ -8,6 +8,10 @@ namespace lockstep::node {
 namespace {
 
 bool decode(std::string_view text, bool plus_is_space, std::string& decoded) {
+    if (!plus_is_space && text.find('%') == std::string_view::npos) {
+        decoded = text;
+        return true;
+    }
     for (std::size_t i = 0; i < text.size(); ++i) {
         if (text[i] != '%') {
             decoded += plus_is_space && text[i] == '+' ? ' ' : text[i];

@@ -1,3 +1,4 @@
+#include "core/node/call.hpp"
 #include "tests/core/node/nodes.hpp"
 #include "tests/support/catch.hpp"
 
@@ -23,6 +24,12 @@ TEST_CASE("node: a bad request is refused with its reason, and changes nothing")
         acquire("", "clientId is missing"),
         acquire("{", "not a JSON object"),
         acquire("[1]", "not a JSON object"),
+        acquire("[" + good + "]", "not a JSON object"),
+        acquire("7", "not a JSON object"),
+        acquire(good + "{}", "not a JSON object"),
+        acquire(R"({"x":{"clientId":"a"},"leaseDurationMs":1000})", "clientId is missing"),
+        acquire(R"({"clientId":"a","clientId":null})", "clientId is missing"),
+        acquire(R"({"clientId":["a"],"leaseDurationMs":1000})", "clientId is invalid"),
         acquire(good + std::string(1, '\0') + "x", "not a JSON object"),
         acquire(std::string(4'000, '['), "not a JSON object"),
         acquire(R"({"clientId":7,"leaseDurationMs":1000})", "clientId is invalid"),
@@ -79,6 +86,22 @@ TEST_CASE("node: keys are percent-decoded text") {
     REQUIRE(list.body["locks"].size() == 1);
     CHECK(list.body["locks"][0]["resourceKey"] == "a/b+é");
     CHECK(list.body["locks"][0]["holder"]["clientId"] == "a\"b");
+}
+
+TEST_CASE("node: an answer escapes its texts, and pads its times") {
+    CHECK(node::error_response(400, "a\"").body == "{\"error\":\"a\\\"\"}\n");
+    CHECK(node::error_response(400, "a\\").body == "{\"error\":\"a\\\\\"}\n");
+    CHECK(node::error_response(400, "a\n").body == "{\"error\":\"a\\n\"}\n");
+    CHECK(node::error_response(400, "é\xff").body == "{\"error\":\"é\uFFFD\"}\n");
+
+    node::Ending ending;
+    ending.replies.push_back({.status = node::Reply::Status::Done, .ttl = milliseconds(7)});
+    ending.replies[0].locks = {{.name = "b", .token = FencingToken(2)},
+                               {.name = "a", .token = FencingToken(1)}};
+    CHECK(node::render({node::Verb::RenewSession}, ending, {}, {{}, 1'709'251'201'000}).body ==
+          R"({"renewed":true,"newExpiresAt":"2024-03-01T00:00:01.007Z","validForMs":7,"locks":)"
+          R"([{"resourceKey":"a","fencingToken":1},{"resourceKey":"b","fencingToken":2}]})"
+          "\n");
 }
 
 TEST_CASE("node: a role allows only its calls") {
