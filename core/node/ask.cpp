@@ -70,8 +70,7 @@ void put(const Ask& ask, Writer& out) {
     out.u32(ask.limit);
 }
 
-Ask get_ask(Reader& in) {
-    Ask ask;
+void get(Reader& in, Ask& ask) {
     ask.kind = get_enum(Ask::Kind::Move, in);
     ask.id = in.u64();
     ask.term = in.id<Term>();
@@ -84,7 +83,6 @@ Ask get_ask(Reader& in) {
     ask.after = in.text();
     ask.limit = in.u32();
     if (!ask.changes_members() && !ask.change.address.empty() && !read_extension(ask)) in.fail();
-    return ask;
 }
 
 void put(const Reply& reply, Writer& out) {
@@ -117,8 +115,7 @@ void put(const Reply& reply, Writer& out) {
     if (extended) out.varint(reply.needs);
 }
 
-Reply get_reply(Reader& in) {
-    Reply reply;
+void get(Reader& in, Reply& reply) {
     reply.id = in.u64();
     const std::uint8_t status = in.u8();
     const bool extended = status >= extended_reply;
@@ -144,59 +141,78 @@ Reply get_reply(Reader& in) {
     }
     if (extended) reply.needs = in.varint();
     if (reply.needs > UINT32_MAX) in.fail();
-    return reply;
 }
 
 void put(const Wake& wake, Writer& out) {
     out.u64(wake.key);
 }
 
-Content get_content(Reader& in) {
+void get(Reader& in, Content& content) {
     switch (in.u8()) {
         case 0: {
-            raft::Message message;
-            if (!raft::decode(in, message)) in.fail();
-            return message;
+            auto* message = std::get_if<raft::Message>(&content);
+            if (message == nullptr) message = &content.emplace<raft::Message>();
+            if (!raft::decode(in, *message)) in.fail();
+            return;
         }
         case 1:
-            return get_ask(in);
+            return get(in, content.emplace<Ask>());
         case 2:
-            return get_reply(in);
+            return get(in, content.emplace<Reply>());
         case 3:
-            return Wake{in.u64()};
+            content = Wake{in.u64()};
+            return;
         default:
             in.fail();
-            return Wake{};
     }
+}
+
+// The identity always names group 0, so that it can be checked before the group is known.
+void put_heading(NodeId peer, std::uint32_t group, const Config& own, Writer& out) {
+    raft::encode(own.identity(0), out);
+    out.id(peer);
+    out.varint(group);
 }
 
 }  // namespace
 
-// The identity always names group 0, so that it can be checked before the group is known.
 void encode(const Letter& letter, const Config& own, Writer& out) {
-    raft::encode(own.identity(0), out);
-    out.id(letter.peer);
-    out.varint(letter.group);
+    put_heading(letter.peer, letter.group, own, out);
     out.u8(static_cast<std::uint8_t>(letter.content.index()));
     std::visit([&](const auto& content) { put(content, out); }, letter.content);
 }
 
-Result<Letter> open_letter(std::span<const std::byte> bytes, const Config& own) {
+void encode(const raft::Send& send, std::uint32_t group, const Config& own, Writer& out) {
+    put_heading(send.to, group, own, out);
+    out.u8(0);  // the place of raft::Message in Content
+    put(send.message, out);
+}
+
+std::string read_letter(std::span<const std::byte> bytes, const Config& own, Letter& letter) {
     Reader in(bytes);
     raft::Identity from;
     if (const std::string wrong = raft::read_identity(in, own.identity(0), from); !wrong.empty())
-        return Error{"the peer's message " + wrong, {}};
+        return "the peer's message " + wrong;
     const auto to = in.id<NodeId>();
     const std::uint64_t group = in.varint();
-    Content content = get_content(in);
+    get(in, letter.content);
     if (!in.done() || group >= own.groups || !from.member || from.member == own.self)
-        return Error{fmt::format("the message of member {} is malformed", from.member.value), {}};
+        return fmt::format("the message of member {} is malformed", from.member.value);
     if (to != own.self)
-        return Error{fmt::format("member {} expects member {} at this address, but this is member "
-                                 "{}; if member {} is gone, remove it",
-                                 from.member.value, to.value, own.self.value, to.value),
-                     {}};
-    return Letter{from.member, static_cast<std::uint32_t>(group), std::move(content)};
+        return fmt::format(
+            "member {} expects member {} at this address, but this is member "
+            "{}; if member {} is gone, remove it",
+            from.member.value, to.value, own.self.value, to.value);
+    letter.peer = from.member;
+    letter.group = static_cast<std::uint32_t>(group);
+    return {};
+}
+
+Result<Letter> open_letter(std::span<const std::byte> bytes, const Config& own) {
+    Letter letter;
+    if (std::string refusal = read_letter(bytes, own, letter); !refusal.empty())
+        return Error{std::move(refusal), {}};
+    return letter;
 }
 
 }  // namespace lockstep::node

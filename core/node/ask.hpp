@@ -124,8 +124,13 @@ struct Letter {
 
 /// A frame names its receiver too, because a new member may have the address of a removed one.
 void encode(const Letter& letter, const Config& own, Writer& out);
+/// Writes the frame of a letter with this message, which then need not move into a Letter.
+void encode(const raft::Send& send, std::uint32_t group, const Config& own, Writer& out);
 /// Accepts any bytes. Refuses a frame of another version or cluster, or for another member.
 Result<Letter> open_letter(std::span<const std::byte> bytes, const Config& own);
+/// Like open_letter, but fills the caller's letter, because letters are large to move. Returns why
+/// the frame is refused, or an empty text.
+std::string read_letter(std::span<const std::byte> bytes, const Config& own, Letter& letter);
 
 inline Blob blob_of(std::string_view text) {
     return Blob::copy_of(std::as_bytes(std::span(text)));

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <utility>
 
 namespace lockstep::node {
@@ -71,7 +72,9 @@ struct Node::Parts {
     std::vector<Letter> mail;  ///< to any member, including this one
     std::vector<Letter> sorting;
     Gateway gateway;
-    std::deque<Group> groups;
+    std::deque<Group> group_storage;  ///< a group cannot move
+    /// Every step looks up its group several times, which is slow in a deque.
+    std::vector<std::reference_wrapper<Group>> groups;
     Writer frame;
     bool leaving = false;
     LocalTime hand_over_at = LocalTime::never();
@@ -80,8 +83,11 @@ struct Node::Parts {
 void Node::Parts::collect(std::uint32_t number, Now now, Effects& effects) {
     Group& group = groups[number];
     group.leader_side.follow(now.local);
-    for (raft::Send& send : group.effects.to_peers)
-        post({send.to, number, std::move(send.message)}, effects);
+    for (const raft::Send& send : group.effects.to_peers) {
+        frame.clear();
+        encode(send, number, config, frame);
+        effects.frames.push_back({send.to, Blob::copy_of(frame.bytes())});
+    }
     for (raft::Persist& persist : group.effects.persist)
         effects.writes.push_back({number, std::move(persist)});
     for (const events::Event& event : group.effects.events)
@@ -139,7 +145,7 @@ void Node::Parts::settle(Now now, Effects& effects) {
     }
     for (const auto& [id, intent, ending] : gateway.finished) {
         if (intent.verb == Verb::Move)
-            groups[intent.group.value_or(0)].moving = false;
+            groups[intent.group.value_or(0)].get().moving = false;
         else
             effects.answers.push_back({id, render(intent, ending, config, now)});
     }
@@ -169,7 +175,7 @@ void Node::Parts::hand_over(Now now, Effects& effects) {
 std::string Node::Parts::trouble() const {
     if (leaving) return "this server is stopping";
     for (std::uint32_t number = 0; number < config.groups; ++number) {
-        const server::Server& server = groups[number].server;
+        const server::Server& server = groups[number].get().server;
         if (!server.replica().leader() || (server.replica().leads() && !server.serves()))
             return fmt::format("this server knows no leader of shard {}", number);
     }
@@ -185,8 +191,8 @@ Node::Node(Config config, std::vector<raft::Stored> stored, Prng prng, Now now, 
                     "lease={} wait={}", own.server.ttl_max.ns, own.wait_max.ns);
     for (std::uint32_t number = 0; number < own.groups; ++number) {
         const LocalTime start = start_of(own, stored[number], now.local);
-        parts_->groups.emplace_back(own, number, std::move(stored[number]), Prng(prng.next()),
-                                    start, parts_->mail);
+        parts_->groups.emplace_back(parts_->group_storage.emplace_back(
+            own, number, std::move(stored[number]), Prng(prng.next()), start, parts_->mail));
         parts_->collect(number, now, effects);
     }
     tick(now, effects);
@@ -218,9 +224,10 @@ void Node::on_hangup(CallId call, Now now, Effects& effects) {
 }
 
 std::string Node::on_frame(std::span<const std::byte> bytes, Now now, Effects& effects) {
-    auto letter = open_letter(bytes, config());
-    if (!letter) return letter.error().message;
-    parts_->deliver(std::move(letter).value(), now, effects);
+    Letter letter;
+    if (std::string refusal = read_letter(bytes, config(), letter); !refusal.empty())
+        return refusal;
+    parts_->deliver(std::move(letter), now, effects);
     parts_->settle(now, effects);
     return {};
 }
@@ -283,7 +290,7 @@ const Config& Node::config() const {
 }
 
 const server::Server& Node::server(std::uint32_t group) const {
-    return parts_->groups[group].server;
+    return parts_->groups[group].get().server;
 }
 
 std::string Node::address_of(NodeId member) const {
