@@ -49,10 +49,9 @@ void write_field(Writer& out, const F& f) {
         out.duration(f);
     else if constexpr (SignedField<F>)
         out.i64(static_cast<std::int64_t>(f));
-    else if constexpr (std::same_as<F, std::string>) {
-        out.varint(f.size());
-        for (const char c : f) out.u8(static_cast<std::uint8_t>(c));
-    } else if constexpr (is_list<F>) {
+    else if constexpr (std::same_as<F, std::string>)
+        out.text(f);
+    else if constexpr (is_list<F>) {
         out.varint(f.size());
         for (const auto& one : f) write_field(out, one);
     } else if constexpr (VisitedField<F>)
@@ -82,9 +81,7 @@ void read_field(Reader& in, F& f) {
         f = static_cast<F>(value);
         if (static_cast<std::int64_t>(f) != value) in.fail();
     } else if constexpr (std::same_as<F, std::string>) {
-        f.clear();
-        for (std::size_t n = in.count(); n > 0 && !in.failed(); --n)
-            f.push_back(static_cast<char>(in.u8()));
+        f = in.text();
     } else if constexpr (is_list<F>) {
         f.clear();
         for (std::size_t n = in.count(); n > 0 && !in.failed(); --n)
