@@ -1,4 +1,5 @@
 // Reads the bodies of answers.
+#include "core/base/hash.hpp"
 #include "scenarios/services/lockstepd/calls.hpp"
 
 #include <fmt/core.h>
@@ -8,6 +9,7 @@
 #include <array>
 #include <cstdint>
 #include <exception>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -132,6 +134,18 @@ Answer read_answer(Verb verb, int status, std::string_view body) {
         answer.flaw = wrong.what();
     }
     return answer;
+}
+
+const Answer& AnswerCache::read(Verb verb, int status, std::string_view body) {
+    const std::uint64_t hash =
+        hash_bytes(std::as_bytes(std::span(body)), static_cast<std::uint64_t>(verb));
+    Slot& slot = slots_[hash % slots_.size()];
+    if (!slot.answer || slot.verb != verb || slot.answer->status != status || slot.body != body) {
+        slot.answer = read_answer(verb, status, body);
+        slot.verb = verb;
+        slot.body = body;
+    }
+    return *slot.answer;
 }
 
 bool describes(std::string_view body, const node::Node& node) {

@@ -73,7 +73,8 @@ bool Caller::on_message(sim::Envelope& message) {
     const auto found = pending_.find(response.id);
     if (found == pending_.end()) return false;
     Pending& pending = found->second;
-    if (!pending.answer) pending.answer = read_answer(pending.verb, response.status, response.body);
+    if (!pending.answer)
+        pending.answer = scene_.answers.read(pending.verb, response.status, response.body);
     answered_.notify_all();
     return true;
 }

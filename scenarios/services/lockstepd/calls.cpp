@@ -16,7 +16,7 @@ std::int64_t whole_ms(Duration span) {
 }
 
 std::string path_of(std::string_view lock, Prng& prng) {
-    if (prng.below(4) != 0) return fmt::format("/locks/{}", lock);
+    if (prng.below(4) != 0) return std::string("/locks/").append(lock);
     const std::size_t at = prng.below(lock.size());
     return fmt::format("/locks/{}%{:02x}{}", lock.substr(0, at), static_cast<int>(lock[at]),
                        lock.substr(at + 1));
@@ -80,7 +80,7 @@ std::vector<SessionId> sessions_in(std::string_view id) {
 
 Text text_of(const Call& call, std::string_view lock, Prng& prng) {
     const std::string path = lock.empty() ? "/sessions/" + call.session : path_of(lock, prng);
-    const std::string token = fmt::format(R"(,"fencingToken":{})", call.token.value);
+    const std::string token = R"(,"fencingToken":)" + std::to_string(call.token.value);
     switch (call.verb) {
         case Verb::Open:
             return {"POST", "/sessions", body_of(call, lease_members(call), prng), call.key};

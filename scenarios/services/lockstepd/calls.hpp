@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -119,6 +120,23 @@ struct Answer {
 };
 
 Answer read_answer(Verb verb, int status, std::string_view body);
+
+/// Remembers recent results of read_answer. The audit and the caller read the same body, and most
+/// refusals and releases have a body that came before.
+class AnswerCache {
+public:
+    /// Returns what read_answer would. The result is valid until the next call.
+    const Answer& read(Verb verb, int status, std::string_view body);
+
+private:
+    struct Slot {
+        Verb verb = Verb::Health;
+        std::string body;
+        std::optional<Answer> answer;
+    };
+    std::vector<Slot> slots_ = std::vector<Slot>(128);  ///< by the hash of the body
+};
+
 /// True if `body`, an answer to GET /cluster, says what the node knows.
 bool describes(std::string_view body, const node::Node& node);
 

@@ -152,7 +152,8 @@ void Claims::take(const sim::Process& server, const node::Effects::Report& repor
         }
     };
     std::visit(translate, report.event);
-    const auto named = ask_of_key_.find(source_.entry.key);
+    const bool needs_ask = source_.first && std::holds_alternative<Applied>(report.event);
+    const auto named = needs_ask ? ask_of_key_.find(source_.entry.key) : ask_of_key_.end();
     evidence_.on_report(server.id(), report,
                         {source_.first, source_.entry.is_order,
                          named == ask_of_key_.end() ? AskId() : named->second});

@@ -27,7 +27,7 @@ public:
     struct Entry {
         bool first = false;  ///< no other replica has applied it before
         bool is_order = false;
-        AskId ask;  ///< zero unless the order has the key of an acquire
+        AskId ask;  ///< of the order's key; only in the first replica's report Applied
     };
 
     explicit Evidence(Scene& scene) : scene_(scene) {}

@@ -134,7 +134,8 @@ std::optional<HttpAudit::Record> HttpAudit::answered(const sim::Process& server,
     if (crowded()) crowded_at_ = server.true_now();
     servers_[server.id()].open.erase({record.due, record.id});
 
-    const Answer answer = read_answer(record.call.verb, given.response.status, given.response.body);
+    const Answer& answer =
+        scene_.answers.read(record.call.verb, given.response.status, given.response.body);
     count_marks(record, answer);
     if (given.response.body.size() > 10'000) scene_.hit("http-large-answer");
     const Call& call = record.call;

@@ -22,6 +22,14 @@ constexpr std::array<const char*, 3> letter_names{"forward", "forward-reply", "w
 constexpr std::array<const char*, 6> request_names{"open",    "keep-alive", "close",
                                                    "acquire", "keep-alive", "release"};
 
+/// The kind of message for each of request_names, with this ending.
+auto kinds_of_calls(const char* ending) {
+    std::array<std::uint16_t, request_names.size()> kinds{};
+    for (std::size_t place = 0; place < kinds.size(); ++place)
+        kinds[place] = world::message_kind(std::string(request_names[place]) + ending);
+    return kinds;
+}
+
 std::string one_line(std::string_view text) {
     constexpr std::size_t longest = 240;
     std::string line(text.substr(0, longest));
@@ -78,16 +86,15 @@ std::string LinkSignal::text() const {
 }
 
 std::uint16_t request_kind(Verb verb) {
+    static const auto kinds = kinds_of_calls("");
     const auto place = static_cast<std::size_t>(verb);
-    return place < request_names.size() ? world::message_kind(request_names[place])
-                                        : sim::PayloadTraits<HttpRequest>::kind;
+    return place < kinds.size() ? kinds[place] : sim::PayloadTraits<HttpRequest>::kind;
 }
 
 std::uint16_t response_kind(Verb verb) {
+    static const auto kinds = kinds_of_calls("-reply");
     const auto place = static_cast<std::size_t>(verb);
-    return place < request_names.size()
-               ? world::message_kind(std::string(request_names[place]) + "-reply")
-               : sim::PayloadTraits<HttpResponse>::kind;
+    return place < kinds.size() ? kinds[place] : sim::PayloadTraits<HttpResponse>::kind;
 }
 
 std::vector<world::MessageKind> message_kinds() {
@@ -112,10 +119,14 @@ namespace lockstep::sim {
 
 using services::lockstepd::PeerFrame;
 
-std::uint16_t PayloadTraits<PeerFrame>::kind_of(const PeerFrame& frame) {
+[[gnu::flatten]] std::uint16_t PayloadTraits<PeerFrame>::kind_of(const PeerFrame& frame) {
+    // Skips what read_heading reads, and the group. This runs several times for each frame.
     Reader in(frame.bytes.bytes());
-    (void)services::lockstepd::read_heading(in);
-    (void)in.varint();  // the group
+    (void)in.raw(4 + 8);
+    (void)in.varint();
+    (void)in.raw(4 + 4);
+    (void)in.varint();
+    (void)in.varint();
     const std::uint8_t content = in.u8();
     return static_cast<std::uint16_t>(content == 0 ? world::RaftFamily + in.u8()
                                                    : kind + content - 1);

@@ -47,6 +47,7 @@ struct Scene {
     const node::Config config;         ///< for all servers, without id and address
     const std::uint64_t fewest_calls;  ///< the lowest limit of open calls
     Weather weather;
+    AnswerCache answers;
     HttpAudit audit;
     Evidence evidence{*this};
     Claims claims;

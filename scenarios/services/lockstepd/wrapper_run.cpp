@@ -91,7 +91,7 @@ bool WrapperRun::on_response(const HttpResponse& response) {
     const auto found = connections_.find(response.id);
     if (found == connections_.end()) return false;
     finish(response.id,
-           for_holder(read_answer(found->second.verb, response.status, response.body)));
+           for_holder(scene_.answers.read(found->second.verb, response.status, response.body)));
     return true;
 }
 

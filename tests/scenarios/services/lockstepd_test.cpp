@@ -181,6 +181,20 @@ TEST_CASE("lockstepd: a user's service of this name keeps it, and gets no shards
           "lockstepd lockstep-early lockstep-lockstepd cluster.shards");
 }
 
+TEST_CASE("lockstepd: a remembered answer counts only for the same call, status and body") {
+    using services::lockstepd::Verb;
+    services::lockstepd::AnswerCache answers;
+    // More bodies than the cache has room for, so that some share a place.
+    for (int n = 0; n < 1'000; ++n) {
+        const std::string error = std::to_string(n);
+        const std::string body = R"({"acquired":false,"error":")" + error + "\"}";
+        CHECK(answers.read(Verb::Acquire, 409, body).error == error);
+        CHECK_FALSE(answers.read(Verb::Acquire, 504, body).flaw.empty());
+        CHECK(answers.read(Verb::Acquire, 409, body).flaw.empty());
+        CHECK_FALSE(answers.read(Verb::Release, 409, body).flaw.empty());
+    }
+}
+
 TEST_CASE("lockstepd: the simulated client notices a body that is not as documented") {
     using services::lockstepd::read_answer;
     const auto flawed = [](int status, const char* body) {
