@@ -1,6 +1,7 @@
 // Measures whole runs, with all properties and the digest.
 //   bench_whole_run idle|load|commits [SIMULATED_SECONDS]
 //   bench_whole_run long [SIMULATED_HOURS]  compares the first hour of `load` with later hours
+//   bench_whole_run aging [SIMULATED_HOURS] `load`, with a callgrind profile of each hour
 //   bench_whole_run herd [WAITERS]          WAITERS sessions wait for one lock, again and again
 //   bench_whole_run chaos [SEEDS]           the scenario `chaos` at its default size
 // Prints one line of KEY=VALUE pairs. `commits` is `load` with a log of the run, to count the
@@ -23,6 +24,14 @@
 #include <string_view>
 #include <sys/resource.h>
 #include <variant>
+
+#if __has_include(<valgrind/callgrind.h>)
+#include <valgrind/callgrind.h>
+#else
+#define CALLGRIND_START_INSTRUMENTATION
+#define CALLGRIND_STOP_INSTRUMENTATION
+#define CALLGRIND_DUMP_STATS
+#endif
 
 namespace {
 
@@ -138,9 +147,33 @@ int long_run(std::uint64_t hours) {
     rusage usage{};
     getrusage(RUSAGE_SELF, &usage);
     fmt::print(
-        "hours={} cpu_s={:.1f} first_hour_s={:.2f} ten_hours_s={:.2f} hundredths={:.0f} "
+        "hours={} cpu_s={:.1f} first_hour_s={:.2f} ten_hours_s={:.2f} "
         "resident_kib={}",
-        hours, used() - start, first, ten, first > 0 ? 100 * ten / first : 0, usage.ru_maxrss);
+        hours, used() - start, first, ten, usage.ru_maxrss);
+    return finish(held(outcome));
+}
+
+/// Lets `callgrind --instr-atstart=no` count 30 seconds in the middle of each simulated hour, and
+/// write one profile for each hour. To count all of ten hours would take callgrind hours.
+int aging_run(std::uint64_t hours) {
+    constexpr std::uint64_t hour = 3600;
+    constexpr std::uint64_t sample = 30;
+    const scenario::Scenario scenario = load(seconds(static_cast<std::int64_t>(hours * hour)));
+    std::uint64_t second = 0;
+    harness::RunOptions options;
+    options.stop = [&second] {
+        const std::uint64_t in_hour = second++ % hour;
+        if (in_hour == hour / 2) {
+            CALLGRIND_START_INSTRUMENTATION;
+        }
+        if (in_hour == hour / 2 + sample) {
+            CALLGRIND_DUMP_STATS;
+            CALLGRIND_STOP_INSTRUMENTATION;
+        }
+        return false;
+    };
+    const auto outcome = harness::run(scenario, 1, options);
+    fmt::print("hours={}", hours);
     return finish(held(outcome));
 }
 
@@ -192,7 +225,7 @@ int chaos_runs(std::uint64_t seeds) {
 int usage() {
     fmt::print(stderr,
                "usage: bench_whole_run idle|load|commits [SIMULATED_SECONDS]\n"
-               "       bench_whole_run long [SIMULATED_HOURS]\n"
+               "       bench_whole_run long|aging [SIMULATED_HOURS]\n"
                "       bench_whole_run herd [WAITERS]\n"
                "       bench_whole_run chaos [SEEDS]\n");
     return 2;
@@ -203,12 +236,13 @@ int usage() {
 int main(int argc, char** argv) {
     if (argc < 2 || argc > 3) return usage();
     const std::string_view what = argv[1];
-    const auto size = number(argc > 2 ? argv[2] : what == "long" ? "24" : "600");
+    const auto size = number(argc > 2 ? argv[2] : what == "long" || what == "aging" ? "24" : "600");
     if (!size || *size == 0 || *size > 1'000'000) return usage();
     const auto span = seconds(static_cast<std::int64_t>(*size));
     if (what == "idle") return one_run(idle(span), false);
     if (what == "load" || what == "commits") return one_run(load(span), what == "commits");
     if (what == "long") return long_run(*size);
+    if (what == "aging") return aging_run(*size);
     if (what == "herd") return herd_run(*size);
     if (what == "chaos") return chaos_runs(*size);
     return usage();

@@ -88,7 +88,7 @@ const std::vector<Guest>& guests() {
         {"fmt/", {}},  // whoever includes format.h compiles fmt's formatting again, for seconds
         {"boost/", {"sim/fiber"}},
         {"sanitizer/", {"sim/fiber"}},
-        {"valgrind/", {"sim/fiber"}},
+        {"valgrind/", {"sim/fiber", "bench/"}},
         {"cxxabi.h", {"sim/fiber", "harness/crash_place"}},
         {"backtrace.h", {"harness/crash_place"}},
         {"link.h", {"harness/crash_trap"}},
