@@ -166,15 +166,6 @@ if(NOT LOCKSTEP_LTO)
   endforeach()
 endif()
 
-# -O1 inlines only the smallest functions, and with their assertions, not even those of std::span
-# and std::vector. Runs spend most of their steps in these libraries.
-if(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  foreach(name IN ITEMS raft lock server node services_lockstepd)
-    target_compile_options(lockstep_${name} PRIVATE -finline-small-functions -fpartial-inlining
-      --param=early-inlining-insns=14)
-  endforeach()
-endif()
-
 lockstep_link_time_optimised(lockstep_base lockstep_sim)
 # Most steps of a run happen in these libraries, and many of their calls are short.
 if(LOCKSTEP_LTO AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
