@@ -163,6 +163,7 @@ sim::Rhythm rhythm_of(const Resolved& r) {
          "session-opened", "session-ended", "granted", "queued", "cancel-sent", "hold-ended",
          "delay-started", "leases-checkpointed", "checkpoint-cleared", "lease-inherited",
          "renewal-answered", "limit-met", "write-accepted"}};
+    rhythm.message_patterns = may_be_own_service(r.service);
     if (!r.has_groups()) return rhythm;
     for (int i = 0; i < 4; ++i) {
         rhythm.election_steps.insert(rhythm.election_steps.end(),

@@ -129,15 +129,147 @@ public:
         }
     }
 
+    /// Processes are back within milliseconds, so the answers to the calls of one life reach the
+    /// next life.
+    void quick_restarts() {
+        for (std::uint64_t left = 1 + rng_.below(2); left > 0; --left) {
+            const Duration start = up_to(in_.to * 3 / 4);
+            const Duration span = rhythm_.election * 3 + up_to(rhythm_.election * 6);
+            const bool of_client = one_in(4) && !in_.clients.empty();
+            const Aim aim = of_client ? client() : server();
+            if (one_in(4))
+                restarts_after_sending(aim, of_client ? in_.from_clients : in_.between_servers,
+                                       start, span);
+            else
+                restart_loop(aim, start, span);
+            hold_up_answers(aim, start, span);
+        }
+    }
+
+    /// No message of one kind arrives for many elections. Meanwhile a server may fail, because
+    /// votes and snapshots are needed only then.
+    void lost_kind() {
+        const Duration start = up_to(in_.to / 2);
+        const Duration span = rhythm_.election * 5 + up_to(in_.to / 2);
+        for (Fault& fault : on_one_kind(FaultKind::Loss)) {
+            fault.ppm = always;
+            fault.start = start;
+            add(fault, span);
+        }
+        for (std::uint64_t left = rng_.below(3); left > 0; --left) {
+            Fault fault = outage(one_in(2) ? leader() : server());
+            fault.start = start + up_to(span / 2);
+            add(fault, up_to(rhythm_.election * 3));
+        }
+    }
+
+    /// Messages from before and during an outage arrive after it, in another term or life. The
+    /// network either repeats them, or holds them until their senders have sent them again.
+    void late_copies() {
+        for (std::uint64_t left = 1 + rng_.below(3); left > 0; --left) {
+            const Duration start = up_to(in_.to * 3 / 4);
+            const Duration span = milliseconds(1) + up_to(rhythm_.election * 3);
+            const Duration late = rhythm_.election + up_to(rhythm_.election * 5);
+            for (Fault& fault : on_one_kind(one_in(3) ? FaultKind::Delay : FaultKind::Duplicate)) {
+                if (fault.kind == FaultKind::Delay)
+                    fault.amount = std::min(late, seconds(20));
+                else
+                    fault.ppm = always;
+                fault.start = start;
+                add(fault, span);
+            }
+            Fault fault = outage(one_in(2) ? leader() : server());
+            fault.start = start + up_to(span);
+            add(fault, up_to(rhythm_.election * 2));
+        }
+    }
+
 private:
+    static constexpr std::int64_t always = 1'000'000;  ///< a chance, in parts per million
+
+    Duration moment() { return milliseconds(1) + up_to(milliseconds(20)); }
+
+    void restart_loop(const Aim& aim, Duration start, Duration span) {
+        Fault fault;
+        fault.kind = FaultKind::CrashLoop;
+        fault.aim = aim;
+        fault.start = start;
+        fault.amount = moment();
+        fault.period = fault.amount + whole_ms(rhythm_.election / 4) + milliseconds(1);
+        fault.period += up_to(rhythm_.election);
+        add(fault, span);
+    }
+
+    void restarts_after_sending(const Aim& aim, const std::vector<std::string>& kinds,
+                                Duration start, Duration span) {
+        if (kinds.empty()) return;
+        for (std::uint64_t left = 2 + rng_.below(6); left > 0; --left) {
+            Fault fault;
+            fault.kind = one_in(2) ? FaultKind::CrashKill : FaultKind::CrashPower;
+            fault.aim = aim;
+            fault.trigger = Trigger{Trigger::On::Message, pick(kinds), aim, 1};
+            fault.start = start + up_to(span);
+            add(fault, moment());
+        }
+    }
+
+    /// A restart loses what an ordered link still carries. So only slow disks at the servers let an
+    /// answer outlive its caller on both kinds of links.
+    void hold_up_answers(const Aim& caller, Duration start, Duration span) {
+        Fault fault;
+        fault.start = start;
+        if (one_in(2)) {
+            fault.kind = FaultKind::DiskSlow;
+            fault.amount = milliseconds(1) + up_to(rhythm_.election);
+            for (const std::string& name : in_.servers) {
+                fault.aim = {Aim::By::Process, name};
+                if (fault.aim != caller) add(fault, span);
+            }
+            return;
+        }
+        fault.kind = FaultKind::Delay;
+        fault.aim = caller;
+        fault.direction = Direction::In;
+        fault.amount = milliseconds(1) + up_to(std::min(rhythm_.election * 3, seconds(20)));
+        add(fault, span);
+    }
+
+    /// Returns faults for one kind of message, without their times and amounts. They concern one
+    /// process, or all that send such messages or get them.
+    FaultPlan on_one_kind(FaultKind kind) {
+        const bool of_clients = one_in(3) && !in_.clients.empty();
+        const bool outward = one_in(2);
+        const auto& kinds = !of_clients ? in_.between_servers
+                            : outward   ? in_.from_clients
+                                        : in_.to_clients;
+        if (kinds.empty()) return {};
+        Fault fault;
+        fault.kind = kind;
+        fault.message = pick(kinds);
+        fault.direction = outward ? Direction::Out : Direction::In;
+        if (!of_clients) fault.peers = {"servers"};
+        if (one_in(2)) {
+            fault.aim = of_clients ? client() : one_in(2) ? leader() : server();
+            return {fault};
+        }
+        FaultPlan faults;
+        for (const std::string& name : of_clients ? in_.clients : in_.servers) {
+            fault.aim = {Aim::By::Process, name};
+            faults.push_back(fault);
+        }
+        return faults;
+    }
+
     template <class List>
     const typename List::value_type& pick(const List& list) {
         return list[rng_.below(list.size())];
     }
+    static Duration whole_ms(Duration span) { return milliseconds(span.ns / milliseconds(1).ns); }
     Duration up_to(Duration most) {
         return milliseconds(rng_.between(std::int64_t{0}, most.ns / milliseconds(1).ns));
     }
     Aim server() { return {Aim::By::Process, pick(in_.servers)}; }
+    Aim client() { return {Aim::By::Process, pick(in_.clients)}; }
     Aim leader() {
         return std::ranges::count(in_.roles, "leader") > 0 ? Aim{Aim::By::Role, "leader"}
                                                            : server();
@@ -201,6 +333,10 @@ SwarmPlan draw_patterns(const SwarmInput& input, const Rhythm& rhythm) {
 
                                          Named{"one kind of message", &Pattern::one_message},
                                          Named{"a disk that forgets", &Pattern::amnesia}};
+    static constexpr std::array message_patterns{
+        Named{"quick restarts", &Pattern::quick_restarts},
+        Named{"one kind of message is lost for long", &Pattern::lost_kind},
+        Named{"late copies", &Pattern::late_copies}};
     FaultPlan lasting;
     Pattern last(input, rhythm, "lasting together", lasting);
     SwarmInput before = input;
@@ -221,6 +357,13 @@ SwarmPlan draw_patterns(const SwarmInput& input, const Rhythm& rhythm) {
         add(named.name, faults);
     }
     add("lasting together", lasting);
+    if (!rhythm.message_patterns) return plan;
+    for (const Named& named : message_patterns) {
+        FaultPlan faults;
+        Pattern pattern(before, rhythm, named.name, faults);
+        if (pattern.one_in(4)) (pattern.*named.draw)();
+        add(named.name, faults);
+    }
     return plan;
 }
 

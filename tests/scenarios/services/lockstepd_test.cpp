@@ -14,6 +14,7 @@
 #include "scenarios/services/none/no_lock.hpp"
 #include "sim/fiber.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/first_patterns.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -71,7 +72,8 @@ TEST_CASE("lockstepd: a connection over datagrams that ends is a reset") {
     // The leader sends a snapshot on a connection to a follower's former life, and must repeat it.
     const auto storm = harness::load_scenario("lockstepd-storm", {});
     REQUIRE(storm);
-    const harness::Outcome outcome = harness::run(storm.value(), 701'709);
+    const harness::Outcome outcome =
+        harness::run(test::without_message_patterns(storm.value(), 701'709), 701'709);
     CHECK(times(outcome, Mark::ConnectionReset) > 0);
     CHECK(outcome.reports.at(static_cast<std::size_t>(PropertyId::Cost1)).violations == 0);
 }
