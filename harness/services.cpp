@@ -12,6 +12,7 @@
 #include "scenarios/scenario_values.hpp"
 #include "scenarios/services/kv/library.hpp"
 #include "scenarios/services/raft/raft_service.hpp"
+#include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/world/payloads.hpp"
 
 #include <fmt/core.h>
@@ -46,6 +47,7 @@ ServiceEntry raft() {
     add(scenario::client_requests, Way::FromClients);
     add(scenario::client_replies, Way::ToClients);
     entry.face.roles.assign(scenario::role_names.begin(), scenario::role_names.end());
+    entry.face.settings = {services::pre_vote};
     entry.face.reports_leaders = true;
     entry.face.reports_grants = true;
     return entry;

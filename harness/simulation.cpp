@@ -11,6 +11,7 @@
 #include "scenarios/services/lockstepd/restore.hpp"
 #include "scenarios/services/lockstepd/rude_settings.hpp"
 #include "scenarios/services/raft/operator.hpp"
+#include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/workloads/client_program.hpp"
 #include "scenarios/world/mailer_program.hpp"
 #include "scenarios/world/resource_program.hpp"
@@ -149,6 +150,9 @@ bool survives_restore(properties::PropertyId id) {
 bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id) {
     const ServiceEntry& service = *find_service(settings.service);
     if (restores(settings)) return survives_restore(id);
+    // Without pre-votes, any server that comes back may depose the leader.
+    if (id == properties::PropertyId::Avail2 && service.name == "raft")
+        return services::pre_vote.in(settings);
     if (service.built_in_as != "lockstepd" || id != properties::PropertyId::Wake2)
         return has_evidence(service, id);
     if (services::lockstepd::crowds.in(settings)) return false;  // they disturb each waiter
@@ -313,7 +317,8 @@ properties::Setup Simulation::setup() const {
         setup.request_time = longest_request(settings_);
     setup.tail_entries = settings_.tail_entries;
     setup.large_table = settings_.large_table;
-    setup.leaders_make_way = bound_raft(settings_.service) == nullptr;
+    setup.leaders_make_way = bound_raft(settings_.service) == nullptr &&
+                             (settings_.service != "raft" || services::pre_vote.in(settings_));
     setup.vote_time = settings_.server_link.delay.max * 2 + settings_.disk.sync_max;
     setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
     setup.entry_time =

@@ -9,6 +9,7 @@ server::Config server_settings(const scenario::Resolved& settings) {
     config.raft.election_min = settings.election_min;
     config.raft.election_max = settings.election_max;
     config.raft.heartbeat = settings.heartbeat;
+    config.raft.pre_vote = pre_vote.in(settings);
     config.snapshot_every = settings.snapshot_every;
     config.raft.max_entries_per_append = settings.append_entries;
     config.hold_max = settings.hold_max;

@@ -3,8 +3,12 @@
 #include "core/base/prng.hpp"
 #include "core/server/server.hpp"
 #include "scenarios/resolve.hpp"
+#include "scenarios/world/guest_settings.hpp"
 
 namespace lockstep::services {
+
+inline constexpr world::Setting<bool> pre_vote{
+    "pre_vote", true, "servers ask for pre-votes before they raise their term"};
 
 /// The scenario's settings for a server, without its id and its peers.
 server::Config server_settings(const scenario::Resolved& settings);
