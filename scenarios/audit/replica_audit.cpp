@@ -17,11 +17,27 @@ ReplicaAudit::ReplicaAudit(const raft::Replica& replica)
 
 void ReplicaAudit::before(NodeId from, const raft::Message& message) {
     const auto* request = std::get_if<raft::VoteRequest>(&message);
-    if (request == nullptr || request->pre) return;
+    if (request == nullptr) return;
+    const bool older = std::pair(request->last_term, request->last_index) <
+                       std::pair(replica_.log().last_term(), replica_.last_index());
     const raft::HardState vote{request->term, from};
-    if (vote != hard_ && std::pair(request->last_term, request->last_index) <
-                             std::pair(replica_.log().last_term(), replica_.last_index()))
+    if (request->pre && older)
+        behind_ = from;
+    else if (request->pre)
+        deserving_.insert(from);
+    else if (older && vote != hard_)
         undeserved_ = vote;
+}
+
+/// A pre-vote says that the server would get the vote (§9.6). Otherwise a server that cannot win
+/// raises the term, and spoils the campaigns of those that can.
+void ReplicaAudit::sent(NodeId to, const raft::Message& message) {
+    const auto* reply = std::get_if<raft::VoteReply>(&message);
+    if (reply == nullptr || !reply->pre) return;
+    const bool may_answer_earlier_request = deserving_.erase(to) > 0;
+    LOCKSTEP_DEMAND("pre-vote-needs-complete-log",
+                    !reply->granted || to != behind_ || may_answer_earlier_request,
+                    "it grants a pre-vote to server {}, whose log is older than its own", to.value);
 }
 
 void ReplicaAudit::wrote(const raft::Persist& persist) {
@@ -38,6 +54,7 @@ void ReplicaAudit::stepped() {
                     "it votes in term {} for a server whose log is older than its own",
                     hard_.term.value);
     undeserved_.reset();
+    behind_ = {};
     const auto* leader = std::get_if<raft::Leader>(&replica_.role());
     if (leader != nullptr && led_ == replica_.term()) {
         LOCKSTEP_DEMAND("commit-needs-own-term",

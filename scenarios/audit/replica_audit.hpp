@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 
 namespace lockstep::audit {
 
@@ -16,6 +17,7 @@ public:
     void before(NodeId from, const raft::Message& message);
     void synced(PersistId id) { durable_ = id; }
     void wrote(const raft::Persist& persist);
+    void sent(NodeId to, const raft::Message& message);
     void stepped();
 
 private:
@@ -39,6 +41,9 @@ private:
     std::uint64_t context_ = 0;  ///< of the newest request for a confirmation
     /// The vote that this step must not cast, because the candidate's log is older.
     std::optional<raft::HardState> undeserved_;
+    NodeId behind_;  ///< asks for a pre-vote in this step, with an older log
+    /// Servers that asked for a pre-vote with a complete log, and have no answer yet.
+    std::set<NodeId> deserving_;
 };
 
 /// Checks that a message keeps the sizes that the settings allow.

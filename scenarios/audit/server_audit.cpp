@@ -33,7 +33,10 @@ void ServerAudit::before(const server::Input& input, LocalTime now) {
 
 void ServerAudit::after(const server::Effects& effects, LocalTime now) {
     for (const raft::Persist& persist : effects.persist) replica_.wrote(persist);
-    for (const raft::Send& send : effects.to_peers) check_size(send.message, config_.raft);
+    for (const raft::Send& send : effects.to_peers) {
+        check_size(send.message, config_.raft);
+        replica_.sent(send.to, send.message);
+    }
     replica_.stepped();
     events_.after(effects);
     if (!effects.events.empty()) follow_log(effects);

@@ -54,6 +54,25 @@ TEST_CASE("audit: a server must store its vote") {
           "disk-and-memory-agree");
 }
 
+TEST_CASE("audit: a pre-vote needs a complete log") {
+    const auto grants = [](server::Effects& effects) {
+        std::get<raft::VoteReply>(effects.to_peers.at(0).message).granted = true;
+    };
+    const auto objection = [](LogIndex last, auto&& tamper) {
+        Audited voter;
+        raft::AppendRequest append;
+        append.term = Term(1);
+        append.entries.push_back({LogIndex(1), Term(1), {}});
+        voter.step(server::PeerMessage{NodeId(2), append}, {}, untouched);
+        voter.step(server::Persisted{voter.effects.persist.back().id}, {}, untouched);
+        const raft::VoteRequest request{Term(2), last, Term(last.value), true};
+        return voter.step(server::PeerMessage{NodeId(2), request}, {}, tamper);
+    };
+    CHECK(objection(LogIndex(0), untouched).empty());
+    CHECK(objection(LogIndex(1), grants).empty());
+    CHECK(objection(LogIndex(0), grants) == "pre-vote-needs-complete-log");
+}
+
 TEST_CASE("audit: a request gets one answer, which need not come in the same step") {
     const server::Input open = server::ClientRequest{NodeId(9), wire::Open{}};
     const LocalTime later = LocalTime() + seconds(3);
