@@ -178,7 +178,11 @@ void ContentionMeter::report(Exercise& exercise) const {
 
 ExerciseMeter::ExerciseMeter(const scenario::Resolved& settings, bool random_faults,
                              world::Observer* next)
-    : work_(settings, random_faults), contention_(settings), next_(next) {
+    : work_(settings, random_faults),
+      stalls_(settings),
+      warns_of_stalls_(!random_faults || !stalls_.applies()),
+      contention_(settings),
+      next_(next) {
     if (settings.clients.empty()) return;
     if (!random_faults && !settings.plan.empty()) strength_.emplace(settings);
     if (random_faults && settings.faults_for < takeover_time(settings))
@@ -188,6 +192,10 @@ ExerciseMeter::ExerciseMeter(const scenario::Resolved& settings, bool random_fau
 Exercise ExerciseMeter::exercise() const {
     Exercise exercise;
     work_.report(exercise);
+    if (!warns_of_stalls_) {
+        exercise.idle = {};
+        exercise.idle_from = {};
+    }
     if (strength_) strength_->report(exercise);
     // A delay that stops all work is not too small.
     if (exercise.idle > Duration{} && exercise.weakness == Weakness::SmallDelay)
@@ -206,6 +214,7 @@ bool ExerciseMeter::ignores_kind(std::size_t kind) const {
 
 void ExerciseMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
     work_.on(stamp, event);
+    stalls_.on(stamp, event);
     contention_.on(stamp, event);
     if (strength_) strength_->on(stamp, event);
     if (next_ != nullptr) next_->on_event(stamp, event);
@@ -213,6 +222,7 @@ void ExerciseMeter::on_event(const world::Stamp& stamp, const events::Event& eve
 
 void ExerciseMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
     work_.on(stamp, event);
+    stalls_.on(stamp, event);
     if (strength_) strength_->on(stamp, event);
     if (next_ != nullptr) next_->on_world_event(stamp, event);
 }

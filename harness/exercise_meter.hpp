@@ -2,6 +2,7 @@
 
 #include "core/base/flat_map.hpp"
 #include "harness/run.hpp"
+#include "harness/stall_check.hpp"
 #include "harness/strength_meter.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
@@ -64,6 +65,7 @@ public:
 
     /// The run must have finished.
     Exercise exercise() const;
+    const StallCheck& stalls() const { return stalls_; }
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
@@ -76,6 +78,10 @@ public:
 
 private:
     WorkMeter work_;
+    StallCheck stalls_;
+    /// Random faults leave dead holders and unused grants behind. Only `stalls_` can tell the time
+    /// that these explain.
+    bool warns_of_stalls_;
     ContentionMeter contention_;
     std::optional<StrengthMeter> strength_;  ///< absent if there are no faults, or random ones
     Duration needed_faults_for_;  ///< zero unless random faults end too early for a takeover

@@ -32,6 +32,7 @@ Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOpt
     }
     watched.stop_following();
     simulation.report(outcome);
+    meter.stalls().amend(outcome.reports);
     if (outcome.end == End::Finished) outcome.exercise = meter.exercise();
     return outcome;
 }

@@ -128,7 +128,9 @@ constexpr std::array<Description, property_count> descriptions{
          "when all faults are over, the lock of a dead holder becomes free in time", majority,
          server_disks, server_rates),
     make(PropertyId::Live4, "LIVE-4", "NothingStuck",
-         "at the end of a run, a fresh client can acquire every lock", majority, server_disks),
+         "workers get to work beside a healthy service, and at the end a fresh client can acquire "
+         "every lock",
+         majority, server_disks),
     make(PropertyId::Live5, "LIVE-5", "ServedInTime",
          "no client waits for a lock longer than workload.served_within, whatever goes wrong"),
     make(PropertyId::Time1, "TIME-1", "LeaseEnds",

@@ -180,6 +180,29 @@ void tell_repeated_effect(Telling& t) {
     t.decide(t.at);
 }
 
+/// Shows the last request of the worker that the evidence names, and what became of it.
+void tell_stalled_work(Telling& t) {
+    const std::vector<sim::ProcessId> named = processes_in(t.log.outcome(), t.violation.evidence);
+    if (named.empty()) return;
+    const sim::ProcessId worker = named.front();
+    const Place asked = last_of<events::AcquireCalled>(t, worker, t.at);
+    if (asked == nowhere) return;
+    t.step(asked, Rank::Needed);
+    t.step(last_of<events::WriteSent>(t, worker, t.at), Rank::Linked);
+    t.troubles({worker}, asked, t.at, Rank::Linked);
+    t.elections(asked, t.at, Rank::Linked);
+    show_recent<events::AcquireReturned>(t, worker, 2);
+    const auto* request = t.log.event<events::AcquireCalled>(asked);
+    const auto is_answer = [&](const auto& e, Place place) {
+        return place > asked && e.session == request->session && e.seq == request->seq;
+    };
+    if (t.last<events::AcquireReturned>(t.at, is_answer) != nowhere) return;
+    if (t.last<events::Queued>(t.at, is_answer) == nowhere &&
+        t.last<events::Granted>(t.at, is_answer) == nowhere)
+        add_fact(t, fmt::format("The service neither queued nor granted its request of {}.",
+                                t.words.when(asked)));
+}
+
 struct OwnKind {
     properties::PropertyId id;
     std::string_view kind;
@@ -197,6 +220,7 @@ bool tell_own_kind(Telling& t) {
         {Id::Lock6, "answers-disagree", tell_repeated_effect},
         {Id::Avail1, "renewal-refused", tell_refused_renewal},
         {Id::Avail1, "usually-late", tell_late_answer},
+        {Id::Live4, "work-stalls", tell_stalled_work},
         {Id::Grant2, "false-limit", tell_false_limit},
         {Id::Cost1, "snapshots-to-dead-server", tell_snapshots_to_dead},
         {Id::Cost1, "snapshot-to-healthy-server", tell_needless_snapshot},

@@ -1,0 +1,79 @@
+#pragma once
+
+#include "core/base/flat_map.hpp"
+#include "properties/property.hpp"
+#include "scenarios/resolve.hpp"
+#include "scenarios/world/recorder.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+namespace lockstep::harness {
+
+/// The kind `work-stalls` of LIVE-4: workers ask for locks beside a healthy service, and for a long
+/// time none of them gets to work. Only here can a run fail although each single answer was true
+/// and in time.
+///
+/// A *gap* is a time without work in which no fault is active, each group keeps its leader, and no
+/// rude client holds a lock. A gap ends with work, or with an event that could excuse its absence.
+/// The check spans all groups and knows the workload, so it is no part of properties::Suite.
+class StallCheck {
+public:
+    explicit StallCheck(const scenario::Resolved& settings);
+
+    /// False for other services than Lockstep's own, and for settings that can prevent all work.
+    bool applies() const { return applies_; }
+
+    void on(const world::Stamp& stamp, const events::Event& event);
+    void on(const world::Stamp& stamp, const sim::WorldEvent& event);
+    /// Adds the first stall to the report of LIVE-4.
+    void amend(std::vector<properties::Report>& reports) const;
+
+private:
+    using Session = std::pair<std::uint32_t, SessionId>;  ///< with its group
+    /// A grant in the lock table, or a lock delay.
+    struct Hold {
+        Session session;
+        sim::SimTime since;
+        bool rude = false;
+    };
+    struct Request {
+        sim::ProcessId worker;
+        LockId lock;
+        sim::SimTime at;
+    };
+
+    bool is_worker(sim::ProcessId process) const;
+    bool healthy() const;
+    void follow_leaders(const world::Stamp& stamp, const events::Event& event);
+    void follow_table(const world::Stamp& stamp, const events::Event& event);
+    void follow_worker(const world::Stamp& stamp, const events::Event& event);
+    void end_session(const world::Stamp& stamp, const events::SessionEnded& ended);
+    void forget_waits(sim::ProcessId worker);
+    /// Judges the gap that ends now. The next one begins with `resume`.
+    void end_gap(const world::Stamp& stamp);
+    void resume(sim::SimTime now);
+    Duration excused_by_holds(sim::SimTime now) const;
+
+    const scenario::Resolved& settings_;
+    const bool applies_;
+    const Duration limit_;
+
+    bool over_ = false;  ///< the workers were told to stop, or an assumption is broken
+    int faults_ = 0;
+    std::set<std::pair<sim::ProcessId, sim::ProcessId>> troubled_;  ///< links; disks have no peer
+    std::vector<sim::ProcessId> leaders_;                           ///< by group; zero if none
+    std::set<Session> sessions_of_workers_;
+    FlatMap<LockId, Hold> holds_;
+    std::vector<Request> waits_;  ///< open acquires of workers
+
+    std::optional<sim::SimTime> since_;  ///< the beginning of the gap; absent unless healthy
+    int attempts_ = 0;                   ///< acquires of workers that have ended in this gap
+    Request last_attempt_;
+    std::optional<properties::Violation> stall_;
+};
+
+}  // namespace lockstep::harness
