@@ -39,8 +39,9 @@ Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOpt
     }
     watched.stop_following();
     simulation.report(outcome);
-    if (outcome.end == End::Finished && !simulation.is_scheduled())
-        outcome.exercise = meter.exercise();
+    if (simulation.is_scheduled()) return outcome;
+    meter.stalls().amend(outcome.reports);
+    if (outcome.end == End::Finished) outcome.exercise = meter.exercise();
     return outcome;
 }
 
