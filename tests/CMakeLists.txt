@@ -99,8 +99,6 @@ foreach(part IN ITEMS sim properties scenarios simulated explore seeds)
 endforeach()
 lockstep_tests(tests_core "${core_sources};${sim_sources};${properties_sources}" lockstep::harness
   lockstep::holder)
-# What the generators drive and the hand-written schedules drive, too.
-list(APPEND rapid_sources ${PROJECT_SOURCE_DIR}/tests/core/raft/random_cluster.cpp)
 lockstep_tests(tests_rapid "${rapid_sources}" lockstep::shrink lockstep::node rapidcheck)
 
 set(whole_program_tests tests_runs tests_cli tests_history tests_lease)

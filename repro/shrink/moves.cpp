@@ -9,6 +9,7 @@
 #include "repro/shrink/search.hpp"
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <functional>
 #include <optional>
@@ -84,65 +85,100 @@ std::size_t count_moves(const Scenario& scenario, std::uint64_t seed) {
     return services::adversary::moves_of(harness::resolve(scenario, seed)).size();
 }
 
-void Search::shrink_moves() {
-    Moves moves = services::adversary::moves_of(harness::resolve(current_, seed_));
-    current_ = with_moves(current_, moves);
-    // Tries the lists from `next` on. After one was taken, it tries the same number again.
-    const auto try_each = [&](const std::function<std::optional<Moves>(std::size_t)>& list) {
-        bool any = false;
-        for (std::size_t next = 0; !over();) {
-            std::deque<Scenario> scenarios;
-            std::vector<Moves> lists;
-            std::vector<Trial> trials;
-            while (lists.size() < lists_at_once) {
-                auto one = list(next + lists.size());
-                if (!one) break;
-                trials.push_back({&scenarios.emplace_back(with_moves(current_, *one)), seed_});
-                lists.push_back(*std::move(one));
-            }
-            if (lists.empty()) break;
-            const auto taken = take_first(trials);
-            next += taken.value_or(lists.size());
-            if (!taken) continue;
-            if (lists[*taken].size() == moves.size()) ++next;
-            any = any || lists[*taken] != moves;
-            moves = std::move(lists[*taken]);
-        }
-        return any;
-    };
-    const auto try_each_move = [&](const std::function<Moves(std::size_t)>& change) {
+/// Holds the shortest list that still fails.
+class Search::MoveList {
+public:
+    explicit MoveList(Search& search)
+        : search_(search),
+          moves_(services::adversary::moves_of(harness::resolve(search.current_, search.seed_))),
+          prng_(search.seed_) {
+        search.current_ = with_moves(search.current_, moves_);
+    }
+
+    // Each returns true if it has changed the list.
+    bool remove();
+    bool simplify();
+    bool guess();
+
+private:
+    bool try_each(const std::function<std::optional<Moves>(std::size_t)>& list);
+    bool try_each_move(const std::function<Moves(std::size_t)>& change) {
         return try_each([&](std::size_t i) {
-            return i < moves.size() ? std::optional(change(i)) : std::nullopt;
+            return i < moves_.size() ? std::optional(change(i)) : std::nullopt;
         });
-    };
-    Prng prng(seed_);
+    }
+
+    Search& search_;
+    Moves moves_;
+    Prng prng_;
+};
+
+/// Tries list(0), list(1) and so on. After a shorter list was taken, it tries its number again.
+bool Search::MoveList::try_each(const std::function<std::optional<Moves>(std::size_t)>& list) {
+    bool any = false;
+    for (std::size_t next = 0; !search_.over();) {
+        std::deque<Scenario> scenarios;
+        std::vector<Moves> lists;
+        std::vector<Trial> trials;
+        while (lists.size() < lists_at_once) {
+            auto one = list(next + lists.size());
+            if (!one) break;
+            trials.push_back(
+                {&scenarios.emplace_back(with_moves(search_.current_, *one)), search_.seed_});
+            lists.push_back(*std::move(one));
+        }
+        if (lists.empty()) break;
+        const auto taken = search_.take_first(trials);
+        next += taken.value_or(lists.size());
+        if (!taken) continue;
+        if (lists[*taken].size() == moves_.size()) ++next;
+        any = any || lists[*taken] != moves_;
+        moves_ = std::move(lists[*taken]);
+    }
+    return any;
+}
+
+bool Search::MoveList::remove() {
+    bool any = false;
+    for (std::size_t size = (moves_.size() + 1) / 2; size > 0; size /= 2)
+        any |= try_each([&](std::size_t i) {
+            const std::size_t end = moves_.size() - std::min(i * size, moves_.size());
+            const std::size_t from = end - std::min(size, end);
+            return end > 0 ? std::optional(without_range(moves_, from, end - from)) : std::nullopt;
+        });
+    for (const bool until_quiet : {true, false})
+        any |= try_each_move(
+            [&](std::size_t i) { return merged_into_previous(moves_, i, until_quiet); });
+    return any;
+}
+
+bool Search::MoveList::simplify() {
+    bool any = false;
+    for (const auto& plain : {std::pair(&Move::variant, 0U), std::pair(&Move::steps, Move::all)})
+        any |= try_each_move([&](std::size_t i) {
+            Moves changed = moves_;
+            changed[i].*plain.first = plain.second;
+            return changed;
+        });
+    return any;
+}
+
+bool Search::MoveList::guess() {
+    const std::size_t size = moves_.size();
+    return try_each([&](std::size_t i) -> std::optional<Moves> {
+        if (i >= vain_guesses || moves_.size() < size || size < 2) return std::nullopt;
+        return guessed(moves_, search_.current_.cluster.servers, prng_);
+    });
+}
+
+void Search::shrink_moves() {
+    MoveList moves(*this);
     for (bool any = true; any && !over();) {
-        any = false;
-        for (std::size_t size = (moves.size() + 1) / 2; size > 0; size /= 2)
-            any |= try_each([&](std::size_t i) {
-                const std::size_t end = moves.size() - std::min(i * size, moves.size());
-                const std::size_t from = end - std::min(size, end);
-                return end > 0 ? std::optional(without_range(moves, from, end - from))
-                               : std::nullopt;
-            });
-        for (const bool until_quiet : {true, false})
-            any |= try_each_move(
-                [&](std::size_t i) { return merged_into_previous(moves, i, until_quiet); });
-        for (const auto& plain :
-             {std::pair(&Move::variant, 0U), std::pair(&Move::steps, Move::all)})
-            any |= try_each_move([&](std::size_t i) {
-                Moves changed = moves;
-                changed[i].*plain.first = plain.second;
-                return changed;
-            });
+        any = moves.remove();
+        any |= moves.simplify();
         const Scenario before = current_;
         descend(std::array<Stage, 2>{with_smaller_cluster, with_plainer_settings});
-        const std::size_t size = moves.size();
-        any = any || before != current_ || try_each([&](std::size_t i) {
-                  const bool goes_on = i < vain_guesses && moves.size() == size && size > 1;
-                  return goes_on ? std::optional(guessed(moves, current_.cluster.servers, prng))
-                                 : std::nullopt;
-              });
+        any = any || before != current_ || moves.guess();
     }
 }
 

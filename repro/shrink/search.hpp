@@ -45,6 +45,8 @@ protected:
     Candidates::IsValid is_valid_;
 
 private:
+    class MoveList;
+
     std::vector<Candidate> offers_of(Stage stage) const;
 };
 

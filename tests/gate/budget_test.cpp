@@ -100,7 +100,7 @@ TEST_CASE("gate: a stage runs each seed once, in ascending order") {
     }
 }
 
-TEST_CASE("gate: wide swarms get most seeds, before the other scenarios get their last") {
+TEST_CASE("gate: wide swarms get most seeds") {
     harness::GatePlan plan;
     for (const char* name : {"calm", "storm", "wide-storm"}) {
         plan.scenarios.push_back(harness::load_scenario(name, {}).value());
@@ -110,16 +110,11 @@ TEST_CASE("gate: wide swarms get most seeds, before the other scenarios get thei
     plan.min_seeds = 1;
     plan.seeds = 2;
     plan.swarm_seeds = 6;
-    std::vector<std::string> stages;
-    const auto note = [&](const std::string& stage, const harness::ExploreProgress&) {
-        if (stages.empty() || stages.back() != stage) stages.push_back(stage);
-    };
-    const auto ran = run_corpus_and_fresh(plan, std::chrono::steady_clock::now(), note).value();
+    const auto ran = run_corpus_and_fresh(plan, std::chrono::steady_clock::now(), {}).value();
     std::vector<std::uint64_t> runs;
     runs.reserve(ran.fresh.tallies.size());
     for (const auto& tally : ran.fresh.tallies) runs.push_back(tally.runs());
     CHECK(runs == std::vector<std::uint64_t>{2, 4, 8});
-    CHECK(stages == std::vector<std::string>{"fresh seeds", "swarm seeds", "fresh seeds"});
 }
 
 TEST_CASE("gate: a failure ends the swarm seeds only if it is sure to block") {

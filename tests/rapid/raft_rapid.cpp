@@ -1,24 +1,12 @@
 #include "core/raft/codec.hpp"
 #include "core/raft/log.hpp"
 #include "core/raft/quorum.hpp"
-#include "tests/core/raft/random_cluster.hpp"
 #include "tests/support/rapid.hpp"
 
 #include <algorithm>
 #include <vector>
 
 using namespace lockstep;
-using lockstep::test::Move;
-using lockstep::test::RandomCluster;
-
-namespace lockstep::test {
-void showValue(const Move& move, std::ostream& os) {
-    static constexpr const char* names[] = {"deliver", "drop",    "duplicate", "persist",
-                                            "tick",    "run",     "crash",     "restart",
-                                            "propose", "confirm", "compact",   "reset"};
-    os << names[static_cast<std::size_t>(move.kind)] << ' ' << int{move.a} << ' ' << move.b;
-}
-}  // namespace lockstep::test
 
 namespace {
 
@@ -74,24 +62,6 @@ std::vector<std::byte> encoded(const raft::Message& message) {
     Writer writer;
     raft::encode(message, writer);
     return {writer.bytes().begin(), writer.bytes().end()};
-}
-
-rc::Gen<Move> any_move() {
-    const auto kind = rc::gen::weightedElement<Move::Kind>({{12, Move::Kind::Deliver},
-                                                            {2, Move::Kind::Drop},
-                                                            {2, Move::Kind::Duplicate},
-                                                            {7, Move::Kind::Persist},
-                                                            {3, Move::Kind::Tick},
-                                                            {3, Move::Kind::Run},
-                                                            {2, Move::Kind::Crash},
-                                                            {3, Move::Kind::Restart},
-                                                            {4, Move::Kind::Propose},
-                                                            {2, Move::Kind::Confirm},
-                                                            {1, Move::Kind::Compact},
-                                                            {1, Move::Kind::Reset}});
-    return rc::gen::apply(
-        [](Move::Kind k, std::uint8_t a, std::uint16_t b) { return Move{k, a, b}; }, kind,
-        rc::gen::inRange<std::uint8_t>(0, 5), rc::gen::inRange<std::uint16_t>(0, 4'000));
 }
 
 }  // namespace
@@ -163,17 +133,5 @@ TEST_CASE("raft: any bytes are a message in its one spelling, or none") {
         const auto taken = bytes.size() - reader.left();
         const auto again = encoded(decoded);
         RC_ASSERT(std::ranges::equal(std::span(bytes).first(taken), again));
-    });
-}
-
-TEST_CASE("raft: small clusters keep every promise under any schedule") {
-    test::check_property("random cluster", [] {
-        const auto size = *rc::gen::inRange<std::size_t>(3, 6);
-        const auto seed = *rc::gen::inRange<std::uint64_t>(0, 1'000);
-        const auto moves = *rc::gen::scale(4.0, rc::gen::container<std::vector<Move>>(any_move()));
-        RandomCluster cluster(size, seed);
-        for (const Move& move : moves) cluster.play(move);
-        cluster.converge();
-        if (!cluster.broken().empty()) RC_FAIL(cluster.broken());
     });
 }

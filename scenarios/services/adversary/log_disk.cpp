@@ -15,7 +15,8 @@ void LogDisk::open(const raft::Stored& first) {
     ++lives_;
     raft::LogFile::Disk& disk = *this;
     raft::LogFile::Owner& owner = *this;
-    log_.emplace(disk, owner, identity_).open(first);
+    log_ = std::make_unique<raft::LogFile>(disk, owner, identity_);
+    log_->open(first);
     LOCKSTEP_PROMISE(stage_, Raft7, "log-damaged", !refused_,
                      "n{} refuses its log file{}, although its disk kept all synced data",
                      identity_.member.value, stage_.in_shard(identity_.group));

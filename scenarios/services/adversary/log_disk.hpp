@@ -74,7 +74,7 @@ private:
     Folder folder_;
     Folder synced_folder_;
     std::vector<OpenSync> syncs_;
-    std::optional<raft::LogFile> log_;
+    std::unique_ptr<raft::LogFile> log_;
     std::uint64_t lives_ = 0;
     bool refused_ = false;
     std::vector<raft::wal::Promises> at_worst_;  ///< empty: not known since the last change
