@@ -108,11 +108,11 @@ std::vector<World> worlds() {
     return all;
 }
 
-/// Each mark, kind of fault, violation and judged property, as if a healthy build always had it.
+/// Each mark, kind of fault, violation and judged property. Without a rate, no odds are computed.
 std::vector<harness::Rate> everything() {
     std::vector<harness::Rate> rates;
     const auto add = [&](Feat feat, std::string_view name) {
-        rates.push_back({"world", feat, std::string(name), 10'000, 10'000});
+        rates.push_back({"world", feat, std::string(name)});
     };
     for (std::size_t i = 0; i < harness::mark_count; ++i)
         add(Feat::Mark, to_string(static_cast<harness::Mark>(i)));
