@@ -47,7 +47,7 @@ TEST_CASE("gate: lockstepd gets most swarm runs of the catalogue, whose sum is l
         INFO(name);
         if (name.find("lockstepd") != std::string::npos)
             ++of_lockstepd;
-        else
+        else if (name != "no-pre-vote-chaos")  // lockstepd always asks for pre-votes
             CHECK(swarms.dump().find('"' + name + "-on-lockstepd") != std::string::npos);
     }
     CHECK(2 * of_lockstepd > swarms.size());

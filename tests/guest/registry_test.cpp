@@ -94,7 +94,7 @@ TEST_CASE("guest: what a scenario asks of a service that lacks it is refused at 
     has(error_in("service = \"post\"\n[service_settings]\nextra = \"much\"\n"),
         ".toml:3: service_settings.extra: found \"much\"; expected");
     has(error_in("[service_settings]\nextra = 5\n"),
-        ".toml:2: service_settings.extra: this service has no settings");
+        ".toml:2: service_settings.extra: no such setting; expected one of pre_vote");
     const std::string fault = "service = \"post\"\n[[fault]]\nkind = \"drop-message\"\n";
     has(error_in(fault + "aim = \"n1\"\nmessage = \"append\"\n"),
         ".toml:5: fault[1].message: found \"append\"; the messages of service post are want, "

@@ -285,7 +285,7 @@ TEST_CASE("scenario: a server that lost its disk stays out, and returns under a 
         if (const auto* event = std::get_if<events::Event>(&logged.what))
             if (logged.process == NodeId(2) && logged.at.ns > seconds(5).ns)
                 reports_of_n2.emplace(events::kind_name(event->index()));
-    CHECK(run.reached(harness::Mark::LogMissing) == 2);  // also after the run's last restart
+    CHECK(run.reached(harness::Mark::LogMissing) == 1);  // the final restart reaches no mark
     CHECK(reports_of_n2 == std::set<std::string>{"log-missing"});
 
     using Sets = std::pair<std::uint64_t, std::uint64_t>;  // voters and learners

@@ -163,12 +163,9 @@ void Cluster::cut(const Host& host, Choices& choices) {
         if (inside && stage.tells()) names.push_back(stage.name(each.id));
     }
     if (!stage.tells()) return;
-    stage.tell({},
-               "FAULT: in place of any earlier cut, messages {} {} and the other servers are {}",
-               hears      ? "from"
-               : is_heard ? "to"
-                          : "between",
-               joined(names), loses_ ? "lost" : "held up");
+    const char* links = hears ? "from" : is_heard ? "to" : "from and to";
+    stage.tell({}, "FAULT: the only cut is now around {}: messages {} there are {}", joined(names),
+               links, loses_ ? "lost" : "held up");
 }
 
 void Cluster::mute(const Host& host, Choices& choices) {

@@ -66,7 +66,7 @@ std::span<const raft::wal::Promises> LogDisk::at_worst() {
     const File* looked_at = nullptr;
     for (const Folder* folder : {&synced_folder_, &folder_}) {
         const auto found = folder->find(log_->name());
-        const File* file = found == folder->end() ? nullptr : found->second.get();
+        const File* file = found == folder->end() ? nullptr : found->second;
         if (file != nullptr && file == looked_at) continue;
         looked_at = file;
         at_worst_.push_back(file == nullptr
@@ -91,7 +91,7 @@ void LogDisk::check_torn() {
                      identity_.member.value, stage_.in_shard(identity_.group), file.synced, end);
 }
 
-const std::shared_ptr<LogDisk::File>& LogDisk::find(const std::string& file) const {
+LogDisk::File* LogDisk::find(const std::string& file) const {
     const auto found = folder_.find(file);
     LOCKSTEP_ASSERT(found != folder_.end(), "there is no file {}", file);
     return found->second;
@@ -105,14 +105,14 @@ void LogDisk::install(const std::string& file, std::span<const std::byte> bytes)
 }
 
 bool LogDisk::append(const std::string& file, std::span<const std::byte> bytes) {
-    std::shared_ptr<File>& to = folder_[file];
-    if (!to) to = std::make_shared<File>();
+    File*& to = folder_[file];
+    if (to == nullptr) to = &files_.emplace_back();
     to->bytes.insert(to->bytes.end(), bytes.begin(), bytes.end());
     return true;
 }
 
 void LogDisk::truncate(const std::string& file, std::uint64_t size) {
-    const std::shared_ptr<File>& cut = find(file);
+    File* const cut = find(file);
     cut->bytes.resize(size);
     cut->synced = std::min(cut->synced, cut->bytes.size());
     for (OpenSync& open : syncs_)

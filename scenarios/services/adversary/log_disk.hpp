@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -41,10 +42,10 @@ private:
         std::vector<std::byte> bytes;
         std::size_t synced = 0;
     };
-    using Folder = std::map<std::string, std::shared_ptr<File>>;
+    using Folder = std::map<std::string, File*>;
     struct OpenSync {
         raft::LogFile::Sync purpose;
-        std::shared_ptr<File> file;  ///< null for the folder
+        File* file;  ///< null for the folder
         std::size_t size = 0;
         Folder folder{};
     };
@@ -66,11 +67,12 @@ private:
     void on_failed() override { refused_ = true; }
     std::uint64_t life() override { return lives_; }
 
-    const std::shared_ptr<File>& find(const std::string& file) const;
+    File* find(const std::string& file) const;
     void check_torn();
 
     Stage& stage_;
     const raft::Identity identity_;
+    std::deque<File> files_;  ///< also those that have lost their names
     Folder folder_;
     Folder synced_folder_;
     std::vector<OpenSync> syncs_;
