@@ -198,7 +198,7 @@ void StallCheck::resume(sim::SimTime now) {
 Duration StallCheck::excused_by_holds(sim::SimTime now) const {
     Duration held;
     for (const auto& [lock, hold] : holds_)
-        held = std::max(held, now - std::max(hold.since, *since_));
+        held = std::max(held, now - std::max(hold.since, since_.value_or(now)));
     return std::min(held, stretch(settings_.ttl, settings_.drift_bound) + settings_.lock_delay);
 }
 

@@ -15,7 +15,7 @@ public:
     /// True at the first call, and if the members differ from those of the previous call.
     bool changed(const Replica& replica) {
         const Membership& now = replica.members();
-        if (committed_ && now.since == seen_->since) return false;
+        if (committed_ && seen_ && now.since == seen_->since) return false;
         committed_ = !now.members.empty() && now.since <= replica.commit_index();
         if (seen_ == now) return false;
         seen_ = now;

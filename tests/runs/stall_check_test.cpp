@@ -67,10 +67,10 @@ struct Story {
 
 TEST_CASE("stalls: a worker that waits for a free lock violates LIVE-4, unless that is expected") {
     const Outcome outcome = Story().asks(1).end(90);
-    const auto& first = outcome.reports.at(static_cast<std::size_t>(PropertyId::Live4)).first;
-    REQUIRE(first);
-    CHECK(first->kind == "work-stalls");
-    CHECK(first->evidence.ends_with("client worker-a had waited for lock job since 1.000000 s"));
+    const auto first = outcome.reports.at(static_cast<std::size_t>(PropertyId::Live4))
+                           .first.value_or(properties::Violation{});
+    CHECK(first.kind == "work-stalls");
+    CHECK(first.evidence.ends_with("client worker-a had waited for lock job since 1.000000 s"));
     Demands demands;
     CHECK_FALSE(judge(demands, outcome).as_expected());
     demands.violated = {PropertyId::Live4};

@@ -47,6 +47,7 @@ void Cluster::begin() {
     const Servers founding = (Servers{2} << founders_) - 2;
     for (std::uint32_t group = 0; group < groups_; ++group) {
         std::vector<LogDisk*> disks;
+        disks.reserve(hosts_.size());
         for (Host& host : hosts_) disks.push_back(&host.disks[group]);
         judges_.emplace_back(stage, group, first_log(), founding, std::move(disks));
     }

@@ -79,6 +79,7 @@ private:
 HttpCallers& Nodes::callers() {
     if (callers_) return *callers_;
     std::vector<const RaftJudge*> logs;
+    logs.reserve(groups());
     for (std::uint32_t group = 0; group < groups(); ++group) logs.push_back(&judge(group));
     return callers_.emplace(stage, std::move(logs));
 }
@@ -96,10 +97,11 @@ void Nodes::start(Host& host, std::vector<raft::Stored> logs) {
     config.address = HttpCallers::address_of(host.id);
     config.server = settings_of(host);
     config.call_timeout = config.change_timeout = stage.settings.election_max * 2;
-    programs_[host.id.value - 1] = {
-        std::make_unique<node::Node>(std::move(config), std::move(logs), prng_of(host),
-                                     node::Now{host.clock}, effects_),
-        callers().calls().size()};
+    Program& program = programs_[host.id.value - 1];
+    program.node = std::make_unique<node::Node>(std::move(config), std::move(logs), prng_of(host),
+                                                node::Now{host.clock}, effects_);
+    program.first_call = callers().calls().size();
+    program.stopping = false;
     collect(host);
 }
 
