@@ -474,8 +474,7 @@ scenario::Vocabulary message_names(const ServiceEntry& service) {
 bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
     using properties::PropertyId;
     if (const BoundRaft* bound = bound_raft(service.name)) return bound->judges(id);
-    if (is_adversary(service.name))
-        return std::ranges::count(services::adversary::judged, id) > 0;
+    if (is_adversary(service.name)) return std::ranges::count(services::adversary::judged, id) > 0;
     if (id == PropertyId::Own1) return service.built_in_as.empty() && service.name != "raft";
     if (service.name == "raft") return id != PropertyId::Http1;
     if (is_lockstepd(service)) return why_not_for_node(id).empty();

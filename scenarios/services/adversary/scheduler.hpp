@@ -20,8 +20,9 @@ inline constexpr const char* service_name = "adversary";
 /// The properties that some layer judges.
 inline constexpr auto judged = [] {
     using enum properties::PropertyId;
-    return std::array{Raft1, Raft2, Raft3, Raft4,  Raft5, Raft6,   Raft7, Raft8, Raft9, Lock2,  Lock3,
-                      Lock6, Grant1, Keep1, Quorum1, Live1, Time2, Time3, Lin1,  Audit1, Http1};
+    return std::array{Raft1,   Raft2, Raft3, Raft4, Raft5, Raft6,  Raft7,
+                      Raft8,   Raft9, Lock2, Lock3, Lock6, Grant1, Keep1,
+                      Quorum1, Live1, Time2, Time3, Lin1,  Audit1, Http1};
 }();
 
 /// Begins the note for a single message or sync. Explanations leave most of these out.

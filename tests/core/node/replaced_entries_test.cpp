@@ -38,8 +38,8 @@ struct Follower {
         return own;
     }
     void hears(std::uint32_t leader, raft::AppendRequest request) {
-        REQUIRE(
-            frames::deliver(node, leader, raft::Message(std::move(request)), {}, effects).empty());
+        const raft::Message message(std::move(request));
+        REQUIRE(frames::deliver(node, leader, message, {}, effects).empty());
     }
 
     node::Effects effects;
