@@ -15,11 +15,12 @@
 #include <cstdint>
 #include <cstdio>
 #include <ctime>
-#include <string_view>
+#include <string>
 
 int main(int argc, char** argv) {
-    using namespace lockstep;
-    const std::string_view count = argc < 3 ? "" : argv[argc - 1];
+    namespace harness = lockstep::harness;
+    namespace services = lockstep::services;
+    const std::string count = argc < 3 ? "" : argv[argc - 1];
     std::uint64_t seeds = 0;
     const char* const end = count.data() + count.size();
     if (std::from_chars(count.data(), end, seeds).ptr != end || seeds == 0) {
@@ -34,7 +35,7 @@ int main(int argc, char** argv) {
     }
 
     std::uint64_t steps = 0;
-    Duration simulated;
+    lockstep::Duration simulated;
     bool held = true;
     const std::clock_t start = std::clock();
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {

@@ -54,9 +54,8 @@ std::uint64_t aims_at_leader(Move::Kind kind, Layer layer) {
 
 std::optional<std::uint32_t> move_number(std::string_view word) {
     std::uint32_t number = 0;
-    const char* end = word.data() + word.size();
-    const auto [rest, failed] = std::from_chars(word.data(), end, number);
-    if (failed != std::errc() || rest != end) return std::nullopt;
+    const auto [rest, failed] = std::from_chars(word.data(), word.data() + word.size(), number);
+    if (failed != std::errc() || rest != word.data() + word.size()) return std::nullopt;
     return number;
 }
 
