@@ -19,8 +19,9 @@ Names explained_of(const Names& names) {
     std::vector<harness::Explainable> candidates;
     for (const std::string& name : names) {
         const bool follows = name.starts_with("then ");
-        candidates.push_back(
-            {harness::parse_fingerprint(name.substr(follows ? 5 : 0)).value(), !follows});
+        candidates.push_back({harness::parse_fingerprint(name.substr(follows ? 5 : 0))
+                                  .value_or(harness::Fingerprint{}),
+                              !follows});
     }
     Names explained;
     for (const std::size_t i : harness::order_of_explaining(candidates, 5))
