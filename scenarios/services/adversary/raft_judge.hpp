@@ -65,7 +65,7 @@ private:
     };
     struct Reign {
         NodeId leader;
-        /// By index. The last entry of any log names that log: it is a prefix of its term's log.
+        /// The leader's log, by index. Every log that ends in this term is a prefix of it.
         std::vector<const Made*> log;
         std::array<NodeId, ids> votes{};
         /// When each server sent the latest answer that the leader has received.
