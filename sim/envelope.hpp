@@ -19,6 +19,7 @@ namespace lockstep::sim {
 ///   static constexpr std::uint16_t kind;       (unique in a run)
 ///   static constexpr const char* name;         (unique in a run)
 ///   static std::uint16_t kind_of(const T&);    (optional: a variant's kind, by alternative)
+///   static constexpr bool encoded = true;      (optional: the value holds only wire bytes)
 ///   static void encode(const T&, Writer&);
 ///   static bool decode(Reader&, T&);
 ///   static std::string print(const T&);
@@ -37,6 +38,7 @@ struct PayloadOps {
     /// Makes a value at `to` even if decoding fails.
     bool (*decode)(Reader& in, std::byte* to, std::uint16_t& kind);
     std::string (*print)(const std::byte* at);
+    bool encoded = false;  ///< its sender has used a codec, so another one would test nothing
 };
 
 /// The content of a message. Move-only. Small values are stored inline, larger ones on the heap.
@@ -78,6 +80,7 @@ public:
     /// Encodes the payload for the wire and returns the decoded result. Asserts that decoding
     /// works.
     Payload recode(Writer& scratch) const;
+    bool is_encoded() const { return ops_ != nullptr && ops_->encoded; }
     std::size_t encoded_size(Writer& scratch) const;
     std::uint16_t kind() const { return kind_; }  ///< kind of message; faults can select it
     const char* type_name() const { return ops_ == nullptr ? "nothing" : ops_->name; }
@@ -162,11 +165,13 @@ struct Payload::Store {
 
 template <class T>
 inline constexpr PayloadOps Payload::ops_of = {
-    PayloadTraits<T>::name, fits<T>&& std::is_trivially_copyable_v<T>,
-    &Store<T>::move,        &Store<T>::clone,
-    &Store<T>::destroy,     &Store<T>::encode,
-    &Store<T>::decode,      &Store<T>::print,
-};
+    PayloadTraits<T>::name, fits<T>&& std::is_trivially_copyable_v<T>, &Store<T>::move,
+    &Store<T>::clone, &Store<T>::destroy, &Store<T>::encode, &Store<T>::decode, &Store<T>::print,
+    requires {requires PayloadTraits<T>::encoded;
+}  // namespace lockstep::sim
+,
+}
+;
 
 template <class T>
 Payload Payload::make(T&& value) {

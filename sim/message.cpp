@@ -249,7 +249,7 @@ void Network::send_draft(ProcessId from, ProcessId to) {
     message.envelope.from = from;
     message.envelope.to = to;
     message.envelope.sent = now;
-    if (recode_) recode(message.envelope.payload);
+    if (recode_ && !message.envelope.payload.is_encoded()) recode(message.envelope.payload);
     message.link = static_cast<std::uint32_t>(place);
     message.ordered = on.model.mode == LinkMode::Ordered;
     message.held = false;

@@ -11,6 +11,58 @@
 #include <new>
 
 namespace lockstep {
+namespace {
+
+#if defined(__has_feature)
+#if __has_feature(address_sanitizer)
+#define LOCKSTEP_SANITIZES_ADDRESSES
+#endif
+#endif
+
+/// Keeps the memory of small Blobs for the next ones of their size. Each message and each name is
+/// a Blob, and malloc and free would cost several times as much as the copy.
+class Spares {
+public:
+    void* take(std::size_t bytes) {
+        const std::size_t size_class = class_of(bytes);
+        if (size_class >= classes) return ::operator new(bytes);
+        Shelf& shelf = shelves_[size_class];
+        if (shelf.count > 0) return shelf.blocks[--shelf.count];
+        return ::operator new(size_class * grain + odd);
+    }
+    /// The block must come from take(), for at least as many bytes.
+    void give_back(void* block, std::size_t bytes) {
+        const std::size_t size_class = class_of(bytes);
+        if (size_class >= classes || shelves_[size_class].count == most_kept)
+            return ::operator delete(block);
+        Shelf& shelf = shelves_[size_class];
+        shelf.blocks[shelf.count++] = block;
+    }
+
+private:
+    /// The sizes are those that malloc rounds to anyway.
+    static constexpr std::size_t grain = 16;
+    static constexpr std::size_t odd = 8;
+#if defined(__SANITIZE_ADDRESS__) || defined(LOCKSTEP_SANITIZES_ADDRESSES)
+    static constexpr std::size_t classes = 1;  // none in use, so that a use after free is found
+#else
+    static constexpr std::size_t classes = 16;
+#endif
+    static constexpr std::size_t most_kept = 31;
+
+    static std::size_t class_of(std::size_t bytes) { return (bytes + grain - 1 - odd) / grain; }
+
+    struct Shelf {
+        std::size_t count = 0;
+        void* blocks[most_kept]{};
+    };
+    Shelf shelves_[classes]{};
+};
+
+/// Has no destructor, because a static Blob may be destroyed after it.
+constinit thread_local Spares spares;
+
+}  // namespace
 
 std::uint64_t hash_bytes(std::span<const std::byte> bytes, std::uint64_t seed) {
     return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
@@ -34,7 +86,7 @@ Blob Blob::copy_of(std::span<const std::byte> bytes) {
     Blob blob;
     if (bytes.empty()) return blob;
     LOCKSTEP_ASSERT(bytes.size() <= UINT32_MAX, "blob of {} bytes", bytes.size());
-    void* memory = ::operator new(sizeof(Rep) + bytes.size());
+    void* memory = spares.take(sizeof(Rep) + bytes.size());
     blob.rep_ = new (memory) Rep{1, static_cast<std::uint32_t>(bytes.size()), 0};
     std::memcpy(blob.rep_ + 1, bytes.data(), bytes.size());
     return blob;
@@ -44,7 +96,7 @@ void Blob::Builder::reserve(std::size_t room) {
     room_ = std::min<std::size_t>(room, UINT32_MAX);
     Blob larger;
     larger.rep_ =
-        new (::operator new(sizeof(Rep) + room_)) Rep{1, static_cast<std::uint32_t>(size()), 0};
+        new (spares.take(sizeof(Rep) + room_)) Rep{1, static_cast<std::uint32_t>(size()), 0};
     if (size() > 0) std::memcpy(larger.rep_ + 1, blob_.rep_ + 1, size());
     blob_ = std::move(larger);
 }
@@ -68,7 +120,7 @@ std::uint64_t Blob::first_hash() const {
 }
 
 void Blob::destroy(Rep* rep) {
-    ::operator delete(rep);
+    spares.give_back(rep, sizeof(Rep) + rep->size);
 }
 
 bool Blob::operator==(const Blob& o) const {

@@ -89,6 +89,19 @@ void LeaderSide::on_ask(NodeId from, Ask ask, LocalTime now) {
 
 void LeaderSide::follow(LocalTime now) {
     quiet_.follow(server_, now, effects_);
+    const bool has_news =
+        !effects_.events.empty() || !effects_.decisions.empty() || !effects_.replies.empty();
+    if (has_news || !revocations_.is_idle()) take_effects(now);
+
+    const Term term = server_.replica().leads() ? server_.replica().term() : Term();
+    if (std::exchange(term_, term) == term) return;
+    ordered_.clear();
+    taking_ = 0;
+    confirming_.clear();
+    waiting_.clear();
+}
+
+[[gnu::noinline]] void LeaderSide::take_effects(LocalTime now) {
     // These may step the server again, which appends to the vectors.
     std::size_t decisions = 0;
     std::size_t replies = 0;
@@ -122,13 +135,6 @@ void LeaderSide::follow(LocalTime now) {
     }
     effects_.decisions.clear();
     effects_.replies.clear();
-
-    const Term term = server_.replica().leads() ? server_.replica().term() : Term();
-    if (std::exchange(term_, term) == term) return;
-    ordered_.clear();
-    taking_ = 0;
-    confirming_.clear();
-    waiting_.clear();
 }
 
 void LeaderSide::note(const events::Event& event, LocalTime now) {

@@ -55,6 +55,7 @@ private:
         Ask ask;
     };
 
+    void take_effects(LocalTime now);
     void note(const events::Event& event, LocalTime now);
     void order(NodeId from, const Ask& ask, LocalTime now);
     void abandon(NodeId from, Ask ask, LocalTime now);

@@ -101,7 +101,7 @@ void Node::Parts::collect(std::uint32_t number, Now now, Effects& effects) {
     gateway.follow(number,
                    {replica.leader(), replica.term(), &replica.members_at(replica.commit_index())},
                    now.local);
-    check_address(number, now);
+    if (!group.address_checked) check_address(number, now);
 }
 
 void Node::Parts::check_address(std::uint32_t number, Now now) {

@@ -68,7 +68,7 @@ void Revocations::take_over(LocalTime now) {
 }
 
 void Revocations::attend(LocalTime now) {
-    const Term term = server_.serves() ? server_.replica().term() : Term();
+    const Term term = term_served();
     if (std::exchange(term_, term) != term) {
         revoked_.clear();
         if (term) take_over(now);

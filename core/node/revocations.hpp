@@ -29,6 +29,8 @@ public:
     /// Call this after each step of the server. It may step the server again.
     void attend(LocalTime now);
 
+    /// True if attend() would do nothing.
+    bool is_idle() const { return revoked_.empty() && term_ == term_served(); }
     bool empty() const { return revoked_.empty(); }
     /// When the lock's grant will be released, if it is revoked.
     std::optional<LocalTime> end_of(std::string_view name) const;
@@ -44,6 +46,7 @@ private:
         bool closing = false;
     };
 
+    Term term_served() const { return server_.serves() ? server_.replica().term() : Term(); }
     std::optional<Grant> grant_of(SessionId marker) const;
     SessionId holder_of(const Grant& grant) const;
     lock::Order order_for(lock::Order::Kind kind, SessionId session) const;

@@ -120,7 +120,7 @@ namespace lockstep::sim {
 using services::lockstepd::PeerFrame;
 
 [[gnu::flatten]] std::uint16_t PayloadTraits<PeerFrame>::kind_of(const PeerFrame& frame) {
-    // Skips what read_heading reads, and the group. This runs several times for each frame.
+    // Skips what read_heading reads, and the group. This runs for each frame.
     Reader in(frame.bytes.bytes());
     (void)in.raw(4 + 8);
     (void)in.varint();

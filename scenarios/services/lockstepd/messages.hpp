@@ -132,6 +132,9 @@ struct PayloadTraits<services::lockstepd::PeerFrame> {
     using Frame = services::lockstepd::PeerFrame;
     static constexpr std::uint16_t kind = services::lockstepd::node_family + 3;
     static constexpr const char* name = "peer-frame";
+    static constexpr bool encoded = true;
+    static constexpr std::uint16_t kind_of_asks = kind;
+    static constexpr std::uint16_t kind_of_replies = kind + 1;
     static std::uint16_t kind_of(const Frame& frame);
     static void encode(const Frame& frame, Writer& out);
     static bool decode(Reader& in, Frame& frame);

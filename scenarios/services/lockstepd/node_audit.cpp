@@ -19,10 +19,7 @@ NodeAudit::NodeAudit(const node::Node& node, sim::Process& process, Scene& scene
     }
 }
 
-/// Returns nothing for a message of Raft.
 std::optional<node::Letter> NodeAudit::read(const Blob& frame, NodeId receiver) const {
-    using Traits = sim::PayloadTraits<PeerFrame>;
-    if (Traits::kind_of({0, frame}) < Traits::kind) return std::nullopt;
     auto letter =
         node::open_letter(frame.bytes(), {scene_.config.cluster, receiver, scene_.config.groups});
     if (!letter) return std::nullopt;
@@ -55,6 +52,8 @@ void NodeAudit::after(std::span<const node::Effects::Frame> frames,
 }
 
 void NodeAudit::check_reply(const node::Effects::Frame& frame) {
+    using Traits = sim::PayloadTraits<PeerFrame>;
+    if (Traits::kind_of({0, frame.bytes}) != Traits::kind_of_replies) return;
     const auto letter = read(frame.bytes, frame.to);
     if (!letter) return;
     const auto* reply = std::get_if<node::Reply>(&letter->content);

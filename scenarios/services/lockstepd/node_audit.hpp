@@ -22,6 +22,7 @@ class NodeAudit {
 public:
     NodeAudit(const node::Node& node, sim::Process& process, Scene& scene);
 
+    /// Only a frame with a node::Ask matters.
     void before_frame(const Blob& frame);
     void synced(std::uint32_t group, PersistId id) { groups_[group].audit.synced(id); }
     /// Call this last in each step, with the effects of that step.

@@ -84,16 +84,13 @@ void NodeServer::open_next_log() {
 
 /// Without one of its logs, the node does not begin. So it is missing in all other groups, too.
 void NodeServer::report_of_log(std::uint32_t group, const events::Event& event) {
+    failed_ = failed_ || std::holds_alternative<events::StorageFailed>(event);
     scene_.claims.take(process_, {group, event});
     if (!std::holds_alternative<events::LogMissing>(event) &&
         !std::holds_alternative<events::StorageRefused>(event))
         return;
     for (std::uint32_t other = 0; other < config_.groups; ++other)
         if (other != group) scene_.claims.take(process_, {other, events::LogMissing{}});
-}
-
-bool NodeServer::failed() const {
-    return std::ranges::any_of(logs_, &world::RaftLog::failed);
 }
 
 template <class Step>
@@ -120,7 +117,8 @@ void NodeServer::begin() {
 void NodeServer::on_message(sim::Process& process, sim::Envelope& message) {
     sim::Payload& payload = message.payload;
     if (!node_ || failed()) return;
-    if (payload.holds<PeerFrame>()) return on_frame(message.from, payload.get<PeerFrame>());
+    if (payload.holds<PeerFrame>())
+        return on_frame(message.from, payload.get<PeerFrame>(), payload.kind());
     if (sockets_ && payload.holds<LinkSignal>()) {
         const LinkSignal& signal = payload.get<LinkSignal>();
         if (is_first_copy(signal.number)) sockets_->on_signal(message.from, signal);
@@ -158,12 +156,13 @@ bool NodeServer::is_first_copy(std::uint64_t number) {
     return true;
 }
 
-void NodeServer::on_frame(sim::ProcessId from, const PeerFrame& frame) {
+void NodeServer::on_frame(sim::ProcessId from, const PeerFrame& frame, std::uint16_t kind) {
     if (!is_first_copy(frame.number)) return;
     if (sockets_ && !sockets_->on_frame(from, frame)) return flush_links();
     report_resets();
     step([&](node::Node& node) {
-        if (audit_) audit_->before_frame(frame.bytes);
+        if (audit_ && kind == sim::PayloadTraits<PeerFrame>::kind_of_asks)
+            audit_->before_frame(frame.bytes);
         const std::string refusal = node.on_frame(frame.bytes.bytes(), now(), effects_);
         LOCKSTEP_ASSERT(refusal.empty(), "the server refuses a peer's frame: {}", refusal);
     });

@@ -49,7 +49,7 @@ private:
     void step(const Step& step, bool ticks = false);
     void on_request(const HttpRequest& request);
     bool is_first_copy(std::uint64_t number);
-    void on_frame(sim::ProcessId from, const PeerFrame& frame);
+    void on_frame(sim::ProcessId from, const PeerFrame& frame, std::uint16_t kind);
     void report_resets();
     void flush_links();
     void on_signal();
@@ -59,7 +59,7 @@ private:
     void learn_addresses(const node::Node& node, std::uint32_t group);
     void follow_members(const node::Node& node);
     void flush();
-    bool failed() const;
+    bool failed() const { return failed_; }
     node::Now now() const { return {process_.now(), process_.wall().ns / million}; }
 
     sim::Process& process_;
@@ -78,6 +78,7 @@ private:
     std::vector<std::pair<sim::ProcessId, HttpResponse>> responses_;
     std::optional<sim::SimTime> leaving_since_;
     bool left_ = false;
+    bool failed_ = false;  ///< the disk has failed one of the logs
 };
 
 }  // namespace lockstep::services::lockstepd
