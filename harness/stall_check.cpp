@@ -16,6 +16,7 @@ namespace {
 
 /// A single acquire may fail by chance, for example because its caller hangs up.
 constexpr int attempts_beyond_chance = 8;
+constexpr std::int64_t heartbeats_for_a_repeat = 4;
 
 template <class... Kinds, class Variant>
 bool is_any_of(const Variant& event) {
@@ -90,6 +91,7 @@ void StallCheck::on(const world::Stamp& stamp, const events::Event& event) {
 
 void StallCheck::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
     if (!applies_ || is_any_of<sim::DeadlinePassed, sim::FaultMissed, sim::Healed>(event)) return;
+    if (const auto* hiccup = std::get_if<sim::LinkHiccup>(&event)) return excuse(stamp, *hiccup);
     end_gap(stamp);
     const auto follow = [&](sim::ProcessId peer, bool on) {
         if (on)
@@ -111,6 +113,18 @@ void StallCheck::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
         forget_waits(stamp.process);
     }
     resume(stamp.at);
+}
+
+/// A lost or late message excuses the time until it is repeated. If it began a new gap, no stall
+/// could be seen on a network that loses a message now and then.
+void StallCheck::excuse(const world::Stamp& stamp, const sim::LinkHiccup& hiccup) {
+    const std::size_t servers = settings_.servers.size();
+    const bool between_servers = stamp.process.value <= servers && hiccup.peer.value <= servers;
+    const Duration repeat = between_servers ? settings_.heartbeat * heartbeats_for_a_repeat
+                                            : settings_.election_max + settings_.renew_every;
+    const sim::SimTime until = std::max(excused_until_, stamp.at + hiccup.lasts + repeat);
+    excused_ += until - std::max(excused_until_, stamp.at);
+    excused_until_ = until;
 }
 
 /// AVAIL-2 and AVAIL-3 judge how often and how long a group elects.
@@ -162,8 +176,8 @@ void StallCheck::end_session(const world::Stamp& stamp, const events::SessionEnd
     sessions_of_workers_.erase(session);
 }
 
-/// A worker has got to work if it writes, or if it releases a lock that it has not lost. Whether
-/// the resource wants the write is no matter of the lock service.
+/// A write counts as work, even if the resource refuses it. So does the release of a lock that the
+/// worker still holds.
 void StallCheck::follow_worker(const world::Stamp& stamp, const events::Event& event) {
     if (is_any_of<events::WriteSent, events::CallSent, events::ReleaseCalled>(event)) {
         end_gap(stamp);
@@ -192,6 +206,7 @@ void StallCheck::resume(sim::SimTime now) {
     if (since_ || !healthy()) return;
     since_ = now;
     attempts_ = 0;
+    excused_ = std::max(excused_until_, now) - now;
 }
 
 /// The holder of a lock may be dead. LIVE-3 gives the service this much time to find out.
@@ -205,7 +220,7 @@ Duration StallCheck::excused_by_holds(sim::SimTime now) const {
 void StallCheck::end_gap(const world::Stamp& stamp) {
     if (!since_) return;
     const sim::SimTime from = *since_;
-    const Duration allowed = limit_ + excused_by_holds(stamp.at);
+    const Duration allowed = limit_ + excused_ + excused_by_holds(stamp.at);
     since_.reset();
     if (stall_ || stamp.at - from <= allowed) return;
     const bool waits = !waits_.empty() && stamp.at - waits_.front().at > allowed;

@@ -13,9 +13,8 @@
 
 namespace lockstep::harness {
 
-/// The kind `work-stalls` of LIVE-4: workers ask for locks beside a healthy service, and for a long
-/// time none of them gets to work. Only here can a run fail although each single answer was true
-/// and in time.
+/// The kind `work-stalls` of LIVE-4: the service is healthy and workers ask for locks, but no
+/// worker does any work for a long time. This can happen although each single answer is true.
 ///
 /// A *gap* is a time without work in which no fault is active, each group keeps its leader, and no
 /// rude client holds a lock. A gap ends with work, or with an event that could excuse its absence.
@@ -52,6 +51,7 @@ private:
     void follow_table(const world::Stamp& stamp, const events::Event& event);
     void follow_worker(const world::Stamp& stamp, const events::Event& event);
     void end_session(const world::Stamp& stamp, const events::SessionEnded& ended);
+    void excuse(const world::Stamp& stamp, const sim::LinkHiccup& hiccup);
     void forget_waits(sim::ProcessId worker);
     /// Judges the gap that ends now. The next one begins with `resume`.
     void end_gap(const world::Stamp& stamp);
@@ -72,6 +72,8 @@ private:
 
     std::optional<sim::SimTime> since_;  ///< the beginning of the gap; absent unless healthy
     int attempts_ = 0;                   ///< acquires of workers that have ended in this gap
+    Duration excused_;                   ///< by lost and late messages, in this gap
+    sim::SimTime excused_until_;
     Request last_attempt_;
     std::optional<properties::Violation> stall_;
 };

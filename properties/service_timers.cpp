@@ -137,7 +137,8 @@ void ServiceTimers::on(const Stamp& stamp, const events::LeasesCheckpointed& e) 
     const sim::SimTime at = context_.leadership.appended_at(e.index);
     if (e.term != context_.leadership.term() || at.ns == 0) return;
     if (context_.leadership.before_transfer(e.index)) return;
-    if (e.term == checkpoint_term_) {
+    // Entries that are written at once are the parts of one checkpoint.
+    if (e.term == checkpoint_term_ && at != checkpoint_at_) {
         context_.ledger.checked(PropertyId::Time7);
         const Duration passed = at - checkpoint_at_;
         if (passed < shrink(every, context_.setup.drift_bound) / 2)

@@ -226,6 +226,19 @@ TEST_CASE("properties: TIME-7 misses the checkpoints while a session waits for i
     }
 }
 
+TEST_CASE("properties: TIME-7 takes entries that are written at once for one checkpoint") {
+    const Duration apart = GENERATE(Duration(), tick);
+    Story story(with_options());
+    serves(story);
+    for (const std::int64_t part : {0, 1}) {
+        const auto index = static_cast<std::uint64_t>(7 + part);
+        story.at(seconds(1) + apart * part);
+        does(story, index);
+        story.by(n1, LeasesCheckpointed{LogIndex(index), Term(1), 1});
+    }
+    CHECK((story.end(Time7).verdict == Verdict::Violated) == (apart == tick));
+}
+
 TEST_CASE("properties: TIME-8 counts who can answer a leader") {
     const Duration at_most = stretch(cast().election_timeout_max, drift) * 3;
     Story story;

@@ -108,6 +108,18 @@ TEST_CASE("stalls: no time counts during a fault, without a leader, or after los
     CHECK_FALSE(Story().asks(1).at(2, server, sim::AssumptionBroken{}).stalls());
 }
 
+TEST_CASE("stalls: a lost message excuses the time for its repeat, and no more") {
+    const auto stalls_with_a_loss_every = [](std::int64_t every, std::int64_t end) {
+        Story story;
+        story.asks(0);
+        for (std::int64_t second = 1; second < end; second += every)
+            story.at(second, worker, sim::LinkHiccup{server, {}});
+        return story.stalls(end);
+    };
+    CHECK(stalls_with_a_loss_every(35, 300));
+    CHECK_FALSE(stalls_with_a_loss_every(5, 300));
+}
+
 TEST_CASE("stalls: an unused grant excuses one lease, and a rude client's grant any time") {
     const events::Granted grant{job, other, {}, {}};
     const auto stalls_behind = [&](sim::ProcessId holder, std::int64_t end) {

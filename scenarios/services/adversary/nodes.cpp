@@ -22,7 +22,8 @@ public:
 private:
     struct Program {
         std::unique_ptr<node::Node> node;
-        std::size_t first_call = 0;  ///< earlier calls went to an earlier life
+        /// The calls to this life. As in lockstepd, each life counts its node::CallId from one.
+        std::vector<std::size_t> calls;
         bool stopping = false;
     };
 
@@ -100,7 +101,7 @@ void Nodes::start(Host& host, std::vector<raft::Stored> logs) {
     Program& program = programs_[host.id.value - 1];
     program.node = std::make_unique<node::Node>(std::move(config), std::move(logs), prng_of(host),
                                                 node::Now{host.clock}, effects_);
-    program.first_call = callers().calls().size();
+    program.calls.clear();
     program.stopping = false;
     collect(host);
 }
@@ -118,7 +119,9 @@ void Nodes::act(Move::Kind kind, Host& host, Choices& choices) {
 
 void Nodes::call(Host& host, std::size_t number) {
     const HttpCall& call = callers().calls()[number];
-    node_of(host).on_request(node::CallId(number + 1),
+    std::vector<std::size_t>& own = programs_[host.id.value - 1].calls;
+    own.push_back(number);
+    node_of(host).on_request(node::CallId(own.size()),
                              {call.method, call.target, call.body, call.key, node::Role::Admin},
                              {host.clock}, effects_);
     collect(host);
@@ -126,13 +129,14 @@ void Nodes::call(Host& host, std::size_t number) {
 
 void Nodes::hang_up(Host& host, Choices& choices) {
     const std::deque<HttpCall>& calls = callers().calls();
+    const std::vector<std::size_t>& own = programs_[host.id.value - 1].calls;
     std::vector<std::size_t> open;
-    for (std::size_t i = programs_[host.id.value - 1].first_call; i < calls.size(); ++i)
-        if (calls[i].server == host.id && !calls[i].answered) open.push_back(i);
+    for (std::size_t place = 0; place < own.size(); ++place)
+        if (!calls[own[place]].answered) open.push_back(place);
     if (open.empty()) return;
-    const std::size_t number = choices.recent(open);
-    stage.tell(stage.caller_id(calls[number].caller), "hangs up on call {}", number + 1);
-    node_of(host).on_hangup(node::CallId(number + 1), {host.clock}, effects_);
+    const std::size_t place = choices.recent(open);
+    stage.tell(stage.caller_id(calls[own[place]].caller), "hangs up on call {}", own[place] + 1);
+    node_of(host).on_hangup(node::CallId(place + 1), {host.clock}, effects_);
     collect(host);
 }
 
@@ -145,8 +149,12 @@ void Nodes::collect(Host& host) {
         callers().grants(group).follow(judge(group), host.id, node_of(host).server(group).table());
     }
     for (node::Effects::Frame& frame : effects_.frames) post(host, std::move(frame));
-    for (const node::Effects::Answer& answer : effects_.answers)
-        callers().on_answer(answer.call.value - 1, answer.response);
+    const std::vector<std::size_t>& own = programs_[host.id.value - 1].calls;
+    for (const node::Effects::Answer& answer : effects_.answers) {
+        LOCKSTEP_PROMISE(stage, Http1, "one-answer", answer.call && answer.call.value <= own.size(),
+                         "n{} answers a call that it has not got", host.id.value);
+        callers().on_answer(own[answer.call.value - 1], answer.response);
+    }
     effects_.clear();
 }
 

@@ -1,6 +1,7 @@
 #include "scenarios/services/lockstepd/wrapper_run.hpp"
 
 #include "scenarios/audit/objection.hpp"
+#include "scenarios/world/audited.hpp"
 
 #include <algorithm>
 #include <array>
@@ -65,6 +66,7 @@ void WrapperRun::send(const holder::Call& call) {
         http.ask = asks_.back();
         acquire_ = http;
     }
+    if (http.verb == Verb::Close && call.session == acquire_.session) judge_close();
     if (http.verb == Verb::Renew) report(events::RenewalSent{number_, scene_.claims.new_sending()});
 
     // The servers' names follow the operator's changes.
@@ -195,6 +197,16 @@ void WrapperRun::lose(events::LossReason reason) {
 }
 
 // What users are promised
+
+/// The call may take effect at once, even if all calls before it have failed.
+void WrapperRun::judge_close() const {
+    if (!scene_.settings.audits) return;
+    world::audited(scene_.recorder, world::Judge::Http, process_.id(), [this] {
+        LOCKSTEP_DEMAND("wrapper-holds-while-job-runs", !job_runs_,
+                        "its wrapper gives {} (token {}) back while the job still runs",
+                        scene_.settings.locks[lock_.value - 1], token_.value);
+    });
+}
 
 void WrapperRun::judge() const {
     const std::string& name = scene_.settings.locks[lock_.value - 1];

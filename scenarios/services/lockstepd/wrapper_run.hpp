@@ -61,6 +61,7 @@ private:
     void start_job();
     void move_deadline();
     void stop_job();
+    void judge_close() const;
     void lose(events::LossReason reason);
     void report(const events::Event& event) { scene_.claims.emit(process_.id(), lock_, event); }
 
