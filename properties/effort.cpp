@@ -100,12 +100,16 @@ void Effort::on(const Stamp& stamp, const events::Compacted& e) {
     const std::uint64_t replaced = e.index.value - server.base.value;
     log_was_short(stamp, server);
     if (context_.setup.snapshot_every > 0) context_.ledger.checked(PropertyId::Cost2);
-    if (2 * replaced < context_.setup.snapshot_every) {
+    // A server may have a reason for a snapshot out of turn. Only a habit is costly.
+    constexpr std::size_t habit = 32;
+    server.early = 2 * replaced < context_.setup.snapshot_every ? server.early + 1 : 0;
+    if (server.early >= habit) {
         context_.ledger.object(PropertyId::Cost2, "snapshot-early", stamp, [&] {
             return fmt::format(
                 "server {} replaced its log by a snapshot after {} entries; it should do so every "
-                "{} entries",
-                context_.name(stamp.process), replaced, context_.setup.snapshot_every);
+                "{} entries, but was early {} times in a row",
+                context_.name(stamp.process), replaced, context_.setup.snapshot_every,
+                server.early);
         });
     }
     server.base = e.index;

@@ -84,6 +84,7 @@ private:
         Snapshot sent_to_it;
         LogIndex base;  ///< its snapshot covers the log up to this index
         sim::SimTime long_since = sim::SimTime::never();  ///< since when its log has been too long
+        std::size_t early = 0;                            ///< so many of its snapshots in a row
         bool paused = false;
     };
     /// How often a client has tried to open or renew one session, within one burst.

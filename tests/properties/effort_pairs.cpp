@@ -55,6 +55,10 @@ void snapshot_again_after(Story& story, Duration span) {
     story.at(seconds(1)).by(n1, snapshot).at(seconds(1) + span).by(n1, snapshot);
 }
 
+void compacts_every(Story& story, std::uint64_t entries, std::uint64_t times) {
+    for (std::uint64_t n = 1; n <= times; ++n) story.by(n1, Compacted{LogIndex(entries * n)});
+}
+
 /// So many entries change nothing.
 void idle_entries(Story& story, std::uint64_t count) {
     one_entry(story);
@@ -116,8 +120,8 @@ Pairs effort_pairs() {
           [=](Story& story) { snapshot_again_after(story, patience); },
           "server n1 sent server n2 the snapshot of index 5 again after 0.32"}},
         {Cost2,
-         {[](Story& story) { story.by(n1, Compacted{LogIndex(4)}); },
-          [](Story& story) { story.by(n1, Compacted{LogIndex(5)}); },
+         {[](Story& story) { compacts_every(story, 4, 32); },
+          [](Story& story) { compacts_every(story, 5, 32); },
           "server n1 replaced its log by a snapshot after 4 entries; it should do so every 10",
           with_snapshots()}},
         {Cost3,
