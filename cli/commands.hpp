@@ -356,6 +356,8 @@ struct LeaseArguments {
     std::string pattern = {};                    ///< this and the next two: see data::ReadOptions
     std::vector<std::string> where = {};
     std::string cumulative = {};
+    bool release_on_cancel = false;  ///< a Kubernetes leader releases its lease before it exits
+    bool without_allowance = false;  ///< take the inputs for the whole truth
 };
 ExitCode lease(const LeaseArguments& arguments);
 

@@ -73,6 +73,7 @@ ExitCode compare_with_known(const lease::SweepPlan& plan, const std::string& plo
 struct Asked {
     lease::Conclusions conclusions;
     std::optional<double> loss_cost_s;
+    bool allowance = true;
     lease::Input observed_log;  ///< what was read for --observed
 };
 
@@ -84,6 +85,7 @@ std::string asked_text(const LeaseArguments& arguments) {
     if (!arguments.loss_cost.empty())
         text += " --loss-cost " + harness::shell_word(arguments.loss_cost);
     if (!arguments.observed.empty()) text += " --observed" + shell_words(arguments.observed);
+    if (arguments.without_allowance) text += " --without-allowance";
     if (arguments.skip_unreadable) text += " --skip-unreadable";
     return text;
 }
@@ -91,6 +93,7 @@ std::string asked_text(const LeaseArguments& arguments) {
 Result<Asked> asked_of(const LeaseArguments& arguments) {
     Asked asked;
     asked.conclusions.asked = asked_text(arguments);
+    asked.allowance = !arguments.without_allowance;
     for (const std::string& text : arguments.wants) {
         auto want = lease::parse_want(text);
         if (!want) return want.error();
@@ -240,7 +243,7 @@ std::vector<lease::AnswerLine> shard_lines(const lease::Sweep& sweep,
              sweep.results.size() + sweep.marked.size() + (sweep.now ? 1 : 0), sweep.total)},
         {Kind::Verbatim, fmt::format("  {} lease --from PART.json...", harness::program_name())}};
     for (const auto& more :
-         {lease::basis_lines(sweep, conclusions, false), lease::doubt_lines(sweep)})
+         {lease::basis_lines(sweep, conclusions, false), lease::doubt_lines(sweep, {})})
         lines.insert(lines.end(), more.begin(), more.end());
     return lines;
 }
@@ -310,8 +313,9 @@ std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
                      "", 0, 0};
     if (conclusions.observed)
         conclusions.checked = lease::check_observed(*conclusions.observed, sweep.now->figures);
-    conclusions.answer = lease::answer(
-        sweep, conclusions.wants, lease::prices_for(sweep, conclusions.wants, asked.loss_cost_s));
+    lease::Prices prices = lease::prices_for(sweep, conclusions.wants, asked.loss_cost_s);
+    prices.allowance = asked.allowance;
+    conclusions.answer = lease::answer(sweep, conclusions.wants, prices);
     if (!lease::says_something(sweep) || lease::withholds_advice(sweep)) {
         conclusions.answer.chosen.reset();
         conclusions.answer.keep_now = false;
@@ -330,7 +334,7 @@ ExitCode lease(const LeaseArguments& arguments) {
     lease::Conclusions& conclusions = asked.conclusions;
     lease::SweepPlan plan;
     if (arguments.from.empty()) {
-        auto made = lease_plan(arguments);
+        auto made = lease_plan(arguments, lease::outage_to_survive(conclusions.wants));
         if (!made) return bad_input(made.error());
         plan = std::move(made).value();
         if (conclusions.observed && !plan.now)

@@ -216,6 +216,10 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
                                  data::Measure measure, Duration otherwise,
                                  const LeaseArguments& arguments) {
     if (text.empty()) return LeaseSource{};
+    if ((text == "0" || text == "none" || text == "never") && ::access(text.c_str(), F_OK) != 0) {
+        const bool has_rate = measure == data::Measure::Pause || measure == data::Measure::Outage;
+        return lease_source(option, has_rate ? "0/month" : "0s", measure, otherwise, arguments);
+    }
     const auto words = words_of_list(text);
     if (std::ranges::any_of(words, lease::looks_like_rate)) {
         if (words.size() > 1)
@@ -241,6 +245,12 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
     if (!read) return read;
     lease::Source& source = read.value().source;
     source.said = read.value().unanswered.said = list_text(text);
+    if (!source.from_series()) source.series.timed = false;  // a quiet log has nothing to replay
+    if (observed.ns == 0 && !source.logged())
+        return Error{fmt::format("{}: this log has no event, and does not say how long it covers; "
+                                 "write '{} in 90d'",
+                                 option, harness::printable(source.said)),
+                     "", 0, 0};
     if (observed.ns == 0) return read;
     // Without times, the length of a ping log is only an estimate.
     const bool estimated = source.series.format == "ping" && !source.series.timed;

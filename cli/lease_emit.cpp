@@ -1,12 +1,15 @@
 #include "cli/lease_emit.hpp"
 
 #include "lease/answer_parts.hpp"
+#include "lease/choice.hpp"
 #include "lease/costs.hpp"
 #include "lease/emit.hpp"
+#include "lease/plot_text.hpp"
+#include "lease/support.hpp"
+#include "lease/system_rules.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cstdint>
 
 namespace lockstep::cli {
 namespace {
@@ -17,12 +20,14 @@ LeaseSettings only_a_sentence(const std::string& sentence, bool found) {
     return {sentence + "\n", found, {{AnswerLine::Kind::Plain, sentence}}};
 }
 
-/// Rounds down to milliseconds, which is the safe direction for deadlines and renewals.
-std::string pasted_time(Duration d) {
-    if (d < milliseconds(1)) return fmt::format("{}us", d.ns / 1'000);
-    // "lease/3" has six digits, so a third of 60 s is just below 20 s.
-    const std::int64_t ms = (d.ns + d.ns / 500'000) / 1'000'000;
-    return fmt::format("{:.10g}s", static_cast<double>(ms) / 1'000);
+/// True if a lease outside a list of several would save more than half.
+bool is_far_from_best(const lease::SettingResult& recommended, const lease::Sweep& sweep,
+                      const lease::Conclusions& conclusions) {
+    const lease::SettingResult* better = lease::better_unlisted(sweep, conclusions);
+    if (better == nullptr || sweep.results.size() == 1) return false;
+    const lease::Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
+    return 2 * chooser.cost(chooser.candidate(*better)) <
+           chooser.cost(chooser.candidate(recommended));
 }
 
 /// The first form of the settings is essential. Other forms and the notes follow if there is room.
@@ -73,8 +78,15 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
     const lease::Setting& setting = recommended->setting;
     const auto emitted = lease::emit(system, setting);
     if (conclusions.answer.keep_now && setting.system == system &&
-        !(emitted && was_simulated(emitted.value().setting, setting)))
+        !(emitted && was_simulated(emitted.value().setting, setting) &&
+          lease::support_of(*recommended, sweep, conclusions).is_full()))
         return only_a_sentence(fmt::format("Keep your current settings for {}.", system), true);
+    if (is_far_from_best(*recommended, sweep, conclusions))
+        return only_a_sentence(
+            fmt::format("No settings for {}, because a lease outside your list is much better. "
+                        "Leave out --lease, or insist with --lease {}s.",
+                        system, lease::length_text(setting.lease)),
+            false);
     if (!emitted) return emitted.error();
     if (!was_simulated(emitted.value().setting, setting))
         return Error{
@@ -100,17 +112,21 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
 std::vector<AnswerLine> plain_settings(const lease::Sweep& sweep,
                                        const lease::Conclusions& conclusions) {
     const lease::SettingResult* recommended = lease::recommended_setting(sweep, conclusions);
-    if (recommended == nullptr) return {};
+    if (recommended == nullptr || conclusions.answer.keep_now) return {};
     const lease::Setting& s = recommended->setting;
-    std::string text =
-        fmt::format("lease {}, deadline {}, renewal {}", pasted_time(s.lease),
-                    pasted_time(s.stops_working_after()), pasted_time(s.renew_every));
-    if (s.lock_delay.ns > 0) text += ", lock delay " + pasted_time(s.lock_delay);
+    std::string text;
     if (s.system.empty())
-        text += " (for Kubernetes or etcd, add --emit)";
+        text = "for the settings of Kubernetes or etcd, add --emit";
     else if (std::ranges::count(lease::emit_names(), s.system) > 0)
-        text += fmt::format(" (--emit {} formats them)", s.system);
-    return {{AnswerLine::Kind::Plain, text, {}, false, AnswerLine::Rank::Essential, "set"}};
+        text = fmt::format("--emit {} prints the settings to paste", s.system);
+    else if (s.system == lease::patroni.name)
+        text = fmt::format("ttl: {}, retry_timeout: {}, loop_wait: {}", lease::length_text(s.lease),
+                           lease::length_text(s.deadline), lease::length_text(s.renew_every));
+    else
+        return {};
+    const auto rank =
+        s.system == lease::patroni.name ? AnswerLine::Rank::Essential : AnswerLine::Rank::Detail;
+    return {{AnswerLine::Kind::Plain, text, {}, false, rank, "set"}};
 }
 
 }  // namespace lockstep::cli

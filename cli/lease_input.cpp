@@ -37,9 +37,11 @@ Result<lease::Setting> parse_now(const std::string& text, const lease::Setting& 
     if (lengths.size() != 3) return no;
     lease::Setting setting = lease::with_times(base, lengths[0], lengths[1], lengths[2]);
     setting.name.clear();
-    if (const std::string why = lease::why_not(setting); !why.empty())
-        return Error{fmt::format("--now '{}': {}", harness::printable(text), why), "", 0, 0};
-    return setting;
+    std::string why = lease::why_not(setting);
+    if (why.empty()) return setting;
+    if (base.system.empty() && lease::why_refused(lease::patroni, setting).empty())
+        why += "; for Patroni's ttl/retry_timeout/loop_wait, add --preset patroni";
+    return Error{fmt::format("--now '{}': {}", harness::printable(text), why), "", 0, 0};
 }
 
 /// Refuses an assumption of which the simulation would use only one half, or nothing.
@@ -107,17 +109,55 @@ std::optional<Error> read_sources(const LeaseArguments& arguments, lease::Condit
     return std::nullopt;
 }
 
+/// Without --preset, starts from the settings of the system that --emit names.
+Result<lease::Setting> base_setting(const LeaseArguments& arguments) {
+    const std::string& name = arguments.preset.empty() ? arguments.emit : arguments.preset;
+    const lease::Preset* known = lease::preset(name);
+    if (known == nullptr && !name.empty())
+        return Error{fmt::format("--preset: no preset is called '{}'", name), "", 0, 0};
+    lease::Setting base = known == nullptr ? lease::Setting() : known->setting;
+    if (!arguments.release_on_cancel) return base;
+    if (base.system != "kubernetes" || (!arguments.emit.empty() && arguments.emit != base.system))
+        return Error{"--release-on-cancel is a setting of Kubernetes; add --preset kubernetes", "",
+                     0, 0};
+    // The deadline has to fit into the lease twice. Frequent retries make the most of it.
+    const std::int64_t lease_s = base.lease.ns / seconds(1).ns;
+    base.name.clear();
+    base.release_on_cancel = true;
+    return lease::with_times(base, base.lease, milliseconds(450) * lease_s,
+                             milliseconds(70) * lease_s);
+}
+
+bool searches_leases(const LeaseArguments& arguments) {
+    return arguments.lease.empty() && arguments.fidelity == "lease";
+}
+
+/// Sets the renewal and the deadline, as far as the user has not.
+void complete_choices(const LeaseArguments& arguments, lease::Choices& choices) {
+    using Kind = lease::Choice::Kind;
+    const lease::Setting& base = choices.base;
+    const bool searches = searches_leases(arguments);
+    choices.round_lease = searches && choices.lease.is_range();
+    if (choices.renew.kind == Kind::Unset) {
+        // For a lease that differs from that of the preset, scale the other values in proportion.
+        choices.renew = base.system.empty() ? lease::parse_choice("--renew", "lease/3").value()
+                                            : scaled(base.renew_every, base);
+        choices.round_renew = searches;
+    }
+    if (choices.deadline.kind == Kind::Unset) {
+        if (base.deadline.ns > 0) choices.deadline = scaled(base.deadline, base);
+        choices.round_deadline = searches;
+    }
+    if (choices.lease.kind != Kind::Unset) choices.base.name.clear();
+    choices.points = arguments.points;
+    choices.emit = arguments.emit;
+}
+
 std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choices& choices,
                                    lease::SweepPlan& plan) {
-    // Without --preset, start from the settings of the system that --emit names.
-    const std::string& name = arguments.preset.empty() ? arguments.emit : arguments.preset;
-    const bool preset = !name.empty();
-    if (preset) {
-        const lease::Preset* known = lease::preset(name);
-        if (known == nullptr)
-            return Error{fmt::format("--preset: no preset is called '{}'", name), "", 0, 0};
-        choices.base = known->setting;
-    }
+    auto base = base_setting(arguments);
+    if (!base) return base.error();
+    choices.base = std::move(base).value();
     if (!arguments.now.empty()) {
         auto now = parse_now(arguments.now, choices.base);
         if (!now) return now.error();
@@ -148,18 +188,7 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
                                  harness::printable(lease)),
                      "", 0, 0};
     if (choices.lease.is_range()) plan.axes.insert(plan.axes.begin(), "lease");
-    const lease::Setting base = choices.base;
-    if (!preset && choices.renew.kind == Kind::Unset)
-        choices.renew = lease::parse_choice("--renew", "lease/3").value();
-    if (preset) {
-        // For a lease that differs from that of the preset, scale the other values in proportion.
-        if (choices.renew.kind == Kind::Unset) choices.renew = scaled(base.renew_every, base);
-        if (choices.deadline.kind == Kind::Unset && base.deadline.ns > 0)
-            choices.deadline = scaled(base.deadline, base);
-        if (!lease.empty()) choices.base.name.clear();
-    }
-    choices.points = arguments.points;
-    choices.emit = arguments.emit;
+    complete_choices(arguments, choices);
     auto settings = lease::settings_of(choices);
     if (!settings) return settings.error();
     plan.settings = std::move(settings).value();
@@ -167,6 +196,24 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
         for (const lease::Preset& known : lease::presets())
             if (known.is_default) plan.marked.push_back(known.setting);
     return std::nullopt;
+}
+
+/// Adds the leases that the inputs and the targets call for. They may be chosen only if the user
+/// has given no leases.
+void add_more_leases(const LeaseArguments& arguments, const lease::Choices& choices,
+                     Duration outage_wanted, lease::SweepPlan& plan) {
+    const bool has_axis = choices.lease.is_range();
+    if (!searches_leases(arguments) || (!has_axis && plan.axes.size() == 2)) {
+        plan.unlisted = lease::unlisted_settings(choices, plan, outage_wanted);
+        return;
+    }
+    plan.settings = lease::searched_settings(choices, plan, outage_wanted);
+    if (!has_axis) plan.axes.insert(plan.axes.begin(), "lease");
+}
+
+bool states_crashes(const LeaseArguments& arguments) {
+    return arguments.crashes != LeaseArguments().crashes ||
+           std::ranges::count(arguments.given, "--crashes") > 0;
 }
 
 /// Removes the settings in which only the slow clock makes a cut-off leader work beside the next.
@@ -204,7 +251,7 @@ std::optional<Error> read_shard(const LeaseArguments& arguments, lease::SweepPla
 
 }  // namespace
 
-Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments) {
+Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments, Duration outage_wanted) {
     lease::SweepPlan plan;
     if (const auto error = read_sources(arguments, plan.world)) return *error;
     lease::Choices choices;
@@ -227,7 +274,9 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments) {
     plan.every_renewal = arguments.every_renewal;
     if (arguments.fidelity == "full") plan.fidelity = lease::Fidelity::Full;
     if (plan.fidelity == lease::Fidelity::Lease)
-        plan.unlisted = lease::unlisted_settings(choices, plan);
+        add_more_leases(arguments, choices, outage_wanted, plan);
+    plan.crashes_by_default = !states_crashes(arguments);
+    plan.deploys_by_default = arguments.deploys.empty();
     if (const auto error = remove_unsafe_with_drift(plan)) return *error;
     if (const auto error = read_shard(arguments, plan)) return *error;
     plan.jobs = jobs_of(arguments.jobs);
@@ -266,11 +315,13 @@ std::string lease_command(const LeaseArguments& arguments) {
     };
     std::string text = harness::program_name() + " lease";
     for (const auto& [option, member] : texts)
-        if (arguments.*member != otherwise.*member)
+        if (arguments.*member != otherwise.*member ||
+            (member == &LeaseArguments::crashes && states_crashes(arguments)))
             text += fmt::format(" {}{}", option, shell_words(arguments.*member));
     for (const std::string& condition : arguments.where)
         text += " --where" + shell_words(condition);
     if (arguments.points != otherwise.points) text += fmt::format(" --points {}", arguments.points);
+    if (arguments.release_on_cancel) text += " --release-on-cancel";
     if (arguments.without_defaults) text += " --without-defaults";
     if (arguments.every_renewal) text += " --every-renewal";
     return text + fmt::format(" --seed {}", arguments.seed);

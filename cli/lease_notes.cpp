@@ -88,7 +88,7 @@ public:
     }
 
     void check_part() {
-        no_effect({"--want", "--loss-cost", "--observed"},
+        no_effect({"--want", "--loss-cost", "--without-allowance", "--observed"},
                   "a part gives no answer; repeat this with --from");
         if (!arguments_.emit.empty())
             notes_.emplace_back("--emit prints no settings for a part; repeat it with --from");

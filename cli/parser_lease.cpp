@@ -163,8 +163,8 @@ private:
         list("--failovers", arguments_.failovers, "Changes of the service's leader: 1/week",
              "DATA");
         list("--crashes", arguments_.crashes, "Crashes of lock holders (default 1/week)", "RATE");
-        list("--deploys", arguments_.deploys,
-             "Restarts in which the holder releases the lock (default 2/day)", "RATE");
+        list("--deploys", arguments_.deploys, "Orderly restarts of the holder (default 2/day)",
+             "RATE");
         text("--drift", arguments_.drift, "How slow the holder's clock may run: 200ppm, 1%",
              "SHARE");
     }
@@ -192,6 +192,8 @@ private:
         for (const lease::Preset& known : lease::presets()) names.emplace_back(known.name);
         text("--preset", arguments_.preset, "Settings of a known system, scaled to --lease", "NAME")
             ->check(CLI::IsMember(names).description(""));
+        grouped(command_.add_flag("--release-on-cancel", arguments_.release_on_cancel,
+                                  "The Kubernetes leader releases its lease at a deploy"));
         number("--points", arguments_.points, "Number of settings in a range (default 20)")
             ->check(CLI::Range(2, 1'000).description(""));
         grouped(command_.add_flag("--without-defaults", arguments_.without_defaults,
@@ -225,11 +227,13 @@ private:
         group_ = "Costs and targets";
         grouped(command_
                     .add_option("--want", arguments_.wants,
-                                "Target: 'losses < 1/month'; may be repeated")
+                                "Targets: 'losses < 1/month', 'outage survived > 60s'")
                     ->type_name("WANT")
                     ->allow_extra_args(false));
         text("--loss-cost", arguments_.loss_cost,
-             "Time that a lost lease costs (default 10m; with --want 0s)", "SPAN");
+             "Time that a lost lease costs (default 10m, unless --want limits them)", "SPAN");
+        grouped(command_.add_flag("--without-allowance", arguments_.without_allowance,
+                                  "Expects no stops beyond those of the inputs"));
         of_the_sweep_ = true;
         text("--now", arguments_.now, "Your current lease/deadline/renewal: 15s/10s/2s", "SETTING");
         of_the_sweep_ = false;
@@ -288,8 +292,9 @@ void add_lease(CLI::App& app, LeaseArguments& arguments) {
     command->footer(
         "Simulates months of one lock for each setting, with the same pauses and outages.\n"
         "Recommends the setting that loses the least time: lost leases, and waits after\n"
-        "crashes and deploys. With --want, it must meet all targets. If a log does not\n"
-        "say its column, unit or length: 'stops.csv column pause unit ms in 7d'.\n"
+        "crashes and deploys. It allows for stops that a short log lacks, and leaves --now\n"
+        "only with evidence. Each --want must be met. If a log does not say its column,\n"
+        "unit or length: 'stops.csv column pause unit ms in 7d'.\n"
         "Exit codes: 0 done, 2 bad input, 3 no setting meets the targets, a value cannot\n"
         "be read, or --observed contradicts the model.\n"
         "\n"

@@ -177,7 +177,7 @@ Got EdnForms::read_row(std::string_view row, Record& record) {
 }
 
 bool EdnForms::split(std::string_view map, Fields& fields) {
-    static constexpr std::array<std::pair<std::string_view, std::string_view Fields::*>, 8> keys{{
+    static constexpr std::array<std::pair<std::string_view, std::string_view Fields::*>, 9> keys{{
         {":process", &Fields::process},
         {":type", &Fields::type},
         {":f", &Fields::f},
@@ -186,6 +186,7 @@ bool EdnForms::split(std::string_view map, Fields& fields) {
         {":value", &Fields::value},
         {":lock", &Fields::lock},
         {":session", &Fields::session},
+        {":token", &Fields::token},
     }};
     std::string_view items = items_of(map, '{');
     for (auto key = take_form(items); !key.empty(); key = take_form(items)) {
@@ -218,6 +219,7 @@ Got EdnForms::operation(const Fields& fields, Record& record) {
         return Got::Bad;
     }
     record.op = *op;
+    if (!token(fields, record)) return Got::Bad;
     if (is_utf8(record.process) && is_utf8(record.lock) && is_utf8(record.session))
         return Got::Record;
     fail("the name of the process, lock or session is not UTF-8");
@@ -271,6 +273,20 @@ bool EdnForms::value(std::string_view text, Record& record) {
     if (text.empty() || !data::is_digit(text.front())) return true;
     record.token.given = true;
     return whole(fence.empty() ? ":value" : ":fence", text, UINT64_MAX, record.token.value);
+}
+
+/// A number in the :value of an acquire's call may name the lock. As a token, it would turn two
+/// locks into one with two holders.
+bool EdnForms::token(const Fields& fields, Record& record) {
+    if (record.op == Op::Acquire && record.kind == Kind::Call && record.lock.empty() &&
+        is_whole(fields.value))
+        return fail(fmt::format(
+            ":value: found {0}, but the call of an acquire cannot know its token; if {0} names the "
+            "lock, write :lock {0} in place of each such :value, and otherwise :value nil here",
+            excerpt(fields.value)));
+    if (!is_whole(fields.token)) return true;
+    record.token.given = true;
+    return whole(":token", fields.token, UINT64_MAX, record.token.value);
 }
 
 bool EdnForms::whole(std::string_view key, std::string_view text, std::uint64_t most,

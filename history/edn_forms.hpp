@@ -43,13 +43,14 @@ public:
 private:
     /// The forms of one map. Empty: absent or nil.
     struct Fields {
-        std::string_view process, type, f, time, index, value, lock, session;
+        std::string_view process, type, f, time, index, value, lock, session, token;
     };
 
     bool split(std::string_view map, Fields& fields);
     Got operation(const Fields& fields, Record& record);
     bool kind_and_time(const Fields& fields, Record& record);
     bool value(std::string_view text, Record& record);
+    bool token(const Fields& fields, Record& record);
     bool whole(std::string_view key, std::string_view text, std::uint64_t most, std::uint64_t& out);
     bool fail(std::string message);
 

@@ -62,10 +62,17 @@ std::string assumed_inputs_text(const Sweep& sweep, bool priced) {
     return joined(parts, "; ");
 }
 
-std::string rough_span(Duration span) {
-    const double days = in_seconds(span) / 86'400;
-    if (span < seconds(3'600)) return harness::span_text(span);
-    return days < 2 ? long_span(span) : fmt::format("{:.0f} days", days);
+/// True if the answer rests on events as the simulation happened to count them.
+bool rests_on_counts(const Sweep& sweep, const std::vector<Want>& wants) {
+    const auto is_counted = [](const Want& want) {
+        return want.metric->figure == &Figures::taken_over ||
+               want.metric->figure == &Figures::refused_writes ||
+               want.metric->figure == &Figures::double_belief ||
+               want.metric->figure == &Figures::without_holder;
+    };
+    return std::ranges::any_of(wants, is_counted) ||
+           std::ranges::any_of(sweep.results,
+                               [](const SettingResult& one) { return !one.counted_losses; });
 }
 
 /// Warns if the simulated time contains too little of this input.
@@ -91,6 +98,13 @@ std::string why_span_is_short(const Input& input, Duration span) {
 }
 
 }  // namespace
+
+std::string rough_span(Duration span) {
+    const double days = in_seconds(span) / 86'400;
+    if (span < seconds(120)) return seconds_text(in_seconds(span));
+    if (span < seconds(3'600)) return fmt::format("{:.0f} min", in_seconds(span) / 60);
+    return days < 2 ? long_span(span) : fmt::format("{:.0f} days", days);
+}
 
 AnswerLine warning_line(std::string text, AnswerLine::Rank rank) {
     return {
@@ -119,7 +133,7 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
     return lines;
 }
 
-std::vector<AnswerLine> doubt_lines(const Sweep& sweep) {
+std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>& wants) {
     std::vector<AnswerLine> lines;
     if (!sweep.whole)
         lines.push_back(warning_line(
@@ -127,14 +141,11 @@ std::vector<AnswerLine> doubt_lines(const Sweep& sweep) {
     bool service_fails = false;
     for (const Input& input : sweep.inputs) {
         if (!costs_leases(input) || input.name == "round trips") continue;
-        service_fails = service_fails || input.name != "pauses";
-        if (std::string why = why_span_is_short(input, sweep.span); !why.empty())
+        service_fails = service_fails || (input.name != "pauses" && input.name != "disk");
+        if (std::string why = why_span_is_short(input, sweep.span);
+            !why.empty() && rests_on_counts(sweep, wants))
             lines.push_back(warning_line(std::move(why)));
     }
-    if (sweep.observed.ns > 0 && sweep.observed < seconds(86'400) * 7)
-        lines.push_back(warning_line(
-            fmt::format("A log covers only {}. It may lack the rare, long events that cost leases.",
-                        rough_span(sweep.observed))));
     if (!service_fails)
         lines.push_back(
             warning_line("No outages are given. They cost leases, too: add --outages, --partitions "

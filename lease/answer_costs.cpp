@@ -1,5 +1,7 @@
 // The part of the answer that compares the recommended setting with others.
+#include "lease/allowance.hpp"
 #include "lease/answer_parts.hpp"
+#include "lease/choice.hpp"
 #include "lease/costs.hpp"
 #include "lease/plot_text.hpp"
 #include "lease/statistics.hpp"
@@ -11,15 +13,36 @@
 namespace lockstep::lease {
 namespace {
 
+std::string allowance_text(double losses) {
+    if (losses == 0) return "-";
+    return losses < 0.01 ? "<0.01" : fmt::format("{:.2f}", losses);
+}
+
+/// Keeps a time that somebody may have typed, and rounds a computed one down. That is the safe
+/// direction for deadlines and renewals.
+std::string typed_time(Duration length) {
+    // "lease/3" has six digits, so a third of 60 s is just below 20 s.
+    const std::int64_t ms = (length + length / 500'000).ns / 1'000'000;
+    if (ms == 0) return harness::span_text(length);
+    const std::int64_t step = ms % 10 == 0 || ms < 100 ? 1 : ms < 1'000 ? 10 : 100;
+    return fmt::format("{:.10g} s", static_cast<double>(ms - ms % step) / 1'000);
+}
+
 /// The recommended setting among its alternatives.
 class Standings {
 public:
-    Standings(const SettingResult& winner, const Sweep& sweep, const Conclusions& conclusions)
+    Standings(const SettingResult& winner, const Support& support, const Sweep& sweep,
+              const Conclusions& conclusions)
         : winner_(winner),
+          support_(support),
           sweep_(sweep),
           conclusions_(conclusions),
-          range_(winning_range(winner, sweep, conclusions)),
+          chooser_(sweep, conclusions.wants, conclusions.answer.prices),
+          range_(support.open_ended != nullptr ? WinningRange{.exists = false}
+                                               : winning_range(winner, sweep, conclusions)),
           shown_{&winner} {
+        if (support.defaults || winner.figures.losses.value > 0)
+            surviving_ = shortest_surviving(sweep, conclusions);
         choose_rows();
     }
 
@@ -27,18 +50,21 @@ public:
 
     std::string table() const {
         using Align = harness::Table::Align;
-        harness::Table table(
-            {Align::Left, Align::Right, Align::Right, Align::Right, Align::Right, Align::Left});
+        harness::Table table({Align::Left, Align::Right, Align::Right, Align::Right, Align::Right,
+                              Align::Right, Align::Left});
         const bool targets = !conclusions_.wants.empty();
         table.row({{"lease/deadline/renewal"},
-                   {"losses/month"},
+                   {"losses/mo"},
+                   {"unseen"},
                    {"crash wait"},
                    {targets ? "crash p99" : "deploy wait"},
-                   {"lost/month"},
+                   {"lost/mo"},
                    {""}});
         for (const SettingResult* row : shown_)
             table.row({{row_name(row->setting)},
-                       {number_text(row->figures.losses.value)},
+                       {number_text(row->figures.losses.value) +
+                        (support_.open_ended != nullptr ? "+" : "")},
+                       {allowance_text(chooser_.candidate(*row).unseen)},
                        {seconds_text(row->figures.crash_mean)},
                        {targets ? seconds_text(row->figures.crash_p99) : deploy_text(*row)},
                        {cost_text(cost(*row))},
@@ -52,7 +78,7 @@ public:
     std::string break_even() const {
         const bool beaten = better_unlisted(sweep_, conclusions_) != nullptr;
         const std::string wins = (beaten ? "In your list, " : "") + short_name(winner_) + " wins";
-        const auto& [from, to] = range_;
+        const auto& [from, to, exists] = range_;
         if (from && to)
             return fmt::format(
                 "{} if a lost lease costs {} to {}. Just below, {} wins; just above, {}.", wins,
@@ -64,7 +90,9 @@ public:
         if (to)
             return fmt::format("{} if a lost lease costs less than {}. Just above that, {} wins.",
                                wins, cost_text(to->loss_cost_s), short_name(*to->rival));
-        if (!conclusions_.wants.empty() || contenders(sweep_, {}).size() < 2) return "";
+        if (!exists || !support_.is_full() || !conclusions_.wants.empty() ||
+            contenders(sweep_, {}).size() < 2)
+            return "";
         return wins + " whatever a lost lease costs.";
     }
 
@@ -81,9 +109,12 @@ private:
         if (answer.cheaper && !answer.keep_now) wanted.push_back(&sweep_.results[*answer.cheaper]);
         for (const auto& even : {range_.from, range_.to})
             if (even) wanted.push_back(even->rival);
+        if (support_.defaults) wanted.push_back(support_.defaults->result);
+        if (surviving_ != nullptr) wanted.push_back(surviving_);
         const std::size_t named = wanted.size();
         for (const SettingResult& result : sweep_.results)
-            if (works(result.figures)) wanted.push_back(&result);
+            if (works(result.figures) && row_name(result.setting) != row_name(winner_.setting))
+                wanted.push_back(&result);
         std::stable_sort(wanted.begin() + static_cast<std::ptrdiff_t>(named), wanted.end(),
                          [this](const SettingResult* a, const SettingResult* b) {
                              return std::abs(cost(*a) - cost(winner_)) <
@@ -121,14 +152,10 @@ private:
         return deploy_wait(result) > 0 ? seconds_text(deploy_wait(result)) : "-";
     }
 
-    /// All settings meet the same events. So only the losses that one has and the other has not
-    /// vary by chance, with the square root of their number.
+    /// True if the costs differ by so little that the choice could as well have been the other.
     bool is_too_close(const SettingResult& other) const {
-        const double months = in_seconds(other.simulated) / (30 * 86'400.0);
-        if (months <= 0) return false;
-        const double losses = std::abs(other.figures.losses.value - winner_.figures.losses.value);
-        const double chance = std::sqrt(losses / months) * conclusions_.answer.prices.loss_cost_s;
-        return cost(other) - cost(winner_) < 2 * chance;
+        const double own = chooser_.cost(chooser_.candidate(winner_));
+        return std::abs(chooser_.cost(chooser_.candidate(other)) - own) < 0.05 * own;
     }
 
     std::string remark(const SettingResult& row) const {
@@ -139,15 +166,21 @@ private:
         for (const Want& want : conclusions_.wants)
             if (judge(want, row.figures, sweep_.observed).met == Met::No)
                 return now + "misses a target";
-        if (!qualifies(row, sweep_, conclusions_.wants)) return now + "may miss a target";
-        if (is_too_close(row)) return now + "within chance";
-        return is_now(row) ? "<- now" : "";
+        if (!qualifies(row, sweep_, conclusions_.wants))
+            return is_now(row) ? "<- now, unproven" : "may miss a target";
+        if (!chooser_.allows(row)) return now + "too short";
+        if (is_now(row)) return "<- now";
+        if (&row == surviving_) return "shortest without loss";
+        return is_too_close(row) ? "within chance" : "";
     }
 
     const SettingResult& winner_;
+    const Support& support_;
     const Sweep& sweep_;
     const Conclusions& conclusions_;
+    const Chooser chooser_;
     const WinningRange range_;
+    const SettingResult* surviving_ = nullptr;
     std::vector<const SettingResult*> shown_;
 };
 
@@ -162,7 +195,34 @@ std::string cost_text(double seconds) {
 
 std::string monthly_losses_text(const Figures& figures) {
     const std::string count = number_text(figures.losses.value);
-    return count + (count == "1" ? " loss a month" : " losses a month");
+    return count == "1" || count == "1.00" ? "1 loss a month" : count + " losses a month";
+}
+
+std::string expected_losses_text(const SettingResult& result, const Sweep& sweep, double unseen) {
+    const Figure& losses = result.figures.losses;
+    const double most = std::max(losses.data.high, losses.simulation.high);
+    const bool open = open_ended_input(sweep) != nullptr;
+    const bool short_log = sweep.observed.ns > 0 && sweep.observed < telling_log;
+    std::string text = open && losses.value == 0
+                           ? "Expect an unknown number of losses"
+                           : fmt::format("Expect {}{}", open ? "at least " : "",
+                                         monthly_losses_text(result.figures));
+    if (!open && !short_log && most > losses.value)
+        text += fmt::format(
+            " ({}{})",
+            std::isinf(most) ? "no upper limit is known" : "at most " + number_text(most),
+            sweep.observed.ns > 0 ? fmt::format(", from {} of data", rough_span(sweep.observed))
+                                  : "");
+    if (unseen >= 0.01) text += fmt::format(", plus {} for unseen stops", allowance_text(unseen));
+    return text + ".";
+}
+
+std::string setting_words(const Setting& setting) {
+    const std::string delay =
+        setting.lock_delay.ns > 0 ? ", a lock delay of " + typed_time(setting.lock_delay) : "";
+    return fmt::format("a lease of {:.10g} s{}, a deadline of {} and a renewal every {}",
+                       in_seconds(setting.lease), delay, typed_time(setting.stops_working_after()),
+                       typed_time(setting.renew_every));
 }
 
 std::string setting_label(const Setting& setting, const Sweep& sweep) {
@@ -193,22 +253,24 @@ std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& co
             number_text(better->figures.losses.value),
             cost_text(lost_time(*better, conclusions.answer.prices)),
             in_seconds(better->setting.lease));
-    } else if (listed != nullptr && conclusions.wants.empty() && listed->figures.losses.value > 0) {
-        // Reports of earlier releases have no unlisted leases.
+    } else if (listed != nullptr && conclusions.wants.empty()) {
         const auto is_longer = [listed](const SettingResult& other) {
             return other.setting.lease > listed->setting.lease;
         };
-        if (std::ranges::none_of(sweep.results, is_longer) &&
-            std::ranges::none_of(sweep.unlisted, is_longer))
+        const bool is_longest = std::ranges::none_of(sweep.results, is_longer) &&
+                                std::ranges::none_of(sweep.unlisted, is_longer);
+        if (is_longest && conclusions.answer.prices.crashes_a_month == 0)
+            text = "Without crashes, no lease is too long. This is the longest that was simulated.";
+        else if (is_longest && listed->figures.losses.value > 0)
             text = "No longer lease was simulated. It may have fewer losses.";
     }
     if (text.empty()) return {};
     return {{AnswerLine::Kind::Unlisted, text, harness::Tone::Warn}};
 }
 
-std::vector<AnswerLine> comparison_lines(const SettingResult& recommended, const Sweep& sweep,
-                                         const Conclusions& conclusions) {
-    const Standings standings(recommended, sweep, conclusions);
+std::vector<AnswerLine> comparison_lines(const SettingResult& recommended, const Support& support,
+                                         const Sweep& sweep, const Conclusions& conclusions) {
+    const Standings standings(recommended, support, sweep, conclusions);
     if (!standings.has_alternatives()) return {};
     std::vector<AnswerLine> lines{{AnswerLine::Kind::Verbatim, standings.table()}};
     if (std::string text = standings.break_even(); !text.empty())

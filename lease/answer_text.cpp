@@ -1,5 +1,6 @@
 #include "lease/account.hpp"
 #include "lease/answer_parts.hpp"
+#include "lease/choice.hpp"
 #include "lease/costs.hpp"
 #include "lease/report.hpp"
 #include "lease/system_notes.hpp"
@@ -45,7 +46,7 @@ public:
         space();
         if (advises) tell_warnings(recommended);
         add(basis_lines(sweep_, conclusions_, recommended != nullptr));
-        if (advises) add(doubt_lines(sweep_));
+        if (advises) add(doubt_lines(sweep_, conclusions_.wants));
         return std::move(out_);
     }
 
@@ -196,15 +197,20 @@ private:
                            : sweep_.now                 ? "Change to "
                                                         : "Use ";
         // One setting without targets is described, not chosen.
-        if (sweep_.results.size() == 1 && !sweep_.now && conclusions_.wants.empty()) verb = "";
-        return fmt::format("{}{} (lease/deadline/renewal): {}.", verb, label(of),
-                           losses_text(of.figures));
+        if (sweep_.results.size() == 1 && !sweep_.now && conclusions_.wants.empty())
+            verb = "You asked about ";
+        return verb + setting_words(of.setting) + ".";
     }
 
     void tell_recommended(const SettingResult& of) {
         const Figures& f = of.figures;
-        line(headline(of), Kind::Headline, Tone::Good);
-        if (conclusions_.wants.empty()) line(lost_time_text(of, conclusions_.answer.prices));
+        const Prices& prices = conclusions_.answer.prices;
+        const Support support = support_of(of, sweep_, conclusions_);
+        const double unseen = Chooser(sweep_, conclusions_.wants, prices).candidate(of).unseen;
+        line(headline(of), Kind::Headline, support.is_full() ? Tone::Good : Tone::Warn);
+        add(support_lines(support, sweep_, conclusions_));
+        line(expected_losses_text(of, sweep_, unseen));
+        if (conclusions_.wants.empty()) line(lost_time_text(of, prices));
         add(unlisted_lines(sweep_, conclusions_));
         for (const Want& want : conclusions_.wants)
             line(verdict(want, judge(want, f, sweep_.observed)), Kind::Want);
@@ -214,10 +220,12 @@ private:
                 "Takeover (p99): {} after a crash, {} after a release. Survives outages of {}{}.",
                 seconds_text(f.crash_p99), seconds_text(f.release_p99), borne_text(f),
                 longest_outage()));
-        if (auto comparison = comparison_lines(of, sweep_, conclusions_); !comparison.empty()) {
+        if (auto comparison = comparison_lines(of, support, sweep_, conclusions_);
+            !comparison.empty()) {
             space();
             add(std::move(comparison));
         }
+        add(remedy_lines(of, support, sweep_, conclusions_));
         if (conclusions_.answer.binds && !conclusions_.answer.keep_now)
             tell_what_binds();
         else
@@ -321,6 +329,7 @@ private:
         const std::string value = amount_text(want, judged.value);
         switch (judged.met) {
             case Met::Yes:
+                if (want.at_least > 0) return "yes, " + value;
                 return fmt::format("yes, {} (at most {})", value, amount_text(want, judged.most));
             case Met::No:
                 return fmt::format("no, {}", value);

@@ -1,24 +1,34 @@
 #include "lease/costs.hpp"
 
 #include "lease/account.hpp"
-#include "lease/rate.hpp"
+#include "lease/choice.hpp"
 #include "lease/system_rules.hpp"
 
 #include <algorithm>
 
 namespace lockstep::lease {
+namespace {
+
+/// The range in which break-evens are searched.
+constexpr double least_loss_cost_s = 0.01;
+constexpr double most_loss_cost_s = 1e7;
+
+}  // namespace
 
 Prices prices_for(const Sweep& sweep, const std::vector<Want>& wants,
                   std::optional<double> loss_cost_s) {
-    return {sweep.crashes_a_month, loss_cost_s.value_or(0),
-            wants.empty() ? sweep.deploys_a_month : 0, loss_cost_s.has_value()};
+    return {sweep.crashes_a_month,
+            loss_cost_s.value_or(0),
+            wants.empty() ? sweep.deploys_a_month : 0,
+            loss_cost_s.has_value(),
+            !sweep.crashes_by_default,
+            !sweep.deploys_by_default};
 }
 
 double deploy_wait(const SettingResult& result) {
     // Without a release, a deploy is like a crash, and the simulation measures far more crashes.
-    const systems::System* system = systems::find(result.setting.system);
-    return system != nullptr && !system->releases_at_exit ? result.figures.crash_mean.value
-                                                          : result.figures.release_p50.value;
+    return releases_at_exit(result.setting) ? result.figures.release_p50.value
+                                            : result.figures.crash_mean.value;
 }
 
 double lost_time(const SettingResult& result, const Prices& prices) {
@@ -62,55 +72,63 @@ const SettingResult* recommended_setting(const Sweep& sweep, const Conclusions& 
 
 WinningRange winning_range(const SettingResult& winner, const Sweep& sweep,
                            const Conclusions& conclusions) {
-    Prices waits_only = conclusions.answer.prices;
-    waits_only.loss_cost_s = 0;
-    WinningRange range;
-    for (const SettingResult* rival : contenders(sweep, conclusions.wants)) {
-        const double more_losses = rival->figures.losses.value - winner.figures.losses.value;
-        const double less_waiting = lost_time(winner, waits_only) - lost_time(*rival, waits_only);
-        if (more_losses == 0 || (more_losses > 0 && less_waiting < equal_within_s)) continue;
-        const BreakEven even{std::max(0.0, less_waiting / more_losses), rival};
-        if (more_losses > 0 && (!range.from || even.loss_cost_s > range.from->loss_cost_s))
-            range.from = even;
-        if (more_losses < 0 && (!range.to || even.loss_cost_s < range.to->loss_cost_s))
-            range.to = even;
+    const Prices& prices = conclusions.answer.prices;
+    const Chooser chooser(sweep, conclusions.wants, prices);
+    const auto winner_at = [&](double loss_cost_s) {
+        Prices stated = prices;
+        stated.loss_cost_s = loss_cost_s;
+        stated.loss_cost_stated = true;
+        return chooser.at(stated).winner();
+    };
+    // Finds where the winner changes, by steps of this factor and then by bisection.
+    const auto edge = [&](double inside, double step) -> std::optional<BreakEven> {
+        double outside = inside;
+        while (winner_at(outside) == &winner) {
+            inside = outside;
+            if (step < 1 ? inside < least_loss_cost_s : inside > most_loss_cost_s)
+                return std::nullopt;
+            outside = std::max(inside, least_loss_cost_s) * step;
+        }
+        for (int i = 0; i < 24; ++i) {
+            const double middle = (inside + outside) / 2;
+            (winner_at(middle) == &winner ? inside : outside) = middle;
+        }
+        return BreakEven{inside, winner_at(outside)};
+    };
+    // A default cost weighs more than the same cost when it is stated.
+    double start = prices.loss_cost_s;
+    while (winner_at(start) != &winner) {
+        if (start > most_loss_cost_s) return {.exists = false};
+        start = std::max(start, least_loss_cost_s) * 1.25;
     }
-    return range;
-}
-
-double cautious_losses(const SettingResult& result, const Sweep& sweep) {
-    const bool survives_all = std::ranges::all_of(sweep.inputs, [&](const Input& input) {
-        if (!costs_leases(input)) return true;
-        if (input.measured) return input.longest <= result.figures.outage_borne;
-        const auto assumed = assumed_source(input);
-        return assumed && assumed->longest <= result.figures.outage_borne;
-    });
-    const Figure& losses = result.figures.losses;
-    return survives_all ? losses.value : losses.simulation.high;
+    return {edge(start, 0.8), edge(start, 1.25)};
 }
 
 const SettingResult* better_unlisted(const Sweep& sweep, const Conclusions& conclusions) {
     constexpr double largest_share = 0.8;
     constexpr double least_saving_s = 15;
-    if (advice_is_barred(sweep, conclusions) || conclusions.answer.ended_too_early) return nullptr;
-    const Prices& prices = conclusions.answer.prices;
+    if (sweep.unlisted.empty() || advice_is_barred(sweep, conclusions) ||
+        conclusions.answer.ended_too_early)
+        return nullptr;
+    const Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
     const SettingResult* listed = recommended_setting(sweep, conclusions);
-    const auto beats_listed = [&](const SettingResult& other) {
-        const double to_beat = lost_time(*listed, prices);
-        const double cost = lost_time(other, prices);
-        if (cost > to_beat * largest_share || to_beat - cost < least_saving_s) return false;
-        const double hidden = cautious_losses(other, sweep) - other.figures.losses.value;
-        return other.setting.lease >= listed->setting.lease ||
-               cost + hidden * prices.loss_cost_s < to_beat;
+    const auto beats_listed = [&](const Candidate& other) {
+        const Candidate own = chooser.candidate(*listed);
+        const double to_beat = chooser.cost(own);
+        const double cost = chooser.cost(other);
+        // A change from today's setting needs evidence, whatever the list has.
+        const bool is_change = conclusions.answer.keep_now;
+        return cost <= to_beat * largest_share && to_beat - cost >= least_saving_s &&
+               (!is_change || chooser.is_worth_change(own, other));
     };
-    const SettingResult* best = nullptr;
-    for (const SettingResult& other : sweep.unlisted) {
-        if (was_cut_short(other, sweep) || !qualifies(other, sweep, conclusions.wants)) continue;
+    std::optional<Candidate> best;
+    for (const SettingResult& result : sweep.unlisted) {
+        if (was_cut_short(result, sweep) || !chooser.allows(result)) continue;
+        const Candidate other = chooser.candidate(result);
         if (listed != nullptr && !beats_listed(other)) continue;
-        if (best == nullptr || lost_time(other, prices) < lost_time(*best, prices) - equal_within_s)
-            best = &other;
+        if (!best || chooser.cost(other) < chooser.cost(*best) - equal_within_s) best = other;
     }
-    return best;
+    return best ? best->result : nullptr;
 }
 
 }  // namespace lockstep::lease

@@ -6,11 +6,10 @@
 #include <string>
 #include <vector>
 
-/// Compares settings by the time that they lose in a month. page_choice.js repeats these rules, so
-/// that the reader of a page can change the prices.
+/// Compares settings by the time that they lose in a month. choice.hpp has the rule that chooses.
 namespace lockstep::lease {
 
-/// What a lost lease costs if the user has no targets, and does not say.
+/// What a lost lease costs if the user does not say, and no target limits the losses.
 inline constexpr double default_loss_cost_s = 600;
 /// Costs that differ by less, in seconds a month, count as equal. Then the shorter lease wins.
 inline constexpr double equal_within_s = 0.1;
@@ -36,23 +35,20 @@ bool advice_is_barred(const Sweep& sweep, const Conclusions& conclusions);
 /// Returns the recommended setting, which may be today's, or nullptr.
 const SettingResult* recommended_setting(const Sweep& sweep, const Conclusions& conclusions);
 
-/// A cost of a lost lease at which another setting becomes the cheapest.
+/// A cost of a lost lease at which another setting wins.
 struct BreakEven {
     double loss_cost_s = 0;
     const SettingResult* rival = nullptr;
 };
-/// The costs of a lost lease between which a setting is the cheapest. Empty: there is no limit.
+/// The stated costs of a lost lease between which a setting wins. Empty: there is no limit.
 struct WinningRange {
-    std::optional<BreakEven> from;
-    std::optional<BreakEven> to;
+    std::optional<BreakEven> from = {};
+    std::optional<BreakEven> to = {};
+    bool exists = true;  ///< false: the setting wins only while the cost is not stated
 };
 WinningRange winning_range(const SettingResult& winner, const Sweep& sweep,
                            const Conclusions& conclusions);
 
-/// Returns the losses a month that are assumed before a shorter lease is called better. That is the
-/// upper end of the simulation's interval, unless the lease survives the longest event of each
-/// kind. The simulation may have spared the setting by luck.
-double cautious_losses(const SettingResult& result, const Sweep& sweep);
 /// Returns the cheapest of Sweep::unlisted that is clearly better than the recommended setting, or
 /// nullptr. It saves at least a fifth, and at least 15 s a month. If no listed setting meets the
 /// targets, it only has to meet them.

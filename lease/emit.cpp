@@ -26,6 +26,11 @@ std::string go_text(Duration d) {
 /// client-go tries to release for up to renewDeadline before it cancels the leader's context.
 std::string release_advice(const Setting& s) {
     const std::string works = harness::span_text(s.believes_for() + s.deadline);
+    if (s.release_on_cancel)
+        return fmt::format(
+            "Turn ReleaseOnCancel on, and end your work before you cancel the context. A cut-off "
+            "leader works for up to {}, which is within the lease.",
+            works);
     if (s.deadline * 2 <= longest_safe_deadline(s))
         return fmt::format(
             "ReleaseOnCancel is off in these figures. You may turn it on for faster deploys, if "
@@ -46,6 +51,7 @@ Result<Emitted> kubernetes(const Setting& setting) {
     const auto renewing = [&](Duration every) {
         Setting safe =
             with_times(defaults_of(systems::kubernetes, lease), lease, asked, down(every));
+        safe.release_on_cancel = setting.release_on_cancel;
         safe.deadline = std::min(asked, down(longest_safe_deadline(safe)));
         return safe;
     };
@@ -62,8 +68,9 @@ Result<Emitted> kubernetes(const Setting& setting) {
     if (s.deadline < asked)
         made.notes.push_back(fmt::format(
             "renewDeadline is {} instead of {}, because client-go starts it one retryPeriod after "
-            "the last renewal.",
-            harness::span_text(s.deadline), harness::span_text(asked)));
+            "the last renewal{}.",
+            harness::span_text(s.deadline), harness::span_text(asked),
+            s.release_on_cancel ? ", and then tries to release for as long" : ""));
     if (s.deadline.ns <= 0 || s.renew_every.ns <= 0)
         return Error{
             fmt::format("--emit kubernetes: a lease of {} is too short; expected leaseDuration > "

@@ -17,24 +17,13 @@ constexpr double month = 30 * 86'400.0;  // seconds
 constexpr double year = 365 * 86'400.0;
 
 const Source* source_of(const Conditions& conditions, Harm::Kind kind) {
-    switch (kind) {
-        case Harm::Kind::Pause:
-            return &conditions.pauses;
-        case Harm::Kind::Outage:
-            return &conditions.outages;
-        case Harm::Kind::Partition:
-            return &conditions.partitions;
-        case Harm::Kind::Failover:
-            return &conditions.failovers;
-        case Harm::Kind::RoundTrip:
-            return nullptr;
-    }
+    for (const auto& [own, source] : stop_sources(conditions))
+        if (own == kind) return source;
     return nullptr;
 }
 
 bool measured(const Source* source) {
-    return source != nullptr && source->from_series() && source->series.observed.ns > 0 &&
-           !source->rate_assumed;
+    return source != nullptr && source->series.observed.ns > 0 && !source->rate_assumed;
 }
 
 /// What one loss adds to a figure.

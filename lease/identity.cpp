@@ -2,6 +2,8 @@
 
 #include "core/base/hash.hpp"
 
+#include "lease/disk_stalls.hpp"
+
 #include <bit>
 
 namespace lockstep::lease {
@@ -43,6 +45,7 @@ void add(Hash& hash, const Setting& setting) {
           setting.poll_jitter_percent, std::int64_t{setting.waiters_count_lease},
           std::int64_t{setting.renewals_write}, std::int64_t{setting.failover_extends}})
         hash.add(static_cast<std::uint64_t>(n));
+    if (setting.release_on_cancel) hash.add(std::string("releases"));
 }
 
 void add(Hash& hash, const Source& source) {
@@ -87,6 +90,8 @@ std::uint64_t identity_of(const SweepPlan& plan) {
     hash.add(world.work);
     hash.add(plan.span);
     hash.add(plan.seed);
+    // Releases up to 0.3.0 took a stall for the length of all syncs around it.
+    if (const std::uint64_t stalls = count_stalls(world.disk.series)) hash.add(stalls);
     // Runs of the whole cluster may differ from release to release.
     if (plan.fidelity == Fidelity::Full) hash.add(std::string(LOCKSTEP_VERSION));
     return hash.value();

@@ -2,8 +2,10 @@
 
 #include "input/words.hpp"
 #include "lease/account.hpp"
+#include "lease/disk_stalls.hpp"
 #include "lease/logs/histogram.hpp"
 #include "lease/logs/read.hpp"
+#include "lease/rate.hpp"
 #include "lease/report.hpp"
 #include "lease/sweep.hpp"
 #include "text/text.hpp"
@@ -64,8 +66,22 @@ void measure(Input& input, const data::Series& series) {
         }
         input.lengths = series.buckets;
     }
-    input.about = fmt::format("{}{}{}, longest {}", harness::grouped(input.count),
-                              observed_text(series.observed), quantiles, short_span(input.longest));
+    input.about = harness::grouped(input.count) + observed_text(series.observed) + quantiles;
+    if (input.count > 0)
+        input.about += fmt::format(", longest {}{}", open_ended(input) > 0 ? "over " : "",
+                                   short_span(input.longest));
+}
+
+void add_stalls(Input& disk, const data::Series& syncs) {
+    disk.stalls = count_stalls(syncs);
+    if (disk.stalls == 0) return;
+    disk.about += disk.stalls == 1
+                      ? "; 1 stall counts as an outage"
+                      : fmt::format("; {} stalls count as outages", harness::grouped(disk.stalls));
+    if (syncs.observed.ns <= 0)
+        disk.notes.push_back(fmt::format(
+            "the rate of stalls assumes that the file covers {}; give its time as 'FILE in 90d'",
+            harness::long_span_text(assumed_disk_log)));
 }
 
 }  // namespace
@@ -84,7 +100,18 @@ std::string place_of(const data::Series& series, const data::Point& point) {
 
 bool costs_leases(const Input& input) {
     return input.name == "pauses" || input.name == "outages" || input.name == "partitions" ||
-           input.name == "failovers" || input.name == "round trips";
+           input.name == "failovers" || input.name == "round trips" || input.stalls > 0;
+}
+
+Duration longest_event(const Input& input) {
+    const auto assumed = assumed_source(input);
+    if (!assumed) return input.longest;
+    return assumed->per_day > 0 || input.name == "round trips" ? assumed->longest : Duration{};
+}
+
+std::uint64_t open_ended(const Input& input) {
+    const bool open = !input.lengths.empty() && input.lengths.back().up_to == Duration::max();
+    return open ? input.lengths.back().count : 0;
 }
 
 std::vector<Input> inputs_of(const Conditions& world) {
@@ -97,14 +124,15 @@ std::vector<Input> inputs_of(const Conditions& world) {
                                        {&world.failovers, "failovers"},
                                        {&world.crashes, "crashes"},
                                        {&world.deploys, "deploys"}}) {
-        if (!source->any()) continue;
+        if (!source->any() && !source->logged()) continue;
         Input& input = inputs.emplace_back();
         input.name = name;
         input.said = source->said;
-        if (source->from_series() && !source->rate_assumed)
+        if (source->logged() && !source->rate_assumed)
             measure(input, source->series);
         else
             input.about = source->rate_assumed ? "assumed rate, simulated lengths" : "assumed";
+        if (source == &world.disk) add_stalls(input, source->series);
     }
     return inputs;
 }

@@ -36,10 +36,16 @@ struct Input {
     std::vector<data::Bucket> lengths;
     std::vector<SkippedLines> skipped = {};
     std::vector<std::string> notes = {};  ///< of the reader
+    std::uint64_t stalls = 0;             ///< of a disk: the syncs that count as outages
 };
 
 /// True for the inputs whose events can cost a lease.
 bool costs_leases(const Input& input);
+
+/// Returns the longest event that was measured or assumed.
+Duration longest_event(const Input& input);
+/// Counts the values in the open bucket of a histogram. They are longer than Input::longest.
+std::uint64_t open_ended(const Input& input);
 
 /// Returns one Input for each source that is present.
 std::vector<Input> inputs_of(const Conditions& world);

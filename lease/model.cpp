@@ -26,9 +26,10 @@ Model::Model(const Setting& setting, const Conditions& conditions, std::uint64_t
       world_(seed, stacks_, *this, no_limits),
       links_(world_, conditions, seed) {
     const std::pair<const Source*, const char*> sources[chains] = {
-        {&conditions.pauses, "pauses"},         {&conditions.outages, "outages"},
-        {&conditions.partitions, "partitions"}, {&conditions.failovers, "failovers"},
-        {&conditions.crashes, "crashes"},       {&conditions.deploys, "deploys"}};
+        {&conditions.pauses, "pauses"},          {&conditions.outages, "outages"},
+        {&conditions.partitions, "partitions"},  {&conditions.failovers, "failovers"},
+        {&conditions.crashes, "crashes"},        {&conditions.deploys, "deploys"},
+        {&conditions.disk_stalls, "disk stalls"}};
     for (const auto& [source, name] : sources)
         occurrences_.emplace_back(*source, stream(seed, name),
                                   source == &conditions.pauses ? too_short() : Duration{});
@@ -154,6 +155,9 @@ void Model::happen(Chain chain, const Occurrence& what) {
         case Deploys:
             deploy(what);
             return;
+        case DiskStalls:
+            outage(what, Harm::Kind::DiskStall);
+            return;
         case chains:
             return;
     }
@@ -223,8 +227,7 @@ void Model::restart_holder(Duration after) {
 
 void Model::deploy(const Occurrence& what) {
     const sim::SimTime asked = world_.now();
-    const systems::System* system = systems::find(setting_.system);
-    if (system != nullptr && !system->releases_at_exit) {
+    if (!releases_at_exit(setting_)) {
         if (!holder_lives()) return;
         touch();
         restart_holder(what.length);
@@ -313,7 +316,7 @@ void Model::on_lost(events::LossReason reason) {
     holds_ = in_time_ = false;
     gave_up_ = world_.now();
     if (next_has_) count_late_writes(gave_up_);
-    const systems::System* system = systems::find(setting_.system);
+    const systems::System* system = system_named(setting_.system);
     if (system == nullptr) return;
     if (system->deadline == systems::Deadline::FromNextRenewal && next_has_ && paused_then_) {
         count_unaware_work(setting_.deadline);

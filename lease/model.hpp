@@ -61,7 +61,16 @@ private:
         Harm::Kind kind;
         std::uint32_t index;
     };
-    enum Chain : std::size_t { Pauses, Outages, Partitions, Failovers, Crashes, Deploys, chains };
+    enum Chain : std::size_t {
+        Pauses,
+        Outages,
+        Partitions,
+        Failovers,
+        Crashes,
+        Deploys,
+        DiskStalls,
+        chains
+    };
 
     // Events of the simulated world.
     void arm(Chain chain);

@@ -8,6 +8,7 @@
 #include "lease/plot.hpp"
 #include "lease/plot_spots.hpp"
 #include "lease/plot_text.hpp"
+#include "lease/support.hpp"
 #include "text/html.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
@@ -43,6 +44,7 @@ std::string words_of(const Want& want, const Judged& judged, Duration observed) 
         amount_text(want, judged.most) == "?" ? "anything" : amount_text(want, judged.most);
     switch (judged.met) {
         case Met::Yes:
+            if (want.at_least > 0) return "yes, " + value;
             return fmt::format("yes, {}, at most {}", value, most);
         case Met::No:
             return fmt::format("no, {}", value);
@@ -121,7 +123,9 @@ private:
 
     std::string_view answer_style() const {
         if (advice_is_barred(sweep_, conclusions_)) return "answer bad";
-        return recommended_ != nullptr ? "answer" : "answer open";
+        const bool supported =
+            recommended_ != nullptr && support_of(*recommended_, sweep_, conclusions_).is_full();
+        return supported ? "answer" : "answer open";
     }
 
     /// The first box has the answer and its warnings. put_reasons() has the other lines.
@@ -143,9 +147,14 @@ private:
         if (recommended_ != nullptr)
             out_ +=
                 R"(<div class="as-repriced" aria-live="polite">
-<p id="new-headline" class="big"></p><p id="new-unlisted"></p><p id="new-break-even"></p>
+<p id="new-headline" class="big"></p><p id="new-doubt"></p><p id="new-figures"></p><p id="new-unlisted"></p><p id="new-break-even"></p>
 </div>
-)" + price_form(sweep_, conclusions_) +
+)";
+        for (const AnswerLine& line : lines_)
+            if (line.kind == Kind::Doubt) paragraph(line.text, "doubt");
+        if (recommended_ != nullptr)
+            out_ +=
+                price_form(sweep_, conclusions_) +
                 R"(<p id="bad-price" class="no" role="alert" hidden="">Enter numbers of 0 or more. The answer is for the last valid ones.</p>
 )";
         put_warnings();
@@ -309,9 +318,9 @@ private:
             "interval shows how far the figure may be from the truth because the logs are short; "
             "only longer logs narrow it. Assumed pauses and outages have no data interval.");
         paragraph(
-            "Not simulated: holders that pause right after they took over, pauses that the logs do "
-            "not show, and queues of waiters. docs/lease-model.md explains the model, each figure, "
-            "and how the model was tested.");
+            "Not simulated: holders that pause right after they took over, and queues of waiters. "
+            "Stops that the logs do not show count only in the allowance for unseen stops. "
+            "docs/lease-model.md explains the model, each figure, and how the model was tested.");
     }
 
     void put_account() {

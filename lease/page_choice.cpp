@@ -1,6 +1,7 @@
 #include "lease/page_choice.hpp"
 
 #include "lease/answer_parts.hpp"
+#include "lease/choice.hpp"
 #include "lease/costs.hpp"
 #include "lease/plot_spots.hpp"
 #include "lease/plot_text.hpp"
@@ -28,24 +29,32 @@ CostUnit unit_for(double cost_s) {
     return best;
 }
 
-std::string lost_time_row(const SettingResult& result, std::string_view kind, const Sweep& sweep,
+std::string rate_field(std::string_view id, std::string_view label, double a_month) {
+    return fmt::format(
+        R"(<span><label for="{0}">{1}</label> <input id="{0}" type="number" min="0" step="any" required="" value="{2:.4g}"/></span>
+)",
+        id, label, a_month);
+}
+
+std::string lost_time_row(const SettingResult& result, std::string_view kind,
+                          const Chooser& chooser, const Sweep& sweep,
                           const Conclusions& conclusions) {
     const bool is_now = kind == "now";
-    const bool allowed = qualifies(result, sweep, conclusions.wants) &&
-                         !(is_now && !why_now_is_unsafe(sweep).empty());
-    const Figures& f = result.figures;
+    const bool allowed = chooser.allows(result) && !(is_now && !why_now_is_unsafe(sweep).empty());
+    const Candidate one = chooser.candidate(result);
     const std::string data = fmt::format(
-        R"(data-kind="{}" data-allowed="{}" data-lease="{}" data-losses="{}" data-cautious="{}" )"
-        R"(data-crash="{}" data-deploy="{}" data-losses-text="{}" data-title="{}")",
-        kind, allowed, in_seconds(result.setting.lease), f.losses.value,
-        std::min(cautious_losses(result, sweep), 1e15), f.crash_mean.value, deploy_wait(result),
-        monthly_losses_text(f), escaped(spot_title(result)));
+        R"(data-kind="{}" data-allowed="{}" data-lease="{}" data-losses="{}" data-logged="{}" )"
+        R"(data-unseen="{}" data-crash="{}" data-deploy="{}" data-words="{}" )"
+        R"(data-losses-text="{}" data-title="{}")",
+        kind, allowed, in_seconds(result.setting.lease), one.losses, one.logged, one.unseen,
+        one.crash_wait, one.deploy_wait, setting_words(result.setting),
+        escaped(expected_losses_text(result, sweep, one.unseen)), escaped(spot_title(result)));
     const bool unlisted = kind == "unlisted";
     std::string_view remark = is_now ? "now" : unlisted ? "not listed" : "";
     if (!allowed) remark = is_now ? "now, ruled out" : "ruled out";
     return fmt::format(
         R"(<tr {}{}{}><th scope="row">{}</th><td class="cost">{}</td>)"
-        R"(<td class="bars"><span class="waits"></span><span class="lost"></span></td>)"
+        R"(<td class="bars"><span class="waits"></span><span class="lost"></span><span class="unseen"></span></td>)"
         R"(<td class="left remark">{}</td></tr>)"
         "\n",
         data, &result == recommended_setting(sweep, conclusions) ? R"( class="winner")" : "",
@@ -64,16 +73,25 @@ std::string price_form(const Sweep& sweep, const Conclusions& conclusions) {
     for (const CostUnit& unit : cost_units)
         units += fmt::format(R"(<option value="{}"{}>{}</option>)", unit.seconds,
                              unit.name == shown.name ? R"( selected="")" : "", unit.name);
+    const bool targets = !conclusions.wants.empty();
+    const std::string data = fmt::format(
+        R"(data-crashes="{}" data-deploys="{}" data-crashes-stated="{}" data-deploys-stated="{}" )"
+        R"(data-loss-stated="{}" data-targets="{}" data-limits-losses="{}" data-little-data="{}" )"
+        R"(data-months="{}" data-open-ended="{}")",
+        prices.crashes_a_month, prices.deploys_a_month, prices.crashes_stated,
+        prices.deploys_stated, prices.loss_cost_stated, targets, limits_losses(conclusions.wants),
+        Chooser(sweep, conclusions.wants, prices).has_little_data(), in_months(sweep.observed),
+        open_ended_input(sweep) != nullptr);
     // The script shows the form, because the form does nothing without it.
     return fmt::format(
-        R"(<form id="prices" hidden="" autocomplete="off" data-crashes="{}" data-deploys="{}" data-targets="{}">
+        R"(<form id="prices" hidden="" autocomplete="off" {}>
 <span><label for="loss-cost">A lost lease costs</label> <input id="loss-cost" type="number" min="0" step="any" required="" value="{:.10g}"/> <select id="loss-unit" aria-label="Unit of the cost">{}</select></span>
-<span><label for="crashes">Crashes a month</label> <input id="crashes" type="number" min="0" step="any" required="" value="{}"/></span>
-<button type="reset">Reset</button>
+{}{}<button type="reset">Reset</button>
 </form>
 )",
-        prices.crashes_a_month, prices.deploys_a_month, !conclusions.wants.empty(),
-        prices.loss_cost_s / shown.seconds, units, number_text(prices.crashes_a_month));
+        data, prices.loss_cost_s / shown.seconds, units,
+        rate_field("crashes", "Crashes a month", prices.crashes_a_month),
+        targets ? "" : rate_field("deploys", "Deploys a month", prices.deploys_a_month));
 }
 
 std::string lost_time_figure(const Sweep& sweep, const Conclusions& conclusions) {
@@ -85,19 +103,20 @@ std::string lost_time_figure(const Sweep& sweep, const Conclusions& conclusions)
     for (const SettingResult& result : sweep.unlisted)
         if (!was_cut_short(result, sweep)) rows.emplace_back(&result, "unlisted");
     std::ranges::stable_sort(rows, {}, [](const auto& row) { return row.first->setting.lease; });
+    const Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
     std::string body;
     for (const auto& [result, kind] : rows)
-        body += lost_time_row(*result, kind, sweep, conclusions);
+        body += lost_time_row(*result, kind, chooser, sweep, conclusions);
     return fmt::format(
         R"(<figure id="lost-time">
 <h2>Lost time a month</h2>
 <div class="scroll" tabindex="0"><table><tbody>
 {}</tbody></table></div>
-<figcaption>Shorter is better. The strong part of a bar is the waits after crashes{}. The pale part is the lost leases. Bars end at four times the cost of the chosen setting.{}</figcaption>
+<figcaption>Shorter is better. The strong part of a bar is the waits after crashes{}. The pale part is the lost leases. The hatched part is the allowance for unseen stops, which the figure leaves out. Bars end at four times that of the chosen setting. A setting is ruled out if it may not survive an election of the service{}.</figcaption>
 </figure>
 )",
         body, conclusions.wants.empty() ? " and deploys" : "",
-        conclusions.wants.empty() ? "" : " A setting that may miss a target is ruled out.");
+        conclusions.wants.empty() ? "" : ", or may miss a target");
 }
 
 }  // namespace lockstep::lease

@@ -9,7 +9,7 @@
 /// function returns HTML, or an empty text if no setting is recommended.
 namespace lockstep::lease {
 
-/// The inputs for the cost of a lost lease and for the rate of crashes.
+/// The inputs for the cost of a lost lease and for the rates of crashes and deploys.
 std::string price_form(const Sweep& sweep, const Conclusions& conclusions);
 /// A bar of lost time for each setting. The script reads its figures from these rows.
 std::string lost_time_figure(const Sweep& sweep, const Conclusions& conclusions);

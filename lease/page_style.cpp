@@ -31,6 +31,8 @@ details .warnings { margin-top: 0; }
 .bars { width: 100%; min-width: 50px; text-align: left; }
 .bars span { display: inline-block; height: 10px; }
 .waits { background: var(--main); } .lost { background: var(--main-soft); }
+.unseen { background: repeating-linear-gradient(135deg, var(--excused) 0 1px, transparent 1px 4px); }
+.doubt { font-weight: 600; }
 .moved .pick, .moved .pick-halo, .moved .pick-text, .moved .leader, .moved tr.chosen .role, .repriced tr.unlisted { display: none; }
 .moved tr.chosen, .moved tr.chosen th { background: var(--ground); box-shadow: none; font-weight: 400; }
 .moved .setting.winner .dot { stroke: var(--pick); stroke-width: 10px; paint-order: stroke; }

@@ -35,7 +35,7 @@ struct Takeover {
     Duration takes;
 };
 
-inline constexpr std::size_t harm_kinds = 5;
+inline constexpr std::size_t harm_kinds = 6;
 
 /// The raw results of one setting.
 struct RawResult {

@@ -47,8 +47,8 @@ std::string setting_text(const Setting& setting) {
 }
 
 std::string_view to_string(Harm::Kind kind) {
-    static constexpr std::string_view names[] = {"stop", "outage", "partition", "failover",
-                                                 "slow answer"};
+    static constexpr std::string_view names[] = {"stop",     "outage",      "partition",
+                                                 "failover", "slow answer", "disk stall"};
     return names[static_cast<std::size_t>(kind)];
 }
 

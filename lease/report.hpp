@@ -35,7 +35,7 @@ std::string seconds_text(const Figure& figure);
 /// True if the event that this figure measures happened at least once. For figures that are
 /// durations.
 bool happened(const Figure& figure);
-/// "stop", "outage", "partition", "failover", "slow answer"
+/// "stop", "outage", "partition", "failover", "slow answer", "disk stall"
 std::string_view to_string(Harm::Kind kind);
 /// Formats a setting: "40/39.9/13.3 s" is lease, deadline, renewal.
 std::string setting_text(const Setting& setting);
@@ -59,7 +59,8 @@ struct AnswerLine {
         Prices,     ///< the assumed cost of a loss, and the rates of crashes and deploys
         Basis,      ///< an input that was read or assumed
         Warning,
-        Verbatim  ///< a table, or text to paste; never wrapped, and may have several rows
+        Verbatim,  ///< a table, or text to paste; never wrapped, and may have several rows
+        Doubt      ///< why the inputs do not support the advice, whatever the prices are
     } kind = Kind::Plain;
     std::string text;
     harness::Tone tone = harness::Tone::Plain;

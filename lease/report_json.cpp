@@ -2,6 +2,7 @@
 #include "lease/costs.hpp"
 #include "lease/report.hpp"
 #include "lease/statistics.hpp"
+#include "lease/support.hpp"
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
@@ -19,6 +20,14 @@ Json finite(double value) {
 
 Json interval_json(const Interval& interval) {
     return Json::array({finite(interval.low), finite(interval.high)});
+}
+
+Json figure_json(const Figure& figure, std::string_view unit) {
+    return {{"unit", unit},
+            {"value", finite(figure.value)},
+            {"simulation", interval_json(figure.simulation)},
+            {"data", interval_json(figure.data)},
+            {"assumed", figure.assumed}};
 }
 
 Json setting_json(const Setting& setting) {
@@ -59,17 +68,15 @@ Json counts_json(const Counts& counts) {
 Json result_json(const SettingResult& result) {
     Json json{{"position", result.position}, {"setting", setting_json(result.setting)}};
     if (!result.setting.system.empty()) json["setting"]["system"] = result.setting.system;
+    if (result.setting.release_on_cancel) json["setting"]["release_on_cancel"] = true;
     json["simulated_s"] = in_seconds(result.simulated);
     json["counts"] = counts_json(result.counts);
     Json& figures = json["figures"];
-    for (const Metric& metric : metrics()) {
-        const Figure& figure = result.figures.*(metric.figure);
-        figures[std::string(metric.name)] = {{"unit", metric.unit},
-                                             {"value", finite(figure.value)},
-                                             {"simulation", interval_json(figure.simulation)},
-                                             {"data", interval_json(figure.data)},
-                                             {"assumed", figure.assumed}};
-    }
+    for (const Metric& metric : metrics())
+        figures[std::string(metric.name)] =
+            figure_json(result.figures.*(metric.figure), metric.unit);
+    if (result.counted_losses)
+        json["counted_losses"] = figure_json(*result.counted_losses, "a month");
     json["skew_ratio"] = result.figures.skew_ratio;
     json["skew_s"] = in_seconds(result.figures.skew);
     json["outage_borne_s"] = in_seconds(result.figures.outage_borne);
@@ -101,6 +108,7 @@ Json input_json(const Input& input) {
     json["observed_s"] = in_seconds(input.observed);
     json["longest_s"] = in_seconds(input.longest);
     json["longest_where"] = input.longest_where;
+    if (input.stalls > 0) json["stalls"] = input.stalls;
     json["lengths"] = Json::array();
     for (const data::Bucket& bucket : input.lengths)
         json["lengths"].push_back(
@@ -137,11 +145,15 @@ void put_costs(Json& json, const Sweep& sweep, const Conclusions& conclusions) {
                       {"crashes_a_month", prices.crashes_a_month},
                       {"deploys_a_month", prices.deploys_a_month}};
     json["lost_s_a_month"] = conclusions.answer.costs;
+    json["unseen_losses_a_month"] = conclusions.answer.unseen;
     if (const SettingResult* better = better_unlisted(sweep, conclusions))
         json["better_unlisted"] = better - sweep.unlisted.data();
     const SettingResult* winner = recommended_setting(sweep, conclusions);
     if (winner == nullptr) return;
     json["keep_now"] = conclusions.answer.keep_now;
+    const Support support = support_of(*winner, sweep, conclusions);
+    json["supported"] = support.is_full();
+    if (support.log_needed.ns > 0) json["log_needed_s"] = in_seconds(support.log_needed);
     const auto even_json = [](const std::optional<BreakEven>& even) {
         return even ? Json{{"loss_cost_s", even->loss_cost_s}, {"position", even->rival->position}}
                     : Json();
@@ -191,6 +203,8 @@ std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions) {
               {"observed_s", in_seconds(sweep.observed)},
               {"crashes_a_month", sweep.crashes_a_month},
               {"deploys_a_month", sweep.deploys_a_month},
+              {"crashes_by_default", sweep.crashes_by_default},
+              {"deploys_by_default", sweep.deploys_by_default},
               {"drift_ppm", sweep.drift.value},
               {"unreadable", unreadable_lines(sweep)},
               {"skip_unreadable", sweep.skip_unreadable},

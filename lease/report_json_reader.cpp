@@ -2,6 +2,7 @@
 
 #include "input/document.hpp"
 #include "lease/account.hpp"
+#include "lease/expected_losses.hpp"
 #include "lease/identity.hpp"
 #include "lease/rate.hpp"
 #include "lease/report.hpp"
@@ -69,6 +70,11 @@ Interval interval(const Json& json) {
     return made;
 }
 
+Figure figure(const Json& json) {
+    return {amount(json.at("value")), interval(json.at("simulation")), interval(json.at("data")),
+            amount(json.at("assumed"))};
+}
+
 /// Makes text from a file printable, so that it cannot control the terminal.
 std::string shown(const Json& json) {
     return harness::printable(json.get<std::string>());
@@ -93,13 +99,14 @@ Setting setting(const Json& json) {
     made.renewals_write = json.at("renewals_write").get<bool>();
     made.failover_extends = json.at("failover_extends").get<bool>();
     if (json.contains("system")) made.system = shown(json.at("system"));
+    made.release_on_cancel = json.value("release_on_cancel", false);
     if (const std::string why = why_not(made); !why.empty()) throw Nonsense{why};
     return made;
 }
 
 Harm::Kind kind_of(const Json& json) {
     const auto name = json.get<std::string>();
-    for (int kind = 0; kind <= static_cast<int>(Harm::Kind::RoundTrip); ++kind)
+    for (int kind = 0; kind <= static_cast<int>(Harm::Kind::DiskStall); ++kind)
         if (to_string(static_cast<Harm::Kind>(kind)) == name) return static_cast<Harm::Kind>(kind);
     throw Nonsense{fmt::format("'{}' is not a known cause of losses", name)};
 }
@@ -124,12 +131,9 @@ SettingResult result(const Json& json) {
                    count_of(counts.at("taken_over")), count_of(counts.at("refused_writes")),
                    count_of(counts.at("crashes")),    count_of(counts.at("releases")),
                    count_of(counts.at("renewals"))};
-    for (const Metric& metric : metrics()) {
-        const Json& figure = json.at("figures").at(std::string(metric.name));
-        made.figures.*(metric.figure) = {amount(figure.at("value")),
-                                         interval(figure.at("simulation")),
-                                         interval(figure.at("data")), amount(figure.at("assumed"))};
-    }
+    for (const Metric& metric : metrics())
+        made.figures.*(metric.figure) = figure(json.at("figures").at(std::string(metric.name)));
+    if (json.contains("counted_losses")) made.counted_losses = figure(json.at("counted_losses"));
     made.figures.skew_ratio = json.at("skew_ratio").get<double>();
     made.figures.skew = duration(json.at("skew_s"));
     made.figures.outage_borne = duration(json.at("outage_borne_s"));
@@ -158,6 +162,7 @@ Input input(const Json& json) {
     made.observed = duration(json.at("observed_s"));
     made.longest = duration(json.at("longest_s"));
     made.longest_where = shown(json.at("longest_where"));
+    if (json.contains("stalls")) made.stalls = count_of(json.at("stalls"));
     for (const Json& one : json.at("lengths"))
         made.lengths.push_back(
             {duration(one.at("above_s")),
@@ -200,6 +205,12 @@ Sweep parsed(const Json& json, std::string& command) {
     if (json.contains("now")) sweep.now = result(json.at("now"));
     sweep.deploys_a_month = json.contains("deploys_a_month") ? amount(json.at("deploys_a_month"))
                                                              : deploys_in(sweep.inputs);
+    // Reports up to release 0.3.0 show only in their command which rates were given.
+    const auto lacks = [&command](const char* option) {
+        return command.find(option) == std::string::npos;
+    };
+    sweep.crashes_by_default = json.value("crashes_by_default", lacks(" --crashes "));
+    sweep.deploys_by_default = json.value("deploys_by_default", lacks(" --deploys "));
     sweep.drift = {json.value("drift_ppm", std::int64_t{0})};
     sweep.unlisted_total = json.value("unlisted_total", std::uint64_t{0});
     if (json.contains("unlisted"))
@@ -208,6 +219,17 @@ Sweep parsed(const Json& json, std::string& command) {
     if (sweep.shards == 0 || sweep.shard >= sweep.shards || sweep.shards > 100'000)
         throw Nonsense{"the number of the shard is impossible"};
     return sweep;
+}
+
+/// Parts of releases up to 0.3.0 have only counted losses. To be comparable, all settings then do.
+void make_losses_comparable(Sweep& sweep) {
+    std::vector<SettingResult*> all;
+    for (auto* results : {&sweep.results, &sweep.marked, &sweep.unlisted})
+        for (SettingResult& one : *results) all.push_back(&one);
+    if (sweep.now) all.push_back(&*sweep.now);
+    const auto has_both = [](const SettingResult* one) { return one->counted_losses.has_value(); };
+    if (std::ranges::all_of(all, has_both)) return;
+    for (SettingResult* one : all) use_counted_losses(*one);
 }
 
 }  // namespace
@@ -281,6 +303,7 @@ Result<Sweep> merge(std::vector<Sweep> shards) {
     if (whole.unlisted.size() != whole.unlisted_total) whole.unlisted.clear();
     whole.unlisted_total = whole.unlisted.size();
     std::ranges::sort(whole.unlisted, {}, &SettingResult::position);
+    make_losses_comparable(whole);
     whole.shard = 0;
     whole.shards = 1;
     return whole;

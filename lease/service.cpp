@@ -20,7 +20,7 @@ Duration told_ttl(const Setting& setting) {
 
 Service::Service(const Setting& setting, Links& links, ServiceListener& listener)
     : setting_(setting), links_(links), listener_(listener) {
-    if (const systems::System* system = systems::find(setting.system))
+    if (const systems::System* system = system_named(setting.system))
         expiry_tick_ = system->expiry_tick;
 }
 

@@ -43,6 +43,7 @@ std::vector<Preset> make_presets() {
          usual(systems::zookeeper)},
         {"dynamodb", "the DynamoDB lock client: lease 20 s, heartbeat 5 s",
          usual(systems::dynamodb)},
+        {"patroni", "Patroni: ttl 30, retry_timeout 10, loop_wait 10", usual(patroni), false},
     };
     for (Preset& one : all) one.setting.name = one.name;
     return all;
@@ -65,7 +66,7 @@ std::string why_not(const Setting& setting) {
     if (setting.lease < milliseconds(1))
         return fmt::format("a lease of {} is too short; expected at least 1 ms",
                            text(setting.lease));
-    const systems::System* system = systems::find(setting.system);
+    const systems::System* system = system_named(setting.system);
     if (system != nullptr) {
         if (std::string why = why_refused(*system, setting); !why.empty()) return why;
     } else if (!setting.system.empty()) {
@@ -76,7 +77,8 @@ std::string why_not(const Setting& setting) {
             "lease",
             text(setting.renew_every), text(setting.lease));
     }
-    if (setting.stops_working_after() <= setting.renew_every)
+    // Patroni's deadline may be shorter than its loop, because it begins with the next renewal.
+    if (system != &patroni && setting.stops_working_after() <= setting.renew_every)
         return fmt::format(
             "the holder would stop working after {}, before its next renewal after {}",
             text(setting.stops_working_after()), text(setting.renew_every));
@@ -230,7 +232,13 @@ namespace {
 std::vector<Duration> leases_to_try(const Choices& choices, std::size_t points) {
     if (choices.lease.kind == Choice::Kind::Unset) return {choices.base.lease};
     Choice choice = choices.lease;
-    const systems::System* system = systems::find(choices.base.system);
+    const systems::System* system = system_named(choices.base.system);
+    if (choices.round_lease && points <= round_leases_s.size()) {
+        const std::size_t steps = std::max<std::size_t>(points, 2) - 1;
+        for (std::size_t i = 0; i <= steps; ++i)
+            choice.listed.push_back(
+                seconds(round_leases_s.at(i * (round_leases_s.size() - 1) / steps)));
+    }
     if (system == nullptr || !choices.emit.empty() || !choice.is_range() ||
         !choice.listed.empty() || choice.high < system->shortest_lease ||
         choice.low > system->longest_lease)
@@ -240,6 +248,33 @@ std::vector<Duration> leases_to_try(const Choices& choices, std::size_t points) 
     std::vector<Duration> leases = choice.values(choices.base.lease, points);
     for (Duration& lease : leases) lease = system->granted(lease);
     return leases;
+}
+
+/// Rounds down to whole seconds from `whole_from`, and otherwise to halves or tenths of a second.
+Duration typed_down(Duration length, Duration whole_from) {
+    // "lease/3" has six digits, so a third of 60 s is just below 20 s.
+    const Duration exact = length + length / 500'000;
+    const Duration step = exact >= whole_from   ? seconds(1)
+                          : exact >= seconds(2) ? milliseconds(500)
+                                                : milliseconds(100);
+    return exact < step ? length : step * (exact.ns / step.ns);
+}
+
+/// Returns the setting with these times, rounded as far as the choices or the system ask.
+Setting typed_setting(const Choices& choices, Duration lease, Duration deadline, Duration renew) {
+    const systems::System* system = system_named(choices.base.system);
+    const bool whole = system == &patroni;
+    const auto follows_lease = [](const Choice& one) { return one.kind == Choice::Kind::Scaled; };
+    if ((choices.round_renew && (system == nullptr || system->renewal_is_setting)) ||
+        (whole && follows_lease(choices.renew)))
+        renew = typed_down(renew, whole ? Duration{} : seconds(3));
+    Setting setting = with_times(choices.base, lease, deadline, renew);
+    if ((choices.round_deadline &&
+         (system == nullptr || system->deadline == systems::Deadline::FromNextRenewal)) ||
+        (whole && follows_lease(choices.deadline)))
+        setting.deadline =
+            typed_down(setting.stops_working_after(), whole ? Duration{} : seconds(10));
+    return setting;
 }
 
 /// Returns the setting as it will be simulated, or the reason why it must not be recommended.
@@ -266,7 +301,7 @@ std::vector<Setting> grid(const Choices& choices, std::size_t points, std::strin
         for (const Duration renew : of(choices.renew, lease, base.renew_every))
             for (const Duration deadline : of(choices.deadline, lease, base.deadline))
                 for (const Duration delay : of(choices.lock_delay, lease, base.lock_delay)) {
-                    Setting setting = with_times(base, lease, deadline, renew);
+                    Setting setting = typed_setting(choices, lease, deadline, renew);
                     setting.lock_delay = delay;
                     // A deadline of zero would mean that none is set.
                     if (choices.deadline.kind != Choice::Kind::Unset && deadline.ns <= 0) {

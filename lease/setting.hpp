@@ -3,6 +3,8 @@
 #include "core/base/result.hpp"
 #include "core/base/time.hpp"
 
+#include <array>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -39,6 +41,8 @@ struct Setting {
     /// The known system whose limits and client apply (systems::System::name). Empty: Lockstep's
     /// own client. To change the times of such a setting, use with_times().
     std::string system = {};
+    /// Kubernetes' ReleaseOnCancel: the leader releases its lease before it exits.
+    bool release_on_cancel = false;
 
     /// How long the client works after it sent the last renewal that was answered, on its own
     /// clock. This is the deadline if one is set, otherwise lease x (1 - drift bound) - margin.
@@ -91,6 +95,10 @@ Result<Choice> parse_choice(std::string_view option, std::string_view text);
 /// Parses a length of time: "15s", "250ms", "2m", "1h", "7d", "2w", "1y", "1.5s".
 Result<Duration> parse_length(std::string_view option, std::string_view text);
 
+/// The leases that are tried by default, in seconds.
+inline constexpr std::array<std::int64_t, 20> round_leases_s{
+    2, 3, 4, 6, 8, 10, 12, 15, 20, 25, 30, 35, 40, 45, 50, 60, 75, 90, 105, 120};
+
 /// What to sweep. At most two of the choices may be ranges.
 struct Choices {
     Setting base;  ///< values of all other parameters
@@ -103,6 +111,11 @@ struct Choices {
     std::size_t points = 20;
     /// If not empty, emit() converts each setting for this system.
     std::string emit = {};
+    /// Take the leases of a range from round_leases_s, if these are enough for `points`.
+    bool round_lease = false;
+    /// Round down to values that a person would type, where the system has such a setting.
+    bool round_renew = false;
+    bool round_deadline = false;
 };
 /// Returns the possible settings in ascending order, without impossible and unsafe ones.
 Result<std::vector<Setting>> settings_of(const Choices& choices);

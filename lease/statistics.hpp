@@ -13,6 +13,11 @@ inline double in_seconds(Duration d) {
     return static_cast<double>(d.ns) / 1e9;
 }
 
+/// A month has 30 days.
+inline double in_months(Duration d) {
+    return in_seconds(d) / (30 * 86'400.0);
+}
+
 /// The upper end of an interval that the data does not bound.
 inline constexpr double unbounded = std::numeric_limits<double>::infinity();
 

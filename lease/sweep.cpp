@@ -1,5 +1,7 @@
 #include "lease/sweep.hpp"
 
+#include "lease/disk_stalls.hpp"
+#include "lease/expected_losses.hpp"
 #include "lease/figures.hpp"
 #include "lease/full.hpp"
 #include "lease/identity.hpp"
@@ -120,9 +122,8 @@ std::string why_not(const SweepPlan& plan) {
 /// Returns the shortest observation time of the logs of events that cost leases.
 Duration shortest_observed(const Conditions& world) {
     Duration shortest{};
-    for (const Source* source :
-         {&world.pauses, &world.outages, &world.partitions, &world.failovers}) {
-        if (!source->from_series() || source->rate_assumed) continue;
+    for (const auto& [kind, source] : stop_sources(world)) {
+        if (!source->logged() || source->rate_assumed) continue;
         const Duration observed = source->series.observed;
         if (shortest.ns == 0 || observed < shortest) shortest = observed;
     }
@@ -263,6 +264,7 @@ private:
             sweep_.whole = false;
         }
         fill_in(result, raw, plan_.world, plan_.seed);
+        if (plan_.fidelity == Fidelity::Lease) expect_losses(result, raw, plan_.world);
     }
 
     /// Called after each bin. Returns false to end the simulation of the setting.
@@ -291,6 +293,14 @@ private:
 
 }  // namespace
 
+std::array<std::pair<Harm::Kind, const Source*>, 5> stop_sources(const Conditions& world) {
+    return {{{Harm::Kind::Pause, &world.pauses},
+             {Harm::Kind::Outage, &world.outages},
+             {Harm::Kind::Partition, &world.partitions},
+             {Harm::Kind::Failover, &world.failovers},
+             {Harm::Kind::DiskStall, &world.disk_stalls}}};
+}
+
 bool computes_renewals(const SweepPlan& plan) {
     return !plan.every_renewal && plan.span > seconds(7 * 86'400);
 }
@@ -314,10 +324,14 @@ Duration default_span(const Conditions& world) {
 Result<Sweep> sweep(const SweepPlan& plan) {
     const std::string why = why_not(plan);
     if (!why.empty()) return bad(why);
+    SweepPlan simulated = plan;
+    simulated.world = with_disk_stalls(std::move(simulated.world));
     Sweep result;
     result.axes = plan.axes;
     result.inputs = inputs_of(plan.world);
-    result.observed = shortest_observed(plan.world);
+    result.observed = shortest_observed(simulated.world);
+    result.crashes_by_default = plan.crashes_by_default;
+    result.deploys_by_default = plan.deploys_by_default;
     result.crashes_a_month = a_month(plan.world.crashes);
     result.deploys_a_month = a_month(plan.world.deploys);
     result.drift = plan.world.drift;
@@ -331,7 +345,7 @@ Result<Sweep> sweep(const SweepPlan& plan) {
     result.fidelity = plan.fidelity;
     result.release = LOCKSTEP_VERSION;
     try {
-        Work(plan, result).run();
+        Work(simulated, result).run();
     } catch (const std::runtime_error& e) {  // from runs of the whole cluster
         return bad(e.what());
     }

@@ -6,11 +6,13 @@
 #include "lease/logs/series.hpp"
 #include "lease/setting.hpp"
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 /// The lease explorer. It computes what each choice of lease, renewal and deadline costs, in a
@@ -31,6 +33,8 @@ struct Source {
     bool from_series() const { return !series.points.empty() || !series.buckets.empty(); }
     /// True if the event ever happens.
     bool happens() const { return from_series() || per_day > 0; }
+    /// True if it comes from a log, which may show that nothing happened.
+    bool logged() const { return from_series() || series.observed.ns > 0; }
     /// True if at least its lengths are known.
     bool any() const { return from_series() || per_day > 0 || longest.ns > 0; }
 };
@@ -49,6 +53,7 @@ struct Conditions {
     /// The length of one step of the holder's work. In each step, the holder checks that it still
     /// holds the lock, works for this time, and writes.
     Duration work = milliseconds(100);
+    Source disk_stalls = {};  ///< sweep() takes them from a log in `disk`
 };
 
 /// How much of the lock service is simulated.
@@ -87,6 +92,9 @@ struct SweepPlan {
     /// Settings that the user did not ask for. Reports name one if it is clearly better, but never
     /// recommend it. They come after all others, and do not change Sweep::total or the identity.
     std::vector<Setting> unlisted = {};
+    /// The user did not give these rates. The choice does not rely on them (choice.hpp).
+    bool crashes_by_default = false;
+    bool deploys_by_default = false;
 };
 
 /// True if the plan allows computing the renewals that cannot fail.
@@ -156,12 +164,22 @@ struct Figures {
 
 /// An event of a log, or a kind of assumed event, that cost leases.
 struct Harm {
-    enum class Kind : std::uint8_t { Pause, Outage, Partition, Failover, RoundTrip } kind;
+    enum class Kind : std::uint8_t {
+        Pause,
+        Outage,
+        Partition,
+        Failover,
+        RoundTrip,
+        DiskStall
+    } kind;
     std::string where;         ///< "gc.log:812, 2026-03-01 12:00:00"; empty: not in a log
     Duration length;           ///< for an assumed source, the shortest that cost a lease
     std::uint64_t times = 0;   ///< how often it happened in the simulated span
     std::uint64_t losses = 0;  ///< how often it cost the lease
 };
+
+/// The sources of the events that stop the holder or its renewals.
+std::array<std::pair<Harm::Kind, const Source*>, 5> stop_sources(const Conditions& world);
 
 /// All losses that one kind of event caused.
 struct Cause {
@@ -191,6 +209,9 @@ struct SettingResult {
     std::vector<Cause> causes;  ///< all losses by kind of event, worst first
     std::uint64_t steps = 0;
     std::uint64_t digest = 0;
+    /// The losses as the simulation counted them, while Figures::losses has their expected number.
+    /// Empty for the whole cluster and in reports up to release 0.3.0, which only count.
+    std::optional<Figure> counted_losses = {};
 };
 
 /// The results of a plan, or of one shard.
@@ -220,6 +241,8 @@ struct Sweep {
     Ppm drift{0};
     std::vector<SettingResult> unlisted = {};  ///< see SweepPlan::unlisted
     std::uint64_t unlisted_total = 0;          ///< in all shards
+    bool crashes_by_default = false;
+    bool deploys_by_default = false;
 };
 
 /// True if the budget ended the simulation of this setting early.

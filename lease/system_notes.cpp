@@ -22,7 +22,7 @@ std::string fencing_advice(const systems::System& system) {
 
 /// Allows for rounding, as in 13.3 s for a third of 40 s.
 bool has_own_renewal(const Setting& setting) {
-    const systems::System* system = systems::find(setting.system);
+    const systems::System* system = system_named(setting.system);
     if (system == nullptr || system->renewal_is_setting) return false;
     const Duration usual = system->renew_every.of(setting.lease);
     return std::abs((setting.renew_every - usual).ns) > usual.ns / 100;
@@ -33,7 +33,7 @@ bool has_own_renewal(const Setting& setting) {
 std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command) {
     using Rank = AnswerLine::Rank;
     if (sweep.results.empty()) return {};
-    const systems::System* system = systems::find(sweep.results.front().setting.system);
+    const systems::System* system = system_named(sweep.results.front().setting.system);
     if (system == nullptr) {
         if (command.find(" --preset ") == command.npos && command.find(" --emit ") == command.npos)
             return {};
@@ -50,11 +50,18 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
     if (const std::string why = why_now_is_unsafe(sweep); sweep.now && !why.empty())
         notes.push_back(warning_line(fmt::format("Your current setting, {}, is not safe: {}.",
                                                  setting_text(sweep.now->setting), why)));
-    notes.push_back(
-        warning_line(fmt::format("{} ({} {}): {} {}", system->title, system->client,
-                                 system->version, system->warning, fencing_advice(*system)),
-                     Rank::Essential));
-    if (system->deadline == systems::Deadline::FromNextRenewal)
+    const std::string library = system == &patroni
+                                    ? std::string(system->version)
+                                    : fmt::format("({} {})", system->client, system->version);
+    notes.push_back(warning_line(fmt::format("{} {}: {} {}", system->title, library,
+                                             system->warning, fencing_advice(*system)),
+                                 Rank::Essential));
+    if (sweep.results.front().setting.release_on_cancel)
+        notes.push_back(warning_line(
+            "With ReleaseOnCancel, a late release, such as after a pause, can free the next "
+            "leader's lease. The figures do not count this.",
+            Rank::Essential));
+    if (system == &systems::kubernetes)
         notes.push_back(
             warning_line("If requests hang in an outage instead of failing, a shorter outage can "
                          "cost the lease.",

@@ -16,7 +16,7 @@ using systems::System;
 /// Returns the shortest time from a renewal until another client may take the lock.
 Duration protected_for(const Setting& setting) {
     const Duration kept = setting.lease + setting.expires_late;
-    const System* system = systems::find(setting.system);
+    const System* system = system_named(setting.system);
     if (system == nullptr || system->renewal_resolution.ns == 0 || setting.renew_every.ns <= 0)
         return kept;
     const std::int64_t unseen = (system->renewal_resolution.ns - 1) / setting.renew_every.ns;
@@ -35,7 +35,28 @@ std::string why_lease_refused(const System& system, Duration lease) {
                        span_text(system.granted(lease)));
 }
 
+std::string why_patroni_refuses(const Setting& setting) {
+    const std::int64_t second = seconds(1).ns;
+    if (setting.deadline.ns % second == 0 && setting.renew_every.ns % second == 0 &&
+        setting.deadline >= seconds(3) &&
+        setting.renew_every + setting.deadline * 2 <= setting.lease)
+        return "";
+    return fmt::format(
+        "Patroni does not keep a ttl of {} with a retry_timeout of {} and a loop_wait of {}; "
+        "expected whole seconds, retry_timeout >= 3 and loop_wait + 2 x retry_timeout <= ttl",
+        span_text(setting.lease), span_text(setting.deadline), span_text(setting.renew_every));
+}
+
 }  // namespace
+
+const System* system_named(std::string_view name) {
+    return name == patroni.name ? &patroni : systems::find(name);
+}
+
+bool releases_at_exit(const Setting& setting) {
+    const System* system = system_named(setting.system);
+    return system == nullptr || system->releases_at_exit || setting.release_on_cancel;
+}
 
 Setting defaults_of(const System& system, Duration lease) {
     Setting setting;
@@ -62,7 +83,7 @@ Setting with_times(const Setting& base, Duration lease, Duration deadline, Durat
     setting.lease = lease;
     setting.deadline = deadline;
     setting.renew_every = renew_every;
-    const System* system = systems::find(base.system);
+    const System* system = system_named(base.system);
     if (system == nullptr) {
         if (base.retry_every == base.renew_every) setting.retry_every = renew_every;
         if (base.poll_every == base.renew_every) setting.poll_every = renew_every;
@@ -91,6 +112,7 @@ std::string why_refused(const System& system, const Setting& setting) {
         return fmt::format("{} cannot renew a lease of {} every {}; expected above 0, up to {}",
                            system.client, span_text(setting.lease), span_text(setting.renew_every),
                            span_text(rarest));
+    if (&system == &patroni) return why_patroni_refuses(setting);
     if (system.deadline != Deadline::FromNextRenewal) return "";
     // Divides first, because the product of a long time could overflow.
     const Duration jittered = setting.renew_every / 100 * system.poll_jitter_percent;
@@ -106,19 +128,22 @@ std::string why_refused(const System& system, const Setting& setting) {
 Duration longest_safe_deadline(const Setting& setting) {
     const Setting own;
     const Duration safe = std::max(protected_for(setting), Duration{});
-    return shrink(safe, own.drift_bound) - own.margin - setting.deadline_grace;
+    // client-go tries to release for another renewDeadline, before it stops the leader's work.
+    return (shrink(safe, own.drift_bound) - own.margin - setting.deadline_grace) /
+           (setting.release_on_cancel ? 2 : 1);
 }
 
 std::string why_unsafe(const Setting& setting) {
-    const System* system = systems::find(setting.system);
+    const System* system = system_named(setting.system);
     if (system == nullptr || system->deadline != Deadline::FromNextRenewal) return "";
     const Duration longest = longest_safe_deadline(setting);
     if (setting.deadline <= longest) return "";
     const Duration tenths = milliseconds(longest.ns / milliseconds(100).ns * 100);
     return fmt::format(
-        "{} starts the deadline one retry period after the last renewal, so a cut-off leader works "
-        "for {}, and a second leader can start after {}; expected {}",
-        system->client, span_text(setting.believes_for()),
+        "{} starts the deadline one retry period after the last renewal{}, so a cut-off leader "
+        "works for {}, and a second leader can start after {}; expected {}",
+        system->client, setting.release_on_cancel ? ", and then tries to release for as long" : "",
+        span_text(setting.believes_for() + notices_late(setting, {}).value_or(Duration{})),
         span_text(std::max(protected_for(setting), Duration{})),
         tenths > setting.renew_every / 100 * system->poll_jitter_percent
             ? "a longer lease, or a deadline of at most " + span_text(tenths)
@@ -126,27 +151,28 @@ std::string why_unsafe(const Setting& setting) {
 }
 
 bool unsafe_with_drift(const Setting& setting, Ppm drift) {
-    const System* system = systems::find(setting.system);
+    const System* system = system_named(setting.system);
     const double rate = 1 - static_cast<double>(drift.value) / 1e6;
     return system != nullptr && system->deadline == Deadline::FromNextRenewal &&
            skew_survived(setting).ratio * rate < 1;
 }
 
 bool has_own_deadline(const Setting& setting) {
-    const System* system = systems::find(setting.system);
+    const System* system = system_named(setting.system);
     return system != nullptr && system->renew_deadline.times == 0 && setting.deadline.ns > 0;
 }
 
 std::optional<Duration> notices_late(const Setting& setting, Duration round_trip) {
-    const System* system = systems::find(setting.system);
+    const System* system = system_named(setting.system);
     if (system == nullptr || has_own_deadline(setting) || system->deadline == Deadline::FromSending)
         return Duration{};
     if (system->deadline == Deadline::None) return std::nullopt;
-    return round_trip + system->checks_deadline_every;
+    return round_trip + system->checks_deadline_every +
+           (setting.release_on_cancel ? setting.deadline : Duration{});
 }
 
 Duration wait_after_expiry(const Setting& setting) {
-    const System* system = systems::find(setting.system);
+    const System* system = system_named(setting.system);
     if (system == nullptr || system->lock_delay_retry.ns == 0) return setting.lock_delay;
     const Duration retry = system->lock_delay_retry;
     return retry * ((setting.lock_delay.ns + retry.ns - 1) / retry.ns);

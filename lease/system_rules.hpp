@@ -6,9 +6,38 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 /// Applies the facts about a known system to a setting (Setting::system).
 namespace lockstep::lease {
+
+/// Patroni 4.1.4: patroni/config.py (limits), __main__.py (the loop), ha.py (it demotes after one
+/// call has failed for retry_timeout, and deletes its key at a shutdown) and dcs/etcd.py (retries).
+/// The lease is ttl, the deadline is retry_timeout, and the renewal interval is loop_wait. It has
+/// no model in `compare`, so systems::all() lacks it.
+inline constexpr systems::System patroni{
+    .name = "patroni",
+    .title = "Patroni",
+    .client = "Patroni",
+    .version = "4.1.4",
+    .lease = seconds(30),
+    .renew_every = {1, 3},
+    .renew_deadline = {1, 3},
+    .shortest_lease = seconds(20),
+    .whole_seconds = true,
+    .renewal_is_setting = true,
+    .deadline = systems::Deadline::FromNextRenewal,
+    .retry_every = seconds(1),
+    .renewals_write = true,
+    .warning =
+        "PostgreSQL goes on as a primary while Patroni is paused, unless a watchdog stops it. The "
+        "figures are without failsafe_mode.",
+};
+
+/// Returns the system with this name, or null.
+const systems::System* system_named(std::string_view name);
+/// False if the next holder has to wait for the lease after a deploy.
+bool releases_at_exit(const Setting& setting);
 
 /// Returns what a user of the system gets who chooses nothing but the lease.
 Setting defaults_of(const systems::System& system, Duration lease);

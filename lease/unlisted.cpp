@@ -1,5 +1,6 @@
 #include "lease/unlisted.hpp"
 
+#include "lease/disk_stalls.hpp"
 #include "lease/fast_forward.hpp"
 #include "lease/figures.hpp"
 #include "lease/occurrences.hpp"
@@ -21,6 +22,8 @@ Choices with_ends_only(Choices choices) {
     for (Choice* choice : {&choices.renew, &choices.deadline, &choices.lock_delay})
         choice->listed.clear();
     choices.points = 2;
+    choices.round_lease = false;
+    choices.base.name.clear();
     return choices;
 }
 
@@ -43,35 +46,53 @@ std::optional<std::int64_t> surviving_lease_s(const Choices& choices, Duration e
     return std::nullopt;
 }
 
-std::set<std::int64_t> leases_worth_trying_s(const Choices& choices, const Conditions& world) {
+/// The longest events that a lease should survive.
+struct Troubles {
+    std::vector<Duration> lengths;
+    Duration reach;  ///< no longer lease is worth trying
+};
+
+Troubles troubles_of(const Conditions& world, Duration outage_wanted) {
+    Troubles troubles;
+    // With the usual renewals, a lease of 2.5 times an event loses nothing. The next event of a
+    // log may be longer.
+    const auto add = [&troubles](Duration length, bool logged) {
+        length = std::min(length, seconds(longest_unlisted_s));
+        troubles.lengths.push_back(length);
+        troubles.reach = std::max(troubles.reach, logged ? length * 6 : length * 5 / 2);
+    };
+    for (const auto& [kind, source] : stop_sources(world))
+        if (source->happens()) add(longest_of(*source), source->from_series());
+    if (world.round_trip.any()) add(longest_of(world.round_trip), false);
+    if (outage_wanted.ns > 0) add(outage_wanted, false);
+    return troubles;
+}
+
+/// Returns the shortest lease that survives each trouble, and round leases from `from_s`.
+std::set<std::int64_t> leases_worth_trying_s(const Choices& choices, const Troubles& troubles,
+                                             std::int64_t from_s) {
+    // The allowance for unseen stops speaks for about 15 s, even if all known events are short.
+    const Duration reach = std::max(troubles.reach, seconds(15));
     std::set<std::int64_t> leases;
-    Duration longest{};
-    for (const Source* source :
-         {&world.pauses, &world.outages, &world.partitions, &world.failovers, &world.round_trip}) {
-        if (!source->any()) continue;
-        const Duration event = longest_of(*source);
-        longest = std::max(longest, event);
-        if (const auto lease_s = surviving_lease_s(choices, event)) leases.insert(*lease_s);
-    }
-    // With the usual renewals, a lease of 2.5 times the longest event loses nothing. One more step
-    // allows for events that follow each other closely.
+    for (const Duration length : troubles.lengths)
+        if (const auto lease_s = surviving_lease_s(choices, length)) leases.insert(*lease_s);
     bool any_possible = false;
     for (std::int64_t decade = 1; decade <= longest_unlisted_s; decade *= 10)
         for (const std::int64_t tenths : {20, 30, 40, 50, 70, 100, 150}) {
             const std::int64_t lease_s = decade * tenths / 10;
             if (lease_s > longest_unlisted_s) return leases;
-            leases.insert(lease_s);
+            if (lease_s >= from_s) leases.insert(lease_s);
             any_possible = any_possible || !settings_with_lease(choices, lease_s).empty();
-            if (any_possible && seconds(lease_s) * 2 / 5 >= longest) return leases;
+            if (any_possible && seconds(lease_s) >= reach) return leases;
         }
     return leases;
 }
 
 /// The time for a simulation grows with its renewals. An unlisted setting may take a fraction of a
 /// second, or as long as a listed one.
-bool is_quick_to_simulate(const Setting& setting, const SweepPlan& plan) {
+bool is_quick_to_simulate(const Setting& setting, const SweepPlan& plan, const Conditions& world) {
     const bool computed = computes_renewals(plan) &&
-                          FastForward(setting, plan.world, plan.seed, seconds(3'600)).possible();
+                          FastForward(setting, world, plan.seed, seconds(3'600)).possible();
     const std::int64_t most_renewals = computed ? 12'000'000 : 1'000'000;
     const Duration most_often =
         std::ranges::min(plan.settings, {}, &Setting::renew_every).renew_every;
@@ -88,15 +109,36 @@ bool is_close_to_listed(Duration lease, const SweepPlan& plan) {
 
 }  // namespace
 
-std::vector<Setting> unlisted_settings(const Choices& choices, const SweepPlan& plan) {
+std::vector<Setting> unlisted_settings(const Choices& choices, const SweepPlan& plan,
+                                       Duration outage_wanted) {
     std::vector<Setting> all;
     if (plan.settings.empty()) return all;
-    Choices few = with_ends_only(choices);
-    few.base.name.clear();
-    for (const std::int64_t lease_s : leases_worth_trying_s(few, plan.world))
+    const Choices few = with_ends_only(choices);
+    const Conditions world = with_disk_stalls(plan.world);
+    for (const std::int64_t lease_s :
+         leases_worth_trying_s(few, troubles_of(world, outage_wanted), 0))
         for (const Setting& setting : settings_with_lease(few, lease_s))
-            if (!is_close_to_listed(setting.lease, plan) && is_quick_to_simulate(setting, plan))
+            if (!is_close_to_listed(setting.lease, plan) &&
+                is_quick_to_simulate(setting, plan, world))
                 all.push_back(setting);
+    return all;
+}
+
+std::vector<Setting> searched_settings(const Choices& choices, const SweepPlan& plan,
+                                       Duration outage_wanted) {
+    const Choices few = with_ends_only(choices);
+    const Conditions world = with_disk_stalls(plan.world);
+    std::set<std::int64_t> leases =
+        leases_worth_trying_s(few, troubles_of(world, outage_wanted), round_leases_s.back());
+    const bool is_preset = choices.lease.kind == Choice::Kind::Unset;
+    if (is_preset) leases.insert(round_leases_s.begin(), round_leases_s.end());
+    std::vector<Setting> all = plan.settings;
+    for (const std::int64_t lease_s : leases)
+        for (const Setting& setting : settings_with_lease(few, lease_s))
+            if (std::ranges::count(plan.settings, setting.lease, &Setting::lease) == 0 &&
+                std::ranges::count(all, setting) == 0 && is_quick_to_simulate(setting, plan, world))
+                all.push_back(setting);
+    if (!is_preset) std::ranges::stable_sort(all, {}, &Setting::lease);
     return all;
 }
 

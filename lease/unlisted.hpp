@@ -12,7 +12,14 @@ namespace lockstep::lease {
 ///
 /// A lease that is close to a listed one is left out. Renewal and deadline follow `choices`.
 ///
-/// The result depends neither on costs nor on targets, so a stored report answers any question.
-std::vector<Setting> unlisted_settings(const Choices& choices, const SweepPlan& plan);
+/// `outage_wanted` counts like an event. Otherwise the result depends neither on costs nor on
+/// targets, so a stored report answers other questions, too.
+std::vector<Setting> unlisted_settings(const Choices& choices, const SweepPlan& plan,
+                                       Duration outage_wanted);
+
+/// For a user who gave no leases: returns the settings of the plan together with such leases. The
+/// own settings of a preset stay in front.
+std::vector<Setting> searched_settings(const Choices& choices, const SweepPlan& plan,
+                                       Duration outage_wanted);
 
 }  // namespace lockstep::lease

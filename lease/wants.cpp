@@ -1,6 +1,7 @@
 #include "lease/wants.hpp"
 
 #include "input/words.hpp"
+#include "lease/choice.hpp"
 #include "lease/costs.hpp"
 #include "lease/decimal.hpp"
 #include "lease/report.hpp"
@@ -44,7 +45,7 @@ std::string names() {
     std::string all;
     for (const Metric& metric : metrics())
         if (!is_worst_case(metric)) all += (all.empty() ? "" : ", ") + std::string(metric.name);
-    return all;
+    return all + ", outage survived";
 }
 
 Error refused(std::string_view text, const std::string& why) {
@@ -95,6 +96,11 @@ double missed_by(const std::vector<Judged>& judged, const std::vector<Want>& wan
     double worst = 0;
     for (std::size_t i = 0; i < judged.size(); ++i) {
         if (judged[i].met == Met::Yes) continue;
+        if (wants[i].at_least > 0) {
+            worst = std::max(worst,
+                             surely_missed * wants[i].at_least / std::max(judged[i].value, 1e-9));
+            continue;
+        }
         const double bound = std::max(wants[i].at_most, 1e-9);
         worst = std::max(worst, judged[i].met == Met::No ? surely_missed * judged[i].value / bound
                                                          : judged[i].most / bound);
@@ -104,8 +110,23 @@ double missed_by(const std::vector<Judged>& judged, const std::vector<Want>& wan
 
 /// True if the budget ended the simulation so early that the cost may be more than twice as high.
 bool only_seems_cheap(const SettingResult& result, const Sweep& sweep, const Prices& prices) {
-    const double hidden = cautious_losses(result, sweep) - result.figures.losses.value;
-    return was_cut_short(result, sweep) && hidden * prices.loss_cost_s > lost_time(result, prices);
+    const Figure& losses = result.figures.losses;
+    const double hidden = (losses.simulation.high - losses.value) * prices.loss_cost_s;
+    return was_cut_short(result, sweep) &&
+           (result.simulated < seconds(86'400) || hidden > lost_time(result, prices));
+}
+
+/// Finds the next cheaper setting, and the target that rules it out.
+void find_deciding_target(const Sweep& sweep, std::size_t chosen, Answer& out) {
+    std::optional<std::size_t>& cheaper = out.cheaper;
+    for (std::size_t i = 0; i < out.costs.size(); ++i)
+        if (works(sweep.results[i].figures) && out.costs[i] < out.costs[chosen] &&
+            (!cheaper || out.costs[i] > out.costs[*cheaper]))
+            cheaper = i;
+    if (!cheaper) return;
+    const std::vector<Judged>& judged = out.judged[*cheaper];
+    for (std::size_t w = 0; w < judged.size() && !out.binds; ++w)
+        if (judged[w].met != Met::Yes) out.binds = w;
 }
 
 }  // namespace
@@ -152,13 +173,36 @@ std::string full_name(std::string name) {
     return name;
 }
 
+/// `sign` is the position of the '<' or '>'.
+Result<Want> parse_outage_want(std::string_view text, std::size_t sign) {
+    static constexpr Metric survived{"outage survived", "s", nullptr};
+    std::string_view bound = text.substr(sign + 1);
+    if (bound.starts_with('=')) bound.remove_prefix(1);
+    const double length = bound_of(bound, survived).value_or(0);
+    if (text[sign] != '>' || length <= 0)
+        return refused(text, "expected a least length; write 'outage survived > 60s'");
+    return Want{std::string(data::trimmed(text)), &survived, unbounded, "", length};
+}
+
 }  // namespace
 
+Duration outage_to_survive(const std::vector<Want>& wants) {
+    double longest = 0;
+    for (const Want& want : wants) longest = std::max(longest, want.at_least);
+    return {std::llround(longest * 1e9)};
+}
+
 Result<Want> parse_want(std::string_view text) {
+    if (const std::size_t sign = text.find_first_of("<>"); sign < text.size()) {
+        const std::string name = squeezed(text.substr(0, sign));
+        if (name == "outage survived" || name == "outages survived")
+            return parse_outage_want(text, sign);
+    }
     const std::size_t less = text.find('<');
     if (less == std::string_view::npos)
         return refused(text,
-                       "found no '<'; write 'losses < 1/month' or 'crash takeover p99 < 20s'");
+                       "found no '<'; write 'losses < 1/month', 'crash takeover p99 < 20s' or "
+                       "'outage survived > 60s'");
     const std::string name = full_name(squeezed(text.substr(0, less)));
     const auto metric = std::ranges::find(metrics(), name, &Metric::name);
     if (metric == metrics().end())
@@ -201,6 +245,10 @@ bool works(const Figures& figures) {
 }
 
 Judged judge(const Want& want, const Figures& figures, Duration observed) {
+    if (want.at_least > 0) {
+        const double survived = in_seconds(figures.outage_borne);
+        return {survived >= want.at_least ? Met::Yes : Met::No, survived, survived};
+    }
     const Figure& figure = figures.*(want.metric->figure);
     Judged judged;
     judged.value = figure.value;
@@ -228,54 +276,37 @@ double cost_of(const Figures& figures, const Prices& prices) {
 Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices) {
     Answer out;
     out.prices = prices;
-    if (wants.empty() && prices.loss_cost_s == 0 && !prices.loss_cost_stated)
+    out.prices.loss_cost_stated = prices.loss_cost_stated || prices.loss_cost_s > 0;
+    if (!out.prices.loss_cost_stated && !targets_replace_price(sweep, wants))
         out.prices.loss_cost_s = default_loss_cost_s;
-    const double tie = wants.empty() ? equal_within_s : 0;
-    // Without targets, of two settings that cost the same, the one with fewer losses is better.
-    const auto beats = [&](const SettingResult& one, const SettingResult& other) {
-        const double saved = lost_time(other, out.prices) - lost_time(one, out.prices);
-        return saved > tie || (wants.empty() && saved >= -tie &&
-                               one.figures.losses.value < other.figures.losses.value);
-    };
+    const Chooser chooser(sweep, wants, out.prices);
+    const SettingResult* best = chooser.best_listed();
     double nearest = std::numeric_limits<double>::infinity();
     for (std::size_t i = 0; i < sweep.results.size(); ++i) {
-        const Figures& figures = sweep.results[i].figures;
-        out.costs.push_back(lost_time(sweep.results[i], out.prices));
+        const SettingResult& result = sweep.results[i];
+        out.costs.push_back(lost_time(result, out.prices));
+        out.unseen.push_back(chooser.candidate(result).unseen);
         auto& judged = out.judged.emplace_back();
-        for (const Want& want : wants) judged.push_back(judge(want, figures, sweep.observed));
-        const double missed = missed_by(judged, wants);
-        if (!works(figures)) continue;
-        if (missed == 0 && (!out.chosen || beats(sweep.results[i], sweep.results[*out.chosen])))
-            out.chosen = i;
-        if (missed < nearest) {
+        for (const Want& want : wants)
+            judged.push_back(judge(want, result.figures, sweep.observed));
+        if (&result == best) out.chosen = i;
+        if (const double missed = missed_by(judged, wants);
+            works(result.figures) && missed < nearest) {
             nearest = missed;
             out.nearest = i;
         }
     }
-    out.keep_now = sweep.now && why_now_is_unsafe(sweep).empty() &&
-                   qualifies(*sweep.now, sweep, wants) &&
-                   (!out.chosen || !beats(sweep.results[*out.chosen], *sweep.now));
+    const SettingResult* winner = chooser.winner();
+    out.keep_now = winner != best;
     // Targets are judged by their intervals, so only a choice by cost needs this check.
-    if (wants.empty() && (out.keep_now || out.chosen) &&
-        only_seems_cheap(out.keep_now ? *sweep.now : sweep.results[*out.chosen], sweep,
-                         out.prices)) {
+    if (wants.empty() && winner != nullptr && only_seems_cheap(*winner, sweep, out.prices)) {
         out.chosen.reset();
         out.keep_now = false;
         out.ended_too_early = true;
     }
     if (!out.chosen) return out;
     out.nearest = *out.chosen;
-    if (wants.empty()) return out;
-    // Take the most expensive of the cheaper settings. The target that it misses is the reason why
-    // the chosen setting costs more.
-    std::optional<std::size_t>& cheaper = out.cheaper;
-    for (std::size_t i = 0; i < out.costs.size(); ++i)
-        if (works(sweep.results[i].figures) && out.costs[i] < out.costs[*out.chosen] &&
-            (!cheaper || out.costs[i] > out.costs[*cheaper]))
-            cheaper = i;
-    if (!cheaper) return out;
-    for (std::size_t w = 0; w < wants.size() && !out.binds; ++w)
-        if (out.judged[*cheaper][w].met != Met::Yes) out.binds = w;
+    if (!wants.empty()) find_deciding_target(sweep, out.nearest, out);
     return out;
 }
 

@@ -25,13 +25,16 @@ struct Metric {
 const std::vector<Metric>& metrics();
 
 /// A target: an upper bound for one figure, such as 'losses < 1/month' or 'crash takeover p99 <
-/// 20s'.
+/// 20s'. Only 'outage survived > 60s' is a lower bound. Its metric has no Metric::figure.
 struct Want {
     std::string text;  ///< as the user wrote it
     const Metric* metric = nullptr;
-    double at_most = 0;  ///< in the unit of the figure
-    std::string period;  ///< the period in the text, such as "year"; else empty
+    double at_most = 0;   ///< in the unit of the figure
+    std::string period;   ///< the period in the text, such as "year"; else empty
+    double at_least = 0;  ///< seconds; above zero only for the outage to survive
 };
+/// Returns the longest outage that a target wants to be survived, or zero.
+Duration outage_to_survive(const std::vector<Want>& wants);
 /// If the text is invalid, the error says what was found and what was expected.
 Result<Want> parse_want(std::string_view text);
 
@@ -65,16 +68,19 @@ struct Prices {
     double crashes_a_month = 0;
     double loss_cost_s = 0;
     double deploys_a_month = 0;
-    /// If false, answer() replaces a cost of zero by its default, unless there are targets.
+    /// If false, answer() replaces a cost of zero by its default, unless targets limit the losses.
     bool loss_cost_stated = false;
+    bool crashes_stated = true;  ///< false: the rate is a default
+    bool deploys_stated = true;
+    bool allowance = true;  ///< for stops that the logs have not seen
 };
 /// Leaves out the waits after deploys, which depend on the system. Answer::costs has them.
 double cost_of(const Figures& figures, const Prices& prices);
 
 /// The recommendation.
 struct Answer {
-    /// The position in Sweep::results of the setting that meets all targets at the lowest cost.
-    /// Empty if no setting meets them all.
+    /// The position in Sweep::results of the setting that meets all targets, and is the best
+    /// choice. Empty if no setting meets them all.
     std::optional<std::size_t> chosen;
     /// The setting that comes closest to meeting all targets: its worst miss is the smallest. Equal
     /// to `chosen` if there is one.
@@ -85,13 +91,13 @@ struct Answer {
     /// The next cheaper setting. `binds` is the target that it misses. Both are empty if no setting
     /// is cheaper.
     std::optional<std::size_t> cheaper;
-    /// Today's setting meets all targets, and costs no more than the cheapest swept setting that
-    /// does.
+    /// Today's setting meets all targets, and no swept setting is worth a change.
     bool keep_now = false;
     std::optional<std::size_t> binds;
     Prices prices = {};  ///< those that the choice rests on
     /// Nothing is chosen, because the cheapest setting ran so briefly that it may only seem cheap.
     bool ended_too_early = false;
+    std::vector<double> unseen = {};  ///< by setting: the allowance, in losses a month
 };
 Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices);
 

@@ -245,25 +245,44 @@ Duration longest_in(const Summary& summary) {
     return longest;
 }
 
-/// Counts a skipped line as unreadable if it names a longer stop than any that was read.
+/// The skipped lines of a file that name a longer stop than any that was read.
+struct LongerStops {
+    const NamedStop* worst = nullptr;
+    std::uint64_t lines = 0;
+
+    void add(const NamedStop& stop) {
+        ++lines;
+        if (worst == nullptr || stop.length > worst->length) worst = &stop;
+    }
+};
+
+/// Such a line is unreadable if it names what the series measures. A mere timeout gets a note.
 void add_longer_stops(const std::vector<const FileFound*>& files, Summary& summary) {
     const Duration longest = longest_in(summary);
+    Series& series = summary.series;
     for (const FileFound* file : files) {
-        const NamedStop* worst = nullptr;
-        std::uint64_t lines = 0;
+        LongerStops own;
+        LongerStops hints;
         for (const NamedStop& stop : file->sink.named_stops()) {
             // The line may name the longest pause itself, rounded up.
-            if (!belongs_to(stop, summary.series.measure) || stop.length - longest <= longest / 100)
-                continue;
-            ++lines;
-            if (worst == nullptr || stop.length > worst->length) worst = &stop;
+            if (stop.length - longest <= longest / 100 || stop.length < series.none_below) continue;
+            if (belongs_to(stop, series.measure))
+                own.add(stop);
+            else if (hints_at(stop, series.measure))
+                hints.add(stop);
         }
-        if (worst == nullptr) continue;
-        summary.series.skipped.push_back(
-            {fmt::format("lines that name a longer pause or timeout ({}; see --pattern)",
-                         harness::span_text(worst->length)),
-             lines, file_index(file->name, summary.series),
-             static_cast<std::uint32_t>(std::min<std::uint64_t>(worst->line, UINT32_MAX)), true});
+        if (hints.worst != nullptr)
+            series.notes.push_back(fmt::format(
+                "{}:{} names a timeout or wait of {}, which is not counted; if the process stood "
+                "still, read it with --pattern",
+                file->name, hints.worst->line, harness::span_text(hints.worst->length)));
+        if (own.worst == nullptr) continue;
+        series.skipped.push_back(
+            {fmt::format("lines that name a longer stop ({}; see --pattern)",
+                         harness::span_text(own.worst->length)),
+             own.lines, file_index(file->name, series),
+             static_cast<std::uint32_t>(std::min<std::uint64_t>(own.worst->line, UINT32_MAX)),
+             true});
     }
 }
 

@@ -43,6 +43,9 @@ protected:
     const Stamp& received() const { return received_; }
     /// Stamps the line with its own times. The received time stands in for those that it lacks.
     void stamp_line(Stamp own, Sink& sink) const {
+        // Some JVMs count their uptime from 1970.
+        if (own.up && *own.up > TimeAxis::longest && own.up->ns <= Sink::last_wall_time.ns)
+            own = {own.wall.value_or(WallTime{own.up->ns}), std::nullopt};
         if (!own.wall && !own.up) own = received_;
         if (!own.wall) own.wall = received_.wall;
         if (own.wall || own.up) sink.stamp(own);
@@ -88,6 +91,10 @@ inline constexpr const char* answer_too_large =
 
 /// Returns the process and worker that wrote a line of Node's --trace-gc, or an empty text.
 std::string_view node_isolate(std::string_view line);
+
+/// Returns the format of the warnings that the writer of this line would log, or null. A log of
+/// such a server without a warning shows that nothing happened.
+const FormatEntry* warning_format_of_server(std::string_view line);
 
 /// If a file that begins like this is a table beyond one of the limits, returns the error.
 std::optional<Error> table_beyond_limits(std::string_view beginning);

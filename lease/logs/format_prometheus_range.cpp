@@ -4,6 +4,7 @@
 #include "input/document.hpp"
 #include "input/limits.hpp"
 #include "lease/logs/format.hpp"
+#include "lease/logs/range_outages.hpp"
 #include "lease/logs/running_totals.hpp"
 #include "lease/logs/table_names.hpp"
 #include "lease/logs/table_rows.hpp"
@@ -19,19 +20,9 @@
 namespace lockstep::data {
 namespace {
 
-struct RangeSample {
-    WallTime at;
-    std::string value;
-};
-
-/// The samples of one label set.
-struct RangeSeries {
-    std::string name;  ///< empty after a function such as max_over_time()
-    std::vector<RangeSample> samples;
-};
-
 RangeSeries range_series_of(const nlohmann::json& json) {
-    RangeSeries series{json.at("metric").value("__name__", ""), {}};
+    RangeSeries series{
+        json.at("metric").value("__name__", ""), json.at("metric").value("job", ""), {}};
     if (json.contains("histograms") || !json.contains("values"))
         throw std::runtime_error("found an instant query or native histograms");
     for (const auto& pair : json.at("values")) {
@@ -42,37 +33,6 @@ RangeSeries range_series_of(const nlohmann::json& json) {
     }
     std::ranges::stable_sort(series.samples, {}, &RangeSample::at);
     return series;
-}
-
-/// Adds each run of zeros as an outage. It lasts until the next sample that is not zero.
-void add_downtimes(const RangeSeries& series, Sink& sink) {
-    const auto& samples = series.samples;
-    for (std::size_t i = 0; i < samples.size(); ++i) {
-        sink.stamp_in_any_order(samples[i].at);
-        // An average of states hides how long the service was down.
-        if (!std::ranges::all_of(samples[i].value, is_digit))
-            sink.unreadable("samples that are neither up (1) nor down (0)");
-        if (samples[i].value != "0" || (i > 0 && samples[i - 1].value == "0")) continue;
-        std::size_t end = i;
-        while (end < samples.size() && samples[end].value == "0") ++end;
-        if (end == samples.size())
-            sink.unreadable("outages that last beyond the end of the query");
-        else
-            sink.began(Measure::Outage, samples[end].at - samples[i].at);
-    }
-}
-
-/// Returns the longest time in which a series has no samples, beyond its usual step.
-Duration longest_gap(const std::vector<RangeSeries>& all) {
-    Duration step = Duration::max();
-    Duration widest;
-    for (const RangeSeries& series : all)
-        for (std::size_t i = 1; i < series.samples.size(); ++i) {
-            const Duration apart = series.samples[i].at - series.samples[i - 1].at;
-            if (apart.ns > 0) step = std::min(step, apart);
-            widest = std::max(widest, apart);
-        }
-    return widest / 2 >= step ? widest - step : Duration{};
 }
 
 class PrometheusRange final : public Format {
@@ -129,17 +89,12 @@ private:
         if (all.empty()) return;
         if (names.size() > 1)
             return sink.refuse("found several metrics; choose one with --column: " + joined(names));
+        const std::string name = names.begin()->empty() ? options_.column : *names.begin();
+        if (table::is_state_metric(name)) return add_range_outages(all, sink);
         if (all.size() > 1)
             sink.note(fmt::format("the {} series count together, as if one process had them all",
                                   all.size()));
-        const std::string name = names.begin()->empty() ? options_.column : *names.begin();
-        if (!table::is_state_metric(name)) return add_lengths(all, *names.begin(), sink);
-        sink.note("each run of zeros is an outage; outages between two samples are missing");
-        if (const Duration gap = longest_gap(all); gap.ns > 0)
-            sink.note(
-                fmt::format("samples are missing for {}; if that was an outage, it is missing too",
-                            harness::span_text(gap)));
-        for (const RangeSeries& series : all) add_downtimes(series, sink);
+        add_lengths(all, *names.begin(), sink);
     }
 
     /// Returns zero, and refuses the file, unless the values are lengths with a known unit.
@@ -175,8 +130,9 @@ private:
     void add_lengths(const std::vector<RangeSeries>& all, const std::string& name, Sink& sink) {
         const std::int64_t unit = unit_of(all, name, sink);
         if (unit == 0) return;
-        sink.note("each sample counts as one event; a query for an average hides the longest");
-        RunningTotals totals(options_, measure_, name, name.empty() ? "the value" : name, false);
+        sink.note("each new value counts as one event; a query for an average hides the longest");
+        RunningTotals totals(options_, measure_, name, name.empty() ? "the value" : name,
+                             RunningTotals::Rows::Samples);
         for (std::size_t i = 0; i < all.size(); ++i)
             for (const RangeSample& sample : all[i].samples) {
                 sink.stamp_in_any_order(sample.at);

@@ -1,6 +1,7 @@
 // Logs of servers that warn about long pauses and slow disks, between their other messages.
 #include "lease/logs/format.hpp"
 #include "lease/logs/jvm_pauses.hpp"
+#include "lease/logs/line_search.hpp"
 #include "lease/logs/log_times.hpp"
 #include "lease/logs/warning_lines.hpp"
 #include "text/text.hpp"
@@ -18,13 +19,35 @@ struct Monitor {
     Duration threshold;
     /// Shorter pauses have the level INFO. Zero: none of them is long enough to matter.
     Duration warn_threshold = {};
+    /// True for an ordinary line of a server that would warn. May be null.
+    bool (*is_of_server)(std::string_view line) = nullptr;
 };
 
-constexpr Monitor pause_monitor{pause_monitor_warning, seconds(1), seconds(10)};
-constexpr Monitor gc_inspector{cassandra_warning, milliseconds(200)};
-constexpr Monitor gc_monitor_service{elasticsearch_warning, milliseconds(250)};
+bool is_monitor_start(std::string_view line) {
+    return mentions_any(line, {"Starting JVM pause monitor", "Starting JVM Pause Monitor"});
+}
+
+bool is_cassandra_line(std::string_view line) {
+    return starts_with_any(line, {"INFO ", "WARN ", "DEBUG "}) &&
+           mentions_any(line, {" CassandraDaemon.java:", " StorageService.java:", " Gossiper.java:",
+                               " ColumnFamilyStore.java:", " CompactionTask.java:"});
+}
+
+bool is_elasticsearch_line(std::string_view line) {
+    return line.starts_with('[') && mentions(line, " ][o.e.");
+}
+
+bool is_etcd_line(std::string_view line) {
+    return line.starts_with('{') &&
+           mentions_any(line, {R"("caller":"etcdserver/)", R"("caller":"mvcc/)"});
+}
+
+constexpr Monitor pause_monitor{pause_monitor_warning, seconds(1), seconds(10), is_monitor_start};
+constexpr Monitor gc_inspector{cassandra_warning, milliseconds(200), {}, is_cassandra_line};
+constexpr Monitor gc_monitor_service{
+    elasticsearch_warning, milliseconds(250), {}, is_elasticsearch_line};
 constexpr Monitor zookeeper_syncs{zookeeper_warning, seconds(1)};
-constexpr Monitor etcd_syncs{etcd_warning, seconds(1)};
+constexpr Monitor etcd_syncs{etcd_warning, seconds(1), {}, is_etcd_line};
 
 class Warnings final : public Format {
     using Kind = Warning::Kind;
@@ -34,6 +57,8 @@ public:
 
     Line line(std::string_view text, Sink& sink) override {
         const Warning warning = monitor_.parse(text);
+        is_quiet_ = warning.kind == Kind::Foreign && sink.skipped().empty() && all_.empty() &&
+                    (is_quiet_ || is_own_server(text));
         switch (warning.kind) {
             case Kind::Foreign:
                 return Line::Foreign;
@@ -71,6 +96,13 @@ public:
                 "have waited for something other than the disk",
                 harness::grouped(slow_requests_), slow_requests_ == 1 ? "" : "s"));
         if (!sink.empty()) describe(sink);
+        if (is_quiet_) {
+            sink.saw_all(measure_);
+            sink.none_below(measure_, monitor_.threshold);
+            sink.note(fmt::format("the server has logged no {} above {}",
+                                  measure_ == Measure::Pause ? "pause" : "sync",
+                                  harness::span_text(monitor_.threshold)));
+        }
     }
 
 private:
@@ -83,6 +115,10 @@ private:
             return time.wall ? std::optional(Duration{time.wall->ns}) : time.up;
         }
     };
+
+    bool is_own_server(std::string_view line) const {
+        return monitor_.is_of_server != nullptr && monitor_.is_of_server(line);
+    }
 
     void keep(const Warning& warning, Sink& sink) {
         // The sink refuses such a length. Arithmetic with it could overflow.
@@ -180,6 +216,7 @@ private:
     Measure measure_;
     std::vector<Logged> all_;
     std::uint64_t slow_requests_ = 0;
+    bool is_quiet_ = false;  ///< the server has written lines, but no warning
     std::optional<std::uint64_t> concurrent_check_;
 };
 
@@ -198,6 +235,13 @@ constexpr FormatEntry warnings_entry(FormatNote note, std::string_view if_empty)
 }
 
 }  // namespace
+
+const FormatEntry* warning_format_of_server(std::string_view line) {
+    if (is_cassandra_line(line)) return &cassandra_format;
+    if (is_elasticsearch_line(line)) return &elasticsearch_format;
+    if (is_etcd_line(line)) return &etcd_format;
+    return is_monitor_start(line) ? &pause_monitor_format : nullptr;
+}
 
 const FormatEntry pause_monitor_format = warnings_entry<pause_monitor>(
     {"pause-monitor", "JvmPauseMonitor of Hadoop, HBase and ZooKeeper", Measure::Pause},

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -29,6 +30,8 @@ struct LinePattern::State {
     PcreOwner<pcre2_match_context> limits{pcre2_match_context_create(nullptr),
                                           pcre2_match_context_free};
     std::string_view line;
+    /// The steps that lines may still take beyond the usual. Each line adds a few.
+    std::int64_t spare_steps = 3'000'000;
 };
 
 LinePattern::LinePattern(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -64,12 +67,23 @@ LinePattern::Outcome LinePattern::search(std::string_view line) {
     constexpr std::size_t longest_usual_line = 4'096;
     if (line.empty()) return Outcome::None;
     const bool is_long = line.size() > longest_usual_line && state_->anchored;
-    pcre2_set_match_limit(state_->limits.get(),
-                          static_cast<std::uint32_t>(10'000'000 + 16 * line.size()));
+    const auto size = static_cast<std::int64_t>(line.size());
+    const std::int64_t most_steps = 10'000'000 + 16 * size;
     state_->line = line;
-    const int result =
-        pcre2_match((is_long ? state_->anchored : state_->code).get(), pcre_text(line), line.size(),
-                    0, 0, state_->match.get(), state_->limits.get());
+    state_->spare_steps += 1'000;
+    // PCRE2 does not say how many steps it took, so the limit rises until it is enough. Work that
+    // grows with the square of the length is usual.
+    std::int64_t limit = std::min(10'000 + size * size, most_steps);
+    int result = 0;
+    while (true) {
+        pcre2_set_match_limit(state_->limits.get(), static_cast<std::uint32_t>(limit));
+        result = pcre2_match((is_long ? state_->anchored : state_->code).get(), pcre_text(line),
+                             line.size(), 0, 0, state_->match.get(), state_->limits.get());
+        if (result != PCRE2_ERROR_MATCHLIMIT || limit == most_steps) break;
+        state_->spare_steps -= limit;
+        if (state_->spare_steps < 0) break;
+        limit = std::min(limit * 4, most_steps);
+    }
     if (result == PCRE2_ERROR_NOMATCH) return Outcome::None;
     return result < 0 ? Outcome::TooMuchWork : Outcome::Match;
 }

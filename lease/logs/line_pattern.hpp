@@ -13,7 +13,7 @@
 namespace lockstep::data {
 
 /// A user's regular expression, in the syntax of Perl. Lines of any length are safe to search: the
-/// search does not use the stack, and its work is limited.
+/// search does not use the stack, and its work is limited for each line and for all together.
 class LinePattern {
 public:
     static Result<LinePattern> compile(const std::string& text);

@@ -11,6 +11,7 @@ namespace {
 constexpr std::size_t most_processes = 2'000;
 constexpr std::size_t most_kept_lines = 16;
 constexpr std::size_t longest_kept_line = 2'048;
+constexpr std::uint64_t most_lines_to_server = 2'000;
 constexpr std::size_t most_shapes = 4'096;
 constexpr std::size_t longest_shape = 256;
 
@@ -53,6 +54,11 @@ void MixedLog::take(const LogLine& line) {
     election_.offer(line);
     pass_over(process, line);
     if (foreign_++ == 0) first_foreign_ = line.number;
+    if (server_ == nullptr && readings_.empty() && foreign_ <= most_lines_to_server) {
+        server_ = warning_format_of_server(line.text);
+        if (server_ != nullptr) server_line_ = {line, std::string(line.text)};
+        server_process_ = process;
+    }
     keep(process, line);
 }
 
@@ -170,6 +176,13 @@ void MixedLog::keep(const std::string& process, const LogLine& line) {
 
 std::vector<FileFound> MixedLog::finish() {
     std::vector<FileFound> parts;
+    if (server_ != nullptr && !recognised_any() && pattern_ == nullptr) {
+        server_line_.line.text = server_line_.text;
+        server_line_.line.source = server_process_;
+        readings_[server_process_]
+            .emplace_back(*server_, options_, keep_points_, &times_of(server_process_))
+            .offer(server_line_.line);
+    }
     bool only_warnings = true;
     for (auto& [process, readings] : readings_) {
         for (Reading& reading : readings) {

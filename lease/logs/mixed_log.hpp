@@ -62,6 +62,11 @@ private:
     Sink others_{false};
     std::uint64_t foreign_ = 0;
     std::uint64_t first_foreign_ = 0;
+    /// The first line that shows a server which warns, and the format of its warnings. They matter
+    /// only if the log has no line of any format.
+    const FormatEntry* server_ = nullptr;
+    KeptLine server_line_;
+    std::string server_process_;
     std::optional<Error> refused_;
     std::unordered_set<std::string> foreign_shapes_;  ///< lines of no format, with 0 for each digit
     std::string shape_;                               ///< a member, to reuse its memory

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace lockstep::data {
@@ -149,13 +150,20 @@ public:
         std::optional<NamedStop> found;
         for (std::size_t at = 0; at < tokens_.size(); ++at) {
             const auto length = tokens_[at].length;
-            if (!length || (found && *length <= found->length) || is_setting(at)) continue;
-            if (const auto topic = topic_near(at)) found = NamedStop{*topic, *length};
+            if (!length || is_setting(at) || is_sum(at)) continue;
+            const auto topic = topic_near(at);
+            if (topic && (!found || weight({*topic, *length}) > weight(*found)))
+                found = NamedStop{*topic, *length};
         }
         return found;
     }
 
 private:
+    /// A timeout must not hide a shorter pause in the same line.
+    static std::pair<bool, Duration> weight(const NamedStop& stop) {
+        return {stop.topic != Topic::Timeout, stop.length};
+    }
+
     /// True if a word of `list` stands between `from` and `to` places after `at`.
     bool any(std::size_t at, int from, int to, std::string_view list) const {
         for (auto i = static_cast<std::ptrdiff_t>(at) + from;
@@ -181,6 +189,39 @@ private:
                    "budget expected less instead retry retrying backoff sleep sleeping next "
                    "uptime total cumulative period allowed acceptable tolerance ttl frequency "
                    "reconnect reconnecting");
+    }
+
+    /// True for a running total: "Total Pauses (G) = 48 s", "paused for 48 s since the start".
+    bool is_sum(std::size_t at) const {
+        const auto same_clause = [&](std::size_t i) {
+            return i < tokens_.size() && tokens_[i].clause == tokens_[at].clause;
+        };
+        if (same_clause(at + 1) && (any(at, 1, 1, "total overall cumulative accumulated") ||
+                                    (any(at, 1, 1, "in so since") &&
+                                     any(at, 2, 3, "total far start startup boot launch"))))
+            return true;
+        int words = 0;
+        while (words < 7 && at > static_cast<std::size_t>(words) &&
+               !tokens_[at - static_cast<std::size_t>(words) - 1].length)
+            ++words;
+        // The JVM's "Total time for which application threads were stopped" is one pause.
+        return !any(at, -9, -1, "which") && !any(at, -3, -1, "last longest latest") &&
+               any(at, -words, -1, "total sum accumulated cumulative cumulated overall lifetime");
+    }
+
+    /// False for "consumer paused" or "download stalled", which say nothing about the process.
+    bool is_about_process(std::size_t verb) const {
+        int back = 1;
+        while (any(verb, -back, -back, "was is were has have had been got became being")) ++back;
+        const auto subject = static_cast<std::size_t>(back);
+        if (verb < subject || tokens_[verb - subject].word.empty() ||
+            tokens_[verb - subject].clause != tokens_[verb].clause)
+            return true;
+        return any(verb, -back, -back, "warn warning error info fatal severe debug we it i") ||
+               any(verb, -back - 2, 1,
+                   "process jvm vm host machine application app program thread threads loop world "
+                   "system gc node cpu container pod runtime server broker worker everything "
+                   "instance guest kernel scheduler main execution watchdog leader");
     }
 
     /// Returns the topic of the nearest word that names an event.
@@ -220,7 +261,10 @@ private:
     }
 
     std::optional<Topic> topic_of(std::size_t word, std::size_t length) const {
-        if (names_pause(word, length)) return Topic::Pause;
+        if (names_pause(word, length)) {
+            const bool is_verb = any(word, 0, 0, "paused stalled froze frozen hung unresponsive");
+            return !is_verb || is_about_process(word) ? Topic::Pause : Topic::Timeout;
+        }
         if (names_timeout(word, length)) return Topic::Timeout;
         const auto is = [&](std::string_view list) { return any(word, 0, 0, list); };
         if (is("fsync fdatasync") && !is_about_settings(word, length)) return Topic::Sync;
@@ -271,13 +315,6 @@ private:
     bool warns_;
 };
 
-/// Cassandra's failure detector logs the nanoseconds between two rounds, which are 1 s apart.
-std::optional<Duration> gossip_pause(std::string_view line) {
-    std::string_view rest = after(line, "due to local pause of ").value_or("");
-    const Duration apart = scaled(take_decimal(rest).value_or(Decimal{}), 1);
-    return apart > seconds(1) ? std::optional(apart - seconds(1)) : std::nullopt;
-}
-
 }  // namespace
 
 std::optional<NamedStop> named_stop(std::string_view line) {
@@ -286,18 +323,22 @@ std::optional<NamedStop> named_stop(std::string_view line) {
                                  "garb", "imed", "meou", "hear", "dlin", "xpir", "fsyn", "asyn",
                                  "utag", "down", "unav", " gc ", "[gc]", "gc t", "gc i"};
     if (!stems.occur_in(line)) return std::nullopt;
-    if (const auto pause = gossip_pause(line)) return NamedStop{Topic::Pause, *pause};
     // A message is at the front of its line. The rest of a very long line is data.
     constexpr std::size_t longest_message = 16'384;
     return Sentence(line.substr(0, longest_message)).longest();
 }
 
 bool belongs_to(const NamedStop& stop, Measure measure) {
+    return (stop.topic == Topic::Pause && measure == Measure::Pause) ||
+           (stop.topic == Topic::Sync && measure == Measure::DiskSync) ||
+           (stop.topic == Topic::Outage && measure == Measure::Outage);
+}
+
+bool hints_at(const NamedStop& stop, Measure measure) {
     if (measure == Measure::LeadershipLost) return false;
-    if (stop.topic == Topic::Sync) return measure == Measure::DiskSync;
-    if (stop.topic == Topic::Outage) return measure == Measure::Outage;
     // The timeouts in the log of a server are those of its clients, not of its disk.
-    return stop.topic == Topic::Pause || measure != Measure::DiskSync;
+    return stop.topic == Topic::Pause ||
+           (stop.topic == Topic::Timeout && measure != Measure::DiskSync);
 }
 
 }  // namespace lockstep::data

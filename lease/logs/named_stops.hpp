@@ -12,7 +12,9 @@ namespace lockstep::data {
 /// number.
 std::optional<NamedStop> named_stop(std::string_view line);
 
-/// True if a series of this measure is incomplete without the stop.
+/// True if the stop is of this measure, so that a series is incomplete without it.
 bool belongs_to(const NamedStop& stop, Measure measure);
+/// True if the stop may be a consequence of an event of this measure.
+bool hints_at(const NamedStop& stop, Measure measure);
 
 }  // namespace lockstep::data

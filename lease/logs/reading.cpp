@@ -82,7 +82,7 @@ void Reading::take(const LogLine& line) {
 FileFound Reading::finish() {
     if (!refused()) format_->finish(sink_);
     std::erase_if(sink_.all(), [](const Found& found) {
-        return found.count == 0 && found.measure != Measure::LeadershipLost;
+        return found.count == 0 && !found.may_be_empty && found.measure != Measure::LeadershipLost;
     });
     return {"", entry_->note.name, std::move(sink_)};
 }

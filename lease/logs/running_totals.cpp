@@ -21,7 +21,8 @@ std::optional<std::uint64_t> rises_for(const std::string& name) {
         before = word;
         if (table::is_one_of(word, "cumulative cumulated accumulated cum cumsum kumuliert"))
             return 0;
-        if (table::is_one_of(word, "total sum counter running uptime gct")) rises = 2;
+        if (table::is_one_of(word, "total sum counter running uptime gct ygct fgct cgct"))
+            rises = 2;
     }
     return rises;
 }
@@ -29,17 +30,18 @@ std::optional<std::uint64_t> rises_for(const std::string& name) {
 }  // namespace
 
 RunningTotals::RunningTotals(const ReadOptions& options, Measure measure, const std::string& name,
-                             std::string called, bool may_be_sorted)
+                             std::string called, Rows rows)
     : measure_(measure),
       answer_(options.cumulative),
       called_(std::move(called)),
-      may_be_sorted_(may_be_sorted),
+      rows_(rows),
+      held_(measure, name, rows == Rows::Samples),
       rises_for_name_(rises_for(name)) {}
 
 void RunningTotals::add(const std::string& series, Duration value, Sink& sink) {
     constexpr std::uint64_t most_compared = 10'000;
     const bool is_total = answer_ == "yes" && value.ns >= 0;
-    if (!is_total) sink.began(measure_, value);
+    if (!is_total && held_.is_event(series, value, sink)) sink.began(measure_, value);
     if (count_++ == 0) first_line_ = sink.line();
     if (is_total || (answer_.empty() && count_ <= most_compared))
         series_[series].push_back({sink.now(), value, sink.line()});
@@ -54,9 +56,10 @@ RunningTotals::Steps RunningTotals::steps() const {
             // Half of all series with two values rise by chance.
             if (next > before && (values.size() > 2 || rises_for_name_)) ++steps.rises;
             if (next < before) ++(next < before / 2 ? steps.resets : steps.falls);
-            const Duration usual = values[1].at - values[0].at;
+            if (i < 2) continue;
+            const Duration usual = values[i - 1].at - values[i - 2].at;
             const Duration apart = values[i].at - values[i - 1].at;
-            if (apart < usual - usual / 8 || apart > usual + usual / 8) steps.regular = false;
+            ++(apart < usual - usual / 8 || apart > usual + usual / 8 ? steps.uneven : steps.even);
         }
     }
     return steps;
@@ -83,14 +86,19 @@ void RunningTotals::add_increases(Sink& sink) {
 void RunningTotals::finish(Sink& sink) {
     for (auto& [name, values] : series_) std::ranges::stable_sort(values, {}, &Value::at);
     if (answer_ == "yes") return add_increases(sink);
+    held_.finish(sink);
     const Steps seen = steps();
     // After a reset, a counter may have grown past half of its old value again.
     if (series_.empty() || (seen.falls > 2 && !rises_for_name_)) return;
     // Independent lengths rise four times in a row once in 120 tables, and six times once in 5,040.
-    const std::uint64_t needed = rises_for_name_.value_or(seen.regular ? 4 : 6) +
+    const std::uint64_t needed = rises_for_name_.value_or(seen.uneven == 0 ? 4 : 6) +
                                  (rises_for_name_ ? 2 : 3) * seen.resets +
                                  (rises_for_name_ ? 2 : 6) * seen.falls;
-    if (may_be_sorted_ || seen.rises < needed) {
+    // A list may be sorted, and pauses grow with a leak. Only samples come at even times.
+    const bool may_be_events =
+        rows_ == Rows::List ? rises_for_name_.value_or(3) >= 3
+                            : rows_ == Rows::Timed && !rises_for_name_ && seen.uneven > seen.even;
+    if (may_be_events || seen.rises < needed) {
         if (seen.rises >= 3 && seen.resets + seen.falls == 0)
             sink.note("the values only grow; if they are running totals, add --cumulative yes");
         return;

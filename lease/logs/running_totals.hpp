@@ -1,5 +1,6 @@
 #pragma once
 
+#include "lease/logs/held_values.hpp"
 #include "lease/logs/read.hpp"
 #include "lease/logs/sink.hpp"
 
@@ -12,13 +13,18 @@
 namespace lockstep::data {
 
 /// Takes the values of a column or a metric, which may be lengths or running totals of lengths.
-/// Refuses values that only grow, unless ReadOptions::cumulative says what they are.
+/// Refuses values that only grow, if their name or their even times suggest a total, unless
+/// ReadOptions::cumulative says what they are.
 class RunningTotals {
 public:
-    /// `name` may show that the values are totals. `called` names them in messages. `may_be_sorted`
-    /// is true for a plain list, whose order has no meaning.
+    enum class Rows : std::uint8_t {
+        List,     ///< without times, so the values may be sorted
+        Timed,    ///< events or samples
+        Samples,  ///< of a metric
+    };
+    /// `name` may show that the values are totals. `called` names them in messages.
     RunningTotals(const ReadOptions& options, Measure measure, const std::string& name,
-                  std::string called, bool may_be_sorted);
+                  std::string called, Rows rows);
 
     /// Adds the value of the current line and time. Each series has its own total.
     void add(const std::string& series, Duration value, Sink& sink);
@@ -36,7 +42,9 @@ private:
         std::uint64_t rises = 0;
         std::uint64_t resets = 0;  ///< falls to less than half, as after a restart
         std::uint64_t falls = 0;
-        bool regular = true;  ///< the times are evenly spaced, as those of samples are
+        std::uint64_t even =
+            0;  ///< steps that take as long as the one before, as those of samples do
+        std::uint64_t uneven = 0;
     };
 
     Steps steps() const;
@@ -45,7 +53,8 @@ private:
     Measure measure_;
     std::string answer_;  ///< of the user: "yes", "no" or empty
     std::string called_;
-    bool may_be_sorted_;
+    Rows rows_;
+    HeldValues held_;
     /// The rises that show a total, if the name suggests one.
     std::optional<std::uint64_t> rises_for_name_;
     std::uint64_t count_ = 0;

@@ -25,10 +25,12 @@ struct Found {
     bool timed = true;
     Duration none_below;
     std::vector<std::uint64_t> without_collection = {};  ///< lines of pauses in which no GC ran
+    bool may_be_empty = false;                           ///< see Sink::saw_all()
 };
 
 /// An event that a skipped line names.
 struct NamedStop {
+    /// Timeout: something waited or was held up, which does not show that the process stood still.
     enum class Topic : std::uint8_t { Pause, Timeout, Sync, Outage };
     Topic topic = Topic::Pause;
     Duration length;
@@ -76,6 +78,8 @@ public:
     void bucket(Measure measure, Duration above, Duration up_to, std::uint64_t count);
     /// Says that the file was searched for this measure, even if nothing was found.
     void looked_for(Measure measure) { found(measure); }
+    /// Says that the file would show each event of this measure. If it has none, none happened.
+    void saw_all(Measure measure) { found(measure).may_be_empty = true; }
     /// Discards the data about this measure: a better source follows. Returns how many lengths
     /// there were.
     std::uint64_t forget(Measure measure);
@@ -91,7 +95,7 @@ public:
     void unreadable(std::string_view what) { unreadable_at(what, line_); }
     void unreadable_at(std::string_view what, std::uint64_t line);
     /// Searches a line that is not read. If it names a longer stop than any of the series, it will
-    /// count as unreadable.
+    /// count as unreadable, or get a note.
     void pass_over(std::string_view text);
     void note(std::string text) { notes_.push_back(std::move(text)); }
     /// Sets the error message for the case that the file has no measurement.

@@ -33,9 +33,9 @@ Body::Body(const Layout& layout, Columns columns, Selection selection, const Rea
         const std::string metric = selection_.only_value();
         if (understand_name(name).unit == 0 && understand_name(metric).unit != 0) name = metric;
         units_.push_back(unit_under(name, options, columns_.notes));
-        totals_.emplace_back(options, measure, name,
-                             harness::printable(column_called(header_[column], column)),
-                             width_ == 1 && header_.fields.empty());
+        totals_.emplace_back(
+            options, measure, name, harness::printable(column_called(header_[column], column)),
+            columns_.start ? RunningTotals::Rows::Timed : RunningTotals::Rows::List);
     }
     if (const auto pair = columns_.undated)
         for (const std::size_t column : {pair->start, pair->end})

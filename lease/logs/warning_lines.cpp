@@ -58,7 +58,7 @@ std::optional<std::string_view> etcd_member(std::string_view text, std::string_v
 
 bool may_be_warning(std::string_view line) {
     static constexpr Stems stems{"jvm ", "slep", "gc i", "gc f", "rhea",
-                                 "] du", "gcmo", "sync", "too "};
+                                 "] du", "gcmo", "sync", "too ", "l pa"};
     return stems.occur_in(line);
 }
 
@@ -82,6 +82,12 @@ Warning pause_monitor_warning(std::string_view line) {
 }
 
 Warning cassandra_warning(std::string_view line) {
+    // The failure detector: "local pause of 9500000000 > 5000000000", later with "ns".
+    if (auto rest = after(line, "due to local pause of ")) {
+        const auto number = take_decimal(*rest, false);
+        if (!number || !starts_with_any(*rest, {" >", "ns"})) return {Warns::Damaged};
+        return {Warns::Overslept, scaled(*number, 1)};
+    }
     // Since 2.1: "G1 Young Generation GC in 264ms.  G1 Eden Space: 9 -> 0"
     if (const std::size_t at = line.find("GC in "); at < line.size()) {
         const std::string_view front = trimmed(line.substr(0, at));

@@ -33,7 +33,7 @@ bool may_be_warning(std::string_view line);
 
 /// JvmPauseMonitor of Hadoop, HBase, ZooKeeper and Ratis, and HBase's Sleeper.
 Warning pause_monitor_warning(std::string_view line);
-/// GCInspector.
+/// GCInspector, and the local pauses of the failure detector.
 Warning cassandra_warning(std::string_view line);
 /// JvmGcMonitorService and the timer thread, as text or JSON. OpenSearch writes the same lines.
 Warning elasticsearch_warning(std::string_view line);

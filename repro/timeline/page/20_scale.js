@@ -106,6 +106,20 @@ function textWidth(text, size = 11) {
   }
   return width;
 }
+/// Like fit(), for one of several names. If another name begins in the same way, leaves out that
+/// beginning, so that the part that differs stays.
+function fitName(name, others, room, size) {
+  const cut = fit(name, room, size);
+  const alike = others.filter((other) => other !== name && other.startsWith(cut.slice(0, -1)));
+  if (cut === name || !alike.length) return cut;
+  let same = 0;
+  while (same < name.length && alike.every((other) => other[same] === name[same])) ++same;
+  const word = name.slice(0, same).search(/[^-_./: ]*$/);
+  const from = Math.min(Math.max(word, same - 4), name.length - 4);
+  if (from < 2) return cut;
+  const tail = (each) => "…" + each.slice(from);
+  return fitName(tail(name), alike.map(tail), room, size);
+}
 /// Cuts `text` to fit into `room` pixels. Returns an empty string if too little would be left.
 function fit(text, room, size = 11) {
   if (textWidth(text, size) <= room) return text;

@@ -66,12 +66,14 @@ function drawServer(parent, row) {
 
 /// Writes the label beside the row, or above it on a narrow page.
 function drawLabel(parent, row) {
+  const others = row.kind === "lock" ? run.locks : run.processes.map((process) => process.name);
   if (view.narrow) {
-    svg(parent, "text", { x: 4, y: row.y + 13, class: "label" }, row.label);
-    svg(parent, "text", { x: textWidth(row.label, 13) + 14, y: row.y + 13, class: "sub" }, row.sub);
+    const label = fitName(row.label, others, view.width - 130, 13);
+    svg(parent, "text", { x: 4, y: row.y + 13, class: "label" }, label);
+    svg(parent, "text", { x: textWidth(label, 13) + 14, y: row.y + 13, class: "sub" }, row.sub);
     return;
   }
-  svg(parent, "text", { x: 8, y: row.top + 13, class: "label" }, fit(row.label, view.left - 16, 13));
+  svg(parent, "text", { x: 8, y: row.top + 13, class: "label" }, fitName(row.label, others, view.left - 16, 13));
   const high = row.inner >= 26;
   if (high) svg(parent, "text", { x: 8, y: row.top + 27, class: "sub" }, fit(row.sub, view.left - 16, 11));
   else tips.set(parent.lastChild, row.sub);

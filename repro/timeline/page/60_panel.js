@@ -57,7 +57,7 @@ function drawPanel() {
 /// Writes one name on each line, or `none` if there are no names.
 function cellOf(words, none) {
   const cell = html("td", {});
-  for (const each of words.length ? words : [none]) cell.append(html("span", { class: "name" }, each));
+  for (const each of words.length ? words : [none]) cell.append(html("span", { class: "name", title: each }, fitName(each, [...clientNames, ...words], 120, 13)));
   return cell;
 }
 
@@ -92,7 +92,8 @@ function processTable(state) {
   for (const process of state.processes) {
     if (!process.role && !process.marks.length && state.processes.length > 8) continue;
     const row = body.insertRow();
-    row.append(html("th", { scope: "row" }, process.name));
+    const names = state.processes.map((each) => each.name);
+    row.append(html("th", { scope: "row", title: process.name }, fitName(process.name, names, 170, 13)));
     const cell = html("td", {});
     const leads = process.role.startsWith("leader");
     if (process.role) cell.append(html("span", { class: leads ? "leads" : "" }, (leads ? "★ " : "") + process.role));

@@ -1,0 +1,148 @@
+#include "lease/expected_losses.hpp"
+
+#include "lease/occurrences.hpp"
+#include "lease/statistics.hpp"
+#include "lease/tolerance.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+namespace lockstep::lease {
+namespace {
+
+Duration usual_answer(const Conditions& world) {
+    const Source& trips = world.round_trip;
+    if (!trips.any()) return milliseconds(2);
+    double sum = 0;
+    double count = 0;
+    for (const data::Point& point : trips.series.points) {
+        sum += in_seconds(point.length);
+        count += 1;
+    }
+    for (const data::Bucket& bucket : trips.series.buckets) {
+        sum += in_seconds(bucket.above) * static_cast<double>(bucket.count);
+        count += static_cast<double>(bucket.count);
+    }
+    return count > 0 ? Duration{std::llround(sum / count * 1e9)}
+                     : (trips.shortest + trips.longest) / 2;
+}
+
+/// The losses of the events in one log.
+struct LoggedLosses {
+    double sum = 0;
+    double squares = 0;  ///< of the losses of independent groups of events
+    double largest = 1;  ///< of one group; an event that was not seen costs one lease
+    double open = 0;     ///< further losses that events of unknown length may cause
+
+    void add(double losses, double times = 1) {
+        sum += losses * times;
+        squares += losses * losses * times;
+        largest = std::max(largest, losses);
+    }
+};
+
+/// Stops that are at most `bridged` apart count as one, because no renewal fits between them.
+LoggedLosses losses_in_order(const std::vector<data::Point>& points, const Tolerance& tolerance,
+                             Duration bridged) {
+    constexpr std::int64_t hour_ns = seconds(3'600).ns;
+    LoggedLosses losses;
+    double in_hour = 0;  // the stops of one hour may have one cause
+    for (std::size_t i = 0; i < points.size();) {
+        const Duration from = points[i].at;
+        Duration until = from;
+        for (; i < points.size() && points[i].at <= until + bridged; ++i)
+            until = std::max(until, points[i].at + points[i].length);
+        in_hour += tolerance.chance(in_seconds(until - from));
+        if (i == points.size() || points[i].at.ns / hour_ns != from.ns / hour_ns)
+            losses.add(std::exchange(in_hour, 0));
+    }
+    return losses;
+}
+
+LoggedLosses losses_in(const data::Series& series, const Tolerance& tolerance, Duration bridged) {
+    if (series.timed && !series.points.empty())
+        return losses_in_order(series.points, tolerance, bridged);
+    LoggedLosses losses;
+    for (const data::Point& point : series.points)
+        losses.add(tolerance.chance(in_seconds(point.length)));
+    for (const data::Bucket& bucket : series.buckets) {
+        if (bucket.count == 0) continue;
+        const bool open = bucket.up_to == Duration::max();
+        const double chance = tolerance.chance(in_seconds(bucket.above),
+                                               in_seconds(open ? bucket.above : bucket.up_to));
+        losses.add(chance, static_cast<double>(bucket.count));
+        if (open) losses.open += (1 - chance) * static_cast<double>(bucket.count);
+    }
+    return losses;
+}
+
+/// Returns the losses a month by all kinds of stops. Its simulation interval is not set.
+Figure losses_by_stops(const Setting& setting, const Conditions& world) {
+    const Duration answer = usual_answer(world);
+    double assumed = 0;
+    LoggedLosses logged{.largest = 0};
+    for (const auto& [kind, source] : stop_sources(world)) {
+        const Tolerance tolerance(setting, kind, world.drift, answer);
+        const data::Series& series = source->series;
+        if (series.observed.ns <= 0) {
+            assumed += source->per_day * 30 *
+                       tolerance.chance(in_seconds(source->shortest), in_seconds(source->longest));
+            continue;
+        }
+        const LoggedLosses losses = losses_in(
+            series, tolerance, kind == Harm::Kind::Pause ? answer : setting.retry_every / 2);
+        const double months = in_months(series.observed);
+        logged.open += losses.open / months;
+        if (source->rate_assumed) {
+            assumed += losses.sum / months;
+            continue;
+        }
+        logged.sum += losses.sum / months;
+        logged.squares += losses.squares / (months * months);
+        logged.largest = std::max(logged.largest, losses.largest / months);
+    }
+    const Interval data = logged.largest > 0
+                              ? weighted_interval(logged.sum, logged.squares, logged.largest)
+                              : Interval{};
+    return {
+        assumed + logged.sum, {}, {assumed + data.low, assumed + data.high + logged.open}, assumed};
+}
+
+bool is_same_figure(const Figure& a, const Figure& b) {
+    return a.value == b.value && a.simulation == b.simulation && a.data == b.data;
+}
+
+/// Most losses are also a holder that stopped working, so that figure follows.
+void replace_losses(Figures& figures, const Figure& losses) {
+    if (is_same_figure(figures.stood_down, figures.losses)) figures.stood_down = losses;
+    figures.losses = losses;
+}
+
+}  // namespace
+
+void expect_losses(SettingResult& result, const RawResult& raw, const Conditions& conditions) {
+    const Setting& setting = result.setting;
+    const double months = in_months(result.simulated);
+    const auto slow = static_cast<std::uint64_t>(
+        std::ranges::count(raw.losses, Harm::Kind::RoundTrip, &Loss::kind));
+    Figure losses = losses_by_stops(setting, conditions);
+    result.counted_losses = result.figures.losses;
+    // By chance, a count exceeds this in less than one of 1,000 simulations.
+    const double explained = losses.value * months + 4 * std::sqrt(losses.value * months) + 1;
+    if (static_cast<double>(raw.losses.size() - slow) > explained) return;
+    const Duration slowest = longest_of(conditions.round_trip) + longest_of(conditions.disk);
+    const bool may_be_slow = slow > 0 || slowest + setting.renew_every >= setting.believes_for();
+    const Interval count = may_be_slow ? poisson_interval(slow) : Interval{};
+    losses.simulation = {losses.value + count.low / months, losses.value + count.high / months};
+    for (double* part : {&losses.value, &losses.data.low, &losses.data.high, &losses.assumed})
+        *part += static_cast<double>(slow) / months;
+    replace_losses(result.figures, losses);
+}
+
+void use_counted_losses(SettingResult& result) {
+    if (const auto counted = std::exchange(result.counted_losses, std::nullopt))
+        replace_losses(result.figures, *counted);
+}
+
+}  // namespace lockstep::lease
