@@ -20,11 +20,13 @@ LeaseSettings only_a_sentence(const std::string& sentence, bool found) {
     return {sentence + "\n", found, {{AnswerLine::Kind::Plain, sentence}}};
 }
 
-/// True if a lease outside a list of several would save more than half.
+/// True if a lease outside a list of several would save more than half, without more losses.
 bool is_far_from_best(const lease::SettingResult& recommended, const lease::Sweep& sweep,
                       const lease::Conclusions& conclusions) {
     const lease::SettingResult* better = lease::better_unlisted(sweep, conclusions);
-    if (better == nullptr || sweep.results.size() == 1) return false;
+    if (better == nullptr || sweep.results.size() == 1 ||
+        better->figures.losses.value > recommended.figures.losses.value)
+        return false;
     const lease::Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
     return 2 * chooser.cost(chooser.candidate(*better)) <
            chooser.cost(chooser.candidate(recommended));

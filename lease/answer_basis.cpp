@@ -121,6 +121,10 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
     }
     if (std::string text = assumed_inputs_text(sweep, priced); !text.empty())
         lines.push_back(basis_line("assumed", std::move(text), Rank::Basis));
+    if (priced && conclusions.answer.prices.allowance && conclusions.answer.prices.loss_cost_s > 0)
+        lines.push_back(basis_line(
+            "assumed", "unseen stops, fewer as the logs grow (--without-allowance leaves them out)",
+            Rank::Detail));
     for (const Input& input : sweep.inputs)
         if (input.measured)
             lines.push_back(basis_line("read", fmt::format("{}: {}", input.name, input.about),
@@ -138,15 +142,13 @@ std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>&
     if (!sweep.whole)
         lines.push_back(warning_line(
             "--budget ended the simulation of some settings early. Their intervals are wider."));
-    bool service_fails = false;
     for (const Input& input : sweep.inputs) {
         if (!costs_leases(input) || input.name == "round trips") continue;
-        service_fails = service_fails || (input.name != "pauses" && input.name != "disk");
         if (std::string why = why_span_is_short(input, sweep.span);
             !why.empty() && rests_on_counts(sweep, wants))
             lines.push_back(warning_line(std::move(why)));
     }
-    if (!service_fails)
+    if (!knows_outages(sweep))
         lines.push_back(
             warning_line("No outages are given. They cost leases, too: add --outages, --partitions "
                          "or --failovers."));

@@ -5,6 +5,7 @@
 #include "lease/costs.hpp"
 #include "lease/plot_text.hpp"
 #include "lease/statistics.hpp"
+#include "lease/system_rules.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -76,8 +77,12 @@ public:
 
     /// Empty if the cost of a loss changes nothing, because of targets or for lack of a rival.
     std::string break_even() const {
-        const bool beaten = better_unlisted(sweep_, conclusions_) != nullptr;
-        const std::string wins = (beaten ? "In your list, " : "") + short_name(winner_) + " wins";
+        const Prices& prices = conclusions_.answer.prices;
+        std::string wins = short_name(winner_) + " wins";
+        if (better_unlisted(sweep_, conclusions_) != nullptr)
+            wins = "In your list, " + wins;
+        else if (!prices.deploys_stated && prices.deploys_a_month * deploy_wait(winner_) > 1)
+            wins = "Without deploys, " + wins;
         const auto& [from, to, exists] = range_;
         if (from && to)
             return fmt::format(
@@ -170,7 +175,7 @@ private:
             return is_now(row) ? "<- now, unproven" : "may miss a target";
         if (!chooser_.allows(row)) return now + "too short";
         if (is_now(row)) return "<- now";
-        if (&row == surviving_) return "shortest without loss";
+        if (&row == surviving_) return "shortest, no loss";
         return is_too_close(row) ? "within chance" : "";
     }
 
@@ -203,10 +208,14 @@ std::string expected_losses_text(const SettingResult& result, const Sweep& sweep
     const double most = std::max(losses.data.high, losses.simulation.high);
     const bool open = open_ended_input(sweep) != nullptr;
     const bool short_log = sweep.observed.ns > 0 && sweep.observed < telling_log;
-    std::string text = open && losses.value == 0
-                           ? "Expect an unknown number of losses"
-                           : fmt::format("Expect {}{}", open ? "at least " : "",
-                                         monthly_losses_text(result.figures));
+    if (losses.value == 0 && (open || short_log))
+        return fmt::format("No stop of known length costs this lease{}.",
+                           unseen < 0.01
+                               ? ""
+                               : fmt::format(", but allow {} losses a month for unseen stops",
+                                             allowance_text(unseen)));
+    std::string text =
+        fmt::format("Expect {}{}", open ? "at least " : "", monthly_losses_text(result.figures));
     if (!open && !short_log && most > losses.value)
         text += fmt::format(
             " ({}{})",
@@ -253,10 +262,16 @@ std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& co
             number_text(better->figures.losses.value),
             cost_text(lost_time(*better, conclusions.answer.prices)),
             in_seconds(better->setting.lease));
+        const Prices& prices = conclusions.answer.prices;
+        if (listed != nullptr && lost_time(*better, prices) > lost_time(*listed, prices) &&
+            better->figures.losses.value >= listed->figures.losses.value)
+            text += " It leaves more room for unseen stops.";
     } else if (listed != nullptr && conclusions.wants.empty()) {
         const auto is_longer = [listed](const SettingResult& other) {
             return other.setting.lease > listed->setting.lease;
         };
+        const systems::System* system = system_named(listed->setting.system);
+        if (system != nullptr && listed->setting.lease >= system->longest_lease) return {};
         const bool is_longest = std::ranges::none_of(sweep.results, is_longer) &&
                                 std::ranges::none_of(sweep.unlisted, is_longer);
         if (is_longest && conclusions.answer.prices.crashes_a_month == 0)

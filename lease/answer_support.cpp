@@ -64,10 +64,10 @@ std::vector<AnswerLine> election_lines(const SettingResult& recommended, const S
                                        const Conclusions& conclusions) {
     const std::string election = seconds_text(in_seconds(election_outage));
     const Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
-    if (recommended.figures.outage_borne < election_outage)
-        return {warning_line(
-            fmt::format("This setting may not survive an election of the service, an outage of {}.",
-                        election))};
+    if (recommended.figures.outage_borne <= election_outage)
+        return {warning_line(fmt::format(
+            "This setting may not survive an election of the service, an outage of about {}.",
+            election))};
     const double cost = chooser.cost(chooser.candidate(recommended));
     const bool decides =
         std::ranges::any_of(contenders(sweep, conclusions.wants), [&](const SettingResult* other) {
@@ -98,6 +98,12 @@ std::vector<AnswerLine> support_lines(const Support& support, const Sweep& sweep
     else if (support.short_log || support.allowance_decides)
         add(support.short_log ? AnswerLine::Kind::Doubt : AnswerLine::Kind::Plain,
             little_data_text(support, sweep, conclusions.answer.keep_now));
+    if (support.ignores_outages && sweep.now)
+        add(AnswerLine::Kind::Plain,
+            fmt::format(
+                "Your lease survives outages of {} today, and no input says whether it has to. "
+                "Before you shorten it, give --outages, or --outages 0.",
+                seconds_text(in_seconds(sweep.now->figures.outage_borne))));
     if (support.defaults)
         add(AnswerLine::Kind::Plain, defaults_text(*support.defaults, conclusions.answer.prices));
     return lines;

@@ -210,7 +210,8 @@ private:
         line(headline(of), Kind::Headline, support.is_full() ? Tone::Good : Tone::Warn);
         add(support_lines(support, sweep_, conclusions_));
         line(expected_losses_text(of, sweep_, unseen));
-        if (conclusions_.wants.empty()) line(lost_time_text(of, prices));
+        if (conclusions_.wants.empty() && support.open_ended == nullptr)
+            line(lost_time_text(of, prices));
         add(unlisted_lines(sweep_, conclusions_));
         for (const Want& want : conclusions_.wants)
             line(verdict(want, judge(want, f, sweep_.observed)), Kind::Want);

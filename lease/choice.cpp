@@ -29,7 +29,7 @@ bool knows_failovers(const Sweep& sweep) {
 }
 
 bool survives_election(const SettingResult& result) {
-    return result.figures.outage_borne >= election_outage;
+    return result.figures.outage_borne > election_outage;
 }
 
 double known_loss_cost(const Prices& prices) {

@@ -9,8 +9,8 @@
 /// change the prices.
 namespace lockstep::lease {
 
-/// The outage that an election of the service causes. In a simulated cluster it takes up to 1.9 s,
-/// and then the holder has to find the new leader.
+/// A setting has to survive more than this for an election of the service. In a simulated cluster,
+/// that takes up to 1.9 s, and then the holder has to find the new leader.
 inline constexpr Duration election_outage = milliseconds(2'500);
 
 /// What the rule knows about a setting. Counts are per month, and waits are seconds.

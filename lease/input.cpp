@@ -7,6 +7,7 @@
 #include "lease/logs/read.hpp"
 #include "lease/rate.hpp"
 #include "lease/report.hpp"
+#include "lease/statistics.hpp"
 #include "lease/sweep.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
@@ -79,9 +80,10 @@ void add_stalls(Input& disk, const data::Series& syncs) {
                       ? "; 1 stall counts as an outage"
                       : fmt::format("; {} stalls count as outages", harness::grouped(disk.stalls));
     if (syncs.observed.ns <= 0)
-        disk.notes.push_back(fmt::format(
-            "the rate of stalls assumes that the file covers {}; give its time as 'FILE in 90d'",
-            harness::long_span_text(assumed_disk_log)));
+        disk.notes.push_back(
+            fmt::format("the rate of stalls assumes that the file covers {:.0f} days; give its "
+                        "time as 'FILE in 90d'",
+                        in_months(assumed_disk_log) * 30));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "lease/page.hpp"
 
 #include "lease/account.hpp"
+#include "lease/answer_parts.hpp"
 #include "lease/costs.hpp"
 #include "lease/page_choice.hpp"
 #include "lease/page_style.hpp"
@@ -114,7 +115,7 @@ private:
             fmt::format("{} {}, each simulated for {}, seed {}. ", count,
                         count == 1 ? "setting" : "settings", long_span(sweep_.span), sweep_.seed);
         facts += sweep_.observed.ns > 0
-                     ? fmt::format("The data cover {}.", long_span(sweep_.observed))
+                     ? fmt::format("The data cover {}.", rough_span(sweep_.observed))
                      : "No pauses or outages were measured: all of them are assumed.";
         facts += " Settings are written as lease/deadline/renewal interval.";
         paragraph(facts);
@@ -139,6 +140,8 @@ private:
                 put_headline(line.text);
             else if (line.kind == Kind::Want)
                 put_wants();
+            else if (line.kind == Kind::Doubt)
+                paragraph(line.text, "doubt");
             else if (line.kind == Kind::Unlisted || line.kind == Kind::BreakEven ||
                      (line.kind == Kind::Plain && line.rank == AnswerLine::Rank::Essential))
                 paragraph(line.text);
@@ -147,11 +150,9 @@ private:
         if (recommended_ != nullptr)
             out_ +=
                 R"(<div class="as-repriced" aria-live="polite">
-<p id="new-headline" class="big"></p><p id="new-doubt"></p><p id="new-figures"></p><p id="new-unlisted"></p><p id="new-break-even"></p>
+<p id="new-headline" class="big"></p><p id="new-doubt" class="doubt"></p><p id="new-figures"></p><p id="new-unlisted"></p><p id="new-break-even"></p>
 </div>
 )";
-        for (const AnswerLine& line : lines_)
-            if (line.kind == Kind::Doubt) paragraph(line.text, "doubt");
         if (recommended_ != nullptr)
             out_ +=
                 price_form(sweep_, conclusions_) +

@@ -77,11 +77,12 @@ std::string price_form(const Sweep& sweep, const Conclusions& conclusions) {
     const std::string data = fmt::format(
         R"(data-crashes="{}" data-deploys="{}" data-crashes-stated="{}" data-deploys-stated="{}" )"
         R"(data-loss-stated="{}" data-targets="{}" data-limits-losses="{}" data-little-data="{}" )"
-        R"(data-months="{}" data-open-ended="{}")",
+        R"(data-months="{}" data-open-ended="{}" data-knows-outages="{}")",
         prices.crashes_a_month, prices.deploys_a_month, prices.crashes_stated,
         prices.deploys_stated, prices.loss_cost_stated, targets, limits_losses(conclusions.wants),
         Chooser(sweep, conclusions.wants, prices).has_little_data(), in_months(sweep.observed),
-        open_ended_input(sweep) != nullptr);
+        open_ended_input(sweep) != nullptr,
+        knows_outages(sweep) || outage_to_survive(conclusions.wants).ns > 0);
     // The script shows the form, because the form does nothing without it.
     return fmt::format(
         R"(<form id="prices" hidden="" autocomplete="off" {}>
@@ -112,7 +113,7 @@ std::string lost_time_figure(const Sweep& sweep, const Conclusions& conclusions)
 <h2>Lost time a month</h2>
 <div class="scroll" tabindex="0"><table><tbody>
 {}</tbody></table></div>
-<figcaption>Shorter is better. The strong part of a bar is the waits after crashes{}. The pale part is the lost leases. The hatched part is the allowance for unseen stops, which the figure leaves out. Bars end at four times that of the chosen setting. A setting is ruled out if it may not survive an election of the service{}.</figcaption>
+<figcaption>The shortest bar need not win: a default never speaks for more losses, and a change needs evidence. The strong part of a bar is the waits after crashes{}. The pale part is the lost leases. The hatched part is the allowance for unseen stops, which the figure leaves out. Bars end at four times that of the chosen setting. A setting is ruled out if it may not survive an election of the service{}.</figcaption>
 </figure>
 )",
         body, conclusions.wants.empty() ? " and deploys" : "",

@@ -96,8 +96,13 @@
       (winner.kind !== 'now' || isWorthChange(winner, s, prices))), prices);
   }
 
-  /// Returns why the new prices leave the choice in doubt, or an empty text.
+  // Returns why the inputs do not support the choice, or an empty text.
   function doubtText(winner, prices) {
+    const atAnyPrice = box.querySelector('.as-simulated .doubt');
+    if (atAnyPrice) return atAnyPrice.textContent.replace(/ A log of .*/, '').replace('shorten the lease', 'be sure');
+    if (!flag('knowsOutages') && settings.some((s) => s.kind === 'now' && s.lease > winner.lease)) {
+      return 'No input says which outages the lease has to survive. Before you shorten it, give --outages.';
+    }
     if (flag('limitsLosses')) return '';
     const favoured = choose({ ...prices, lossStated: true, crashesStated: true, deploysStated: true });
     if (lostTime(favoured, prices) < 0.8 * lostTime(winner, prices)) {
@@ -133,7 +138,8 @@
 
   function breakEvenText(winner, better, prices) {
     const [from, to] = flag('openEnded') ? [] : winningRange(winner, prices);
-    const wins = `${better ? 'In your list, ' : ''}${winner.name} wins if a lost lease costs`;
+    const withoutDeploys = !prices.deploysStated && prices.deploys * winner.deploy > 1;
+    const wins = `${better ? 'In your list, ' : withoutDeploys ? 'Without deploys, ' : ''}${winner.name} wins if a lost lease costs`;
     if (from && to) return `${wins} ${from.at} to ${to.at}. Just below, ${from.name} wins; just above, ${to.name}.`;
     if (from) return `${wins} more than ${from.at}. Just below that, ${from.name} wins.`;
     return to ? `${wins} less than ${to.at}. Just above that, ${to.name} wins.` : '';
@@ -190,8 +196,7 @@
     const better = betterUnlisted(winner, prices);
     drawRows(winner, better, prices);
     tell(winner, better, prices);
-    const inDoubt = box.querySelector('.doubt') !== null || doubtText(winner, prices) !== '';
-    box.className = changed ? `answer${inDoubt ? ' open' : ''}` : originalStyle;
+    box.className = changed ? `answer${doubtText(winner, prices) ? ' open' : ''}` : originalStyle;
     document.body.classList.toggle('repriced', changed);
     document.body.classList.toggle('moved', winner !== original);
   }

@@ -250,30 +250,31 @@ std::vector<Duration> leases_to_try(const Choices& choices, std::size_t points) 
     return leases;
 }
 
-/// Rounds down to whole seconds from `whole_from`, and otherwise to halves or tenths of a second.
+/// Rounds down to whole seconds from `whole_from`, and otherwise to tenths of a second.
 Duration typed_down(Duration length, Duration whole_from) {
     // "lease/3" has six digits, so a third of 60 s is just below 20 s.
     const Duration exact = length + length / 500'000;
-    const Duration step = exact >= whole_from   ? seconds(1)
-                          : exact >= seconds(2) ? milliseconds(500)
-                                                : milliseconds(100);
+    const Duration step = exact >= whole_from ? seconds(1) : milliseconds(100);
     return exact < step ? length : step * (exact.ns / step.ns);
 }
 
 /// Returns the setting with these times, rounded as far as the choices or the system ask.
 Setting typed_setting(const Choices& choices, Duration lease, Duration deadline, Duration renew) {
     const systems::System* system = system_named(choices.base.system);
-    const bool whole = system == &patroni;
-    const auto follows_lease = [](const Choice& one) { return one.kind == Choice::Kind::Scaled; };
+    const auto needs_whole = [system](const Choice& one) {
+        return system == &patroni && one.kind == Choice::Kind::Scaled;
+    };
     if ((choices.round_renew && (system == nullptr || system->renewal_is_setting)) ||
-        (whole && follows_lease(choices.renew)))
-        renew = typed_down(renew, whole ? Duration{} : seconds(3));
+        needs_whole(choices.renew))
+        renew = typed_down(renew, seconds(3));
     Setting setting = with_times(choices.base, lease, deadline, renew);
+    // Our own client works until just before its lease ends. A second less would cost a short lease
+    // much of its room.
     if ((choices.round_deadline &&
          (system == nullptr || system->deadline == systems::Deadline::FromNextRenewal)) ||
-        (whole && follows_lease(choices.deadline)))
+        needs_whole(choices.deadline))
         setting.deadline =
-            typed_down(setting.stops_working_after(), whole ? Duration{} : seconds(10));
+            typed_down(setting.stops_working_after(), seconds(system == nullptr ? 30 : 3));
     return setting;
 }
 

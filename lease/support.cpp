@@ -53,6 +53,12 @@ std::optional<FavouredByDefaults> favoured_by_defaults(const SettingResult& reco
 
 }  // namespace
 
+bool knows_outages(const Sweep& sweep) {
+    return std::ranges::any_of(sweep.inputs, [](const Input& input) {
+        return input.name == "outages" || input.name == "partitions" || input.name == "failovers";
+    });
+}
+
 const Input* open_ended_input(const Sweep& sweep) {
     const auto found = std::ranges::find_if(sweep.inputs, [](const Input& input) {
         return costs_leases(input) && open_ended(input) > 0;
@@ -64,6 +70,9 @@ Support support_of(const SettingResult& recommended, const Sweep& sweep,
                    const Conclusions& conclusions) {
     Support support;
     support.open_ended = open_ended_input(sweep);
+    support.ignores_outages = sweep.now && !knows_outages(sweep) &&
+                              outage_to_survive(conclusions.wants).ns == 0 &&
+                              recommended.setting.lease < sweep.now->setting.lease;
     // The intervals of such a target already allow for the length of the logs.
     if (limits_losses(conclusions.wants)) return support;
     const Prices& prices = conclusions.answer.prices;

@@ -24,14 +24,20 @@ struct Support {
     Duration log_needed;
     const Input* open_ended = nullptr;  ///< an input with values of unknown length
     std::optional<FavouredByDefaults> defaults;
+    /// The advice shortens today's lease, which may be so long because of outages that no input
+    /// has.
+    bool ignores_outages = false;
 
     bool is_full() const {
-        return !short_log && !allowance_decides && open_ended == nullptr && !defaults;
+        return !short_log && !allowance_decides && open_ended == nullptr && !defaults &&
+               !ignores_outages;
     }
 };
 Support support_of(const SettingResult& recommended, const Sweep& sweep,
                    const Conclusions& conclusions);
 
+/// True if an input says when the holder cannot reach the service.
+bool knows_outages(const Sweep& sweep);
 /// Returns an input that can cost leases and has values of unknown length, or null.
 const Input* open_ended_input(const Sweep& sweep);
 

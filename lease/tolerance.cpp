@@ -26,10 +26,11 @@ Tolerance::Tolerance(const Setting& setting, Harm::Kind kind, Ppm drift, Duratio
         limits_ = {earliest};
         return;
     }
-    // Jitter spreads the last attempt over the time before the deadline.
+    // The jitter of all attempts spreads the last one over this time.
+    const double spread =
+        std::min(deadline - earliest, deadline * static_cast<double>(setting.jitter_percent) / 100);
     limits_.reserve(4);
-    for (const double share : {0.0, 0.25, 0.5, 0.75})
-        limits_.push_back(earliest + (deadline - earliest) * share);
+    for (const double share : {0.0, 0.25, 0.5, 0.75}) limits_.push_back(earliest + spread * share);
 }
 
 double Tolerance::renewal_older_than(double age) const {

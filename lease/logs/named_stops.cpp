@@ -201,7 +201,7 @@ private:
                                      any(at, 2, 3, "total far start startup boot launch"))))
             return true;
         int words = 0;
-        while (words < 7 && at > static_cast<std::size_t>(words) &&
+        while (words < 9 && at > static_cast<std::size_t>(words) &&
                !tokens_[at - static_cast<std::size_t>(words) - 1].length)
             ++words;
         // The JVM's "Total time for which application threads were stopped" is one pause.

@@ -47,25 +47,23 @@ TEST_CASE("lease-answer: a daily pause of 14 s needs more than 15 s, unless loss
     const Answer answer =
         on_one_screen(folder, std::string(daily_pause) + "--lease 5s,15s,60s --json all.json");
     INFO(answer.out);
-    CHECK(answer.out.starts_with("Use 60/59.94/20 s (lease/deadline/renewal): 0 losses a month"));
-    // 4.29 crashes wait 37.8 s longer each, to save 21.7 losses.
+    CHECK(answer.out.starts_with(
+        "Use a lease of 60 s, a deadline of 59.9 s and a renewal every 20 s.\nExpect 0 losses"));
+    // Of 30 pauses, 15 s loses 24.0. To save them, 4.29 crashes wait 37.8 s longer each.
     for (const char* words :
-         {"60 s wins if a lost lease costs more than 7.49 s. Just below that, 15 s wins.",
-          "15/14.95/5 s 21.7 12.7 s", "5/4.949/1.667 s 27.0", "outside your list: 22/",
+         {"60 s wins if a lost lease costs more than 6.73 s.", "15/14.95/5 s 24.0 0.10 12.7 s",
+          "outside your list: 22/",
           "a loss costs 10 min (default of --loss-cost); 4.29 crashes and 60 deploys a month",
-          "pauses 1/day x 14s", "lease 60s, deadline 59.938s, renewal 20s"})
+          "pauses 1/day x 14s"})
         CHECK(tells(answer, words));
     CHECK_FALSE(tells(answer, "lease: "));
     CHECK_FALSE(tells(answer, "double"));
-    for (const auto& [cost, lease] : {std::pair{"2h", "Use 60/"},
-                                      {"7.6s", "Use 60/"},
-                                      {"7.4s", "Use 15/"},
-                                      {"6s", "Use 5/"},
-                                      {"0s", "Use 5/"}})
+    for (const auto& [cost, lease] :
+         {std::pair{"2h", "60"}, {"6.9s", "60"}, {"6.6s", "15"}, {"4s", "5"}, {"0s", "5"}})
         CHECK(folder.lockstep_says(std::string("lease --from all.json --loss-cost ") + cost)
-                  .out.starts_with(lease));
+                  .out.starts_with(std::string("Use a lease of ") + lease + " s"));
     const Answer verbose = folder.lockstep_says("lease --from all.json --verbose");
-    CHECK(verbose.out.starts_with("Use 60/"));
+    CHECK(verbose.out.starts_with("Use a lease of 60 s"));
     CHECK(tells(verbose, "double"));
     CHECK(tells(verbose, "<- better, not listed"));
 }
@@ -73,18 +71,19 @@ TEST_CASE("lease-answer: a daily pause of 14 s needs more than 15 s, unless loss
 TEST_CASE("lease-answer: crashes, deploys and today's setting count", "[long]") {
     const Folder folder;
     const std::string lease = std::string(daily_pause) + "--loss-cost 1m --lease 5s,60s ";
-    expect_words(folder, lease, "Use 60/");
-    expect_words(folder, lease + "--crashes 2/day", "Use 5/");
+    expect_words(folder, lease, "Use a lease of 60 s");
+    expect_words(folder, lease + "--crashes 2/day", "Use a lease of 5 s");
     // Only a system that exits without a release makes others wait after a deploy.
-    expect_words(folder, lease + "--deploys 9/day", "Use 60/");
-    expect_words(folder, lease + "--preset kubernetes", "Use 5/");
-    expect_words(folder, lease + "--preset kubernetes --deploys 0/day", "Use 60/");
-    expect_words(folder, lease + "--now 30s/29s/10s", "Keep 30/29/10 s");
-    expect_words(folder, lease + "--now 9s/8s/3s", "Change to 60/");
+    expect_words(folder, lease + "--deploys 9/day", "Use a lease of 60 s");
+    expect_words(folder, lease + "--preset kubernetes --deploys 2/day --failovers 0",
+                 "Use a lease of 5 s");
+    expect_words(folder, lease + "--preset kubernetes", "Use a lease of 60 s");
+    expect_words(folder, lease + "--now 30s/29s/10s", "Keep a lease of 30 s");
+    expect_words(folder, lease + "--now 9s/8s/3s", "Change to a lease of 60 s");
     // Today's setting is the cheapest here, but a second leader may start beside the first.
     const std::string unsafe = lease + "--preset kubernetes --deploys 0/day --now ";
-    expect_words(folder, unsafe + "30s/29s/5s", "Change to 60/");
-    expect_words(folder, unsafe + "30s/25s/4s", "Keep 30/");
+    expect_words(folder, unsafe + "30s/29s/5s", "Change to a lease of 60 s");
+    expect_words(folder, unsafe + "30s/25s/4s", "Keep a lease of 30 s");
     expect_words(folder, unsafe + "30s/25s/4s --drift 10%", "30/25/4 s, is not safe");
 }
 
@@ -96,10 +95,13 @@ TEST_CASE("lease-answer: a lease outside the list is named only if it is clearly
     expect_words(folder, lease + "--lease 5s,10s --want 'losses < 2/month'",
                  "Meets all targets, outside your list", 3);
     CHECK_FALSE(tells(on_one_screen(folder, lease + "--lease 15s,24s"), "outside your list"));
-    // No outage falls into the simulated time, but a short lease would not survive one.
-    const Answer lucky = on_one_screen(folder, lease + "--lease 120s --outages '0.01/year x 60s'");
+    // Hardly an outage falls into the simulated time, but a short lease would not survive one.
+    const Answer lucky = on_one_screen(folder, lease + "--lease 120s --outages '2/year x 60s'");
     CHECK_FALSE(tells(lucky, "Try --lease 22s"));
-    CHECK(tells(lucky, "so chance decides"));
+    CHECK(tells(
+        on_one_screen(
+            folder, lease + "--lease 120s --outages '1/year x 60s' --want 'taken over < 2/month'"),
+        "so chance decides"));
     // ZooKeeper grants at most 40 s.
     CHECK_FALSE(tells(
         on_one_screen(folder, "lease --pauses '1/day x 50s' --preset zookeeper --loss-cost 1h"),
@@ -182,7 +184,7 @@ TEST_CASE("lease-answer: a report of an earlier release has its deploys, and no 
     const Answer answer = program::lockstep_says(std::string("lease --from ") + places::test_dir +
                                                  "/released/d62095c/lease.json");
     INFO(answer.out);
-    CHECK(answer.out.starts_with("Use 30/"));
+    CHECK(answer.out.starts_with("Use a lease of 30 s"));
     CHECK(tells(answer, "60 deploys a month"));
 }
 

@@ -26,7 +26,7 @@ TEST_CASE("lease command: a page, tables and an answer, and the same again") {
     INFO(first.out);
     CHECK(first.code == 0);
     CHECK(says(first, "kubernetes"));
-    CHECK(says(first, "Change to 5/"));
+    CHECK(says(first, "Change to a lease of 5 s"));
     CHECK(says(first, "<- chosen"));
     CHECK(says(first, "<- now"));
     const Answer second =
@@ -159,7 +159,7 @@ TEST_CASE("lease command: the answer says what the system's client does not do")
     const Answer now = lockstep_says(
         lease + "--emit kubernetes --lease 60s --now 15s/14s/5s --want 'losses < 99/day'");
     CHECK(says(now, "15/14/5 s, is not safe"));
-    CHECK(says(now, "Change to 60/40/8 s"));
+    CHECK(says(now, "Change to a lease of 60 s"));
     const Answer consul = lockstep_says(lease + "--preset consul --renew lease/2");
     CHECK(consul.code == 0);
     CHECK(says(consul, "not with LockIndex"));

@@ -66,7 +66,8 @@ std::string command_of(const Team& team, std::uint64_t seed) {
     std::string leases;
     for (const int lease : team.leases_s)
         leases += fmt::format("{}{}s", leases.empty() ? "" : ",", lease);
-    return "lease --without-defaults --jobs 1 --json -" + events("--pauses", team.pauses) +
+    return "lease --without-defaults --without-allowance --failovers 0 --jobs 1 --json -" +
+           events("--pauses", team.pauses) +
            (team.outages.a_month > 0 ? events("--outages", team.outages) : "") +
            (team.kubernetes ? " --preset kubernetes" : "") +
            fmt::format(
@@ -177,7 +178,8 @@ TEST_CASE("lease-cheapest: no listed lease is cheaper than the recommended one")
         const double chosen_s = lease_at(report, "settings", "chosen");
         CAPTURE(chosen_s);
         CHECK_FALSE(is_beaten(team, chosen_s));
-        CHECK(report.at("answer").get<std::string>().starts_with(fmt::format("Use {}/", chosen_s)));
+        CHECK(report.at("answer").get<std::string>().starts_with(
+            fmt::format("Use a lease of {} s", chosen_s)));
         if (report.contains("better_unlisted")) {
             CHECK_FALSE(
                 is_surely_worse(team, lease_at(report, "unlisted", "better_unlisted"), chosen_s));

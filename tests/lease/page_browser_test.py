@@ -14,6 +14,7 @@ from typing import Any, ClassVar
 
 SKIPPED = 77
 LOCKSTEP = pathlib.Path(os.environ.get("LOCKSTEP_BUILD", "build/dev")).resolve() / "lockstep"
+CASES = pathlib.Path(__file__).resolve().parent / "cases"
 DAILY_PAUSE = ("--pauses", "1/day x 14s", "--lease", "5s,15s,60s", "--jobs", "1")
 
 
@@ -61,6 +62,9 @@ class PageTest(unittest.TestCase):
 
     def open_page(self, *options: str, width: int = 1280) -> None:
         self.lease(*options, "--html", "page.html", "--json", "page.json")
+        self.show_page(width)
+
+    def show_page(self, width: int) -> None:
         self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
                                      {"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": False})
         self.browser.get((self.folder / "page.html").as_uri())
@@ -80,31 +84,34 @@ class PageTest(unittest.TestCase):
         next(one for one in self.shown("#loss-unit option") if one.text == unit).click()
         self.enter("#loss-cost", value)
 
-    def assert_chosen(self, beginning: str) -> None:
-        self.assertRegex(self.text(".answer .big"), rf"^(Use|Keep|Change to) {beginning}")
-        self.assertRegex(self.text("#lost-time .winner th"), f"^{beginning}[^\n]*$")
+    def assert_chosen(self, lease: str) -> None:
+        self.assertRegex(self.text(".answer .big"), rf"^(Use|Keep|Change to) a lease of {lease} s")
+        self.assertRegex(self.text("#lost-time .winner th"), f"^{lease}/[^\n]*$")
+
+    def is_green(self) -> bool:
+        return bool(self.shown(".answer")[0].get_attribute("class") == "answer")
 
     def test_the_cost_of_a_loss_moves_the_choice_as_it_does_in_the_program(self) -> None:
         self.open_page(*DAILY_PAUSE)
-        self.assert_chosen("60/")
+        self.assert_chosen("60")
         self.assertIn("outside your list: 22/", self.text(".answer"))
         chosen = []
-        for seconds in ("2", "7", "8", "7200"):
+        for seconds in ("2", "6.6", "8", "7200"):
             self.enter_loss_cost(seconds, "seconds")
             said = self.lease("--from", "page.json", "--loss-cost", f"{seconds}s")
-            chosen.append(said.split()[1].split("/")[0])
-            self.assert_chosen(chosen[-1] + "/")
+            chosen.append(said.split()[4])
+            self.assert_chosen(chosen[-1])
             lost = said.split("Lost time: ")[1].split(" a month")[0]
-            self.assertIn(f"{lost} of lost time", self.text(".answer .big"))
+            self.assertIn(f"Lost time: {lost}", self.text(".answer"))
             self.assertEqual("outside your list" in said, "outside your list" in self.text(".answer"))
         self.assertEqual(chosen, ["5", "15", "60", "60"])
-        self.assertIn("costs more than 7.49 s", self.text(".answer"))
+        self.assertIn("costs more than 6.73 s", self.text(".answer"))
 
     def test_crashes_move_the_choice_and_nothing_of_the_old_choice_stays(self) -> None:
         self.open_page(*DAILY_PAUSE, "--loss-cost", "1m", "--emit", "etcd")
         self.assertIn("WithTTL(60)", self.text("main"))
         self.enter("#crashes", "300")
-        self.assert_chosen("5/")
+        self.assert_chosen("5")
         self.assertNotIn("WithTTL", self.text("main"))
         self.assertIn("--loss-cost 60s --crashes 300/month", self.text("main"))
         self.assertEqual(self.shown(".pick, .pick-text, tr.chosen .role"), [])
@@ -113,26 +120,65 @@ class PageTest(unittest.TestCase):
         deadline = time.monotonic() + 10
         while "WithTTL(60)" not in self.text("main") and time.monotonic() < deadline:
             time.sleep(0.05)
-        self.assert_chosen("60/")
+        self.assert_chosen("60")
+
+    def test_only_stated_deploys_count_as_they_do_in_the_program(self) -> None:
+        openshift = ("--outages", "1/month x 60s", "--preset", "kubernetes", "--lease", "15s,40s,100s",
+                     "--now", "137s/107s/26s", "--span", "8d", "--without-defaults", "--jobs", "1")
+        self.open_page(*openshift)
+        self.assert_chosen("137")
+        self.assertFalse(self.is_green())
+        chosen = []
+        for deploys, minutes in (("0", "11"), ("2", "240"), ("300", "11")):
+            self.enter("#deploys", deploys)
+            self.enter_loss_cost(minutes, "minutes")
+            said = self.lease(*openshift, "--deploys", f"{deploys}/month", "--loss-cost", f"{minutes}m")
+            chosen.append(said.split("a lease of ")[1].split()[0])
+            self.assert_chosen(chosen[-1])
+            self.assertIn(f"--deploys {deploys}/month", self.text("main"))
+        self.assertEqual(chosen, ["137", "137", "15"])
+        self.assertTrue(self.is_green())
+
+    def test_the_box_is_green_only_if_the_data_supports_the_advice(self) -> None:
+        self.open_page(*DAILY_PAUSE)
+        self.assertTrue(self.is_green())
+        self.open_page("--pauses", str(CASES / "gc-ten-minutes.log"), "--now", "15s/10s/2s", "--span", "8d")
+        self.assert_chosen("15")
+        self.assertFalse(self.is_green())
+        self.enter("#crashes", "900")
+        self.enter_loss_cost("1", "seconds")
+        self.assert_chosen("6")
+        self.assertFalse(self.is_green())
+        self.assertIn("a log covers only 10 min", self.text(".answer"))
+
+    def test_a_timeline_tells_long_names_apart_and_wraps_them(self) -> None:
+        subprocess.run([str(LOCKSTEP), "check", str(CASES / "two-holders-long-names.jsonl"), "--html", "page.html"],
+                       cwd=self.folder, capture_output=True, check=False)
+        for width in (1280, 390):
+            self.show_page(width)
+            labels = self.text("#tracks .label")
+            self.assertIn("aaaaa", labels)
+            self.assertIn("bbbbb", labels)
+            self.assertLessEqual(self.browser.execute_script("return document.documentElement.scrollWidth"), width)
 
     def test_targets_still_hold_at_any_price(self) -> None:
-        self.open_page(*DAILY_PAUSE, "--want", "crash p99 < 20s")
-        self.assert_chosen("5/")
+        self.open_page(*DAILY_PAUSE, "--want", "crash p99 < 20s", "--loss-cost", "1s")
+        self.assert_chosen("5")
         self.enter_loss_cost("5", "hours")
-        self.assert_chosen("15/")
+        self.assert_chosen("15")
 
     def test_with_targets_equal_costs_keep_the_choice_of_the_program(self) -> None:
-        want = ("--want", "crash p99 < 200s")
+        want = ("--want", "losses < 99/month")
         self.open_page(*DAILY_PAUSE, *want)
         self.enter("#crashes", "0")
-        self.assertRegex(self.lease(*DAILY_PAUSE, *want, "--crashes", "0/month"), "^Use 5/")
-        self.assert_chosen("5/")
+        self.assertRegex(self.lease(*DAILY_PAUSE, *want, "--crashes", "0/month"), "^Use a lease of 5 s")
+        self.assert_chosen("5")
 
     def test_an_impossible_price_is_refused(self) -> None:
         self.open_page(*DAILY_PAUSE)
         self.enter("#crashes", "-3")
         self.assertIn("0 or more", self.text(".answer"))
-        self.assert_chosen("60/")
+        self.assert_chosen("60")
 
     def test_without_advice_there_is_nothing_to_change(self) -> None:
         self.open_page(*DAILY_PAUSE, "--want", "crash p99 < 1s")

@@ -90,7 +90,7 @@ TEST_CASE("lease-sweep: losses, their intervals, and what did the harm") {
 
     const lease::SettingResult& long_lease = sweep.results[3];
     CHECK(long_lease.counts.losses == 0);
-    CHECK(long_lease.figures.losses.simulation.high == Approx(2.9957).epsilon(0.01));
+    CHECK(long_lease.figures.taken_over.simulation.high == Approx(2.9957).epsilon(0.01));
     CHECK(long_lease.figures.losses.data.high == Approx(30 * 2.9957).epsilon(0.01));
     CHECK(long_lease.harms.empty());
 }
@@ -144,9 +144,8 @@ TEST_CASE("lease-sweep: what nobody measured has no data interval of its own") {
     plan.world.pauses.shortest = plan.world.pauses.longest = seconds(17);
     const Sweep sweep = lease::sweep(plan).value();
     const lease::Figure& losses = sweep.results[0].figures.losses;
-    CHECK(losses.value > 15);
     CHECK(losses.data == lease::Interval{losses.value, losses.value});
-    CHECK(losses.simulation.high > losses.value);
+    CHECK(losses.value == Approx(30));
     const lease::Figure& dark = sweep.results[0].figures.without_holder;
     CHECK(dark.data == lease::Interval{dark.value, dark.value});
 }
@@ -155,9 +154,9 @@ TEST_CASE("lease-sweep: longer spans narrow the simulation's interval, and not t
     SweepPlan plan = small_plan();
     plan.settings = {with_lease(seconds(20))};
     const auto width = [](const lease::Interval& interval) { return interval.high - interval.low; };
-    const lease::Figure little = lease::sweep(plan).value().results[0].figures.losses;
+    const lease::Figure little = lease::sweep(plan).value().results[0].figures.taken_over;
     plan.span = seconds(360 * 86'400);
-    const lease::Figure much = lease::sweep(plan).value().results[0].figures.losses;
+    const lease::Figure much = lease::sweep(plan).value().results[0].figures.taken_over;
     CHECK(width(much.simulation) < width(little.simulation) / 2);
     CHECK(width(much.data) > width(little.data) / 2);
     CHECK(width(much.data) > 10 * width(much.simulation));

@@ -154,9 +154,10 @@ TEST_CASE("wants: the cheapest setting that meets all of them is the answer") {
     sweep.results[1].causes.pop_back();
     CHECK(has(answer_text(sweep, rare), "misses it because of outages over 8 s, not stops."));
     CHECK(has(answer_text(sweep, rare), "outage of 8.4 s: 5 of 9 cost the lease  api.csv:7"));
-    // A loss that costs hours makes a longer lease cheaper.
+    // A target that says nothing about losses does not make them free.
     const auto wants = std::vector<Want>{parse_want("crash takeover p99 < 45s").value()};
-    CHECK(*answer(sweep, wants, {4, 0}).chosen == 0);
+    CHECK(*answer(sweep, wants, {4, 0, 0, true}).chosen == 0);
+    CHECK(*answer(sweep, wants, {4, 0}).chosen == 2);
     CHECK(*answer(sweep, wants, {4, 7'200}).chosen == 2);
 }
 
@@ -167,13 +168,14 @@ TEST_CASE("wants: today's setting is kept if it does, and nothing that does is c
     const Conclusions keep = told_of(sweep, {"losses < 40/month"});
     CHECK(!keep.answer.chosen);
     CHECK(keep.answer.keep_now);
-    CHECK(has(answer_text(sweep, keep), "Keep 6/"));
+    CHECK(has(answer_text(sweep, keep), "Keep a lease of 6 s"));
     CHECK(!has(answer_text(sweep, keep), "Change to"));
     // Not if something swept is cheaper, or it misses a want.
     CHECK(!told_of(sweep, {"losses < 20/month"}).answer.keep_now);
     sweep.results.push_back(setting(4, exact(30), 4));
     CHECK(!told_of(sweep, {"losses < 40/month"}).answer.keep_now);
-    CHECK(has(answer_text(sweep, told_of(sweep, {"losses < 40/month"})), "Change to 4/"));
+    CHECK(
+        has(answer_text(sweep, told_of(sweep, {"losses < 40/month"})), "Change to a lease of 4 s"));
 }
 
 TEST_CASE("wants: what the data cannot show, and what no setting meets, is said") {
@@ -215,25 +217,27 @@ TEST_CASE("wants: without any, the least lost time wins, between two break-evens
     const Sweep sweep = sweep_of_a_day();
     const auto said = [&](double loss_cost_s) {
         Conclusions conclusions;
-        conclusions.answer = answer(sweep, {}, {4, loss_cost_s});
+        conclusions.answer = answer(
+            sweep, {}, {.crashes_a_month = 4, .loss_cost_s = loss_cost_s, .allowance = false});
         return answer_text(sweep, conclusions);
     };
     // Four crashes a month cost 16 s, 48 s, 96 s and 192 s; the losses are 30, 2, 0 and 0.
+    // Costs within 0.1 s are equal.
     CHECK(has(said(1), "5 s wins if a lost lease costs less than 1.14 s. Just above that, 15 s"));
-    CHECK(said(10).starts_with("Use 15/"));
+    CHECK(said(10).starts_with("Use a lease of 15 s"));
     CHECK(has(said(10), "68 s a month, 20 s by lost leases and 48 s after crashes"));
-    CHECK(has(said(10), "costs 1.14 s to 24 s. Just below, 5 s wins; just above, 30 s."));
-    CHECK(has(said(25), "30 s wins if a lost lease costs more than 24 s"));
+    CHECK(has(said(10), "costs 1.14 s to 23.9 s. Just below, 5 s wins; just above, 30 s."));
+    CHECK(has(said(25), "30 s wins if a lost lease costs more than 23.9 s"));
     // A program that names no cost does not get the advice for losses that are free.
-    CHECK(said(0).starts_with("Use 30/"));
+    CHECK(said(0).starts_with("Use a lease of 30 s"));
 }
 
 TEST_CASE("wants: of settings that cost the same, the one with the fewest losses wins") {
     Sweep sweep = sweep_of_a_day();
+    CHECK(answer(sweep, {}, {0, 0, 0, true}).chosen.value() == 2);
+    // But that saves nothing, so it is no reason for a change.
     sweep.now = sweep.results.front();
-    const Answer free = answer(sweep, {}, {0, 0, 0, true});
-    CHECK(free.chosen.value() == 2);
-    CHECK_FALSE(free.keep_now);
+    CHECK(answer(sweep, {}, {0, 0, 0, true}).keep_now);
 }
 
 TEST_CASE("wants: what was counted is held against the model") {

@@ -90,9 +90,7 @@ TEST_CASE("lease-files: the advice rests on what the lines mean") {
     const std::string uptime = "--outages uptime-up-and-down.csv --column Duration";
     expect_answers({
         {quick + "--pauses host-pause-beside-gc.log", 0, {"longest 48 s"}},
-        {quick + "--pauses stall.log",
-         3,
-         {"a longer pause or timeout (48 s", R"("unreadable": 1)"}},
+        {quick + "--pauses stall.log", 3, {"a longer stop (48 s", R"("unreadable": 1)"}},
         {quick + "--pauses stall.log --skip-unreadable", 0, {"longest 5 ms"}},
         {quick + "--pauses stall.log --pattern 'stalled for (\\S+)'",
          0,

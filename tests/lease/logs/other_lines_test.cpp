@@ -22,18 +22,15 @@ void expect_beside_pauses(const std::string& line, const std::string& outcome) {
 
 }  // namespace
 
-TEST_CASE("data: a skipped line that names a longer pause or timeout is unreadable") {
+TEST_CASE("data: a skipped line that says that the process stood still for longer is unreadable") {
     for (const char* line : {
              "WARN Possible too long JVM pause: 48000 milliseconds.",
              "INFO config.Watchdog: process was paused for 48.5 s",
              "a 48s GC pause was detected",
              R"({"level":"warn","event":"stall","pause_ms":48000})",
              "Thread main has been blocked for 5000 ms, time limit is 2000 ms",
-             "Client session timed out, have not heard from server in 26,667ms for sessionid 0x1",
-             "Expiring session 0x1, timeout of 30000ms exceeded",
-             "java.net.SocketTimeoutException: 60000 millis timeout while waiting for channel",
-             "request timed out after 1m30s, retrying in 5s",
-             "ERROR read timeout after 2 minutes",
+             "request timed out after 60s because the JVM was paused for 48s",
+             "WARN stalled for 48s",
              "watchdog: BUG: soft lockup - CPU#1 stuck for 22s!",
              "INFO: task java:7 blocked for more than 120 seconds.",
              "Thread starvation or clock leap detected (housekeeper delta=1m12s345ms).",
@@ -49,6 +46,23 @@ TEST_CASE("data: a skipped line that names a longer pause or timeout is unreadab
              "[2026-03-01T00:30:00.000+0000][WARN][app] host froze for 48s",
          })
         expect_beside_pauses(line, "0.1 0.1 ?2 .");
+}
+
+TEST_CASE("data: a timeout, or a wait of something else, only gets a note") {
+    for (const std::string line : {
+             "Client session timed out, have not heard from server in 26,667ms for sessionid 0x1",
+             "Expiring session 0x1, timeout of 30000ms exceeded",
+             "java.net.SocketTimeoutException: 60000 millis timeout while waiting for channel",
+             "request timed out after 1m30s, retrying in 5s",
+             "ERROR read timeout after 2 minutes",
+             "INFO consumer paused for 60s",
+             "WARN download was stalled for 30s",
+         }) {
+        INFO(line);
+        expect_beside_pauses(line, "0.1 0.1 .");
+        const auto read = data::read_text("log", "[1.0s] GC(1) Pause Young 1.0ms\n" + line, {});
+        CHECK(read.value().at(0).notes.back().starts_with("log:2 names a timeout or wait"));
+    }
 }
 
 TEST_CASE("data: settings, plans and shorter stops raise no alarm") {
@@ -70,6 +84,11 @@ TEST_CASE("data: settings, plans and shorter stops raise no alarm") {
              "Pause consumer for 50000ms",
              "connection timed out, retrying in 30s",
              "total GC pause time 900 s",
+             "Total Pauses (G) = 48.20 s (a = 1205 us) (n = 40000)",
+             "jvm_gc_pause_seconds_sum 48.2",
+             "Accumulated GC pause time of this process is 48 s",
+             "the JVM was paused for 48 s in total",
+             "GC pauses: 48 s since start",
              "last pause was 5 minutes ago",
              "next GC in 30s",
              "address blocked for 3600 seconds",

@@ -44,7 +44,7 @@ TEST_CASE("data: lockstep lease takes units from the files, and the column that 
     INFO(outages.out);
     CHECK(outages.code == 0);
     // Twenty milliseconds a day cost nothing; twenty seconds would.
-    CHECK(says(outages, "15/14.95/5 s (lease/deadline/renewal): 0 losses a month"));
+    CHECK(says(outages, "No stop of known length costs this lease"));
     CHECK_FALSE(says(outages, "would cost the lease"));
     refuses(lease + "--outages " + folder.write("2.csv", "time,a_ms,b_ms\n1772352000,1,2\n"),
             "which column has the lengths");

@@ -115,9 +115,8 @@ TEST_CASE("data: Cassandra, Elasticsearch, ZooKeeper and etcd in their versions"
              inspector_line("GC for ParNew: 300 ms, 5 reclaimed leaving 9 used; max is 99") +
              inspector_line("ZGC Cycles GC in 60000ms.  ZHeap: 9 -> 1"),
          "0.264 9.866 0.3 . 3h"},
-        {inspector_line("ParNew GC in 9000ms.") + gossip + "9900000000 > 5000000000", "9 ."},
-        {inspector_line("ParNew GC in 9000ms.") + gossip + "49000000000ns > 5000000000ns",
-         "9 ?2 ."},
+        {inspector_line("ParNew GC in 9000ms.") + gossip + "9900000000 > 5000000000", "9.9 ."},
+        {inspector_line("ParNew GC in 9000ms.") + gossip + "49000000000ns > 5000000000ns", "49 ."},
         {elastic_line(old) +
              elastic_line("[7] overhead, spent [9.6s] collecting in the last [9.9s]", "^") +
              elastic_line("[90] overhead, spent [1.2m] collecting in the last [1.2m]"),

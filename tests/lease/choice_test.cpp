@@ -1,0 +1,200 @@
+// What `lease` advises when logs are short, events are rare, and rates are only defaults.
+#include "tests/lease/lease_program.hpp"
+
+namespace lockstep::test::lease_choice {
+
+using lease_program::Advice;
+using lease_program::Cases;
+
+TEST_CASE("lease-choice: ten minutes of log keep the setting, or give the usual one") {
+    const Cases cases;
+    const std::string log = "--pauses gc-ten-minutes.log ";
+    for (const char* now : {"15s/10s/2s", "137s/107s/26s", "8s/5s/1s"}) {
+        const Advice advice = cases.lease(log + "--emit kubernetes --now " + now);
+        CHECK(advice.code == 0);
+        CHECK(advice.keeps());
+        CHECK_FALSE(advice.is_supported());
+        CHECK(advice.says(
+            "Too little data to shorten the lease: a log covers only 10 min. A log of"));
+        CHECK_FALSE(advice.says("leaseDuration"));
+        CHECK_FALSE(advice.says("whatever"));
+    }
+    CHECK(cases.lease(log + "--preset kubernetes --now 15s/10s/2s --deploys 2/day --loss-cost 10m")
+              .keeps());
+    CHECK(cases.lease(log).says(
+        "Use a lease of 15 s, a deadline of 14.9 s and a renewal every 5 s. Too little data"));
+    CHECK(cases.lease(log + "--preset kubernetes").lease_s() == 15);
+    CHECK(cases.lease(log + "--want 'crash p99 < 1m'").lease_s() == 15);
+}
+
+TEST_CASE("lease-choice: the allowance stands apart, fades, and can be left out") {
+    const Cases cases;
+    double before = 1;
+    for (const int days : {1, 7, 90}) {
+        cases.write_gc_log("gc.log", days);
+        const Advice advice = cases.lease("--pauses gc.log --lease 15s");
+        CHECK(advice.figure(15, "losses") == 0);
+        const double unseen = advice.report.at("unseen_losses_a_month").at(0);
+        CHECK(unseen > 0);
+        CHECK(unseen < before);
+        before = unseen;
+    }
+    // 15 s would survive the longest stop, but the next one may be longer.
+    cases.write_gc_log("gc.log", 7, 9);
+    CHECK(cases.lease("--pauses gc.log").lease_s() >= 30);
+    const Advice literal = cases.lease("--pauses gc.log --without-allowance");
+    CHECK(literal.lease_s() <= 15);
+    CHECK(literal.report.at("unseen_losses_a_month").at(0) == 0);
+}
+
+TEST_CASE("lease-choice: long calm logs, or frequent crashes and cheap losses, shorten the lease") {
+    const Cases cases;
+    cases.write_gc_log("calm.log", 90);
+    const Advice calm = cases.lease("--pauses calm.log --now 15s/14s/5s");
+    CHECK(calm.says("Change to a lease of 6 s"));
+    CHECK(calm.says("Before you shorten it, give --outages"));
+    CHECK_FALSE(calm.is_supported());
+    const Advice sure = cases.lease("--pauses calm.log --now 15s/14s/5s --outages 0");
+    CHECK(sure.lease_s() == 6);
+    CHECK(sure.is_supported());
+    const std::string hasty = "--now 15s/14s/5s --crashes 10/day --loss-cost 5s --pauses ";
+    for (const char* pauses : {"gc-ten-minutes.log", "'1/day x 14s'"}) {
+        const Advice advice = cases.lease(hasty + pauses);
+        CHECK(advice.lease_s() == 6);
+        CHECK(advice.advised().at("outage_borne_s") >= 3);
+        CHECK(advice.says("may not survive an election"));
+    }
+    CHECK(cases.lease(hasty + "'1/day x 14s' --failovers 0").lease_s() == 2);
+}
+
+TEST_CASE("lease-choice: defaults never buy more losses, but stated rates may") {
+    const Cases cases;
+    const std::string openshift = "--outages '1/month x 60s' --emit kubernetes ";
+    const Advice kept = cases.lease(openshift + "--now 137s/107s/26s");
+    CHECK(kept.keeps());
+    CHECK_FALSE(kept.is_supported());
+    CHECK(kept.figure(15, "losses") == Approx(1));
+    for (const char* words :
+         {"Only defaults speak for", "60 deploys a month", "add --deploys 2/day --loss-cost 10m",
+          "--release-on-cancel", "92/61/12 s 0", "shortest, no loss"})
+        CHECK(kept.says(words));
+    CHECK(cases.lease(openshift).lease_s() == 92);
+    CHECK(cases.lease(openshift + "--now 137s/107s/26s --deploys 2/day --loss-cost 10m").lease_s() <
+          20);
+    // A stated cost does not make the default rate of crashes a fact.
+    const std::string cheap = "--pauses '1/day x 14s' --now 30s/29s/10s --loss-cost 1s ";
+    CHECK(cases.lease(cheap).keeps());
+    CHECK_FALSE(cases.lease(cheap + "--crashes 1/week").keeps());
+}
+
+TEST_CASE("lease-choice: the search reaches as far as the inputs need") {
+    const Cases cases;
+    const std::string outages = "--outages '2/month x 120s..150s' --emit kubernetes ";
+    const Advice costly = cases.lease(outages + "--now 15s/10s/2s --loss-cost 10h");
+    CHECK(costly.says("leaseDuration: 230s"));
+    CHECK_FALSE(costly.says("outside your list"));
+    const Advice coarse = cases.lease(outages + "--now 15s/10s/2s --points 10");
+    CHECK(coarse.says("230 s wins if a lost lease costs"));
+    CHECK(coarse.report.at("break_even").at("from").at("loss_cost_s") == Approx(566).margin(10));
+    CHECK(cases.lease("--outages '2/month x 150s' --preset etcd").lease_s() == 230);
+    const Advice listed = cases.lease(outages + "--lease 5s,15s --loss-cost 10h");
+    CHECK(listed.code == 3);
+    CHECK(listed.says("outside your list: 230/"));
+    CHECK_FALSE(listed.says("leaseDuration"));
+    CHECK(cases.lease(outages + "--lease 15s --loss-cost 10h").says("leaseDuration: 15s"));
+}
+
+TEST_CASE("lease-choice: an equal or hardly better setting is no reason for a change") {
+    const Cases cases;
+    CHECK(cases.lease("--pauses '1/week x 31s' --preset zookeeper --now 40s/40s/13.333s").keeps());
+    const std::string known = "--pauses '1/day x 14s' --crashes 1/day --loss-cost 10m --now ";
+    CHECK(cases.lease(known + "23s/22s/7s").keeps());
+    CHECK_FALSE(cases.lease(known + "30s/29s/10s").keeps());
+}
+
+TEST_CASE("lease-choice: the seed does not decide") {
+    const Cases cases;
+    for (int seed = 1; seed <= 10; ++seed) {
+        const std::string rare =
+            fmt::format("--outages '4/year x 40s' --lease 5s,75s --seed {} ", seed);
+        const Advice advice = cases.lease(rare + "--loss-cost 1h");
+        CHECK(advice.lease_s() == 75);
+        CHECK(advice.figure(5, "losses") == Approx(0.33).margin(0.005));
+        CHECK(cases.lease(rare + "--want 'losses < 2/year'").lease_s() == 75);
+    }
+}
+
+TEST_CASE("lease-choice: a target for outages gives the shortest setting that survives them") {
+    const Cases cases;
+    const std::string outages = "--outages '1/month x 60s' --emit kubernetes ";
+    const Advice advice = cases.lease(outages + "--want 'outage survived > 60s'");
+    CHECK(advice.says("leaseDuration: 92s renewDeadline: 61s retryPeriod: 12s"));
+    CHECK(advice.says("outage survived > 60s: yes, 60 s"));
+    CHECK(cases.lease(outages + "--want 'outage survived > 60s' --lease 90s,91s").code == 3);
+    CHECK(cases.lease(outages + "--want 'outage survived >= 5m'").advised().at("outage_borne_s") ==
+          Approx(305).margin(5));
+    // The target says nothing about pauses.
+    CHECK(cases.lease("--pauses '1/day x 30s' --want 'outage survived > 5s'").lease_s() > 40);
+    program::refuses("lease --want 'outage survived < 60s'", "'outage survived > 60s'");
+    program::refuses("lease --want 'outage survived > long'", "'outage survived > 60s'");
+}
+
+TEST_CASE("lease-choice: a Kubernetes leader that releases has quick deploys, and a trap") {
+    const Cases cases;
+    const std::string leader = "--outages '1/month x 60s' --emit kubernetes --release-on-cancel ";
+    const Advice advice = cases.lease(leader + "--deploys 2/day --loss-cost 1h");
+    CHECK(advice.says("leaseDuration: 150s renewDeadline: 67s retryPeriod: 10s"));
+    CHECK(advice.says("Turn ReleaseOnCancel on"));
+    CHECK(advice.says("can free the next leader's lease"));
+    CHECK(advice.figure(150, "release takeover p50") < 22);
+    CHECK(advice.figure(150, "crash takeover p50") > 150);
+    CHECK(cases.lockstep_says("lease --from report.json --emit kubernetes")
+              .out.find("Turn ReleaseOnCancel on") != std::string::npos);
+    // A cut-off leader tries to release for another 10 s, and works beside the next leader.
+    const Advice trapped =
+        cases.lease(leader + "--lease 15s --now 15s/10s/2s --partitions '9/day x 60s'");
+    CHECK_FALSE(trapped.keeps());
+    CHECK(trapped.report.at("now").at("figures").at("double belief").at("value") > 0);
+    CHECK(trapped.figure(15, "double belief") == 0);
+    program::refuses("lease --release-on-cancel --preset etcd", "--preset kubernetes");
+    program::refuses("lease --release-on-cancel --preset kubernetes --lease 15s --deadline 10s",
+                     "tries to release");
+}
+
+TEST_CASE("lease-choice: Patroni's three settings have a preset") {
+    const Cases cases;
+    const std::string defaults = "--outages '1/week x 10s..15s' --now 30s/10s/10s";
+    program::refuses("lease " + defaults, "add --preset patroni");
+    CHECK(cases.lease(defaults + " --preset patroni")
+              .says("ttl: 48, retry_timeout: 16, loop_wait: 16"));
+    program::refuses("lease --preset patroni --now 30s/15s/10s", "2 x retry_timeout <= ttl");
+    program::refuses("lease --preset patroni --lease 15s", "at least 20 s");
+}
+
+TEST_CASE("lease-choice: stalls of the disk cost leases, and leave the other syncs fast") {
+    const Cases cases;
+    for (const char* more : {"--failovers 1/week", ""}) {
+        const Advice advice = cases.lease(
+            std::string("--disk etcd-three-stalls.log --preset kubernetes --lease 15s,60s ") +
+            more);
+        CHECK(advice.lease_s() == 60);
+        CHECK(advice.figure(15, "losses") == Approx(2));
+        CHECK(advice.figure(60, "crash takeover mean") == Approx(69.5).margin(0.7));
+    }
+    const std::string open =
+        "--disk fsync-open-bucket.txt --failovers 1/week --preset kubernetes --lease 15s,60s ";
+    const Advice unknown = cases.lease(open);
+    CHECK(unknown.says("The losses are unknown: 50 of the syncs took over 8.19 s"));
+    CHECK_FALSE(unknown.is_supported());
+    for (const char* claim : {" 0 losses", "whatever"}) CHECK_FALSE(unknown.says(claim));
+    CHECK(cases.lease(open + "--want 'losses < 5/month'").code == 3);
+}
+
+TEST_CASE("lease-choice: a rate of 0 means never") {
+    const Advice advice = Cases().lease("--pauses '1/day x 14s' --crashes 0 --deploys 0 --disk 0");
+    CHECK(advice.code == 0);
+    CHECK(advice.report.at("crashes_a_month") == 0);
+    CHECK(advice.report.at("deploys_a_month") == 0);
+}
+
+}  // namespace lockstep::test::lease_choice

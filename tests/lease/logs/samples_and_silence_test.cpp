@@ -1,0 +1,136 @@
+// Logs whose lines are not one event each: gauges, replicas, totals, and servers without a warning.
+#include "tests/lease/lease_program.hpp"
+#include "tests/lease/logs/meaning.hpp"
+
+namespace lockstep::test::meaning {
+namespace {
+
+/// Returns the answer to a range query, with samples 15 s apart. A '-' is a missing sample.
+std::string range_answer(const std::string& labels, const std::vector<std::string>& servers) {
+    nlohmann::json result = nlohmann::json::array();
+    for (const std::string& samples : servers) {
+        nlohmann::json values = nlohmann::json::array();
+        for (std::size_t i = 0; i < samples.size(); ++i)
+            if (samples[i] != '-') values.push_back({1'772'400'000 + 15 * i, samples.substr(i, 1)});
+        result.push_back({{"metric", nlohmann::json::parse(labels)}, {"values", values}});
+    }
+    return nlohmann::json{{"data", {{"resultType", "matrix"}, {"result", result}}}}.dump();
+}
+
+/// Returns a table with a row for each digit, 15 s apart.
+std::string sampled_table(const std::string& column, const std::string& digits) {
+    std::string table = "Time," + column + "\n";
+    for (std::size_t i = 0; i < digits.size(); ++i)
+        table += fmt::format("{},{} s\n", 1'772'400'000 + 15 * i, digits[i]);
+    return table;
+}
+
+std::string outcome_of_case(const std::string& file, const data::ReadOptions& options = {}) {
+    return outcome_of(
+        data::read_series({std::string(places::test_dir) + "/lease/cases/" + file}, options));
+}
+
+}  // namespace
+
+TEST_CASE("data: a gauge that holds its maximum reports one pause") {
+    CHECK(outcome_of_case("grafana-max.csv") == "12.4 . 0h ");
+    expect_outcomes({
+        {sampled_table("max pause", "0777300770"), "7 3 7 ."},
+        {sampled_table("web-1", "000777000"), "0 0 7 ."},
+        {sampled_table("pause", "7773"), "7 7 7 3 ."},
+        {"time,max_pause_s\n@,7\n@,7", "7 7 ."},
+        {sampled_table("max pause", "0000"), ". 0h"},
+        {range_answer(R"({"__name__":"jvm_gc_pause_seconds_max"})", {"07770", "00770"}), "7 7 ."},
+    });
+    const auto doubtful = data::read_text("log", sampled_table("pause", "7773"), {});
+    CHECK(doubtful.value().at(0).notes.back().starts_with("equal values in a row"));
+}
+
+TEST_CASE("data: a service is down only while too few of its servers are up") {
+    CHECK(outcome_of_case("up-rolling-restart.json") == ". 0h ");
+    const std::string etcd = R"({"__name__":"up","job":"etcd"})";
+    const std::string api = R"({"__name__":"up","job":"apiserver"})";
+    expect_outcomes({
+        {range_answer(etcd, {"100111", "111001", "111111"}), ". 0h"},
+        {range_answer(etcd, {"100011", "110001", "111111"}), "30 ."},
+        {range_answer(api, {"100011", "110001", "111111"}), ". 0h"},
+        {range_answer(api, {"100011", "110001", "111011"}), "15 ."},
+        // The second server replaces the first, and does not hide its outage.
+        {range_answer(api, {"100---", "----11"}), "45 ."},
+        {range_answer(api, {"11----", "--1001"}), "30 ."},
+        {range_answer(etcd, {"111000", "111111", "111111"}), ". 0h"},
+        {range_answer(etcd, {"111000", "111100", "111111"}), "?1 ."},
+    });
+}
+
+TEST_CASE("data: a server's log without a warning shows a calm time") {
+    CHECK(outcome_of_case("cassandra-quiet.log") == ". 168h ");
+    expect_outcomes({
+        {"[2026-03-01T00:00:00,000][INFO ][o.e.n.Node] [a] started\n"
+         "[2026-03-02T00:00:00,000][INFO ][o.e.c.s.MasterService] [a] joined",
+         ". 24h"},
+        {"@,000 INFO util.JvmPauseMonitor: Starting JVM pause monitor\n@,000 INFO up", ". 1h"},
+        {"INFO  [main] @,000 CassandraDaemon.java:1 - up\nWARN @,000 host froze for 48s", "?2 ."},
+    });
+    const lease_program::Cases cases;
+    const auto advice = cases.lease("--pauses cassandra-quiet.log --html page.html");
+    CHECK(advice.says("pauses: 0 in 7 days"));
+    CHECK(advice.lease_s() == 12);
+    CHECK(cases.lease("--outages up-rolling-restart.json").lease_s() == 15);
+}
+
+TEST_CASE("data: local pauses of Cassandra, and uptimes since 1970") {
+    CHECK(outcome_of_case("cassandra-local-pause.log") == "0.31 9.5 . 168h ");
+    CHECK(outcome_of_case("uptime-is-epoch.log") == "0.0125 0.014 . 0h ");
+    const std::string detector = "WARN @,000 Not marking nodes down due to local pause of ";
+    expect_outcomes({
+        {detector + "9500000000ns > 5000000000ns", "9.5 ."},
+        {detector + "9500000000 > 5000000000\n" + detector + "95", "9.5 ?2 ."},
+        {"[1772359200.000s][info][gc] GC(7) Pause Young 5.0ms\n"
+         "[1772366400.000s][info][gc] GC(8) Pause Young 7.0ms",
+         "0.005 0.007 . 2h"},
+    });
+}
+
+TEST_CASE("data: growing values are events, unless they are samples or named as a total") {
+    CHECK(outcome_of_case("sorted-pauses.csv") == "0.12 0.18 0.24 0.9 1.3 2.1 6.4 14 . untimed ");
+    std::string leak = "time,pause_s\n";
+    std::string ranked = "host,pause_s\n";
+    for (int i = 1; i <= 8; ++i) {
+        leak += fmt::format("{},{}\n", 1'772'400'000 + (10 << i), i);
+        ranked += fmt::format("web,{}\n", i);
+    }
+    expect_outcomes({{leak, "1 2 3 4 5 6 7 8 ."},
+                     {ranked, "1 2 3 4 5 6 7 8 ."},
+                     {"total_pause_s\n1\n2\n3\n4", "2: column 'total_pause_s' only grows"}});
+}
+
+TEST_CASE("data: an application's timeout in a GC log gets a note, and does not stop the advice") {
+    const auto advice = lease_program::Cases().lease("--pauses gc-with-app-line.log");
+    CHECK(advice.code == 0);
+    CHECK(advice.says("gc-with-app-line.log:7 names a timeout or wait of 30 s"));
+}
+
+TEST_CASE("data: a pattern that is slow for many short lines is refused early") {
+    data::ReadOptions options;
+    options.pattern = R"(^(?:a+)+ (\d+ms))";
+    const std::string outcome = outcome_of_case("pattern-slow.log", options);
+    CHECK(outcome.find("--pattern takes too long") != std::string::npos);
+    CHECK(std::stoi(outcome) < 10);
+}
+
+TEST_CASE("data: a Jepsen history whose acquires name a number is refused, not misjudged") {
+    const lease_program::Cases cases;
+    const program::Answer refused = cases.lockstep_says("check jepsen-value-is-lock.edn");
+    CHECK(refused.code == 2);
+    CHECK(program::says(refused, "write :lock 1"));
+    const std::string named = "sed 's/:value/:lock/' jepsen-value-is-lock.edn";
+    REQUIRE(program::shell(fmt::format("cd {0} && {1} >two.edn && {1} | sed 's/:lock 2/:lock 1/' "
+                                       ">one.edn",
+                                       cases.path(), named))
+                .code == 0);
+    CHECK(cases.lockstep_says("check two.edn").code == 0);
+    CHECK(cases.lockstep_says("check one.edn").code == 1);
+}
+
+}  // namespace lockstep::test::meaning
