@@ -159,6 +159,10 @@ private:
 
     /// True if the costs differ by so little that the choice could as well have been the other.
     bool is_too_close(const SettingResult& other) const {
+        // A default cost weighs different losses by more than chance.
+        if (!conclusions_.answer.prices.loss_cost_stated &&
+            other.figures.losses.value != winner_.figures.losses.value)
+            return false;
         const double own = chooser_.cost(chooser_.candidate(winner_));
         return std::abs(chooser_.cost(chooser_.candidate(other)) - own) < 0.05 * own;
     }

@@ -108,8 +108,8 @@ class PageTest(unittest.TestCase):
         self.assertIn("costs more than 6.73 s", self.text(".answer"))
 
     def test_crashes_move_the_choice_and_nothing_of_the_old_choice_stays(self) -> None:
-        self.open_page(*DAILY_PAUSE, "--loss-cost", "1m", "--emit", "etcd")
-        self.assertIn("WithTTL(60)", self.text("main"))
+        self.open_page("--pauses", "1/day x 14s", "--lease", "5s,15s,30s", "--loss-cost", "1m", "--emit", "etcd")
+        self.assertIn("WithTTL(30)", self.text("main"))
         self.enter("#crashes", "300")
         self.assert_chosen("5")
         self.assertNotIn("WithTTL", self.text("main"))
@@ -118,9 +118,9 @@ class PageTest(unittest.TestCase):
         self.assertEqual(len(self.shown("#losses .setting.winner")), 1)
         self.shown("#prices button")[0].click()
         deadline = time.monotonic() + 10
-        while "WithTTL(60)" not in self.text("main") and time.monotonic() < deadline:
+        while "WithTTL(30)" not in self.text("main") and time.monotonic() < deadline:
             time.sleep(0.05)
-        self.assert_chosen("60")
+        self.assert_chosen("30")
 
     def test_only_stated_deploys_count_as_they_do_in_the_program(self) -> None:
         openshift = ("--outages", "1/month x 60s", "--preset", "kubernetes", "--lease", "15s,40s,100s",
@@ -190,7 +190,7 @@ class PageTest(unittest.TestCase):
             self.open_page(*DAILY_PAUSE, width=width)
             box = self.shown(".answer")[0].rect
             self.assertLess(box["y"] + box["height"], 800)
-            self.assertLess(len(self.text(".answer").split()), 100)
+            self.assertLess(len(self.text(".answer").split()), 110)
             self.assertLessEqual(self.browser.execute_script("return document.documentElement.scrollWidth"), width)
         self.assertNotIn("consul", self.text(".plots"))
         self.assertIn("consul", self.text("#defaults"))

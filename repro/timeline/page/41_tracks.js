@@ -86,7 +86,7 @@ function drawLease(parent, client, part, y) {
     const other = processName(a === client ? b : a);
     svg(parent, "rect", { x: left, y: y + 13, width, height: 4, class: "overlap" }, null,
         processName(client) + " and " + other + " both believe that they hold " + lockName(lock) + "\n" + range(from, to));
-    say(left, other + " believes it, too: " + duration(to - from));
+    say(left, fitName(other, clientNames, 160, 11) + " believes it, too: " + duration(to - from));
   }
 }
 /// Draws a word on a plain box, so that it is readable over hatchings.
