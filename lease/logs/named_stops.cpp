@@ -200,6 +200,11 @@ private:
                                     (any(at, 1, 1, "in so since") &&
                                      any(at, 2, 3, "total far start startup boot launch"))))
             return true;
+        // Statistics give a sum beside its count: "= 48 s (a = 1 ms) (n = 48000)", "count=9
+        // time=48s".
+        if ((any(at, 1, 1, "a avg") && any(at, 2, 4, "n count")) ||
+            (any(at, -1, -1, "time") && any(at, -6, 4, "count")) || any(at, -1, -1, "far"))
+            return true;
         int words = 0;
         while (words < 9 && at > static_cast<std::size_t>(words) &&
                !tokens_[at - static_cast<std::size_t>(words) - 1].length)
@@ -209,19 +214,28 @@ private:
                any(at, -words, -1, "total sum accumulated cumulative cumulated overall lifetime");
     }
 
-    /// False for "consumer paused" or "download stalled", which say nothing about the process.
-    bool is_about_process(std::size_t verb) const {
+    /// False for "consumer paused", "paused partition 3" or "retrying after a pause of 30s", which
+    /// say nothing about the process.
+    bool is_about_process(std::size_t word) const {
+        constexpr std::string_view processes =
+            "process jvm vm host machine application app program thread threads loop world system "
+            "gc node cpu container pod runtime server broker worker everything instance guest "
+            "kernel scheduler main execution watchdog leader";
+        if (any(word, 0, 0, "pause pauses"))
+            return warns_ || any(word, -8, 8, processes) ||
+                   any(word, -4, 4, "detected observed occurred long stall stw young full ms");
+        if (!any(word, 0, 0, "paused stalled froze frozen hung unresponsive")) return true;
         int back = 1;
-        while (any(verb, -back, -back, "was is were has have had been got became being")) ++back;
+        while (any(word, -back, -back, "was is were has have had been got became being")) ++back;
+        if (any(word, -back - 2, 1, processes)) return true;
         const auto subject = static_cast<std::size_t>(back);
-        if (verb < subject || tokens_[verb - subject].word.empty() ||
-            tokens_[verb - subject].clause != tokens_[verb].clause)
-            return true;
-        return any(verb, -back, -back, "warn warning error info fatal severe debug we it i") ||
-               any(verb, -back - 2, 1,
-                   "process jvm vm host machine application app program thread threads loop world "
-                   "system gc node cpu container pod runtime server broker worker everything "
-                   "instance guest kernel scheduler main execution watchdog leader");
+        const bool has_subject =
+            word >= subject && !tokens_[word - subject].word.empty() &&
+            tokens_[word - subject].clause == tokens_[word].clause &&
+            !any(word, -back, -back, "warn warning error info fatal severe debug we it i");
+        const bool has_object = word + 1 < tokens_.size() && !tokens_[word + 1].word.empty() &&
+                                !any(word, 1, 1, "for during about approximately by ms");
+        return !has_subject && !has_object;
     }
 
     /// Returns the topic of the nearest word that names an event.
@@ -261,10 +275,8 @@ private:
     }
 
     std::optional<Topic> topic_of(std::size_t word, std::size_t length) const {
-        if (names_pause(word, length)) {
-            const bool is_verb = any(word, 0, 0, "paused stalled froze frozen hung unresponsive");
-            return !is_verb || is_about_process(word) ? Topic::Pause : Topic::Timeout;
-        }
+        if (names_pause(word, length))
+            return is_about_process(word) ? Topic::Pause : Topic::Timeout;
         if (names_timeout(word, length)) return Topic::Timeout;
         const auto is = [&](std::string_view list) { return any(word, 0, 0, list); };
         if (is("fsync fdatasync") && !is_about_settings(word, length)) return Topic::Sync;
@@ -279,6 +291,7 @@ private:
         const auto is = [&](std::string_view list) { return any(word, 0, 0, list); };
         if (is("paused stalled froze frozen hung unresponsive starvation hiccup lockup"))
             return !any(word, -2, -1, "be if when");
+        if (is("stood")) return any(word, 1, 1, "still");
         if (is("blocked stuck suspended stopped slept stop"))
             return any(word, -2, 2, "world instead") ||
                    (!is("stop") && any(word, 1, 2, "for") &&
@@ -315,14 +328,29 @@ private:
     bool warns_;
 };
 
+/// Removes the stamps before a message. An uptime such as "[159.268s]" looks like a length.
+std::string_view without_stamps(std::string_view line) {
+    while (true) {
+        line = trimmed(line);
+        const std::size_t end = line.find(']');
+        if (!line.starts_with('[') || end == std::string_view::npos) return line;
+        const std::string_view inside = trimmed(line.substr(1, end - 1));
+        if (inside.empty() || !is_digit(inside.front())) return line;
+        line.remove_prefix(end + 1);
+    }
+}
+
 }  // namespace
 
 std::optional<NamedStop> named_stop(std::string_view line) {
     static constexpr Stems stems{"paus", "stal", "froz", "reez", "hung", "unre", "tarv", "hicc",
                                  "ckup", "cked", "tuck", "susp", "stop", "slep", "stw ", "afep",
                                  "garb", "imed", "meou", "hear", "dlin", "xpir", "fsyn", "asyn",
-                                 "utag", "down", "unav", " gc ", "[gc]", "gc t", "gc i"};
+                                 "utag", "down", "unav", " gc ", "[gc]", "gc t", "gc i", "stoo"};
     if (!stems.occur_in(line)) return std::nullopt;
+    line = without_stamps(line);
+    // Shenandoah's statistics repeat or add up pauses that the log has reported.
+    if (mentions(line, "Pause") && mentions_any(line, {" (G) ", " (N) "})) return std::nullopt;
     // A message is at the front of its line. The rest of a very long line is data.
     constexpr std::size_t longest_message = 16'384;
     return Sentence(line.substr(0, longest_message)).longest();

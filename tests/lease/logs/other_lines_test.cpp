@@ -31,6 +31,7 @@ TEST_CASE("data: a skipped line that says that the process stood still for longe
              "Thread main has been blocked for 5000 ms, time limit is 2000 ms",
              "request timed out after 60s because the JVM was paused for 48s",
              "WARN stalled for 48s",
+             "the process stood still for 48s",
              "watchdog: BUG: soft lockup - CPU#1 stuck for 22s!",
              "INFO: task java:7 blocked for more than 120 seconds.",
              "Thread starvation or clock leap detected (housekeeper delta=1m12s345ms).",
@@ -56,6 +57,8 @@ TEST_CASE("data: a timeout, or a wait of something else, only gets a note") {
              "request timed out after 1m30s, retrying in 5s",
              "ERROR read timeout after 2 minutes",
              "INFO consumer paused for 60s",
+             "INFO Paused partition orders-3 for 30s",
+             "INFO Circuit breaker open, pause of 30s",
              "WARN download was stalled for 30s",
          }) {
         INFO(line);
@@ -85,6 +88,11 @@ TEST_CASE("data: settings, plans and shorter stops raise no alarm") {
              "connection timed out, retrying in 30s",
              "total GC pause time 900 s",
              "Total Pauses (G) = 48.20 s (a = 1205 us) (n = 40000)",
+             "Pause Init Mark (G) = 48.20 s (a = 12 us) (n = 40000) (lvls, us = 1, 2, 3, 4, 5)",
+             "INFO metrics: gc.pause.count=900 gc.pause.time=48000ms",
+             "INFO GC time so far: 48s of pauses",
+             "Pause Degenerated GC (G)          130000 us",
+             "[2026-03-01T00:30:00.000+0000][159.268s] Leaving safepoint region",
              "jvm_gc_pause_seconds_sum 48.2",
              "Accumulated GC pause time of this process is 48 s",
              "the JVM was paused for 48 s in total",
