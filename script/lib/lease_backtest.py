@@ -107,7 +107,9 @@ def cost_of_lease(world: World, lease_s: float) -> float:
 
 def advice(program: str, log: pathlib.Path, options: list[str]) -> tuple[float, float, float]:
     done = subprocess.run([program, "--no-config", "lease", "--pauses", str(log), "--without-defaults", "--json", "-",
-                           *options], stdout=subprocess.PIPE, check=True)
+                           *options], capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        sys.exit(f"lease gave no advice (exit code {done.returncode}): {done.stderr}")
     report = json.loads(done.stdout)
     setting = (report["now"] if report["keep_now"] else report["settings"][report["chosen"]])["setting"]
     return setting["lease_s"], setting["deadline_s"], setting["renew_s"]
