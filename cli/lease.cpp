@@ -316,7 +316,7 @@ std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
     lease::Prices prices = lease::prices_for(sweep, conclusions.wants, asked.loss_cost_s);
     prices.allowance = asked.allowance;
     conclusions.answer = lease::answer(sweep, conclusions.wants, prices);
-    if (!lease::says_something(sweep) || lease::withholds_advice(sweep)) {
+    if (!lease::has_trouble(sweep, conclusions.wants) || lease::withholds_advice(sweep)) {
         conclusions.answer.chosen.reset();
         conclusions.answer.keep_now = false;
     }

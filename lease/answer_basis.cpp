@@ -148,7 +148,7 @@ std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>&
             !why.empty() && rests_on_counts(sweep, wants))
             lines.push_back(warning_line(std::move(why)));
     }
-    if (!knows_outages(sweep))
+    if (!knows_outages(sweep) && outage_to_survive(wants).ns == 0)
         lines.push_back(
             warning_line("No outages are given. They cost leases, too: add --outages, --partitions "
                          "or --failovers."));

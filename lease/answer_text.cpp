@@ -92,7 +92,7 @@ private:
             add(unlisted_lines(sweep_, conclusions_));
             return false;
         }
-        if (!says_something(sweep_))
+        if (!has_trouble(sweep_, conclusions_.wants))
             return refuse(
                 "No pauses or outages are known, so there is nothing to compare. Add --pauses, "
                 "--outages, --partitions or --failovers.");

@@ -58,8 +58,12 @@ std::vector<const SettingResult*> contenders(const Sweep& sweep, const std::vect
     return all;
 }
 
+bool has_trouble(const Sweep& sweep, const std::vector<Want>& wants) {
+    return says_something(sweep) || outage_to_survive(wants).ns > 0;
+}
+
 bool advice_is_barred(const Sweep& sweep, const Conclusions& conclusions) {
-    return sweep.shards > 1 || !says_something(sweep) || withholds_advice(sweep) ||
+    return sweep.shards > 1 || !has_trouble(sweep, conclusions.wants) || withholds_advice(sweep) ||
            (conclusions.checked && !conclusions.checked->consistent);
 }
 

@@ -30,6 +30,8 @@ std::string why_now_is_unsafe(const Sweep& sweep);
 /// Returns the settings that may be recommended: those of the user's list, and then today's.
 std::vector<const SettingResult*> contenders(const Sweep& sweep, const std::vector<Want>& wants);
 
+/// True if an input or a target names something that the lease has to survive.
+bool has_trouble(const Sweep& sweep, const std::vector<Want>& wants);
 /// True if the data or the observed losses rule out any advice, whatever the costs are.
 bool advice_is_barred(const Sweep& sweep, const Conclusions& conclusions);
 /// Returns the recommended setting, which may be today's, or nullptr.

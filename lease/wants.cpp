@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
+#include <utility>
 
 namespace lockstep::lease {
 namespace {
@@ -281,7 +282,12 @@ Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& 
         out.prices.loss_cost_s = default_loss_cost_s;
     const Chooser chooser(sweep, wants, out.prices);
     const SettingResult* best = chooser.best_listed();
-    double nearest = std::numeric_limits<double>::infinity();
+    // If a short log proves no target, all settings miss it equally. Then the usual choice is
+    // closest.
+    Prices usual = out.prices;
+    if (!usual.loss_cost_stated) usual.loss_cost_s = default_loss_cost_s;
+    const Chooser priced = chooser.at(usual);
+    std::pair nearest{unbounded, unbounded};
     for (std::size_t i = 0; i < sweep.results.size(); ++i) {
         const SettingResult& result = sweep.results[i];
         out.costs.push_back(lost_time(result, out.prices));
@@ -290,9 +296,9 @@ Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& 
         for (const Want& want : wants)
             judged.push_back(judge(want, result.figures, sweep.observed));
         if (&result == best) out.chosen = i;
-        if (const double missed = missed_by(judged, wants);
-            works(result.figures) && missed < nearest) {
-            nearest = missed;
+        const std::pair distance{missed_by(judged, wants), priced.cost(priced.candidate(result))};
+        if (works(result.figures) && distance < nearest) {
+            nearest = distance;
             out.nearest = i;
         }
     }

@@ -1,6 +1,6 @@
 """Measures how good the advice of `lockstep lease` is, in invented worlds whose truth is known.
 
-For each world, it writes GC logs of several lengths, and runs the command with its defaults. The
+For each world, it writes GC logs of several lengths, and runs the command with its default prices. The
 regret is the true cost of the advised setting, divided by that of the best lease. The truth comes
 from formulas that use nothing of Lockstep. Exits with 1 if a median misses its target, unless a
 fixed lease of 15 s misses it by even more.
@@ -147,9 +147,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="script/bench lease", description=__doc__,
                                      epilog="Other options go to `lockstep lease`.", allow_abbrev=False)
     parser.add_argument("program", help=argparse.SUPPRESS)
-    parser.add_argument("--worlds", type=int, default=100, help="of each family (default 100)")
+    parser.add_argument("--worlds", type=int, default=400, help="of each family (default 400)")
     parser.add_argument("--worlds-seed", type=int, default=1, help="tune the rule with another one (default 1)")
     arguments, options = parser.parse_known_args()
+    # Losses do not depend on the span, and eight days give the waits within 1%.
+    if "--span" not in options:
+        options += ["--span", "8d"]
     if arguments.worlds < 2:
         parser.error("--worlds: expected at least 2")
     print(f"lease: regret in {arguments.worlds} worlds of each family, median / 90th percentile")

@@ -25,6 +25,7 @@ TEST_CASE("lease-choice: ten minutes of log keep the setting, or give the usual 
         "Use a lease of 15 s, a deadline of 14.9 s and a renewal every 5 s. Too little data"));
     CHECK(cases.lease(log + "--preset kubernetes").lease_s() == 15);
     CHECK(cases.lease(log + "--want 'crash p99 < 1m'").lease_s() == 15);
+    CHECK(cases.lease(log + "--want 'losses < 1/month'").says("The closest is 15/"));
 }
 
 TEST_CASE("lease-choice: the allowance stands apart, fades, and can be left out") {
@@ -133,6 +134,7 @@ TEST_CASE("lease-choice: a target for outages gives the shortest setting that su
     CHECK(cases.lease(outages + "--want 'outage survived > 60s' --lease 90s,91s").code == 3);
     CHECK(cases.lease(outages + "--want 'outage survived >= 5m'").advised().at("outage_borne_s") ==
           Approx(305).margin(5));
+    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 60s'").lease_s() == 92);
     // The target says nothing about pauses.
     CHECK(cases.lease("--pauses '1/day x 30s' --want 'outage survived > 5s'").lease_s() > 40);
     program::refuses("lease --want 'outage survived < 60s'", "'outage survived > 60s'");
