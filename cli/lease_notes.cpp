@@ -88,7 +88,10 @@ public:
     }
 
     void check_part() {
-        no_effect({"--want", "--loss-cost", "--without-allowance", "--observed"},
+        // Without --lease, a target can add settings to those of the part.
+        if (!arguments_.lease.empty())
+            no_effect({"--want"}, "a part gives no answer; repeat this with --from");
+        no_effect({"--loss-cost", "--without-allowance", "--observed"},
                   "a part gives no answer; repeat this with --from");
         if (!arguments_.emit.empty())
             notes_.emplace_back("--emit prints no settings for a part; repeat it with --from");

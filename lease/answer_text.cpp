@@ -305,8 +305,10 @@ private:
                 if (!works(result(i).figures)) return std::pair{2, 0.0};
                 // The cheapest setting that meets the target. If none does, the one that comes
                 // closest.
-                return judged.met == Met::Yes ? std::pair{0, conclusions_.answer.costs[i]}
-                                              : std::pair{1, judged.most};
+                const bool more_is_better = conclusions_.wants[w].at_least > 0;
+                return judged.met == Met::Yes
+                           ? std::pair{0, conclusions_.answer.costs[i]}
+                           : std::pair{1, more_is_better ? -judged.most : judged.most};
             };
             std::size_t best = 0;
             for (std::size_t i = 1; i < sweep_.results.size(); ++i)

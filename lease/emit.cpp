@@ -29,7 +29,8 @@ std::string release_advice(const Setting& s) {
     if (s.release_on_cancel)
         return fmt::format(
             "Turn ReleaseOnCancel on, and end your work before you cancel the context. A cut-off "
-            "leader works for up to {}, which is within the lease.",
+            "leader works for up to {}, which is within the lease. This needs client-go 0.31 or "
+            "later.",
             works);
     if (s.deadline * 2 <= longest_safe_deadline(s))
         return fmt::format(

@@ -188,7 +188,7 @@ void put_answer(Json& json, const Sweep& sweep, const Conclusions& conclusions) 
 }  // namespace
 
 std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions) {
-    Json json{{"lockstep_lease", 1},
+    Json json{{"lockstep_lease", 2},
               {"command", conclusions.command},
               {"seed", sweep.seed},
               {"span_s", in_seconds(sweep.span)},

@@ -56,7 +56,7 @@ void add_outages_of_job(const ServerChanges& changes, bool needs_majority, Sink&
         servers.up += change.up;
         servers.down += change.down;
         if (servers.up + servers.down == 0) continue;
-        const bool down = needs_majority ? servers.down > servers.up : servers.up == 0;
+        const bool down = needs_majority ? servers.down >= servers.up : servers.up == 0;
         if (down && !since) since = at;
         if (down || !since) continue;
         sink.stamp_in_any_order(*since);
@@ -87,7 +87,8 @@ void add_range_outages(const std::vector<RangeSeries>& all, Sink& sink) {
     sink.saw_all(Measure::Outage);
     sink.note(all.size() == jobs.size()
                   ? "each run of zeros is an outage; outages between two samples are missing"
-                  : "a job has an outage while most of its series are 0, or all for API servers; "
+                  : "a job has an outage while at least half of its series are 0, or all for API "
+                    "servers; "
                     "for another rule, query max(up) or min(up). Outages between two samples are "
                     "missing");
     if (steps.longest / 2 >= steps.shortest)

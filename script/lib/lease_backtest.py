@@ -135,8 +135,7 @@ def measure(name: str, draw_world: Callable[[random.Random], World], arguments: 
             for world, least in zip(worlds, best):
                 log.write_text(gc_log(world, length_s, luck))
                 regrets.append(true_cost(world, *advice(arguments.program, log, options)) / least)
-            # Minutes of log say nothing, so the advice is then 15 s itself, with a deadline of 14.9 s.
-            limit = max(target, 1.02 * statistics.median(fixed)) if length_s <= 7 * DAY else target
+            limit = max(target, statistics.median(fixed)) if length_s <= 7 * DAY else target
             is_met = statistics.median(regrets) <= limit
             missed += not is_met
             print(f"{name + ', log of ' + title:36}{summary(regrets)}  {'ok' if is_met else 'MISSED'}, "

@@ -268,6 +268,8 @@ const std::vector<Exception>& exceptions() {
     static const std::vector<Exception> all = {
         {"core/base/assert.cpp", "exception",
          "an assertion that fails is a mistake of this program's"},
+        {"core/base/blob.cpp", "thread", "each thread keeps its own spare memory"},
+        {"core/base/blob.cpp", "static-state", "spare memory changes only addresses"},
         {"core/base/hash_map.hpp", "unordered", "it shows its keys only sorted"},
         {"core/base/hash_map.hpp", "sort", "the keys are distinct"},
         {"core/node/backup.cpp", "wall-clock", "it uses the calendar, and reads no clock"},
