@@ -136,8 +136,9 @@ void ServiceTimers::on(const Stamp& stamp, const events::LeasesCheckpointed& e) 
     const Duration every = context_.setup.checkpoint_every;
     const sim::SimTime at = context_.leadership.appended_at(e.index);
     if (e.term != context_.leadership.term() || at.ns == 0) return;
-    if (context_.leadership.before_transfer(e.index)) return;
     // Entries that are written at once are the parts of one checkpoint.
+    for (LogIndex part = e.index; context_.leadership.appended_at(part) == at; part = part.next())
+        if (context_.leadership.before_transfer(part)) return;
     if (e.term == checkpoint_term_ && at != checkpoint_at_) {
         context_.ledger.checked(PropertyId::Time7);
         const Duration passed = at - checkpoint_at_;
