@@ -88,11 +88,12 @@ public:
     }
 
     void check_part() {
+        const char* why = "a part gives no answer; repeat this with --from";
         // Without --lease, a target can add settings to those of the part.
-        if (!arguments_.lease.empty())
-            no_effect({"--want"}, "a part gives no answer; repeat this with --from");
-        no_effect({"--loss-cost", "--without-allowance", "--observed"},
-                  "a part gives no answer; repeat this with --from");
+        if (arguments_.lease.empty())
+            no_effect({"--loss-cost", "--without-allowance", "--observed"}, why);
+        else
+            no_effect({"--want", "--loss-cost", "--without-allowance", "--observed"}, why);
         if (!arguments_.emit.empty())
             notes_.emplace_back("--emit prints no settings for a part; repeat it with --from");
         if (arguments_.json.empty())
