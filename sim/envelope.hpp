@@ -163,15 +163,19 @@ struct Payload::Store {
     static std::string print(const std::byte* from) { return PayloadTraits<T>::print(at(from)); }
 };
 
+template <class T, class = void>
+inline constexpr bool is_encoded_payload = false;
+template <class T>
+inline constexpr bool is_encoded_payload<T, std::enable_if_t<PayloadTraits<T>::encoded>> = true;
+
 template <class T>
 inline constexpr PayloadOps Payload::ops_of = {
-    PayloadTraits<T>::name, fits<T>&& std::is_trivially_copyable_v<T>, &Store<T>::move,
-    &Store<T>::clone, &Store<T>::destroy, &Store<T>::encode, &Store<T>::decode, &Store<T>::print,
-    requires {requires PayloadTraits<T>::encoded;
-}  // namespace lockstep::sim
-,
-}
-;
+    PayloadTraits<T>::name, fits<T>&& std::is_trivially_copyable_v<T>,
+    &Store<T>::move,        &Store<T>::clone,
+    &Store<T>::destroy,     &Store<T>::encode,
+    &Store<T>::decode,      &Store<T>::print,
+    is_encoded_payload<T>,
+};
 
 template <class T>
 Payload Payload::make(T&& value) {
