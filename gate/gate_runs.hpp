@@ -35,7 +35,7 @@ struct GatePlan {
     /// known.toml names a cause, so the gate must find the cause of each failing run. It keeps time
     /// for that.
     bool causes_decide = false;
-    /// Like `swarm_seeds`, for each scenario of the adversary.
+    /// The most fresh seeds that each scenario of the adversary gets beyond `seeds`.
     std::uint64_t adversary_seeds = 0;
     /// The gate passes only after so many fresh runs of all swarms together, and of each scenario
     /// of the adversary, or after all planned ones. Zero: the corpus and `min_seeds` run first.

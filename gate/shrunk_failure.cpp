@@ -47,7 +47,7 @@ Outcome with_log(const scenario::Scenario& scenario, std::uint64_t seed, const O
     RunOptions logged;
     logged.keep_log = true;
     logged.keep_messages = true;
-    // A run that ends its process would end this one, too.
+    // A run that crashed must not be repeated in this process, which it would end.
     return is_fatal(outcome.end_detail) ? with_crash_log(scenario, outcome, logged)
                                         : run(scenario, seed, logged);
 }

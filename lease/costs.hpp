@@ -42,7 +42,7 @@ struct BreakEven {
     double loss_cost_s = 0;
     const SettingResult* rival = nullptr;
 };
-/// The stated costs of a lost lease between which a setting wins. Empty: there is no limit.
+/// The range of --loss-cost in which a setting is the best. An empty end means no limit.
 struct WinningRange {
     std::optional<BreakEven> from = {};
     std::optional<BreakEven> to = {};

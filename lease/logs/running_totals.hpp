@@ -22,7 +22,7 @@ public:
         Timed,    ///< events or samples
         Samples,  ///< of a metric
     };
-    /// `name` may show that the values are totals. `called` names them in messages.
+    /// `name` is the name in the input, which may reveal a running total. Messages use `called`.
     RunningTotals(const ReadOptions& options, Measure measure, const std::string& name,
                   std::string called, Rows rows);
 

@@ -6,7 +6,7 @@
 namespace lockstep::services::adversary {
 namespace {
 
-/// Far smaller than a real one, so that short logs have many.
+/// Bytes in a sector. Real sectors are larger, but then a power loss could not tear a short log.
 constexpr std::size_t sector = 64;
 
 }  // namespace
