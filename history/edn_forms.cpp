@@ -275,18 +275,39 @@ bool EdnForms::value(std::string_view text, Record& record) {
     return whole(fence.empty() ? ":value" : ":fence", text, UINT64_MAX, record.token.value);
 }
 
-/// A number in the :value of an acquire's call may name the lock. As a token, it would turn two
-/// locks into one with two holders.
 bool EdnForms::token(const Fields& fields, Record& record) {
-    if (record.op == Op::Acquire && record.kind == Kind::Call && record.lock.empty() &&
-        is_whole(fields.value))
-        return fail(fmt::format(
-            ":value: found {0}, but the call of an acquire cannot know its token; if {0} names the "
-            "lock, write :lock {0} in place of each such :value, and otherwise :value nil here",
-            excerpt(fields.value)));
+    if (record.op == Op::Acquire && !value_can_be_token(fields, record)) return false;
     if (!is_whole(fields.token)) return true;
     record.token.given = true;
     return whole(":token", fields.token, UINT64_MAX, record.token.value);
+}
+
+/// A number in the :value of an acquire's call is the token that Jepsen has copied from the answer,
+/// or it names the lock. Read as a token, a name would turn two locks into one with two holders.
+bool EdnForms::value_can_be_token(const Fields& fields, const Record& record) {
+    const bool unnamed = record.lock.empty();
+    if (record.kind == Kind::Call && unnamed && is_whole(fields.value)) {
+        if (first_number_.empty()) first_number_ = fields.value;
+        numbers_differ_ = numbers_differ_ || fields.value != first_number_;
+        numbered_.insert_or_assign(std::string(record.process), std::string(fields.value));
+        return true;
+    }
+    const auto call = numbered_.find(record.process);
+    if (call == numbered_.end()) return true;
+    const std::string number = std::move(call->second);
+    numbered_.erase(call);
+    if (record.kind != Kind::Ok || !unnamed) return true;
+    // A number that all calls share names at most one lock, so it can be ignored.
+    const bool repeated = fields.value == number;
+    const bool is_token =
+        is_whole(fields.token)
+            ? fields.token == number
+            : repeated || !record.token.given || fmt::format("{}", record.token.value) == number;
+    if (is_token || (!repeated && !numbers_differ_)) return true;
+    return fail(fmt::format(
+        "the call of this acquire has :value {0}, which is not its token; if {0} names the lock, "
+        "write :lock {0} in place of each such :value, and otherwise :value nil in the call",
+        excerpt(number)));
 }
 
 bool EdnForms::whole(std::string_view key, std::string_view text, std::uint64_t most,

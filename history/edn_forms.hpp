@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -51,6 +52,7 @@ private:
     bool kind_and_time(const Fields& fields, Record& record);
     bool value(std::string_view text, Record& record);
     bool token(const Fields& fields, Record& record);
+    bool value_can_be_token(const Fields& fields, const Record& record);
     bool whole(std::string_view key, std::string_view text, std::uint64_t most, std::uint64_t& out);
     bool fail(std::string message);
 
@@ -59,6 +61,10 @@ private:
     Maybe<std::uint64_t> index_;
     std::set<std::string, std::less<>> keyed_;  ///< processes whose open call has a key
     bool has_keys_ = false;
+    /// By process: the number in the :value of its open acquire.
+    std::map<std::string, std::string, std::less<>> numbered_;
+    std::string first_number_;
+    bool numbers_differ_ = false;
     Problem problem_;
 };
 

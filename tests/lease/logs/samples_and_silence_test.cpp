@@ -53,6 +53,11 @@ TEST_CASE("data: a service is down only while too few of its servers are up") {
     expect_outcomes({
         {range_answer(etcd, {"100111", "111001", "111111"}), ". 0h"},
         {range_answer(etcd, {"100011", "110001", "111111"}), "30 ."},
+        // Half of the servers are no majority.
+        {range_answer(etcd, {"100111", "111111"}), "30 ."},
+        {range_answer(etcd, {"100011", "110001", "111111", "111111"}), "30 ."},
+        {range_answer(etcd, {"100011", "110001", "111111", "111111", "111111"}), ". 0h"},
+        {range_answer(api, {"100111", "111111"}), ". 0h"},
         {range_answer(api, {"100011", "110001", "111111"}), ". 0h"},
         {range_answer(api, {"100011", "110001", "111011"}), "15 ."},
         // The second server replaces the first, and does not hide its outage.
@@ -131,6 +136,35 @@ TEST_CASE("data: a Jepsen history whose acquires name a number is refused, not m
                 .code == 0);
     CHECK(cases.lockstep_says("check two.edn").code == 0);
     CHECK(cases.lockstep_says("check one.edn").code == 1);
+}
+
+TEST_CASE("data: the number in the call of a Jepsen acquire may be its token") {
+    const lease_program::Cases cases;
+    using Turn = std::pair<const char*, const char*>;  // the ends of the call and of the answer
+    const auto code_of = [&cases](std::initializer_list<Turn> turns) {
+        std::string history;
+        int time = 0;
+        const auto add = [&](const char* type, const char* op, const char* value) {
+            history += fmt::format("{{:time {}, :process {}, :type :{}, :f :{}, :value {}}}\n",
+                                   time + 1, time / 4, type, op, value);
+            ++time;
+        };
+        for (const auto& [call, answer] : turns) {
+            add("invoke", "acquire", call);
+            add("ok", "acquire", answer);
+            add("invoke", "release", "nil");
+            add("ok", "release", "nil");
+        }
+        cases.write("history.edn", history);
+        return cases.lockstep_says("check history.edn").code;
+    };
+    CHECK(code_of({{"7", "7"}, {"8", "8"}}) == 0);
+    CHECK(code_of({{"8", "8"}, {"7", "7"}}) == 1);
+    CHECK(code_of({{"7", "7, :token 7"}, {"8", "nil, :token 8"}}) == 0);
+    CHECK(code_of({{"0", "7"}, {"0", "8"}}) == 0);
+    CHECK(code_of({{"7", "nil"}, {"8", "{:fence 8}"}}) == 0);
+    CHECK(code_of({{"1", "7"}, {"2", "8"}}) == 2);
+    CHECK(code_of({{"1", "1, :token 7"}, {"1", "1, :token 8"}}) == 2);
 }
 
 }  // namespace lockstep::test::meaning
