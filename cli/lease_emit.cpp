@@ -83,6 +83,12 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
         !(emitted && was_simulated(emitted.value().setting, setting) &&
           lease::support_of(*recommended, sweep, conclusions).is_full()))
         return only_a_sentence(fmt::format("Keep your current settings for {}.", system), true);
+    if (const std::string why = lease::why_not_emitted(*recommended, sweep, conclusions);
+        !why.empty())
+        return only_a_sentence(
+            fmt::format("No settings for {}, because {}. To insist, give --lease {}s{}.", system,
+                        why, lease::length_text(setting.lease), sweep.now ? " without --now" : ""),
+            false);
     if (is_far_from_best(*recommended, sweep, conclusions))
         return only_a_sentence(
             fmt::format("No settings for {}, because a lease outside your list is much better. "
@@ -114,7 +120,9 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
 std::vector<AnswerLine> plain_settings(const lease::Sweep& sweep,
                                        const lease::Conclusions& conclusions) {
     const lease::SettingResult* recommended = lease::recommended_setting(sweep, conclusions);
-    if (recommended == nullptr || conclusions.answer.keep_now) return {};
+    if (recommended == nullptr || conclusions.answer.keep_now ||
+        !lease::why_not_emitted(*recommended, sweep, conclusions).empty())
+        return {};
     const lease::Setting& s = recommended->setting;
     std::string text;
     if (s.system.empty())

@@ -120,12 +120,9 @@ Result<lease::Setting> base_setting(const LeaseArguments& arguments) {
     if (base.system != "kubernetes" || (!arguments.emit.empty() && arguments.emit != base.system))
         return Error{"--release-on-cancel is a setting of Kubernetes; add --preset kubernetes", "",
                      0, 0};
-    // The deadline has to fit into the lease twice. Frequent retries make the most of it.
-    const std::int64_t lease_s = base.lease.ns / seconds(1).ns;
-    base.name.clear();
+    if (!base.release_on_cancel) base.name.clear();
     base.release_on_cancel = true;
-    return lease::with_times(base, base.lease, milliseconds(450) * lease_s,
-                             milliseconds(70) * lease_s);
+    return base;
 }
 
 bool searches_leases(const LeaseArguments& arguments) {

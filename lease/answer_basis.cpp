@@ -3,6 +3,7 @@
 
 #include "lease/account.hpp"
 #include "lease/answer_parts.hpp"
+#include "lease/choice.hpp"
 #include "lease/plot_text.hpp"
 #include "lease/rate.hpp"
 #include "lease/statistics.hpp"
@@ -42,12 +43,26 @@ std::string prices_text(const Conclusions& conclusions) {
     const std::string loss =
         fmt::format("a loss costs {} ({}--loss-cost)", cost_text(prices.loss_cost_s),
                     prices.loss_cost_stated ? "" : "default of ");
+    if (conclusions.wants.empty() && !prices.deploys_stated)
+        return fmt::format("{}; {:.6g} crashes a month; no --deploys", loss,
+                           rate(prices.crashes_a_month));
     if (conclusions.wants.empty())
         return fmt::format("{}; {:.6g} crashes and {:.6g} deploys a month", loss,
                            rate(prices.crashes_a_month), rate(prices.deploys_a_month));
     return fmt::format("{:.6g} crashes a month; with targets, {}", rate(prices.crashes_a_month),
                        prices.loss_cost_s > 0 ? "deploys cost nothing; " + loss
                                               : "deploys and losses (--loss-cost) cost nothing");
+}
+
+/// Names the losses that weigh more in the choice than in the lost time.
+std::string weights_text(const Sweep& sweep, const Conclusions& conclusions) {
+    const Prices& prices = conclusions.answer.prices;
+    if (prices.loss_cost_s == 0) return "";
+    std::vector<std::string> parts;
+    if (!prices.loss_cost_stated) parts.emplace_back("known losses without --loss-cost");
+    if (Chooser(sweep, conclusions.wants, prices).has_little_data())
+        parts.emplace_back("unseen stops of a lease below 10 s");
+    return parts.empty() ? "" : joined(parts, " and ") + " count ten times";
 }
 
 /// Lists the inputs that do not come from files. The line with the prices has the other two.
@@ -65,10 +80,7 @@ std::string assumed_inputs_text(const Sweep& sweep, bool priced) {
 /// True if the answer rests on events as the simulation happened to count them.
 bool rests_on_counts(const Sweep& sweep, const std::vector<Want>& wants) {
     const auto is_counted = [](const Want& want) {
-        return want.metric->figure == &Figures::taken_over ||
-               want.metric->figure == &Figures::refused_writes ||
-               want.metric->figure == &Figures::double_belief ||
-               want.metric->figure == &Figures::without_holder;
+        return want.metric->figure == &Figures::without_holder;
     };
     return std::ranges::any_of(wants, is_counted) ||
            std::ranges::any_of(sweep.results,
@@ -125,6 +137,8 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
         lines.push_back(basis_line(
             "assumed", "unseen stops, fewer as the logs grow (--without-allowance leaves them out)",
             Rank::Detail));
+    if (std::string text = priced ? weights_text(sweep, conclusions) : ""; !text.empty())
+        lines.push_back(basis_line("assumed", std::move(text), Rank::Detail));
     for (const Input& input : sweep.inputs)
         if (input.measured)
             lines.push_back(basis_line("read", fmt::format("{}: {}", input.name, input.about),

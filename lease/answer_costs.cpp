@@ -78,6 +78,16 @@ public:
     /// Empty if the cost of a loss changes nothing, because of targets or for lack of a rival.
     std::string break_even() const {
         const Prices& prices = conclusions_.answer.prices;
+        std::string text = winning_range_text();
+        if (!prices.loss_cost_stated && range_.from &&
+            range_.from->loss_cost_s > prices.loss_cost_s)
+            text += " Without --loss-cost, a known loss counts ten times the default.";
+        return text;
+    }
+
+private:
+    std::string winning_range_text() const {
+        const Prices& prices = conclusions_.answer.prices;
         std::string wins = short_name(winner_) + " wins";
         if (better_unlisted(sweep_, conclusions_) != nullptr)
             wins = "In your list, " + wins;
@@ -101,9 +111,8 @@ public:
         return wins + " whatever a lost lease costs.";
     }
 
-private:
     double cost(const SettingResult& result) const {
-        return lost_time(result, conclusions_.answer.prices);
+        return lost_time(result, counted_prices(conclusions_.answer.prices));
     }
     bool is_now(const SettingResult& result) const { return sweep_.now && &result == &*sweep_.now; }
 
@@ -127,10 +136,9 @@ private:
                          });
         for (std::size_t i = 0; i < wanted.size() && (i < named || shown_.size() < 3); ++i) {
             const bool known = std::ranges::count(shown_, wanted[i]) > 0;
-            if (!known && !is_now(*wanted[i]) && (i < named || !is_like_now(*wanted[i])))
-                shown_.push_back(wanted[i]);
+            if (!known && !is_like_now(*wanted[i])) shown_.push_back(wanted[i]);
         }
-        if (sweep_.now && !is_now(winner_)) shown_.push_back(&*sweep_.now);
+        if (sweep_.now && !is_like_now(winner_)) shown_.push_back(&*sweep_.now);
         std::ranges::stable_sort(shown_, {}, [](const SettingResult* row) {
             return std::pair{row->setting.lease, row->setting.stops_working_after()};
         });
@@ -163,9 +171,10 @@ private:
         if (!conclusions_.answer.prices.loss_cost_stated &&
             other.figures.losses.value != winner_.figures.losses.value)
             return false;
-        const double own = chooser_.cost(chooser_.candidate(winner_));
-        return std::abs(chooser_.cost(chooser_.candidate(other)) - own) < 0.05 * own;
+        return is_close(chooser_.cost(chooser_.candidate(other)),
+                        chooser_.cost(chooser_.candidate(winner_)));
     }
+    static bool is_close(double other, double own) { return std::abs(other - own) < 0.05 * own; }
 
     std::string remark(const SettingResult& row) const {
         if (&row == &winner_) return is_now(row) ? "<- now, chosen" : "<- chosen";
@@ -180,7 +189,9 @@ private:
         if (!chooser_.allows(row)) return now + "too short";
         if (is_now(row)) return "<- now";
         if (&row == surviving_) return "shortest, no loss";
-        return is_too_close(row) ? "within chance" : "";
+        if (!is_too_close(row)) return "";
+        // The column of lost time leaves out the allowance.
+        return is_close(cost(row), cost(winner_)) ? "within chance" : "close, with unseen";
     }
 
     const SettingResult& winner_;
@@ -248,10 +259,11 @@ std::string lost_time_text(const SettingResult& result, const Prices& prices) {
     waits_only.loss_cost_s = 0;
     const double losses_s = result.figures.losses.value * prices.loss_cost_s;
     const std::string waits = cost_text(lost_time(result, waits_only));
+    const char* events = prices.deploys_a_month > 0 ? "crashes and deploys" : "crashes";
     if (losses_s == 0)
-        return fmt::format("Lost time: {} a month, all in waits after crashes and deploys.", waits);
-    return fmt::format("Lost time: {} a month, {} by lost leases and {} after crashes and deploys.",
-                       cost_text(lost_time(result, prices)), cost_text(losses_s), waits);
+        return fmt::format("Lost time: {} a month, all in waits after {}.", waits, events);
+    return fmt::format("Lost time: {} a month, {} by lost leases and {} after {}.",
+                       cost_text(lost_time(result, prices)), cost_text(losses_s), waits, events);
 }
 
 std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& conclusions) {
@@ -259,14 +271,13 @@ std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& co
     const SettingResult* listed = recommended_setting(sweep, conclusions);
     std::string text;
     if (better != nullptr) {
+        const Prices prices = counted_prices(conclusions.answer.prices);
         const char* why = conclusions.wants.empty() ? "Possible" : "Meets all targets";
         text = fmt::format(
             "{}, outside your list: {} (a month: {} losses, {} lost). Try --lease {:.0f}s.",
             listed != nullptr ? "Better" : why, setting_label(better->setting, sweep),
-            number_text(better->figures.losses.value),
-            cost_text(lost_time(*better, conclusions.answer.prices)),
+            number_text(better->figures.losses.value), cost_text(lost_time(*better, prices)),
             in_seconds(better->setting.lease));
-        const Prices& prices = conclusions.answer.prices;
         if (listed != nullptr && lost_time(*better, prices) > lost_time(*listed, prices) &&
             better->figures.losses.value >= listed->figures.losses.value)
             text += " It leaves more room for unseen stops.";

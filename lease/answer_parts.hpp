@@ -24,6 +24,8 @@ std::string setting_label(const Setting& setting, const Sweep& sweep);
 
 AnswerLine warning_line(std::string text, AnswerLine::Rank rank = AnswerLine::Rank::Warning);
 
+/// The answer for a log that may be one incident: what to use until more is known.
+std::vector<AnswerLine> incident_lines(const Input& input, const Sweep& sweep);
 /// Says why the inputs do not fully support the advice.
 std::vector<AnswerLine> support_lines(const Support& support, const Sweep& sweep,
                                       const Conclusions& conclusions);

@@ -1,6 +1,7 @@
 // The part of the answer that says how firm the advice is, and what would change it.
 #include "core/base/joined.hpp"
 
+#include "lease/allowance.hpp"
 #include "lease/answer_parts.hpp"
 #include "lease/choice.hpp"
 #include "lease/costs.hpp"
@@ -11,6 +12,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cmath>
 
 namespace lockstep::lease {
 namespace {
@@ -24,11 +26,21 @@ std::string open_ended_text(const Input& input) {
         seconds_text(in_seconds(input.longest)));
 }
 
-std::string little_data_text(const Support& support, const Sweep& sweep, bool keeps) {
+/// Names the step for which the data is too little.
+std::string_view step_in_doubt(const Sweep& sweep, const Conclusions& conclusions) {
+    if (!conclusions.answer.keep_now || !sweep.now) return "be sure";
+    return Chooser(sweep, conclusions.wants, conclusions.answer.prices)
+                   .leans_above(sweep.now->setting.lease)
+               ? "lengthen the lease"
+               : "shorten the lease";
+}
+
+std::string little_data_text(const Support& support, const Sweep& sweep,
+                             const Conclusions& conclusions) {
     std::string text = "No log is given, so the allowance for unseen stops decides.";
     if (support.short_log)
         text = fmt::format("Too little data to {}: a log covers only {}.",
-                           keeps ? "shorten the lease" : "be sure", rough_span(sweep.observed));
+                           step_in_doubt(sweep, conclusions), rough_span(sweep.observed));
     else if (sweep.observed.ns > 0)
         text = fmt::format("With {} of log, the allowance for unseen stops decides.",
                            rough_span(sweep.observed));
@@ -87,6 +99,34 @@ std::vector<AnswerLine> election_lines(const SettingResult& recommended, const S
 
 }  // namespace
 
+std::vector<AnswerLine> incident_lines(const Input& input, const Sweep& sweep) {
+    const bool keeps = sweep.now && why_now_is_unsafe(sweep).empty();
+    const std::string meanwhile = keeps ? "Keep " + setting_words(sweep.now->setting)
+                                        : "Start from the usual lease of 10 to 15 s";
+    const bool is_disk = input.name == "disk";
+    std::vector<AnswerLine> lines{
+        {AnswerLine::Kind::Headline, fmt::format("Too little data to choose. {}.", meanwhile),
+         harness::Tone::Warn},
+        {AnswerLine::Kind::Doubt,
+         fmt::format("The log of {} covers only {}. It may show one incident, so it gives no rate. "
+                     "A log of {} would settle it.",
+                     is_disk ? "syncs" : input.name, rough_span(input.observed),
+                     rough_span(telling_log)),
+         harness::Tone::Warn}};
+    lines.push_back(
+        {AnswerLine::Kind::Plain,
+         costs_leases(input)
+             ? fmt::format(
+                   "To survive such an incident, add --want 'outage survived > {1:.0f}s'. Or "
+                   "state a rate in place of the log, such as --{0} '1/month x {1:.0f}s'.",
+                   is_disk ? "outages" : input.name, std::ceil(in_seconds(input.longest)))
+             : fmt::format("Or state a rate in place of the log, such as --{} 1/week.",
+                           input.name)});
+    if (const std::string why = why_now_is_unsafe(sweep); !why.empty())
+        lines.push_back(warning_line(fmt::format("Your current setting is not safe: {}.", why)));
+    return lines;
+}
+
 std::vector<AnswerLine> support_lines(const Support& support, const Sweep& sweep,
                                       const Conclusions& conclusions) {
     std::vector<AnswerLine> lines;
@@ -97,7 +137,11 @@ std::vector<AnswerLine> support_lines(const Support& support, const Sweep& sweep
         add(AnswerLine::Kind::Doubt, open_ended_text(*support.open_ended));
     else if (support.short_log || support.allowance_decides)
         add(support.short_log ? AnswerLine::Kind::Doubt : AnswerLine::Kind::Plain,
-            little_data_text(support, sweep, conclusions.answer.keep_now));
+            little_data_text(support, sweep, conclusions));
+    if (support.without_rate != nullptr)
+        add(AnswerLine::Kind::Plain,
+            "Its long pauses may be one incident. The figures assume that they go on at this "
+            "rate.");
     if (support.ignores_outages && sweep.now)
         add(AnswerLine::Kind::Plain,
             fmt::format(

@@ -96,6 +96,11 @@ private:
             return refuse(
                 "No pauses or outages are known, so there is nothing to compare. Add --pauses, "
                 "--outages, --partitions or --failovers.");
+        if (const Prices& prices = conclusions_.answer.prices;
+            lacks_rate(sweep_, conclusions_.wants, prices)) {
+            add(incident_lines(*input_without_rate(sweep_, conclusions_.wants, prices), sweep_));
+            return false;
+        }
         if (conclusions_.answer.ended_too_early)
             return refuse(
                 "No recommendation: --budget ended the simulation before it could show how often "
@@ -137,7 +142,7 @@ private:
     /// "; the longest in the data took 24.1 s"
     std::string longest_outage() const {
         for (const Input& input : sweep_.inputs)
-            if (input.name == "outages" && input.measured)
+            if (input.name == "outages" && input.count > 0)
                 return fmt::format("; the longest in the data took {}",
                                    seconds_text(static_cast<double>(input.longest.ns) / 1e9));
         return "";
@@ -163,6 +168,11 @@ private:
             line(
                 "The logs contain more pauses or outages than the holder had. They may come from "
                 "another machine, from a worse time, or from another process.");
+        if (static_cast<double>(conclusions_.observed->losses) < checked.least &&
+            sweep_.now->setting.deadline_grace.ns > 0)
+            line(
+                "This library also survives a pause beyond its deadline, until the lease ends. The "
+                "model counts a loss.");
         tell_harms(*sweep_.now, "cost the lease, according to your logs");
     }
 
@@ -197,8 +207,7 @@ private:
                            : sweep_.now                 ? "Change to "
                                                         : "Use ";
         // One setting without targets is described, not chosen.
-        if (sweep_.results.size() == 1 && !sweep_.now && conclusions_.wants.empty())
-            verb = "You asked about ";
+        if (is_only_described(sweep_) && conclusions_.wants.empty()) verb = "You asked about ";
         return verb + setting_words(of.setting) + ".";
     }
 
@@ -211,7 +220,7 @@ private:
         add(support_lines(support, sweep_, conclusions_));
         line(expected_losses_text(of, sweep_, unseen));
         if (conclusions_.wants.empty() && support.open_ended == nullptr)
-            line(lost_time_text(of, prices));
+            line(lost_time_text(of, counted_prices(prices)));
         add(unlisted_lines(sweep_, conclusions_));
         for (const Want& want : conclusions_.wants)
             line(verdict(want, judge(want, f, sweep_.observed)), Kind::Want);

@@ -13,11 +13,10 @@ namespace {
 
 /// How much too low the default cost of a loss may be, and the allowance with little data.
 constexpr double may_be_off_by = 10;
-/// With little data, a shorter lease than this needs evidence.
-constexpr Duration shortest_usual_lease = seconds(10);
-/// A change must save this share of today's cost, or half of it if only the allowance speaks for
-/// it.
+/// A change must save this share of today's cost.
 constexpr double least_saving = 0.1;
+/// The share for a change that rests only on the allowance, or on what a short log lacks.
+constexpr double least_doubtful_saving = 0.5;
 /// Monthly losses that differ by less are equal.
 constexpr double equal_losses = 1e-3;
 
@@ -85,8 +84,12 @@ bool Chooser::allows(const SettingResult& result) const {
 
 double Chooser::cost(const Candidate& one) const {
     const bool is_daring = little_data_ && one.result->setting.lease < shortest_usual_lease;
+    // A target for outages makes losses free, but is no evidence for such a short lease.
+    const double daring_cost = prices_.loss_cost_stated || limits_losses(*wants_)
+                                   ? prices_.loss_cost_s
+                                   : default_loss_cost_s;
     return counted_waits(one, prices_) + one.losses * known_loss_cost(prices_) +
-           one.unseen * (is_daring ? may_be_off_by : 1) * prices_.loss_cost_s;
+           one.unseen * (is_daring ? may_be_off_by * daring_cost : prices_.loss_cost_s);
 }
 
 bool Chooser::is_worth_change(const Candidate& from, const Candidate& to) const {
@@ -94,17 +97,24 @@ bool Chooser::is_worth_change(const Candidate& from, const Candidate& to) const 
         counted_waits(from, prices_) + (from.losses + from.unseen) * prices_.loss_cost_s;
     if (limits_losses(*wants_)) return cost(from) - cost(to) > least_saving * today;
     const double more = to.losses - from.losses;
-    const double more_unseen = to.unseen - from.unseen;
+    const bool is_quicker = counted_waits(to, prices_) < counted_waits(from, prices_);
+    // With little data, the allowance is a guess. It may speak against a change. It speaks for one
+    // only if that survives more known stops, or lengthens an unusually short lease.
+    const bool allowance_may_gain =
+        !little_data_ || more < -equal_losses ||
+        (!is_quicker && from.result->setting.lease < shortest_usual_lease);
+    const double more_unseen =
+        allowance_may_gain ? to.unseen - from.unseen : std::max(to.unseen - from.unseen, 0.0);
     // The count in a log varies by chance, with its square root.
     const double months = in_months(sweep_->observed);
     const double events = std::abs(to.logged - from.logged) * months;
     const double chance = months > 0 ? events / std::sqrt(std::max(events, 1.0)) / months : 0;
     Prices prices = prices_;
-    if (more <= equal_losses && counted_waits(to, prices) >= counted_waits(from, prices)) {
+    if (more <= equal_losses && !is_quicker) {
         const double saved = counted_waits(from, prices) - counted_waits(to, prices) -
                              (more + 0.8 * chance) * known_loss_cost(prices) -
                              more_unseen * prices.loss_cost_s;
-        return saved > (more < -equal_losses ? least_saving : 0.5) * today;
+        return saved > (more < -equal_losses ? least_saving : least_doubtful_saving) * today;
     }
     // The change takes a risk. Unless a long log shows that it loses no more, only what the user
     // has stated may pay for it.
@@ -112,10 +122,11 @@ bool Chooser::is_worth_change(const Candidate& from, const Candidate& to) const 
         if (!prices.crashes_stated) prices.crashes_a_month = 0;
         prices.loss_cost_s = known_loss_cost(prices);
     }
-    const double risk =
-        more + (more > 0 ? 2 * chance : 0) + more_unseen * (little_data_ ? may_be_off_by : 1);
+    const double risk = more + (more > 0 ? 2 : 0.8) * chance +
+                        more_unseen * (little_data_ && more_unseen > 0 ? may_be_off_by : 1);
+    const bool rests_on_short_log = little_data_ && months > 0 && more >= -equal_losses;
     return counted_waits(from, prices) - counted_waits(to, prices) - risk * prices.loss_cost_s >
-           least_saving * today;
+           (rests_on_short_log ? least_doubtful_saving : least_saving) * today;
 }
 
 const Candidate* Chooser::cheapest(const Candidate* instead_of) const {
@@ -141,6 +152,11 @@ const SettingResult* Chooser::winner() const {
     return now_ && cheapest(&*now_) == nullptr ? now_->result : best_listed();
 }
 
+bool Chooser::leans_above(Duration lease) const {
+    const Candidate* best = cheapest(nullptr);
+    return best != nullptr && best->result->setting.lease > lease;
+}
+
 bool Chooser::allowance_decides() const {
     constexpr double far_more = 1.5;
     const Candidate* chosen = cheapest(nullptr);
@@ -152,6 +168,25 @@ bool Chooser::allowance_decides() const {
     return std::ranges::any_of(listed_, [&](const Candidate& one) {
         return as_seen(one) * far_more + equal_within_s < as_seen(*chosen);
     });
+}
+
+const Input* input_without_rate(const Sweep& sweep, const std::vector<Want>& wants,
+                                const Prices& prices) {
+    if (!prices.allowance || is_only_described(sweep)) return nullptr;
+    const Input* found = nullptr;
+    for (const Input& input : sweep.inputs) {
+        const bool is_wanted = costs_leases(input) && input.name != "pauses" &&
+                               input.longest <= outage_to_survive(wants);
+        if (may_be_one_incident(input) && !is_wanted &&
+            (found == nullptr || found->name == "pauses"))
+            found = &input;
+    }
+    return found;
+}
+
+bool lacks_rate(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices) {
+    const Input* input = input_without_rate(sweep, wants, prices);
+    return input != nullptr && input->name != "pauses";
 }
 
 bool limits_losses(const std::vector<Want>& wants) {

@@ -48,6 +48,8 @@ public:
     const SettingResult* best_listed() const;
     /// Returns best_listed(), or today's setting if that should stay.
     const SettingResult* winner() const;
+    /// True if the cheapest listed setting has a longer lease than this.
+    bool leans_above(Duration lease) const;
     /// True if the cheapest listed setting would cost far more than another, without the allowance.
     bool allowance_decides() const;
 
@@ -63,6 +65,14 @@ private:
     std::vector<Candidate> listed_;  ///< only those that are allowed
     std::optional<Candidate> now_;
 };
+
+/// Returns a log that may be one incident, and whose rate would decide the choice, or null. Any
+/// other input comes before the pauses.
+const Input* input_without_rate(const Sweep& sweep, const std::vector<Want>& wants,
+                                const Prices& prices);
+/// True if no setting may be chosen because of that input. Long pauses come back with the load of
+/// the process, so a lease has to survive them at any rate.
+bool lacks_rate(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices);
 
 /// True if a target says how many losses are acceptable.
 bool limits_losses(const std::vector<Want>& wants);

@@ -25,6 +25,11 @@ Prices prices_for(const Sweep& sweep, const std::vector<Want>& wants,
             !sweep.deploys_by_default};
 }
 
+Prices counted_prices(Prices prices) {
+    if (!prices.deploys_stated) prices.deploys_a_month = 0;
+    return prices;
+}
+
 double deploy_wait(const SettingResult& result) {
     // Without a release, a deploy is like a crash, and the simulation measures far more crashes.
     return releases_at_exit(result.setting) ? result.figures.release_p50.value
@@ -58,12 +63,17 @@ std::vector<const SettingResult*> contenders(const Sweep& sweep, const std::vect
     return all;
 }
 
+bool is_only_described(const Sweep& sweep) {
+    return sweep.results.size() == 1 && !sweep.now;
+}
+
 bool has_trouble(const Sweep& sweep, const std::vector<Want>& wants) {
     return says_something(sweep) || outage_to_survive(wants).ns > 0;
 }
 
 bool advice_is_barred(const Sweep& sweep, const Conclusions& conclusions) {
     return sweep.shards > 1 || !has_trouble(sweep, conclusions.wants) || withholds_advice(sweep) ||
+           lacks_rate(sweep, conclusions.wants, conclusions.answer.prices) ||
            (conclusions.checked && !conclusions.checked->consistent);
 }
 

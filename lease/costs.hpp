@@ -18,6 +18,9 @@ inline constexpr double equal_within_s = 0.1;
 Prices prices_for(const Sweep& sweep, const std::vector<Want>& wants,
                   std::optional<double> loss_cost_s);
 
+/// Returns the prices without the deploys that are only a default. The choice ignores those.
+Prices counted_prices(Prices prices);
+
 /// Returns the seconds from a deploy until the next client holds the lock.
 double deploy_wait(const SettingResult& result);
 /// Returns the seconds that the setting loses in a month, by lost leases and by waits.
@@ -30,6 +33,8 @@ std::string why_now_is_unsafe(const Sweep& sweep);
 /// Returns the settings that may be recommended: those of the user's list, and then today's.
 std::vector<const SettingResult*> contenders(const Sweep& sweep, const std::vector<Want>& wants);
 
+/// True if the user has given one setting, so that there is nothing to choose.
+bool is_only_described(const Sweep& sweep);
 /// True if an input or a target names something that the lease has to survive.
 bool has_trouble(const Sweep& sweep, const std::vector<Want>& wants);
 /// True if the data or the observed losses rule out any advice, whatever the costs are.

@@ -26,6 +26,12 @@ std::string go_text(Duration d) {
 /// client-go tries to release for up to renewDeadline before it cancels the leader's context.
 std::string release_advice(const Setting& s) {
     const std::string works = harness::span_text(s.believes_for() + s.deadline);
+    if (s.accepts_slow_release)
+        return fmt::format(
+            "ReleaseOnCancel is on, as always in library-go. If its requests hang, a cut-off "
+            "leader "
+            "works for up to {}.",
+            works);
     if (s.release_on_cancel)
         return fmt::format(
             "Turn ReleaseOnCancel on, and end your work before you cancel the context. A cut-off "
@@ -53,6 +59,7 @@ Result<Emitted> kubernetes(const Setting& setting) {
         Setting safe =
             with_times(defaults_of(systems::kubernetes, lease), lease, asked, down(every));
         safe.release_on_cancel = setting.release_on_cancel;
+        safe.accepts_slow_release = setting.accepts_slow_release;
         safe.deadline = std::min(asked, down(longest_safe_deadline(safe)));
         return safe;
     };
@@ -71,7 +78,7 @@ Result<Emitted> kubernetes(const Setting& setting) {
             "renewDeadline is {} instead of {}, because client-go starts it one retryPeriod after "
             "the last renewal{}.",
             harness::span_text(s.deadline), harness::span_text(asked),
-            s.release_on_cancel ? ", and then tries to release for as long" : ""));
+            needs_room_for_release(s) ? ", and then tries to release for as long" : ""));
     if (s.deadline.ns <= 0 || s.renew_every.ns <= 0)
         return Error{
             fmt::format("--emit kubernetes: a lease of {} is too short; expected leaseDuration > "

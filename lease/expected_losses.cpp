@@ -1,5 +1,6 @@
 #include "lease/expected_losses.hpp"
 
+#include "lease/loss_effects.hpp"
 #include "lease/occurrences.hpp"
 #include "lease/statistics.hpp"
 #include "lease/tolerance.hpp"
@@ -44,7 +45,7 @@ struct LoggedLosses {
 
 /// Stops that are at most `bridged` apart count as one, because no renewal fits between them.
 LoggedLosses losses_in_order(const std::vector<data::Point>& points, const Tolerance& tolerance,
-                             Duration bridged) {
+                             Duration bridged, FatalStops& fatal) {
     constexpr std::int64_t hour_ns = seconds(3'600).ns;
     LoggedLosses losses;
     double in_hour = 0;  // the stops of one hour may have one cause
@@ -53,46 +54,77 @@ LoggedLosses losses_in_order(const std::vector<data::Point>& points, const Toler
         Duration until = from;
         for (; i < points.size() && points[i].at <= until + bridged; ++i)
             until = std::max(until, points[i].at + points[i].length);
-        in_hour += tolerance.chance(in_seconds(until - from));
+        const double chance = tolerance.chance(in_seconds(until - from));
+        fatal.add(in_seconds(until - from), chance);
+        in_hour += chance;
         if (i == points.size() || points[i].at.ns / hour_ns != from.ns / hour_ns)
             losses.add(std::exchange(in_hour, 0));
     }
     return losses;
 }
 
-LoggedLosses losses_in(const data::Series& series, const Tolerance& tolerance, Duration bridged) {
+/// Adds `count` stops whose lengths are evenly spread over a range.
+void add_range(FatalStops& fatal, const Tolerance& tolerance, double shortest, double longest,
+               double count) {
+    const int slices = longest > shortest ? 64 : 1;
+    const double width = (longest - shortest) / slices;
+    for (int i = 0; i < slices; ++i) {
+        const double from = shortest + width * i;
+        fatal.add(from + width / 2, tolerance.chance(from, from + width) * count / slices);
+    }
+}
+
+LoggedLosses losses_in(const data::Series& series, const Tolerance& tolerance, Duration bridged,
+                       FatalStops& fatal) {
     if (series.timed && !series.points.empty())
-        return losses_in_order(series.points, tolerance, bridged);
+        return losses_in_order(series.points, tolerance, bridged, fatal);
     LoggedLosses losses;
-    for (const data::Point& point : series.points)
-        losses.add(tolerance.chance(in_seconds(point.length)));
+    for (const data::Point& point : series.points) {
+        const double chance = tolerance.chance(in_seconds(point.length));
+        fatal.add(in_seconds(point.length), chance);
+        losses.add(chance);
+    }
     for (const data::Bucket& bucket : series.buckets) {
         if (bucket.count == 0) continue;
         const bool open = bucket.up_to == Duration::max();
-        const double chance = tolerance.chance(in_seconds(bucket.above),
-                                               in_seconds(open ? bucket.above : bucket.up_to));
+        const double longest = in_seconds(open ? bucket.above : bucket.up_to);
+        const double chance = tolerance.chance(in_seconds(bucket.above), longest);
+        add_range(fatal, tolerance, in_seconds(bucket.above), longest,
+                  static_cast<double>(bucket.count));
         losses.add(chance, static_cast<double>(bucket.count));
         if (open) losses.open += (1 - chance) * static_cast<double>(bucket.count);
     }
     return losses;
 }
 
+/// The effects of the losses of a month.
+struct MonthlyEffects {
+    LossEffects assumed;
+    LossEffects logged;
+};
+
 /// Returns the losses a month by all kinds of stops. Its simulation interval is not set.
-Figure losses_by_stops(const Setting& setting, const Conditions& world) {
+Figure losses_by_stops(const Setting& setting, const Conditions& world, MonthlyEffects& effects) {
     const Duration answer = usual_answer(world);
     double assumed = 0;
     LoggedLosses logged{.largest = 0};
     for (const auto& [kind, source] : stop_sources(world)) {
         const Tolerance tolerance(setting, kind, world.drift, answer);
         const data::Series& series = source->series;
+        FatalStops fatal(setting, kind);
         if (series.observed.ns <= 0) {
+            add_range(fatal, tolerance, in_seconds(source->shortest), in_seconds(source->longest),
+                      source->per_day * 30);
+            effects.assumed.add(fatal.effects(world, answer), 1);
             assumed += source->per_day * 30 *
                        tolerance.chance(in_seconds(source->shortest), in_seconds(source->longest));
             continue;
         }
         const LoggedLosses losses = losses_in(
-            series, tolerance, kind == Harm::Kind::Pause ? answer : setting.retry_every / 2);
+            series, tolerance, kind == Harm::Kind::Pause ? answer : setting.retry_every / 2, fatal);
         const double months = in_months(series.observed);
+        (source->rate_assumed ? effects.assumed : effects.logged)
+            .add(fatal.effects(world, answer), 1 / months);
         logged.open += losses.open / months;
         if (source->rate_assumed) {
             assumed += losses.sum / months;
@@ -119,6 +151,30 @@ void replace_losses(Figures& figures, const Figure& losses) {
     figures.losses = losses;
 }
 
+/// Returns the figure of one effect. Its intervals follow those of the losses. A loss that was not
+/// seen has the effect `unseen`, or the mean one if that is more.
+Figure effect_figure(const Figure& losses, double assumed, double logged, double unseen) {
+    const double value = assumed + logged;
+    const double logged_losses = losses.value - losses.assumed;
+    const double per_loss = logged > 0 && logged_losses > 0 ? logged / logged_losses : 0;
+    const auto widened = [&](const Interval& of_losses) {
+        return Interval{std::max(value - (losses.value - of_losses.low) * per_loss, 0.0),
+                        value + (of_losses.high - losses.value) * std::max(per_loss, unseen)};
+    };
+    return {value, widened(losses.simulation), widened(losses.data), assumed};
+}
+
+void replace_effects(SettingResult& result, const MonthlyEffects& effects) {
+    Figures& f = result.figures;
+    const auto& [assumed, logged] = effects;
+    f.taken_over = effect_figure(f.losses, assumed.taken_over, logged.taken_over, 1);
+    f.refused_writes = effect_figure(f.losses, assumed.refused_writes, logged.refused_writes, 1);
+    constexpr double months_a_year = 365.0 / 30;
+    f.double_belief = effect_figure(f.losses, assumed.double_belief_s * months_a_year,
+                                    logged.double_belief_s * months_a_year,
+                                    in_seconds(result.setting.lease) * months_a_year);
+}
+
 }  // namespace
 
 void expect_losses(SettingResult& result, const RawResult& raw, const Conditions& conditions) {
@@ -126,7 +182,8 @@ void expect_losses(SettingResult& result, const RawResult& raw, const Conditions
     const double months = in_months(result.simulated);
     const auto slow = static_cast<std::uint64_t>(
         std::ranges::count(raw.losses, Harm::Kind::RoundTrip, &Loss::kind));
-    Figure losses = losses_by_stops(setting, conditions);
+    MonthlyEffects effects;
+    Figure losses = losses_by_stops(setting, conditions, effects);
     result.counted_losses = result.figures.losses;
     // By chance, a count exceeds this in less than one of 1,000 simulations.
     const double explained = losses.value * months + 4 * std::sqrt(losses.value * months) + 1;
@@ -138,6 +195,9 @@ void expect_losses(SettingResult& result, const RawResult& raw, const Conditions
     for (double* part : {&losses.value, &losses.data.low, &losses.data.high, &losses.assumed})
         *part += static_cast<double>(slow) / months;
     replace_losses(result.figures, losses);
+    for (const Loss& loss : raw.losses)
+        if (loss.kind == Harm::Kind::RoundTrip) effects.assumed.add(loss, 1 / months);
+    replace_effects(result, effects);
 }
 
 void use_counted_losses(SettingResult& result) {

@@ -7,13 +7,14 @@ namespace lockstep::lease {
 
 /// Replaces the losses that the simulation counted by their expected number, so that the seed does
 /// not decide. Each event counts at its rate, and at every phase of the renewals (tolerance.hpp).
+/// Takeovers, refused writes and double belief follow from these losses (loss_effects.hpp).
 /// Losses by slow answers stay as counted. Call it after fill_in().
 ///
 /// Changes nothing if the simulation lost far more leases than single events explain, as it does
 /// when many short outages hit one attempt after the other.
 void expect_losses(SettingResult& result, const RawResult& raw, const Conditions& conditions);
 
-/// Undoes expect_losses().
+/// Puts the counted losses back.
 void use_counted_losses(SettingResult& result);
 
 }  // namespace lockstep::lease

@@ -339,6 +339,10 @@ void Model::on_renewal_sent() {
 void Model::on_renewal_answered(LocalTime deadline) {
     if (unaware_until_ > touched_) {
         touch();
+        // client-go's release trusts its cached record, and so it frees the next leader's lease.
+        // That leader may then be replaced, and works on until its own deadline.
+        if (setting_.release_on_cancel && world_.now() < unaware_until_ && next_has_ && losing_)
+            count_unaware_work(setting_.deadline);
         unaware_until_ = {};
     }
     const LocalTime sent = deadline - setting_.believes_for();

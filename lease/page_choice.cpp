@@ -36,6 +36,12 @@ std::string rate_field(std::string_view id, std::string_view label, double a_mon
         id, label, a_month);
 }
 
+bool repeats_now(Setting setting, const Sweep& sweep) {
+    if (!sweep.now) return false;
+    setting.name = sweep.now->setting.name;
+    return setting == sweep.now->setting;
+}
+
 std::string lost_time_row(const SettingResult& result, std::string_view kind,
                           const Chooser& chooser, const Sweep& sweep,
                           const Conclusions& conclusions) {
@@ -60,7 +66,7 @@ std::string lost_time_row(const SettingResult& result, std::string_view kind,
         data, &result == recommended_setting(sweep, conclusions) ? R"( class="winner")" : "",
         unlisted && &result != better_unlisted(sweep, conclusions) ? R"( hidden="")" : "",
         escaped(setting_label(result.setting, sweep)),
-        cost_text(lost_time(result, conclusions.answer.prices)), remark);
+        cost_text(lost_time(result, counted_prices(conclusions.answer.prices))), remark);
 }
 
 }  // namespace
@@ -99,7 +105,10 @@ std::string lost_time_figure(const Sweep& sweep, const Conclusions& conclusions)
     if (recommended_setting(sweep, conclusions) == nullptr) return "";
     std::vector<std::pair<const SettingResult*, std::string_view>> rows;
     rows.reserve(sweep.results.size() + 1 + sweep.unlisted.size());
-    for (const SettingResult& result : sweep.results) rows.emplace_back(&result, "listed");
+    const SettingResult* winner = recommended_setting(sweep, conclusions);
+    for (const SettingResult& result : sweep.results)
+        if (&result == winner || !repeats_now(result.setting, sweep))
+            rows.emplace_back(&result, "listed");
     if (sweep.now) rows.emplace_back(&*sweep.now, "now");
     for (const SettingResult& result : sweep.unlisted)
         if (!was_cut_short(result, sweep)) rows.emplace_back(&result, "unlisted");
@@ -116,7 +125,7 @@ std::string lost_time_figure(const Sweep& sweep, const Conclusions& conclusions)
 <figcaption>The shortest bar need not win: a default never speaks for more losses, and a change needs evidence. The strong part of a bar is the waits after crashes{}. The pale part is the lost leases. The hatched part is the allowance for unseen stops, which the figure leaves out. Bars end at four times that of the chosen setting. A setting is ruled out if it may not survive an election of the service{}.</figcaption>
 </figure>
 )",
-        body, conclusions.wants.empty() ? " and deploys" : "",
+        body, conclusions.wants.empty() ? ", and after deploys if you give their rate" : "",
         conclusions.wants.empty() ? "" : ", or may miss a target");
 }
 

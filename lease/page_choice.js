@@ -10,7 +10,10 @@
   const months = Number(form.dataset.months);
   const tie = hasTargets ? 0 : 0.1;
   const mayBeOffBy = 10;
+  const defaultLossCost = 600;
+  const shortestUsualLease = 10;
   const leastSaving = 0.1;
+  const leastDoubtfulSaving = 0.5;
   const equalLosses = 1e-3;
   const settings = [...document.querySelectorAll('#lost-time tr')].map((row) => ({
     row,
@@ -53,28 +56,32 @@
   }
 
   const waits = (s, prices) => s.crash * prices.crashes + s.deploy * prices.deploys;
-  const lostTime = (s, prices) => waits(s, prices) + s.losses * prices.loss;
   const countedWaits = (s, prices) => waits(s, prices.deploysStated ? prices : { ...prices, deploys: 0 });
+  const lostTime = (s, prices) => countedWaits(s, prices) + s.losses * prices.loss;
   const knownLossCost = (prices) => prices.loss * (prices.lossStated ? 1 : mayBeOffBy);
+  const daringCost = (prices) => (prices.lossStated || flag('limitsLosses') ? prices.loss : defaultLossCost);
   const cost = (s, prices) => countedWaits(s, prices) + s.losses * knownLossCost(prices) +
-    s.unseen * (littleData && s.lease < 10 ? mayBeOffBy : 1) * prices.loss;
+    s.unseen * (littleData && s.lease < shortestUsualLease ? mayBeOffBy * daringCost(prices) : prices.loss);
 
   function isWorthChange(from, to, prices) {
     const today = countedWaits(from, prices) + (from.losses + from.unseen) * prices.loss;
     if (flag('limitsLosses')) return cost(from, prices) - cost(to, prices) > leastSaving * today;
     const more = to.losses - from.losses;
-    const moreUnseen = to.unseen - from.unseen;
+    const isQuicker = countedWaits(to, prices) < countedWaits(from, prices);
+    const allowanceMayGain = !littleData || more < -equalLosses || (!isQuicker && from.lease < shortestUsualLease);
+    const moreUnseen = Math.max(to.unseen - from.unseen, allowanceMayGain ? -Infinity : 0);
     const events = Math.abs(to.logged - from.logged) * months;
     const chance = months > 0 ? events / Math.sqrt(Math.max(events, 1)) / months : 0;
     const lessWaiting = (at) => countedWaits(from, at) - countedWaits(to, at);
-    if (more <= equalLosses && lessWaiting(prices) <= 0) {
+    if (more <= equalLosses && !isQuicker) {
       const saved = lessWaiting(prices) - (more + 0.8 * chance) * knownLossCost(prices) - moreUnseen * prices.loss;
-      return saved > (more < -equalLosses ? leastSaving : 0.5) * today;
+      return saved > (more < -equalLosses ? leastSaving : leastDoubtfulSaving) * today;
     }
     const stated = more > equalLosses || littleData
       ? { ...prices, crashes: prices.crashesStated ? prices.crashes : 0, loss: knownLossCost(prices) } : prices;
-    const risk = more + (more > 0 ? 2 * chance : 0) + moreUnseen * (littleData ? mayBeOffBy : 1);
-    return lessWaiting(stated) - risk * stated.loss > leastSaving * today;
+    const risk = more + (more > 0 ? 2 : 0.8) * chance + moreUnseen * (littleData && moreUnseen > 0 ? mayBeOffBy : 1);
+    const restsOnShortLog = littleData && months > 0 && more >= -equalLosses;
+    return lessWaiting(stated) - risk * stated.loss > (restsOnShortLog ? leastDoubtfulSaving : leastSaving) * today;
   }
 
   const beats = (s, best, prices) => {
@@ -99,13 +106,14 @@
   // Returns why the inputs do not support the choice, or an empty text.
   function doubtText(winner, prices) {
     const atAnyPrice = box.querySelector('.as-simulated .doubt');
-    if (atAnyPrice) return atAnyPrice.textContent.replace(/ A log of .*/, '').replace('shorten the lease', 'be sure');
+    if (atAnyPrice) return atAnyPrice.textContent.replace(/ A log of .*/, '').replace(/(shorten|lengthen) the lease/, 'be sure');
     if (!flag('knowsOutages') && settings.some((s) => s.kind === 'now' && s.lease > winner.lease)) {
       return 'No input says which outages the lease has to survive. Before you shorten it, give --outages.';
     }
     if (flag('limitsLosses')) return '';
-    const favoured = choose({ ...prices, lossStated: true, crashesStated: true, deploysStated: true });
-    if (lostTime(favoured, prices) < 0.8 * lostTime(winner, prices)) {
+    const allStated = { ...prices, lossStated: true, crashesStated: true, deploysStated: true };
+    const favoured = choose(allStated);
+    if (lostTime(favoured, allStated) < 0.8 * lostTime(winner, allStated)) {
       return `Only the defaults that you have not changed speak for ${favoured.name}.`;
     }
     const best = cheapest(allowed('listed'), prices);
@@ -129,7 +137,7 @@
         if (winnerAt(middle) === winner) inside = middle;
         else outside = middle;
       }
-      return { at: costText(inside), name: winnerAt(outside).name };
+      return { seconds: inside, at: costText(inside), name: winnerAt(outside).name };
     }
     let start = prices.loss;
     for (; winnerAt(start) !== winner; start = Math.max(start, least) * 1.25) if (start > most) return [];
@@ -140,8 +148,10 @@
     const [from, to] = flag('openEnded') ? [] : winningRange(winner, prices);
     const withoutDeploys = !prices.deploysStated && prices.deploys * winner.deploy > 1;
     const wins = `${better ? 'In your list, ' : withoutDeploys ? 'Without deploys, ' : ''}${winner.name} wins if a lost lease costs`;
-    if (from && to) return `${wins} ${from.at} to ${to.at}. Just below, ${from.name} wins; just above, ${to.name}.`;
-    if (from) return `${wins} more than ${from.at}. Just below that, ${from.name} wins.`;
+    const weight = from && !prices.lossStated && from.seconds > prices.loss
+      ? ' Without --loss-cost, a known loss counts ten times the default.' : '';
+    if (from && to) return `${wins} ${from.at} to ${to.at}. Just below, ${from.name} wins; just above, ${to.name}.${weight}`;
+    if (from) return `${wins} more than ${from.at}. Just below that, ${from.name} wins.${weight}`;
     return to ? `${wins} less than ${to.at}. Just above that, ${to.name} wins.` : '';
   }
 
@@ -150,7 +160,7 @@
     for (const s of settings) {
       s.row.querySelector('.cost').textContent = costText(lostTime(s, prices));
       let room = 1;
-      for (const [part, seconds] of [['.waits', waits(s, prices)], ['.lost', s.losses * prices.loss],
+      for (const [part, seconds] of [['.waits', countedWaits(s, prices)], ['.lost', s.losses * prices.loss],
         ['.unseen', s.unseen * prices.loss]]) {
         const share = Math.min(seconds / full, room);
         s.row.querySelector(part).style.width = `${100 * share}%`;

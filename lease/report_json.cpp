@@ -69,6 +69,7 @@ Json result_json(const SettingResult& result) {
     Json json{{"position", result.position}, {"setting", setting_json(result.setting)}};
     if (!result.setting.system.empty()) json["setting"]["system"] = result.setting.system;
     if (result.setting.release_on_cancel) json["setting"]["release_on_cancel"] = true;
+    if (result.setting.accepts_slow_release) json["setting"]["accepts_slow_release"] = true;
     json["simulated_s"] = in_seconds(result.simulated);
     json["counts"] = counts_json(result.counts);
     Json& figures = json["figures"];

@@ -100,6 +100,7 @@ Setting setting(const Json& json) {
     made.failover_extends = json.at("failover_extends").get<bool>();
     if (json.contains("system")) made.system = shown(json.at("system"));
     made.release_on_cancel = json.value("release_on_cancel", false);
+    made.accepts_slow_release = json.value("accepts_slow_release", false);
     if (const std::string why = why_not(made); !why.empty()) throw Nonsense{why};
     return made;
 }

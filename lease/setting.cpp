@@ -30,11 +30,14 @@ std::vector<Preset> make_presets() {
     const auto usual = [](const systems::System& system) {
         return defaults_of(system, system.granted(system.lease));
     };
+    // library-go, pkg/config/leaderelection/leaderelection.go: it always sets ReleaseOnCancel.
+    Setting openshift =
+        with_times(usual(systems::kubernetes), seconds(137), seconds(107), seconds(26));
+    openshift.release_on_cancel = openshift.accepts_slow_release = true;
     std::vector<Preset> all{
         {"etcd", "sessions of etcd's concurrency package: TTL 60 s", usual(systems::etcd)},
         {"kubernetes", "leader election of client-go: 15 s, 10 s, 2 s", usual(systems::kubernetes)},
-        {"openshift", "OpenShift's choice for its operators: 137 s, 107 s, 26 s",
-         with_times(usual(systems::kubernetes), seconds(137), seconds(107), seconds(26)), false},
+        {"openshift", "OpenShift's choice for its operators: 137 s, 107 s, 26 s", openshift, false},
         {"consul", "sessions of Consul's lock: TTL 15 s, lock-delay 15 s", usual(systems::consul)},
         {"redisson", "Redisson's watchdog: 30 s, renewed every 10 s", usual(systems::redis)},
         {"zookeeper-least", "ZooKeeper's shortest session at tickTime 2 s: 4 s",
@@ -258,16 +261,42 @@ Duration typed_down(Duration length, Duration whole_from) {
     return exact < step ? length : step * (exact.ns / step.ns);
 }
 
+/// Returns the deadline for a lease that keeps the renewal of `base`. Patroni needs room for two
+/// deadlines. Others leave as much of the lease unused as `base` does, and at least a fifth.
+Duration stretched_deadline(const Setting& base, Duration lease) {
+    if (base.system == patroni.name) return (lease - base.renew_every) / 2;
+    return lease - std::max(base.lease - base.deadline, lease / 5);
+}
+
+bool keeps_renewal(const Choices& choices, Duration lease) {
+    const Setting& base = choices.base;
+    const systems::System* system = system_named(base.system);
+    if (system == nullptr || system->deadline != systems::Deadline::FromNextRenewal ||
+        choices.renew.kind != Choice::Kind::Scaled)
+        return false;
+    const bool has_room =
+        lease > base.lease || stretched_deadline(base, lease) >= base.renew_every * 2;
+    return has_room && (choices.keeps_renewal || system == &patroni);
+}
+
 /// Returns the setting with these times, rounded as far as the choices or the system ask.
 Setting typed_setting(const Choices& choices, Duration lease, Duration deadline, Duration renew) {
     const systems::System* system = system_named(choices.base.system);
     const auto needs_whole = [system](const Choice& one) {
         return system == &patroni && one.kind == Choice::Kind::Scaled;
     };
+    const bool deadline_is_free = choices.deadline.kind == Choice::Kind::Scaled;
+    if (keeps_renewal(choices, lease)) {
+        renew = choices.base.renew_every;
+        if (deadline_is_free) deadline = stretched_deadline(choices.base, lease);
+    }
     if ((choices.round_renew && (system == nullptr || system->renewal_is_setting)) ||
         needs_whole(choices.renew))
         renew = typed_down(renew, seconds(3));
     Setting setting = with_times(choices.base, lease, deadline, renew);
+    if (deadline_is_free && needs_room_for_release(setting))
+        setting.deadline =
+            std::min(deadline, typed_down(longest_safe_deadline(setting), seconds(3)));
     // Our own client works until just before its lease ends. A second less would cost a short lease
     // much of its room.
     if ((choices.round_deadline &&

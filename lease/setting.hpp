@@ -43,6 +43,8 @@ struct Setting {
     std::string system = {};
     /// Kubernetes' ReleaseOnCancel: the leader releases its lease before it exits.
     bool release_on_cancel = false;
+    /// The deadline need not leave room for a release that hangs. OpenShift accepts this risk.
+    bool accepts_slow_release = false;
 
     /// How long the client works after it sent the last renewal that was answered, on its own
     /// clock. This is the deadline if one is set, otherwise lease x (1 - drift bound) - margin.
@@ -116,6 +118,9 @@ struct Choices {
     /// Round down to values that a person would type, where the system has such a setting.
     bool round_renew = false;
     bool round_deadline = false;
+    /// Where the system has settings for both, the renewal of `base` stays, and only the deadline
+    /// follows the lease. For Patroni, this is always so.
+    bool keeps_renewal = false;
 };
 /// Returns the possible settings in ascending order, without impossible and unsafe ones.
 Result<std::vector<Setting>> settings_of(const Choices& choices);

@@ -81,8 +81,19 @@ Support support_of(const SettingResult& recommended, const Sweep& sweep,
     support.allowance_decides = chooser.allowance_decides();
     if (support.short_log || support.allowance_decides)
         support.log_needed = log_that_settles(sweep, conclusions);
-    support.defaults = favoured_by_defaults(recommended, chooser, prices);
+    support.without_rate = input_without_rate(sweep, conclusions.wants, prices);
+    if (support.open_ended == nullptr)
+        support.defaults = favoured_by_defaults(recommended, chooser, prices);
     return support;
+}
+
+std::string why_not_emitted(const SettingResult& recommended, const Sweep& sweep,
+                            const Conclusions& conclusions) {
+    if (is_only_described(sweep)) return "";
+    const Support support = support_of(recommended, sweep, conclusions);
+    if (support.open_ended != nullptr) return "the length of the longest stops is unknown";
+    if (support.without_rate != nullptr) return "the log is too short to give a rate";
+    return "";
 }
 
 const SettingResult* shortest_surviving(const Sweep& sweep, const Conclusions& conclusions) {

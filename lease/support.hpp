@@ -22,7 +22,8 @@ struct Support {
     /// Logs of this length without a longer stop would end both doubts. Zero: there is no such
     /// doubt, or two years would not end it.
     Duration log_needed;
-    const Input* open_ended = nullptr;  ///< an input with values of unknown length
+    const Input* open_ended = nullptr;    ///< an input with values of unknown length
+    const Input* without_rate = nullptr;  ///< see input_without_rate()
     std::optional<FavouredByDefaults> defaults;
     /// The advice shortens today's lease, which may be so long because of outages that no input
     /// has.
@@ -35,6 +36,10 @@ struct Support {
 };
 Support support_of(const SettingResult& recommended, const Sweep& sweep,
                    const Conclusions& conclusions);
+
+/// Returns why no settings to paste may be printed for the recommended setting, or an empty text.
+std::string why_not_emitted(const SettingResult& recommended, const Sweep& sweep,
+                            const Conclusions& conclusions);
 
 /// True if an input says when the holder cannot reach the service.
 bool knows_outages(const Sweep& sweep);

@@ -28,6 +28,15 @@ bool has_own_renewal(const Setting& setting) {
     return std::abs((setting.renew_every - usual).ns) > usual.ns / 100;
 }
 
+std::string release_text(const Setting& setting) {
+    return fmt::format(
+        "With ReleaseOnCancel, a cut-off leader tries to release for a second renewDeadline, and "
+        "can free the next leader's lease. {}",
+        needs_room_for_release(setting)
+            ? "So the preset's deadline is cut to fit into the lease twice."
+            : "OpenShift's times accept this risk.");
+}
+
 }  // namespace
 
 std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command) {
@@ -57,11 +66,8 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
     notes.push_back(warning_line(fmt::format("{} {}: {} {}", system->title, library,
                                              system->warning, fencing_advice(*system)),
                                  Rank::Essential));
-    if (sweep.results.front().setting.release_on_cancel)
-        notes.push_back(warning_line(
-            "With ReleaseOnCancel, a late release, such as after a pause, can free the next "
-            "leader's lease. The figures do not count this.",
-            Rank::Essential));
+    if (const Setting& first = sweep.results.front().setting; first.release_on_cancel)
+        notes.push_back(warning_line(release_text(first), Rank::Essential));
     if (system == &systems::kubernetes)
         notes.push_back(
             warning_line("If requests hang in an outage instead of failing, a shorter outage can "

@@ -58,6 +58,10 @@ bool releases_at_exit(const Setting& setting) {
     return system == nullptr || system->releases_at_exit || setting.release_on_cancel;
 }
 
+bool needs_room_for_release(const Setting& setting) {
+    return setting.release_on_cancel && !setting.accepts_slow_release;
+}
+
 Setting defaults_of(const System& system, Duration lease) {
     Setting setting;
     setting.system = system.name;
@@ -130,7 +134,7 @@ Duration longest_safe_deadline(const Setting& setting) {
     const Duration safe = std::max(protected_for(setting), Duration{});
     // client-go tries to release for another renewDeadline, before it stops the leader's work.
     return (shrink(safe, own.drift_bound) - own.margin - setting.deadline_grace) /
-           (setting.release_on_cancel ? 2 : 1);
+           (needs_room_for_release(setting) ? 2 : 1);
 }
 
 std::string why_unsafe(const Setting& setting) {
@@ -139,11 +143,12 @@ std::string why_unsafe(const Setting& setting) {
     const Duration longest = longest_safe_deadline(setting);
     if (setting.deadline <= longest) return "";
     const Duration tenths = milliseconds(longest.ns / milliseconds(100).ns * 100);
+    const bool releases = needs_room_for_release(setting);
     return fmt::format(
         "{} starts the deadline one retry period after the last renewal{}, so a cut-off leader "
         "works for {}, and a second leader can start after {}; expected {}",
-        system->client, setting.release_on_cancel ? ", and then tries to release for as long" : "",
-        span_text(setting.believes_for() + notices_late(setting, {}).value_or(Duration{})),
+        system->client, releases ? ", and then tries to release for as long" : "",
+        span_text(setting.believes_for() + (releases ? setting.deadline : Duration{})),
         span_text(std::max(protected_for(setting), Duration{})),
         tenths > setting.renew_every / 100 * system->poll_jitter_percent
             ? "a longer lease, or a deadline of at most " + span_text(tenths)
@@ -153,8 +158,10 @@ std::string why_unsafe(const Setting& setting) {
 bool unsafe_with_drift(const Setting& setting, Ppm drift) {
     const System* system = system_named(setting.system);
     const double rate = 1 - static_cast<double>(drift.value) / 1e6;
+    Setting judged = setting;
+    judged.release_on_cancel = needs_room_for_release(setting);
     return system != nullptr && system->deadline == Deadline::FromNextRenewal &&
-           skew_survived(setting).ratio * rate < 1;
+           skew_survived(judged).ratio * rate < 1;
 }
 
 bool has_own_deadline(const Setting& setting) {

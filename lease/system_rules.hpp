@@ -38,6 +38,8 @@ inline constexpr systems::System patroni{
 const systems::System* system_named(std::string_view name);
 /// False if the next holder has to wait for the lease after a deploy.
 bool releases_at_exit(const Setting& setting);
+/// True if the lease must also cover the time for which a cut-off leader tries to release.
+bool needs_room_for_release(const Setting& setting);
 
 /// Returns what a user of the system gets who chooses nothing but the lease.
 Setting defaults_of(const systems::System& system, Duration lease);

@@ -1,5 +1,6 @@
 #include "lease/unlisted.hpp"
 
+#include "lease/allowance.hpp"
 #include "lease/disk_stalls.hpp"
 #include "lease/fast_forward.hpp"
 #include "lease/figures.hpp"
@@ -64,7 +65,7 @@ Troubles troubles_of(const Conditions& world, Duration outage_wanted) {
     for (const auto& [kind, source] : stop_sources(world))
         if (source->happens()) add(longest_of(*source), source->from_series());
     if (world.round_trip.any()) add(longest_of(world.round_trip), false);
-    if (outage_wanted.ns > 0) add(outage_wanted, false);
+    if (outage_wanted.ns > 0) add(outage_wanted + milliseconds(1), false);
     return troubles;
 }
 
@@ -72,7 +73,7 @@ Troubles troubles_of(const Conditions& world, Duration outage_wanted) {
 std::set<std::int64_t> leases_worth_trying_s(const Choices& choices, const Troubles& troubles,
                                              std::int64_t from_s) {
     // The allowance for unseen stops speaks for about 15 s, even if all known events are short.
-    const Duration reach = std::max(troubles.reach, seconds(15));
+    const Duration reach = std::max(troubles.reach, usual_lease);
     std::set<std::int64_t> leases;
     for (const Duration length : troubles.lengths)
         if (const auto lease_s = surviving_lease_s(choices, length)) leases.insert(*lease_s);
@@ -107,6 +108,41 @@ bool is_close_to_listed(Duration lease, const SweepPlan& plan) {
     });
 }
 
+/// Returns the outage that the search aims at. A stated length is seldom exact, so it adds a tenth.
+/// If that is less than the time between two attempts, it adds one attempt.
+Duration with_margin(Duration outage, const Setting& base) {
+    const bool has_fixed_attempts = base.deadline_grace.ns > 0;
+    return outage + std::max(outage / 10, has_fixed_attempts ? base.retry_every : Duration{});
+}
+
+/// Removes the settings that meet the target only barely, if another has a margin. If the preset
+/// has one, a lease that is less than a tenth shorter is no reason to leave it.
+void remove_narrow(std::vector<Setting>& all, const Setting& base, Duration outage_wanted) {
+    const auto has_margin = [&](const Setting& setting) {
+        return outage_borne(setting) >= with_margin(outage_wanted, base);
+    };
+    if (std::ranges::none_of(all, has_margin)) return;
+    const bool preset_does = std::ranges::count(all, base) > 0 && has_margin(base);
+    std::erase_if(all, [&](const Setting& setting) {
+        if (!has_margin(setting)) return outage_borne(setting) >= outage_wanted;
+        return preset_does && setting.lease < base.lease && setting.lease > base.lease / 10 * 9;
+    });
+}
+
+/// After a short log, the usual lease is the likely answer. More frequent renewals let it survive
+/// longer unseen stops.
+void renew_usual_lease_often(std::vector<Setting>& all, const Choices& choices,
+                             const Conditions& world) {
+    const bool short_log = std::ranges::any_of(stop_sources(world), [](const auto& one) {
+        const Duration observed = one.second->series.observed;
+        return !one.second->rate_assumed && observed.ns > 0 && observed < telling_log;
+    });
+    if (!short_log || !choices.round_renew) return;
+    for (Setting& setting : all)
+        if (setting.system.empty() && setting.lease == usual_lease)
+            setting.renew_every = usual_lease / 5;
+}
+
 }  // namespace
 
 std::vector<Setting> unlisted_settings(const Choices& choices, const SweepPlan& plan,
@@ -126,19 +162,27 @@ std::vector<Setting> unlisted_settings(const Choices& choices, const SweepPlan& 
 
 std::vector<Setting> searched_settings(const Choices& choices, const SweepPlan& plan,
                                        Duration outage_wanted) {
-    const Choices few = with_ends_only(choices);
+    const bool has_target = outage_wanted.ns > 0;
+    Choices shaped = choices;
+    shaped.keeps_renewal = has_target;
+    const Choices few = with_ends_only(shaped);
     const Conditions world = with_disk_stalls(plan.world);
-    std::set<std::int64_t> leases =
-        leases_worth_trying_s(few, troubles_of(world, outage_wanted), round_leases_s.back());
+    Troubles troubles = troubles_of(world, outage_wanted);
+    if (has_target) troubles.lengths.push_back(with_margin(outage_wanted, choices.base));
+    std::set<std::int64_t> leases = leases_worth_trying_s(few, troubles, round_leases_s.back());
     const bool is_preset = choices.lease.kind == Choice::Kind::Unset;
     if (is_preset) leases.insert(round_leases_s.begin(), round_leases_s.end());
     std::vector<Setting> all = plan.settings;
+    if (has_target)
+        if (auto reshaped = settings_of(shaped)) all = std::move(reshaped).value();
     for (const std::int64_t lease_s : leases)
         for (const Setting& setting : settings_with_lease(few, lease_s))
             if (std::ranges::count(plan.settings, setting.lease, &Setting::lease) == 0 &&
                 std::ranges::count(all, setting) == 0 && is_quick_to_simulate(setting, plan, world))
                 all.push_back(setting);
     if (!is_preset) std::ranges::stable_sort(all, {}, &Setting::lease);
+    if (has_target) remove_narrow(all, choices.base, outage_wanted);
+    renew_usual_lease_often(all, choices, world);
     return all;
 }
 

@@ -18,7 +18,8 @@ std::vector<Setting> unlisted_settings(const Choices& choices, const SweepPlan& 
                                        Duration outage_wanted);
 
 /// For a user who gave no leases: returns the settings of the plan together with such leases. The
-/// own settings of a preset stay in front.
+/// own settings of a preset stay in front. With `outage_wanted`, each setting that survives it has
+/// a margin.
 std::vector<Setting> searched_settings(const Choices& choices, const SweepPlan& plan,
                                        Duration outage_wanted);
 

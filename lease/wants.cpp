@@ -178,11 +178,12 @@ std::string full_name(std::string name) {
 Result<Want> parse_outage_want(std::string_view text, std::size_t sign) {
     static constexpr Metric survived{"outage survived", "s", nullptr};
     std::string_view bound = text.substr(sign + 1);
-    if (bound.starts_with('=')) bound.remove_prefix(1);
+    const bool or_equal = bound.starts_with('=');
+    if (or_equal) bound.remove_prefix(1);
     const double length = bound_of(bound, survived).value_or(0);
     if (text[sign] != '>' || length <= 0)
         return refused(text, "expected a least length; write 'outage survived > 60s'");
-    return Want{std::string(data::trimmed(text)), &survived, unbounded, "", length};
+    return Want{std::string(data::trimmed(text)), &survived, unbounded, "", length, or_equal};
 }
 
 }  // namespace
@@ -248,7 +249,8 @@ bool works(const Figures& figures) {
 Judged judge(const Want& want, const Figures& figures, Duration observed) {
     if (want.at_least > 0) {
         const double survived = in_seconds(figures.outage_borne);
-        return {survived >= want.at_least ? Met::Yes : Met::No, survived, survived};
+        const bool met = survived > want.at_least || (want.or_equal && survived == want.at_least);
+        return {met ? Met::Yes : Met::No, survived, survived};
     }
     const Figure& figure = figures.*(want.metric->figure);
     Judged judged;
@@ -301,6 +303,10 @@ Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& 
             nearest = distance;
             out.nearest = i;
         }
+    }
+    if (lacks_rate(sweep, wants, out.prices)) {
+        out.chosen.reset();
+        return out;
     }
     const SettingResult* winner = chooser.winner();
     out.keep_now = winner != best;

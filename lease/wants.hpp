@@ -29,9 +29,10 @@ const std::vector<Metric>& metrics();
 struct Want {
     std::string text;  ///< as the user wrote it
     const Metric* metric = nullptr;
-    double at_most = 0;   ///< in the unit of the figure
-    std::string period;   ///< the period in the text, such as "year"; else empty
-    double at_least = 0;  ///< seconds; above zero only for the outage to survive
+    double at_most = 0;     ///< in the unit of the figure
+    std::string period;     ///< the period in the text, such as "year"; else empty
+    double at_least = 0;    ///< seconds; above zero only for the outage to survive
+    bool or_equal = false;  ///< exactly `at_least` is enough
 };
 /// Returns the longest outage that a target wants to be survived, or zero.
 Duration outage_to_survive(const std::vector<Want>& wants);

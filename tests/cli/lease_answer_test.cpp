@@ -53,7 +53,7 @@ TEST_CASE("lease-answer: a daily pause of 14 s needs more than 15 s, unless loss
     for (const char* words :
          {"60 s wins if a lost lease costs more than 6.73 s.", "15/14.95/5 s 24.0 0.10 12.7 s",
           "outside your list: 22/",
-          "a loss costs 10 min (default of --loss-cost); 4.29 crashes and 60 deploys a month",
+          "a loss costs 10 min (default of --loss-cost); 4.29 crashes a month; no --deploys",
           "pauses 1/day x 14s"})
         CHECK(tells(answer, words));
     CHECK_FALSE(tells(answer, "lease: "));
@@ -98,10 +98,10 @@ TEST_CASE("lease-answer: a lease outside the list is named only if it is clearly
     // Hardly an outage falls into the simulated time, but a short lease would not survive one.
     const Answer lucky = on_one_screen(folder, lease + "--lease 120s --outages '2/year x 60s'");
     CHECK_FALSE(tells(lucky, "Try --lease 22s"));
-    CHECK(tells(
-        on_one_screen(
-            folder, lease + "--lease 120s --outages '1/year x 60s' --want 'taken over < 2/month'"),
-        "so chance decides"));
+    CHECK(
+        tells(on_one_screen(
+                  folder, lease + "--lease 120s --outages '1/year x 60s' --want 'no holder < 1%'"),
+              "so chance decides"));
     // ZooKeeper grants at most 40 s.
     CHECK_FALSE(tells(
         on_one_screen(folder, "lease --pauses '1/day x 50s' --preset zookeeper --loss-cost 1h"),
@@ -180,12 +180,13 @@ TEST_CASE("lease-answer: no option is ignored in silence") {
     program::refuses("lease --rtt '1/day x 5s'", "apply to every request");
 }
 
-TEST_CASE("lease-answer: a report of an earlier release has its deploys, and no unlisted leases") {
+TEST_CASE(
+    "lease-answer: a report of an earlier release has default deploys, and no unlisted leases") {
     const Answer answer = program::lockstep_says(std::string("lease --from ") + places::test_dir +
                                                  "/released/d62095c/lease.json");
     INFO(answer.out);
     CHECK(answer.out.starts_with("Use a lease of 30 s"));
-    CHECK(tells(answer, "60 deploys a month"));
+    CHECK(tells(answer, "no --deploys"));
 }
 
 }  // namespace lockstep::test::lease_answer

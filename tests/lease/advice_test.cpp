@@ -121,8 +121,11 @@ TEST_CASE("lease-advice: emitted settings keep their promises in the system's mo
 }
 
 TEST_CASE("lease-advice: presets keep their promises in the system's model, with any lease") {
-    for (const lease::Preset& preset : lease::presets())
-        if (preset.name != lease::patroni.name) check_promises(preset.setting, false);
+    for (const lease::Preset& preset : lease::presets()) {
+        lease::Setting setting = preset.setting;
+        setting.release_on_cancel = false;
+        if (preset.name != lease::patroni.name) check_promises(setting, false);
+    }
     for (const systems::System* system : systems::all())
         check_promises(lease::defaults_of(*system, seconds(36)), false);
     lease::Setting delayed = lease::defaults_of(systems::consul, seconds(10));

@@ -15,17 +15,72 @@ TEST_CASE("lease-choice: ten minutes of log keep the setting, or give the usual 
         CHECK(advice.keeps());
         CHECK_FALSE(advice.is_supported());
         CHECK(advice.says(
-            "Too little data to shorten the lease: a log covers only 10 min. A log of"));
+            fmt::format("Too little data to {} the lease: a log covers only 10 min. A log of",
+                        advice.lease_s() < 10 ? "lengthen" : "shorten")));
         CHECK_FALSE(advice.says("leaseDuration"));
         CHECK_FALSE(advice.says("whatever"));
     }
     CHECK(cases.lease(log + "--preset kubernetes --now 15s/10s/2s --deploys 2/day --loss-cost 10m")
               .keeps());
     CHECK(cases.lease(log).says(
-        "Use a lease of 15 s, a deadline of 14.9 s and a renewal every 5 s. Too little data"));
+        "Use a lease of 15 s, a deadline of 14.9 s and a renewal every 3 s. Too little data"));
+    for (const char* more : {"", "--crashes 1/week", "--loss-cost 10h"})
+        for (const char* now : {"15s/10s/2s", "20s/6s/2s"})
+            CHECK(cases.lease(fmt::format("{}--now {} {}", log, now, more)).keeps());
     CHECK(cases.lease(log + "--preset kubernetes").lease_s() == 15);
     CHECK(cases.lease(log + "--want 'crash p99 < 1m'").lease_s() == 15);
     CHECK(cases.lease(log + "--want 'losses < 1/month'").says("The closest is 15/"));
+}
+
+TEST_CASE("lease-choice: a log of less than a day may be one incident, and gives no rate") {
+    const Cases cases;
+    cases.write("two.csv",
+                "start,end\n2026-03-01 10:00:00,2026-03-01 10:01:30\n"
+                "2026-03-01 10:18:00,2026-03-01 10:20:00\n");
+    for (const char* input : {"--outages", "--partitions", "--pauses '1/day x 1s' --crashes"}) {
+        const Advice advice = cases.lease(fmt::format("{} two.csv --emit kubernetes", input));
+        CHECK(advice.code == 3);
+        CHECK(advice.says("Too little data to choose. Start from the usual lease of 10 to 15 s."));
+        CHECK(advice.says("A log of 28 days would settle it."));
+        CHECK_FALSE(advice.says("leaseDuration"));
+        CHECK_FALSE(advice.report.contains("chosen"));
+    }
+    const Advice kept = cases.lease("--outages two.csv --preset kubernetes --now 15s/10s/2s");
+    CHECK(kept.code == 0);
+    CHECK(kept.says("Keep a lease of 15 s"));
+    CHECK(kept.says("add --want 'outage survived > 120s'"));
+    CHECK(cases.lease("--outages two.csv --emit kubernetes --want 'outage survived > 120s'")
+              .says("leaseDuration: 170s"));
+    cases.write("quarter.csv",
+                "time,duration_s\n2026-01-01 00:00:00,\n2026-03-01 10:00:00,90\n"
+                "2026-03-01 10:18:00,120\n2026-04-01 00:00:00,\n");
+    CHECK(cases.lease("--outages quarter.csv --emit kubernetes").says("leaseDuration: 190s"));
+    CHECK(cases.lease("--outages two.csv --without-allowance").lease_s() > 120);
+
+    cases.write("gc.log",
+                "[1.000s][info][gc] GC(1) Pause Young 9M->2M(9M) 20.000ms\n"
+                "[600.000s][info][gc] GC(2) Pause Full 9M->2M(9M) 20000.000ms\n");
+    const Advice paused = cases.lease("--pauses gc.log --emit kubernetes");
+    CHECK(paused.lease_s() == Approx(45).margin(15));
+    CHECK(paused.code == 3);
+    CHECK_FALSE(paused.says("leaseDuration"));
+    CHECK(cases.lease("--pauses gc.log --emit kubernetes --lease 45s").says("leaseDuration: 45s"));
+}
+
+TEST_CASE("lease-choice: the first screen shows the costs that the choice rests on") {
+    const Cases cases;
+    const std::string outages = "--outages '1/month x 60s' --preset kubernetes --now 15s/10s/2s";
+    const Advice advice = cases.lease(outages);
+    CHECK(advice.says("Lost time: 7.6 min a month, all in waits after crashes."));
+    CHECK(advice.says("7.6 min <- chosen"));
+    CHECK(advice.screen.find("15/10/2 s") == advice.screen.rfind("15/10/2 s"));
+    CHECK(cases.lease(outages + " --deploys 2/day").says("after crashes and deploys."));
+    const Advice close = cases.lease("--pauses gc-ten-minutes.log");
+    CHECK(close.says("close, with unseen"));
+    CHECK_FALSE(close.says("within chance"));
+    CHECK(cases.lease("--outages '2/month x 150s' --crashes 1/day")
+              .says("Without --loss-cost, a known loss counts ten times the default."));
+    CHECK_FALSE(cases.lease("--outages up-rolling-restart.json").says("0 ns"));
 }
 
 TEST_CASE("lease-choice: the allowance stands apart, fades, and can be left out") {
@@ -122,19 +177,34 @@ TEST_CASE("lease-choice: the seed does not decide") {
         CHECK(advice.lease_s() == 75);
         CHECK(advice.figure(5, "losses") == Approx(0.33).margin(0.005));
         CHECK(cases.lease(rare + "--want 'losses < 2/year'").lease_s() == 75);
+        const std::string paused =
+            fmt::format("--pauses '4/year x 40s' --lease 5s,30s,75s --seed {} --want ", seed);
+        CHECK(cases.lease(paused + "'taken over < 2/year'").lease_s() == 75);
+        CHECK(cases.lease(paused + "'refused writes < 2/year'").lease_s() == 75);
+        const Advice belief = cases.lease(paused + "'double belief < 100s/year' --loss-cost 1s");
+        CHECK(belief.lease_s() == 30);
+        // A pause begins 4.75 s after a renewal, on average.
+        CHECK(belief.figure(30, "double belief") == Approx(4 * 14.75).epsilon(0.05));
     }
 }
 
-TEST_CASE("lease-choice: a target for outages gives the shortest setting that survives them") {
+TEST_CASE("lease-choice: a target for outages gives the shortest setting with a margin") {
     const Cases cases;
     const std::string outages = "--outages '1/month x 60s' --emit kubernetes ";
     const Advice advice = cases.lease(outages + "--want 'outage survived > 60s'");
-    CHECK(advice.says("leaseDuration: 92s renewDeadline: 61s retryPeriod: 12s"));
-    CHECK(advice.says("outage survived > 60s: yes, 60 s"));
-    CHECK(cases.lease(outages + "--want 'outage survived > 60s' --lease 90s,91s").code == 3);
+    CHECK(advice.says("leaseDuration: 84s renewDeadline: 67s retryPeriod: 2s"));
+    CHECK(advice.says("outage survived > 60s: yes, 66 s"));
+    CHECK(cases.lease(outages + "--want 'outage survived > 60s' --lease 91s,92s").code == 3);
+    CHECK(cases.lease(outages + "--want 'outage survived >= 60s' --lease 91s,92s").lease_s() == 92);
     CHECK(cases.lease(outages + "--want 'outage survived >= 5m'").advised().at("outage_borne_s") ==
-          Approx(305).margin(5));
-    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 60s'").lease_s() == 92);
+          Approx(335).margin(5));
+    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 60s'").lease_s() == 84);
+    const std::string minute = " --want 'outage survived > 60s'";
+    CHECK(cases.lease("--preset patroni" + minute)
+              .says("ttl: 150, retry_timeout: 70, loop_wait: 10"));
+    CHECK(cases.lease("--preset openshift --emit kubernetes" + minute)
+              .says("leaseDuration: 137s renewDeadline: 107s retryPeriod: 26s"));
+    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 3s'").lease_s() == 12);
     // The target says nothing about pauses.
     CHECK(cases.lease("--pauses '1/day x 30s' --want 'outage survived > 5s'").lease_s() > 40);
     program::refuses("lease --want 'outage survived < 60s'", "'outage survived > 60s'");
@@ -145,10 +215,11 @@ TEST_CASE("lease-choice: a Kubernetes leader that releases has quick deploys, an
     const Cases cases;
     const std::string leader = "--outages '1/month x 60s' --emit kubernetes --release-on-cancel ";
     const Advice advice = cases.lease(leader + "--deploys 2/day --loss-cost 1h");
-    CHECK(advice.says("leaseDuration: 150s renewDeadline: 67s retryPeriod: 10s"));
+    CHECK(advice.says("leaseDuration: 150s renewDeadline: 64s retryPeriod: 20s"));
+    CHECK(advice.says("the preset's deadline is cut"));
     CHECK(advice.says("Turn ReleaseOnCancel on"));
     CHECK(advice.says("can free the next leader's lease"));
-    CHECK(advice.figure(150, "release takeover p50") < 22);
+    CHECK(advice.figure(150, "release takeover p50") < 30);
     CHECK(advice.figure(150, "crash takeover p50") > 150);
     CHECK(cases.lockstep_says("lease --from report.json --emit kubernetes")
               .out.find("Turn ReleaseOnCancel on") != std::string::npos);
@@ -163,12 +234,24 @@ TEST_CASE("lease-choice: a Kubernetes leader that releases has quick deploys, an
                      "tries to release");
 }
 
+TEST_CASE("lease-choice: OpenShift's leader releases, and keeps its times") {
+    const Cases cases;
+    for (const char* flag : {"", " --release-on-cancel"}) {
+        const Advice advice = cases.lease(
+            std::string("--outages '1/month x 60s' --preset openshift --now 137s/107s/26s") + flag);
+        CHECK(advice.keeps());
+        CHECK(advice.says("OpenShift's times accept this risk."));
+        CHECK(advice.figure(137, "release takeover p50") < 40);
+        CHECK(advice.figure(137, "losses") == 0);
+    }
+}
+
 TEST_CASE("lease-choice: Patroni's three settings have a preset") {
     const Cases cases;
     const std::string defaults = "--outages '1/week x 10s..15s' --now 30s/10s/10s";
     program::refuses("lease " + defaults, "add --preset patroni");
     CHECK(cases.lease(defaults + " --preset patroni")
-              .says("ttl: 48, retry_timeout: 16, loop_wait: 16"));
+              .says("ttl: 42, retry_timeout: 16, loop_wait: 10"));
     program::refuses("lease --preset patroni --now 30s/15s/10s", "2 x retry_timeout <= ttl");
     program::refuses("lease --preset patroni --lease 15s", "at least 20 s");
 }
@@ -189,6 +272,9 @@ TEST_CASE("lease-choice: stalls of the disk cost leases, and leave the other syn
     CHECK(unknown.says("The losses are unknown: 50 of the syncs took over 8.19 s"));
     CHECK_FALSE(unknown.is_supported());
     for (const char* claim : {" 0 losses", "whatever"}) CHECK_FALSE(unknown.says(claim));
+    const Advice emitted = cases.lease("--disk fsync-open-bucket.txt --emit kubernetes");
+    CHECK(emitted.code == 3);
+    for (const char* claim : {" 0 losses", "leaseDuration"}) CHECK_FALSE(emitted.says(claim));
     CHECK(cases.lease(open + "--want 'losses < 5/month'").code == 3);
 }
 

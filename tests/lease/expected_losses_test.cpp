@@ -1,6 +1,8 @@
 // The expected losses come from formulas. These tests hold them against what the simulation counts.
 #include "tests/support/catch.hpp"
 
+#include "lease/model.hpp"
+#include "lease/statistics.hpp"
 #include "lease/sweep.hpp"
 #include "lease/system_rules.hpp"
 
@@ -61,6 +63,57 @@ TEST_CASE("lease-expected: each client loses as many leases as the formulas say"
             CHECK(static_cast<double>(result.counts.losses) ==
                   Approx(expected).margin(4 * std::sqrt(expected)));
         }
+}
+
+TEST_CASE("lease-expected: takeovers, refused writes and double belief are as simulated") {
+    std::vector<Setting> settings{own_client(seconds(15))};
+    settings.reserve(1 + lease::presets().size());
+    for (const lease::Preset& preset : lease::presets()) settings.push_back(preset.setting);
+    for (const Setting& setting : settings)
+        for (const auto source : {&lease::Conditions::pauses, &lease::Conditions::outages,
+                                  &lease::Conditions::partitions}) {
+            SweepPlan plan = plan_for(setting, 7);
+            lease::Source& stops = plan.world.*source;
+            stops.per_day = 30;
+            stops.shortest = setting.lease / 2;
+            stops.longest = setting.lease * 8;
+            const SettingResult result = only_result(plan);
+            CAPTURE(setting.name, plan.world.pauses.per_day, plan.world.outages.per_day);
+            const auto per_loss = [&result](const lease::Figure& figure) {
+                return figure.value / result.figures.losses.value;
+            };
+            // After an outage, only few losses have such effects, so their count varies more.
+            const auto counted = [&](double count) {
+                return Approx(count / static_cast<double>(result.counts.losses))
+                    .epsilon(plan.world.outages.happens() ? 0.4 : 0.2)
+                    .margin(0.2);
+            };
+            const lease::RawResult raw =
+                lease::simulate(setting, plan.world, plan.seed, plan.span, seconds(3'600));
+            double belief_s = 0;
+            for (const lease::Loss& loss : raw.losses)
+                belief_s += lease::in_seconds(loss.double_belief);
+            CHECK(per_loss(result.figures.taken_over) ==
+                  counted(static_cast<double>(result.counts.taken_over)));
+            CHECK(per_loss(result.figures.refused_writes) ==
+                  counted(static_cast<double>(result.counts.refused_writes)));
+            CHECK(per_loss(result.figures.double_belief) * 30 / 365 == counted(belief_s));
+        }
+}
+
+TEST_CASE("lease-expected: a late release frees the next leader's lease") {
+    SweepPlan plan = plan_for(lease::preset("openshift")->setting, 1);
+    const auto belief_by_one_s = [&plan](int partition_s) {
+        plan.world.partitions.per_day = 1.0 / 365;
+        plan.world.partitions.shortest = plan.world.partitions.longest = seconds(partition_s);
+        return only_result(plan).figures.double_belief.value;
+    };
+    // The leader tries to release until 240 s after its last renewal. The next one starts after
+    // 137 s and a poll. If the release gets through, that leader is unaware for another 107 s.
+    CHECK(belief_by_one_s(400) == Approx(80).margin(20));
+    CHECK(belief_by_one_s(185) > 107);
+    plan.settings.front().release_on_cancel = false;
+    CHECK(belief_by_one_s(185) == 0);
 }
 
 TEST_CASE("lease-expected: a logged stop counts at every phase, with every seed") {

@@ -154,7 +154,10 @@ TEST_CASE("lease-settings: the skew that is survived follows the library's deadl
         return lease::skew_survived(lease::preset(name)->setting);
     };
     CHECK(skew("kubernetes").ratio == 1.25);
-    CHECK(skew("openshift").time == seconds(4));
+    lease::Setting without_release = lease::preset("openshift")->setting;
+    without_release.release_on_cancel = false;
+    CHECK(lease::skew_survived(without_release).time == seconds(4));
+    CHECK(skew("openshift").ratio == Approx(137.0 / (26 + 2 * 107)));
     CHECK(skew("dynamodb").ratio == 1);
     CHECK(skew("etcd").ratio < 1);
     CHECK(skew("consul").ratio == 0);

@@ -90,7 +90,8 @@ TEST_CASE("lease-sweep: losses, their intervals, and what did the harm") {
 
     const lease::SettingResult& long_lease = sweep.results[3];
     CHECK(long_lease.counts.losses == 0);
-    CHECK(long_lease.figures.taken_over.simulation.high == Approx(2.9957).epsilon(0.01));
+    CHECK(long_lease.figures.taken_over.simulation.high == 0);
+    CHECK(long_lease.figures.taken_over.data.high == Approx(30 * 2.9957).epsilon(0.01));
     CHECK(long_lease.figures.losses.data.high == Approx(30 * 2.9957).epsilon(0.01));
     CHECK(long_lease.harms.empty());
 }
@@ -154,9 +155,11 @@ TEST_CASE("lease-sweep: longer spans narrow the simulation's interval, and not t
     SweepPlan plan = small_plan();
     plan.settings = {with_lease(seconds(20))};
     const auto width = [](const lease::Interval& interval) { return interval.high - interval.low; };
-    const lease::Figure little = lease::sweep(plan).value().results[0].figures.taken_over;
+    const lease::Figure little =
+        lease::sweep(plan).value().results[0].counted_losses.value_or(lease::Figure{});
     plan.span = seconds(360 * 86'400);
-    const lease::Figure much = lease::sweep(plan).value().results[0].figures.taken_over;
+    const lease::Figure much =
+        lease::sweep(plan).value().results[0].counted_losses.value_or(lease::Figure{});
     CHECK(width(much.simulation) < width(little.simulation) / 2);
     CHECK(width(much.data) > width(little.data) / 2);
     CHECK(width(much.data) > 10 * width(much.simulation));
