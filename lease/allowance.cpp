@@ -33,8 +33,6 @@ double chance_of_longer(const Tolerance& tolerance, double least_s, int power) {
 }  // namespace
 
 bool may_be_one_incident(const Input& input) {
-    // Kubernetes' 15/10/2 s survive this.
-    constexpr Duration harmless_stop = seconds(8);
     // The log of one day seldom has a line in its first and last minute.
     constexpr Duration about_a_day = seconds(std::int64_t{23} * 3'600);
     if (!input.measured || input.observed.ns <= 0 || input.observed >= about_a_day) return false;

@@ -14,6 +14,8 @@ inline constexpr Duration telling_log = seconds(std::int64_t{28} * 86'400);
 /// With little data, the answer lies between these leases.
 inline constexpr Duration shortest_usual_lease = seconds(10);
 inline constexpr Duration usual_lease = seconds(15);
+/// The usual lease survives this, also with the deadline of Kubernetes.
+inline constexpr Duration harmless_stop = seconds(8);
 
 /// True if the log covers less than a day, and has events that would decide the lease: crashes,
 /// deploys, or stops that the usual lease may not survive. They may be one incident, so they give

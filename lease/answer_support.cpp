@@ -71,6 +71,19 @@ std::string defaults_text(const FavouredByDefaults& favoured, const Prices& pric
         joined(defaults, " and "), joined(options, " "));
 }
 
+/// Says what to use until a log gives a rate. Empty if other inputs may need a longer lease.
+std::string meanwhile_text(const Sweep& sweep) {
+    const Duration survived = sweep.now ? sweep.now->figures.outage_borne : harmless_stop;
+    if (!why_now_is_unsafe(sweep).empty() ||
+        std::ranges::any_of(sweep.inputs, [survived](const Input& input) {
+            const bool is_open = may_be_one_incident(input) && input.name != "pauses";
+            return costs_leases(input) && !is_open && longest_event(input) > survived;
+        }))
+        return "";
+    return sweep.now ? fmt::format(" Keep {}.", setting_words(sweep.now->setting))
+                     : " Start from the usual lease of 10 to 15 s.";
+}
+
 /// Says so if the rule about elections has ruled out a cheaper lease, or could not be kept.
 std::vector<AnswerLine> election_lines(const SettingResult& recommended, const Sweep& sweep,
                                        const Conclusions& conclusions) {
@@ -100,12 +113,9 @@ std::vector<AnswerLine> election_lines(const SettingResult& recommended, const S
 }  // namespace
 
 std::vector<AnswerLine> incident_lines(const Input& input, const Sweep& sweep) {
-    const bool keeps = sweep.now && why_now_is_unsafe(sweep).empty();
-    const std::string meanwhile = keeps ? "Keep " + setting_words(sweep.now->setting)
-                                        : "Start from the usual lease of 10 to 15 s";
     const bool is_disk = input.name == "disk";
     std::vector<AnswerLine> lines{
-        {AnswerLine::Kind::Headline, fmt::format("Too little data to choose. {}.", meanwhile),
+        {AnswerLine::Kind::Headline, "Too little data to choose." + meanwhile_text(sweep),
          harness::Tone::Warn},
         {AnswerLine::Kind::Doubt,
          fmt::format("The log of {} covers only {}. It may show one incident, so it gives no rate. "

@@ -17,6 +17,9 @@ constexpr double may_be_off_by = 10;
 constexpr double least_saving = 0.1;
 /// The share for a change that rests only on the allowance, or on what a short log lacks.
 constexpr double least_doubtful_saving = 0.5;
+/// With more unseen losses a month, a lease is unusually short, or close to the longest logged
+/// stop.
+constexpr double tight_allowance = 1.0 / 3;
 /// Monthly losses that differ by less are equal.
 constexpr double equal_losses = 1e-3;
 
@@ -99,10 +102,9 @@ bool Chooser::is_worth_change(const Candidate& from, const Candidate& to) const 
     const double more = to.losses - from.losses;
     const bool is_quicker = counted_waits(to, prices_) < counted_waits(from, prices_);
     // With little data, the allowance is a guess. It may speak against a change. It speaks for one
-    // only if that survives more known stops, or lengthens an unusually short lease.
+    // only if that survives more known stops, or if today's lease is tight.
     const bool allowance_may_gain =
-        !little_data_ || more < -equal_losses ||
-        (!is_quicker && from.result->setting.lease < shortest_usual_lease);
+        !little_data_ || more < -equal_losses || (!is_quicker && from.unseen > tight_allowance);
     const double more_unseen =
         allowance_may_gain ? to.unseen - from.unseen : std::max(to.unseen - from.unseen, 0.0);
     // The count in a log varies by chance, with its square root.

@@ -141,6 +141,25 @@ Figure losses_by_stops(const Setting& setting, const Conditions& world, MonthlyE
         assumed + logged.sum, {}, {assumed + data.low, assumed + data.high + logged.open}, assumed};
 }
 
+/// A replay joins the end of a log to its start. A list of outages ends with one and begins with
+/// one, so they become one long outage that never happened. Returns the most losses a month that
+/// such seams can cause in the simulation.
+double losses_at_seams(const Setting& setting, const Conditions& world) {
+    double losses = 0;
+    for (const auto& [kind, source] : stop_sources(world)) {
+        const data::Series& series = source->series;
+        if (!series.timed || series.points.size() < 2) continue;
+        const data::Point& first = series.points.front();
+        const data::Point& last = series.points.back();
+        const Duration joined = series.observed - last.at + first.at + first.length;
+        const Duration between = joined - last.length - first.length;
+        if (between < setting.renew_every &&
+            Tolerance(setting, kind, world.drift).chance(in_seconds(joined)) > 0)
+            losses += 1 / in_months(series.observed);
+    }
+    return losses;
+}
+
 bool is_same_figure(const Figure& a, const Figure& b) {
     return a.value == b.value && a.simulation == b.simulation && a.data == b.data;
 }
@@ -186,7 +205,8 @@ void expect_losses(SettingResult& result, const RawResult& raw, const Conditions
     Figure losses = losses_by_stops(setting, conditions, effects);
     result.counted_losses = result.figures.losses;
     // By chance, a count exceeds this in less than one of 1,000 simulations.
-    const double explained = losses.value * months + 4 * std::sqrt(losses.value * months) + 1;
+    const double expected = (losses.value + losses_at_seams(setting, conditions)) * months;
+    const double explained = expected + 4 * std::sqrt(expected) + 1;
     if (static_cast<double>(raw.losses.size() - slow) > explained) return;
     const Duration slowest = longest_of(conditions.round_trip) + longest_of(conditions.disk);
     const bool may_be_slow = slow > 0 || slowest + setting.renew_every >= setting.believes_for();

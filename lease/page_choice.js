@@ -14,6 +14,7 @@
   const shortestUsualLease = 10;
   const leastSaving = 0.1;
   const leastDoubtfulSaving = 0.5;
+  const tightAllowance = 1 / 3;
   const equalLosses = 1e-3;
   const settings = [...document.querySelectorAll('#lost-time tr')].map((row) => ({
     row,
@@ -68,7 +69,7 @@
     if (flag('limitsLosses')) return cost(from, prices) - cost(to, prices) > leastSaving * today;
     const more = to.losses - from.losses;
     const isQuicker = countedWaits(to, prices) < countedWaits(from, prices);
-    const allowanceMayGain = !littleData || more < -equalLosses || (!isQuicker && from.lease < shortestUsualLease);
+    const allowanceMayGain = !littleData || more < -equalLosses || (!isQuicker && from.unseen > tightAllowance);
     const moreUnseen = Math.max(to.unseen - from.unseen, allowanceMayGain ? -Infinity : 0);
     const events = Math.abs(to.logged - from.logged) * months;
     const chance = months > 0 ? events / Math.sqrt(Math.max(events, 1)) / months : 0;

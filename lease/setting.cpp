@@ -274,9 +274,7 @@ bool keeps_renewal(const Choices& choices, Duration lease) {
     if (system == nullptr || system->deadline != systems::Deadline::FromNextRenewal ||
         choices.renew.kind != Choice::Kind::Scaled)
         return false;
-    const bool has_room =
-        lease > base.lease || stretched_deadline(base, lease) >= base.renew_every * 2;
-    return has_room && (choices.keeps_renewal || system == &patroni);
+    return lease > base.lease && (choices.keeps_renewal || system == &patroni);
 }
 
 /// Returns the setting with these times, rounded as far as the choices or the system ask.

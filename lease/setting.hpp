@@ -118,8 +118,8 @@ struct Choices {
     /// Round down to values that a person would type, where the system has such a setting.
     bool round_renew = false;
     bool round_deadline = false;
-    /// Where the system has settings for both, the renewal of `base` stays, and only the deadline
-    /// follows the lease. For Patroni, this is always so.
+    /// Where the system has settings for both, a longer lease keeps the renewal of `base`, and
+    /// only the deadline grows. For Patroni, this is always so.
     bool keeps_renewal = false;
 };
 /// Returns the possible settings in ascending order, without impossible and unsafe ones.

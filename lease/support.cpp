@@ -93,6 +93,9 @@ std::string why_not_emitted(const SettingResult& recommended, const Sweep& sweep
     const Support support = support_of(recommended, sweep, conclusions);
     if (support.open_ended != nullptr) return "the length of the longest stops is unknown";
     if (support.without_rate != nullptr) return "the log is too short to give a rate";
+    // Such a long lease was chosen for a reason.
+    if (support.ignores_outages && sweep.now && sweep.now->figures.outage_borne > usual_lease)
+        return "no input says which outages the lease has to survive";
     return "";
 }
 

@@ -115,17 +115,14 @@ Duration with_margin(Duration outage, const Setting& base) {
     return outage + std::max(outage / 10, has_fixed_attempts ? base.retry_every : Duration{});
 }
 
-/// Removes the settings that meet the target only barely, if another has a margin. If the preset
-/// has one, a lease that is less than a tenth shorter is no reason to leave it.
+/// Removes the settings that meet the target only barely, if another has a margin.
 void remove_narrow(std::vector<Setting>& all, const Setting& base, Duration outage_wanted) {
     const auto has_margin = [&](const Setting& setting) {
         return outage_borne(setting) >= with_margin(outage_wanted, base);
     };
     if (std::ranges::none_of(all, has_margin)) return;
-    const bool preset_does = std::ranges::count(all, base) > 0 && has_margin(base);
     std::erase_if(all, [&](const Setting& setting) {
-        if (!has_margin(setting)) return outage_borne(setting) >= outage_wanted;
-        return preset_does && setting.lease < base.lease && setting.lease > base.lease / 10 * 9;
+        return !has_margin(setting) && outage_borne(setting) >= outage_wanted;
     });
 }
 
@@ -181,6 +178,9 @@ std::vector<Setting> searched_settings(const Choices& choices, const SweepPlan& 
                 std::ranges::count(all, setting) == 0 && is_quick_to_simulate(setting, plan, world))
                 all.push_back(setting);
     if (!is_preset) std::ranges::stable_sort(all, {}, &Setting::lease);
+    // OpenShift's times stand for outages of its API server, which the inputs need not show.
+    if (is_preset && choices.base.accepts_slow_release)
+        std::erase_if(all, [&](const Setting& one) { return one.lease < choices.base.lease; });
     if (has_target) remove_narrow(all, choices.base, outage_wanted);
     renew_usual_lease_often(all, choices, world);
     return all;

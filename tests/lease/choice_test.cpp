@@ -55,7 +55,9 @@ TEST_CASE("lease-choice: a log of less than a day may be one incident, and gives
                 "time,duration_s\n2026-01-01 00:00:00,\n2026-03-01 10:00:00,90\n"
                 "2026-03-01 10:18:00,120\n2026-04-01 00:00:00,\n");
     CHECK(cases.lease("--outages quarter.csv --emit kubernetes").says("leaseDuration: 190s"));
-    CHECK(cases.lease("--outages two.csv --without-allowance").lease_s() > 120);
+    CHECK_FALSE(cases.lease("--outages two.csv --pauses '1/day x 40s'").says("usual lease"));
+    // The replay joins the last outage to the first, but the log has no outage of 210 s.
+    CHECK(cases.lease("--outages two.csv --without-allowance").lease_s() == 190);
 
     cases.write("gc.log",
                 "[1.000s][info][gc] GC(1) Pause Young 9M->2M(9M) 20.000ms\n"
@@ -98,6 +100,7 @@ TEST_CASE("lease-choice: the allowance stands apart, fades, and can be left out"
     // 15 s would survive the longest stop, but the next one may be longer.
     cases.write_gc_log("gc.log", 7, 9);
     CHECK(cases.lease("--pauses gc.log").lease_s() >= 30);
+    CHECK(cases.lease("--pauses gc.log --preset kubernetes --now 15s/10s/2s").lease_s() >= 30);
     const Advice literal = cases.lease("--pauses gc.log --without-allowance");
     CHECK(literal.lease_s() <= 15);
     CHECK(literal.report.at("unseen_losses_a_month").at(0) == 0);
@@ -110,6 +113,9 @@ TEST_CASE("lease-choice: long calm logs, or frequent crashes and cheap losses, s
     CHECK(calm.says("Change to a lease of 6 s"));
     CHECK(calm.says("Before you shorten it, give --outages"));
     CHECK_FALSE(calm.is_supported());
+    const Advice cut = cases.lease("--pauses calm.log --now 137s/107s/26s --emit kubernetes");
+    CHECK(cut.code == 3);
+    CHECK_FALSE(cut.says("leaseDuration"));
     const Advice sure = cases.lease("--pauses calm.log --now 15s/14s/5s --outages 0");
     CHECK(sure.lease_s() == 6);
     CHECK(sure.is_supported());
@@ -204,7 +210,7 @@ TEST_CASE("lease-choice: a target for outages gives the shortest setting with a 
               .says("ttl: 150, retry_timeout: 70, loop_wait: 10"));
     CHECK(cases.lease("--preset openshift --emit kubernetes" + minute)
               .says("leaseDuration: 137s renewDeadline: 107s retryPeriod: 26s"));
-    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 3s'").lease_s() == 12);
+    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 3s'").lease_s() == 10);
     // The target says nothing about pauses.
     CHECK(cases.lease("--pauses '1/day x 30s' --want 'outage survived > 5s'").lease_s() > 40);
     program::refuses("lease --want 'outage survived < 60s'", "'outage survived > 60s'");
@@ -244,6 +250,8 @@ TEST_CASE("lease-choice: OpenShift's leader releases, and keeps its times") {
         CHECK(advice.figure(137, "release takeover p50") < 40);
         CHECK(advice.figure(137, "losses") == 0);
     }
+    for (const char* input : {"--pauses gc-ten-minutes.log", "--outages '1/month x 60s'"})
+        CHECK(cases.lease(std::string("--preset openshift ") + input).lease_s() == 137);
 }
 
 TEST_CASE("lease-choice: Patroni's three settings have a preset") {
