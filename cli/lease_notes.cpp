@@ -168,7 +168,8 @@ std::vector<std::string> unused_options(const LeaseArguments& arguments,
 
 std::vector<std::string> unused_by_compare(const LeaseArguments& arguments) {
     std::vector<std::string> options = arguments.given;
-    for (const char* used : {"--compare", "--seed", "--plots"}) std::erase(options, used);
+    // The parser gives a hidden option, such as --compare, an empty name.
+    for (const char* used : {"", "--compare", "--seed", "--plots"}) std::erase(options, used);
     if (!arguments.pauses.empty() && !lease::looks_like_rate(arguments.pauses)) {
         std::erase(options, "--pauses");
         for (const std::string& used : arguments.given_for_reading) std::erase(options, used);
