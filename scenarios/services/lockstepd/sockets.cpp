@@ -79,10 +79,10 @@ void Sockets::on_reset(sim::ProcessId peer) {
     });
 }
 
-/// The network reports resets only for ordered links. Over datagrams, a peer's restart or a lost
-/// message ends a connection, too, and the properties must know that its frames may be lost.
+/// A connection also ends without a reset of the network: a peer restarts, loses a message, or
+/// gives up after a long silence. The properties must know that its frames may be lost.
 void Sockets::report_end(const Socket& socket) {
-    if (socket.carried_frames && scene_.settings.server_link.mode == sim::LinkMode::Datagram)
+    if (socket.carried_frames)
         scene_.recorder.on_world_event(process_.true_now(), process_.id(),
                                        sim::LinkWasReset{socket.peer});
 }
@@ -155,7 +155,7 @@ void Sockets::send(node::LinkEffects::Send& send) {
     process_.send_value(socket.peer, PeerFrame{scene_.arrived.size(),
                                                std::move(send.frame),
                                                {socket.connection, socket.dialed}});
-    scene_.arrived.push_back(false);
+    scene_.arrived.push_back(0);
 }
 
 void Sockets::signal(const Socket& socket, LinkSignal::What what, const Blob& frame) {
@@ -164,7 +164,7 @@ void Sockets::signal(const Socket& socket, LinkSignal::What what, const Blob& fr
                                                 {socket.connection, socket.dialed},
                                                 what,
                                                 std::string(frame.text())});
-    scene_.arrived.push_back(false);
+    scene_.arrived.push_back(0);
 }
 
 /// Follows the network's own account of the link. A message has a few bytes more than its frame.
