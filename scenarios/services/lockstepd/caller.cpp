@@ -24,7 +24,8 @@ Answer Caller::call(const Call& call, Duration patience) {
 
 Answer Caller::call(const Call& call, Text text, Duration patience) {
     if (!home_) home_ = any_server();
-    const bool strays = home_works_ && process_.prng().below(4) == 0;
+    const bool strays =
+        home_works_ && process_.now() >= stays_until_ && process_.prng().below(4) == 0;
     const sim::ProcessId server = strays ? any_server() : home_;
     const node::CallId id = scene_.audit.sent(process_.id(), call);
     const LocalTime sent = process_.now();
@@ -61,7 +62,12 @@ void Caller::hang_up(Posted call) {
 void Caller::learn(sim::ProcessId server, const Answer& answer) {
     home_works_ = !answer.failed();
     if (answer.ok() || answer.status == 409) home_ = server;
-    if (!answer.failed() || server != home_) return;
+    if (!answer.failed()) return;
+    // Another fiber's success must not send the repeat to a dead server again.
+    if (server != home_) {
+        stays_until_ = process_.now() + scene_.settings.slack;
+        return;
+    }
     const std::vector<NodeId>& voters = scene_.groups[0].directory.servers;
     const auto next = std::ranges::upper_bound(voters, home_);
     home_ = next == voters.end() ? voters.front() : *next;

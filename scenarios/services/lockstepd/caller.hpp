@@ -50,6 +50,7 @@ private:
     sim::Condition answered_;
     sim::ProcessId home_;
     bool home_works_ = false;
+    LocalTime stays_until_{INT64_MIN};  ///< at home, after a failure elsewhere
 };
 
 }  // namespace lockstep::services::lockstepd
