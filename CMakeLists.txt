@@ -43,6 +43,7 @@ endif()
 option(LOCKSTEP_FMT_HEADER_ONLY "Use fmt as headers alone" OFF)
 set(fmt_library $<IF:$<BOOL:${LOCKSTEP_FMT_HEADER_ONLY}>,fmt::fmt-header-only,fmt::fmt>)
 include(cmake/precompiled.cmake)
+include(cmake/simdjson.cmake)
 lockstep_library(base core/base ${fmt_library} xxhash::xxhash)
 lockstep_library(events core/events lockstep::base)
 lockstep_library(wire core/wire lockstep::events)
@@ -87,7 +88,7 @@ lockstep_library(services_postgres scenarios/services/postgres lockstep::service
 # Only `cli` links these two services, so that the first story of script/run need not wait for them.
 lockstep_library(services_lockstepd scenarios/services/lockstepd lockstep::services_raft lockstep::node
   lockstep::holder)
-target_link_libraries(lockstep_services_lockstepd PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+target_link_libraries(lockstep_services_lockstepd PRIVATE ${simdjson_target} $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(services_adversary scenarios/services/adversary lockstep::services_raft
   lockstep::node)
 target_link_libraries(lockstep_services_adversary PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
@@ -119,7 +120,12 @@ target_include_directories(lockstep_logs SYSTEM PRIVATE ${LOCKSTEP_FCCP})
 set_source_files_properties(history/json_lines.cpp history/json_members.cpp
   PROPERTIES UNITY_GROUP json)
 lockstep_library(history history lockstep::timeline)
-include(cmake/simdjson.cmake)
+target_link_libraries(lockstep_history PRIVATE ${simdjson_target})
+# simdjson is fast only when inlined, and without its own assertions. LOCKSTEP_ASSERT stays on.
+if(NOT LOCKSTEP_SANITIZE)
+  set_source_files_properties(${PROJECT_BINARY_DIR}/unity/history_json.cpp
+    PROPERTIES COMPILE_OPTIONS "-O3;-DNDEBUG")
+endif()
 lockstep_library(live_servers live/servers lockstep::posix)
 include(sandbox/sandbox.cmake)
 lockstep_library(live live lockstep::history lockstep::live_servers lockstep::sandbox Threads::Threads)
@@ -169,12 +175,13 @@ endif()
 lockstep_link_time_optimised(lockstep_base lockstep_sim)
 # Most steps of a run happen in these libraries, and many of their calls are short.
 if(LOCKSTEP_LTO AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  foreach(name IN ITEMS sim raft lock server services_raft)
+  foreach(name IN ITEMS sim raft lock server services_raft properties world)
     target_compile_options(lockstep_${name} PRIVATE -O3)
   endforeach()
-  foreach(name IN ITEMS raft server)
+  # With that much inlining, g++ 12 wrongly warns about moves of variants.
+  foreach(name IN ITEMS sim raft lock server properties services_raft)
     target_compile_options(lockstep_${name} PRIVATE --param=max-inline-insns-auto=80
-      --param=inline-unit-growth=100 -fno-tree-vectorize)
+      --param=inline-unit-growth=100 -fno-tree-vectorize -Wno-maybe-uninitialized)
   endforeach()
 endif()
 

@@ -1,14 +1,9 @@
-# Gives lockstep_history its JSON parser, and sets simdjson_linked if that is the installed library.
+# Sets simdjson_target to what code with simdjson must link, and simdjson_linked if that is the
+# installed library.
 #
 # Debian builds simdjson with libstdc++, and Debian 12 has no static library. Builds that cannot
 # link it compile its source package (docs/adr/0010-json-reader-of-histories.md).
 set(LOCKSTEP_SIMDJSON_SOURCE "" CACHE PATH "A folder with simdjson.h and simdjson.cpp to compile")
-
-# simdjson is fast only when inlined, and without its own assertions. LOCKSTEP_ASSERT stays on.
-if(NOT LOCKSTEP_SANITIZE)
-  set_source_files_properties(${PROJECT_BINARY_DIR}/unity/history_json.cpp
-    PROPERTIES COMPILE_OPTIONS "-O3;-DNDEBUG")
-endif()
 
 set(simdjson_linked OFF)
 set(simdjson_target simdjson::simdjson)
@@ -19,7 +14,6 @@ if(NOT (LOCKSTEP_SIMDJSON_SOURCE OR CMAKE_CROSSCOMPILING OR CMAKE_CXX_FLAGS MATC
   find_package(simdjson CONFIG QUIET)
   if(simdjson_FOUND AND TARGET ${simdjson_target} AND simdjson_VERSION VERSION_GREATER_EQUAL 3)
     set(simdjson_linked ON)
-    target_link_libraries(lockstep_history PRIVATE ${simdjson_target})
     return()
   endif()
 endif()
@@ -37,8 +31,11 @@ if(NOT EXISTS ${simdjson_folder}/simdjson.cpp)
     "simdjson.cpp. Unpack a release of simdjson 3, and add "
     "-DLOCKSTEP_SIMDJSON_SOURCE=FOLDER/singleheader")
 endif()
-target_sources(lockstep_history PRIVATE ${simdjson_folder}/simdjson.cpp)
-set_source_files_properties(${simdjson_folder}/simdjson.cpp PROPERTIES COMPILE_OPTIONS -w)
-target_include_directories(lockstep_history SYSTEM PRIVATE ${simdjson_folder})
+add_library(lockstep_simdjson STATIC ${simdjson_folder}/simdjson.cpp)
+lockstep_export(simdjson)
+set(simdjson_target lockstep::simdjson)
+target_link_libraries(lockstep_simdjson PRIVATE lockstep_options)
+target_compile_options(lockstep_simdjson PRIVATE -w)
+target_include_directories(lockstep_simdjson SYSTEM PUBLIC $<BUILD_INTERFACE:${simdjson_folder}>)
 # Renames the namespace, so that a user's program can link its own simdjson beside this copy.
-target_compile_definitions(lockstep_history PRIVATE simdjson=lockstep_simdjson)
+target_compile_definitions(lockstep_simdjson PUBLIC $<BUILD_INTERFACE:simdjson=lockstep_simdjson>)

@@ -209,7 +209,7 @@ Exercise ExerciseMeter::exercise() const {
 }
 
 bool ExerciseMeter::ignores_kind(std::size_t kind) const {
-    return world::is_replication(kind) && (next_ == nullptr || next_->ignores_kind(kind));
+    return world::is_routine(kind) && (next_ == nullptr || next_->ignores_kind(kind));
 }
 
 void ExerciseMeter::on_event(const world::Stamp& stamp, const events::Event& event) {

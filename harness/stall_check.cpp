@@ -65,11 +65,12 @@ StallCheck::StallCheck(const scenario::Resolved& settings)
     : settings_(settings),
       applies_(promises_work(settings)),
       limit_(longest_gap(settings)),
+      first_worker_(settings.servers.size() + 1),
+      workers_(settings.clients.size()),
       leaders_(settings.shards) {}
 
 bool StallCheck::is_worker(sim::ProcessId process) const {
-    return process.value > settings_.servers.size() &&
-           process.value <= settings_.servers.size() + settings_.clients.size();
+    return process.value - first_worker_ < workers_;
 }
 
 bool StallCheck::healthy() const {
@@ -180,7 +181,9 @@ void StallCheck::end_session(const world::Stamp& stamp, const events::SessionEnd
 /// worker still holds.
 void StallCheck::follow_worker(const world::Stamp& stamp, const events::Event& event) {
     if (is_any_of<events::WriteSent, events::CallSent, events::ReleaseCalled>(event)) {
+        if (!since_) return;
         end_gap(stamp);
+        begin_gap(stamp.at);  // work does not change the health
     } else if (const auto* called = std::get_if<events::AcquireCalled>(&event)) {
         waits_.push_back({stamp.process, called->lock, stamp.at});
     } else if (const auto* returned = std::get_if<events::AcquireReturned>(&event)) {
@@ -203,7 +206,10 @@ void StallCheck::forget_waits(sim::ProcessId worker) {
 }
 
 void StallCheck::resume(sim::SimTime now) {
-    if (since_ || !healthy()) return;
+    if (!since_ && healthy()) begin_gap(now);
+}
+
+void StallCheck::begin_gap(sim::SimTime now) {
     since_ = now;
     attempts_ = 0;
     excused_ = std::max(excused_until_, now) - now;
@@ -220,8 +226,12 @@ Duration StallCheck::excused_by_holds(sim::SimTime now) const {
 void StallCheck::end_gap(const world::Stamp& stamp) {
     if (!since_) return;
     const sim::SimTime from = *since_;
-    const Duration allowed = limit_ + excused_ + excused_by_holds(stamp.at);
+    if (stamp.at - from > limit_) judge_gap(stamp, from);
     since_.reset();
+}
+
+void StallCheck::judge_gap(const world::Stamp& stamp, sim::SimTime from) {
+    const Duration allowed = limit_ + excused_ + excused_by_holds(stamp.at);
     if (stall_ || stamp.at - from <= allowed) return;
     const bool waits = !waits_.empty() && stamp.at - waits_.front().at > allowed;
     if (!waits && attempts_ < attempts_beyond_chance) return;

@@ -55,12 +55,16 @@ private:
     void forget_waits(sim::ProcessId worker);
     /// Judges the gap that ends now. The next one begins with `resume`.
     void end_gap(const world::Stamp& stamp);
+    void judge_gap(const world::Stamp& stamp, sim::SimTime from);
     void resume(sim::SimTime now);
+    void begin_gap(sim::SimTime now);
     Duration excused_by_holds(sim::SimTime now) const;
 
     const scenario::Resolved& settings_;
     const bool applies_;
     const Duration limit_;
+    const std::size_t first_worker_;
+    const std::size_t workers_;
 
     bool over_ = false;  ///< the workers were told to stop, or an assumption is broken
     int faults_ = 0;

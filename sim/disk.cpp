@@ -27,8 +27,7 @@ std::uint64_t hash_of(std::string_view name) {
 /// fastest.
 [[gnu::always_inline]] inline Disk::Inode Disk::named(std::string_view file) const {
     for (const auto& [name, inode] : names_)
-        // The predicate avoids memcmp, whose call costs more than comparing a short name.
-        if (std::ranges::equal(name, file, [](char a, char b) { return a == b; })) return inode;
+        if (name == file) return inode;
     return 0;
 }
 

@@ -61,6 +61,8 @@ public:
     std::span<const std::byte> bytes() const { return {room_.data(), used_}; }
     std::size_t size() const { return used_; }
     void clear() { used_ = 0; }
+    /// Drops all bytes after the first `size`.
+    void keep(std::size_t size) { used_ = std::min(used_, size); }
 
     /// Overwrites bytes that were written before. Use it for a value that is known only later, such
     /// as a length.
@@ -121,7 +123,7 @@ public:
             fail();
             return 0;
         }
-        const auto v = static_cast<std::uint8_t>(rest_.front());
+        const auto v = static_cast<std::uint8_t>(*rest_.data());
         skip(1);
         return v;
     }
@@ -129,7 +131,7 @@ public:
     std::uint64_t u64() { return word<std::uint64_t>(); }
     std::int64_t i64() { return static_cast<std::int64_t>(u64()); }
     [[gnu::always_inline]] std::uint64_t varint() {
-        if (!rest_.empty() && static_cast<std::uint8_t>(rest_.front()) < 0x80) [[likely]]
+        if (!rest_.empty() && static_cast<std::uint8_t>(*rest_.data()) < 0x80) [[likely]]
             return u8();
         const Varint read = long_varint(rest_);
         if (read.size == 0) fail();

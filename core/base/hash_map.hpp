@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
+#include "core/base/spare_node.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -25,13 +26,20 @@ public:
 
     /// Returns the value of the key. Inserts a default value if the key is absent.
     Value& operator[](const Key& key) {
-        const auto [it, is_new] = parts_[part_of(key)].try_emplace(key);
-        size_ += is_new ? 1 : 0;
-        return it->second;
+        Part& part = parts_[part_of(key)];
+        if (const auto it = part.find(key); it != part.end()) return it->second;
+        ++size_;
+        if (spare_.node.empty()) return part.try_emplace(key).first->second;
+        spare_.node.key() = key;
+        return part.insert(part.end(), std::move(spare_.node))->second;
     }
     bool erase(const Key& key) {
         Part* part = parts_.find(part_of(key));
-        if (part == nullptr || part->erase(key) == 0) return false;
+        if (part == nullptr) return false;
+        const auto it = part->find(key);
+        if (it == part->end()) return false;
+        spare_.node = part->extract(it);
+        spare_.node.mapped() = Value();
         --size_;
         if (part->empty() && parts_.size() > 1) parts_.erase(part_of(key));
         return true;
@@ -88,6 +96,7 @@ private:
 
     FlatMap<std::uint8_t, Part> parts_;
     std::size_t size_ = 0;
+    SpareNode<Part> spare_;
 };
 
 }  // namespace lockstep

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/base/spare_node.hpp"
+
 #include <map>
 #include <utility>
 #include <vector>
@@ -49,14 +51,7 @@ public:
     }
 
 private:
-    /// The node that was erased last, with a default value. It saves the next insertion an
-    /// allocation. Copies of the map do not share it.
-    struct Spare {
-        Spare() = default;
-        Spare(const Spare&) noexcept {}
-        Spare& operator=(const Spare&) noexcept { return *this; }
-        typename Map::node_type node;
-    } spare_;
+    SpareNode<Map> spare_;
 };
 
 }  // namespace lockstep

@@ -167,25 +167,39 @@ void get(Reader& in, Content& content) {
     }
 }
 
-// The identity always names group 0, so that it can be checked before the group is known.
-void put_heading(NodeId peer, std::uint32_t group, const Config& own, Writer& out) {
-    raft::encode(own.identity(0), out);
-    out.id(peer);
-    out.varint(group);
-}
-
-}  // namespace
-
-void encode(const Letter& letter, const Config& own, Writer& out) {
-    put_heading(letter.peer, letter.group, own, out);
+void put_letter(const Letter& letter, Writer& out) {
+    out.id(letter.peer);
+    out.varint(letter.group);
     out.u8(static_cast<std::uint8_t>(letter.content.index()));
     std::visit([&](const auto& content) { put(content, out); }, letter.content);
 }
 
-void encode(const raft::Send& send, std::uint32_t group, const Config& own, Writer& out) {
-    put_heading(send.to, group, own, out);
-    out.u8(0);  // the place of raft::Message in Content
-    put(send.message, out);
+}  // namespace
+
+// The identity always names group 0, so that it can be checked before the group is known.
+void encode(const Letter& letter, const Config& own, Writer& out) {
+    raft::encode(own.identity(0), out);
+    put_letter(letter, out);
+}
+
+FrameWriter::FrameWriter(const Config& own) {
+    raft::encode(own.identity(0), out_);
+    common_ = out_.size();
+}
+
+Blob FrameWriter::frame_of(const Letter& letter) {
+    out_.keep(common_);
+    put_letter(letter, out_);
+    return Blob::copy_of(out_.bytes());
+}
+
+Blob FrameWriter::frame_of(const raft::Send& send, std::uint32_t group) {
+    out_.keep(common_);
+    out_.id(send.to);
+    out_.varint(group);
+    out_.u8(0);  // the place of raft::Message in Content
+    put(send.message, out_);
+    return Blob::copy_of(out_.bytes());
 }
 
 std::string read_letter(std::span<const std::byte> bytes, const Config& own, Letter& letter) {

@@ -124,8 +124,20 @@ struct Letter {
 
 /// A frame names its receiver too, because a new member may have the address of a removed one.
 void encode(const Letter& letter, const Config& own, Writer& out);
-/// Writes the frame of a letter with this message, which then need not move into a Letter.
-void encode(const raft::Send& send, std::uint32_t group, const Config& own, Writer& out);
+
+/// Makes the frames of one node, as `encode` does. Writes their common beginning only once.
+class FrameWriter {
+public:
+    explicit FrameWriter(const Config& own);
+    Blob frame_of(const Letter& letter);
+    /// The frame of a letter with this message, which then need not move into a Letter.
+    Blob frame_of(const raft::Send& send, std::uint32_t group);
+
+private:
+    Writer out_;
+    std::size_t common_ = 0;
+};
+
 /// Accepts any bytes. Refuses a frame of another version or cluster, or for another member.
 Result<Letter> open_letter(std::span<const std::byte> bytes, const Config& own);
 /// Like open_letter, but fills the caller's letter, because letters are large to move. Returns why

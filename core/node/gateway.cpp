@@ -134,7 +134,7 @@ std::uint64_t Gateway::key_of(CallId id) const {
 }
 
 void Gateway::tick(LocalTime now) {
-    while (wake_at() <= now) advance(calls_.at(alarms_.begin()->second), now);
+    while (wake_at() <= now) advance(calls_.at(alarms_.begin()->first.second), now);
 }
 
 /// Does what is due, and then either finishes the call or sets its alarm to a later time.
@@ -185,7 +185,8 @@ void Gateway::follow_members(Call& call, LocalTime now) {
 void Gateway::set_alarm(Call& call, LocalTime at) {
     if (at == call.alarm) return;
     alarms_.erase({call.alarm, call.id});
-    alarms_.emplace(call.alarm = at, call.id);
+    call.alarm = at;
+    alarms_[{at, call.id}];
 }
 
 void Gateway::send(Call& call, Part& part, LocalTime now) {

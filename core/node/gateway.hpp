@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/prng.hpp"
+#include "core/base/tree_map.hpp"
 #include "core/node/ask.hpp"
 #include "core/node/call.hpp"
 #include "core/node/rations.hpp"
@@ -45,7 +46,7 @@ public:
     void on_link_reset(NodeId peer, LocalTime now);
     void tick(LocalTime now);
     LocalTime wake_at() const {
-        return alarms_.empty() ? LocalTime::never() : alarms_.begin()->first;
+        return alarms_.empty() ? LocalTime::never() : alarms_.begin()->first.first;
     }
     /// Ends all waits, and refuses new calls.
     void stop(LocalTime now);
@@ -163,7 +164,7 @@ private:
     std::vector<View> views_;
     std::map<CallId, Call> calls_;
     std::map<std::uint64_t, std::pair<CallId, std::size_t>> asked_;  ///< each unanswered sending
-    std::set<std::pair<LocalTime, CallId>> alarms_;
+    TreeMap<std::pair<LocalTime, CallId>, std::monostate> alarms_;
     std::set<std::pair<std::uint64_t, CallId>> waiters_;  ///< calls that were queued, by their key
     Lane shows_;
     Lane lists_;

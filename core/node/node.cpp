@@ -76,7 +76,7 @@ struct Node::Parts {
     std::deque<Group> group_storage;  ///< a group cannot move
     /// Every step looks up its group several times, which is slow in a deque.
     std::vector<std::reference_wrapper<Group>> groups;
-    Writer frame;
+    FrameWriter writer{config};
     bool leaving = false;
     LocalTime hand_over_at = LocalTime::never();
 };
@@ -84,11 +84,8 @@ struct Node::Parts {
 void Node::Parts::collect(std::uint32_t number, Now now, Effects& effects) {
     Group& group = groups[number];
     group.leader_side.follow(now.local);
-    for (const raft::Send& send : group.effects.to_peers) {
-        frame.clear();
-        encode(send, number, config, frame);
-        effects.frames.push_back({send.to, Blob::copy_of(frame.bytes())});
-    }
+    for (const raft::Send& send : group.effects.to_peers)
+        effects.frames.push_back({send.to, writer.frame_of(send, number)});
     for (raft::Persist& persist : group.effects.persist)
         effects.writes.push_back({number, std::move(persist)});
     for (const events::Event& event : group.effects.events) {
@@ -154,9 +151,7 @@ void Node::Parts::settle(Now now, Effects& effects) {
 }
 
 void Node::Parts::post(const Letter& letter, Effects& effects) {
-    frame.clear();
-    encode(letter, config, frame);
-    effects.frames.push_back({letter.peer, Blob::copy_of(frame.bytes())});
+    effects.frames.push_back({letter.peer, writer.frame_of(letter)});
 }
 
 void Node::Parts::hand_over(Now now, Effects& effects) {

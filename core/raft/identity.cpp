@@ -12,6 +12,10 @@ void encode(const Identity& identity, Writer& out) {
     out.u32(identity.groups);
 }
 
+Identity read_identity_after_version(Reader& in) {
+    return {in.u64(), in.id<NodeId>(), in.u32(), in.u32()};
+}
+
 std::string read_identity(Reader& in, const Identity& own, Identity& found) {
     const std::uint32_t version = in.u32();
     if (!in.failed() && version != format_version)
@@ -19,10 +23,7 @@ std::string read_identity(Reader& in, const Identity& own, Identity& found) {
             "has format version {}, but this program reads only version {}; run the release that "
             "wrote it",
             version, format_version);
-    found.cluster = in.u64();
-    found.member = in.id<NodeId>();
-    found.group = in.u32();
-    found.groups = in.u32();
+    found = read_identity_after_version(in);
     if (in.failed()) return "is cut off";
     if (found.cluster != own.cluster)
         return fmt::format("belongs to cluster {:016x}, but this is cluster {:016x}", found.cluster,

@@ -23,6 +23,9 @@ struct Identity {
 /// Writes the version and then the identity. Every later version must also begin with its number.
 void encode(const Identity& identity, Writer& out);
 
+/// Reads what `encode` wrote after the version.
+Identity read_identity_after_version(Reader& in);
+
 /// Reads what `encode` wrote. Returns why `own` must refuse what follows, as the end of a sentence,
 /// or an empty text. Does not compare the members.
 std::string read_identity(Reader& in, const Identity& own, Identity& found);

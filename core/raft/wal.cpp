@@ -212,8 +212,8 @@ private:
 
     std::string_view take_head(Reader& in) {
         if (!at_start_ || open_) return "Head record is not at the start of the file";
-        if (Reader(in).u32() != format_version) return "the file has an unknown format version";
-        (void)read_identity(in, {}, head_.identity);
+        if (in.u32() != format_version) return "the file has an unknown format version";
+        head_.identity = read_identity_after_version(in);
         head_.salt = in.u64();
         open_ = true;
         return in.done() ? "" : "malformed record";

@@ -31,6 +31,10 @@ bool is_replication(std::size_t kind) {
            is(events::Applied{});
 }
 
+bool is_routine(std::size_t kind) {
+    return is_replication(kind) || kind == events::Event(events::PointReached{}).index();
+}
+
 void Recorder::add(Observer& observer) {
     observers_.push_back(&observer);
     for (std::size_t kind = 0; kind < by_kind_.size(); ++kind)

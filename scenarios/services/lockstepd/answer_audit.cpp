@@ -128,7 +128,7 @@ void HttpAudit::check_refusal(const Record& record, const Answer& answer, Durati
     LOCKSTEP_DEMAND("refusal-is-true", was_taken, "{}, but the lock was free",
                     told(record, answer));
     const bool waited =
-        took >= call.wait || !call.session.empty() || servers_[record.server].leaving;
+        took >= call.wait || !call.session.empty() || servers_[record.server.value].leaving;
     LOCKSTEP_DEMAND("wait-lasts", waited, "{}, before waitMs was over", told(record, answer));
 }
 

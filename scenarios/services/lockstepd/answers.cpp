@@ -3,20 +3,42 @@
 #include "scenarios/services/lockstepd/calls.hpp"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <exception>
+#include <simdjson.h>
 #include <span>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 
 namespace lockstep::services::lockstepd {
 namespace {
 
-using Json = nlohmann::json;
+using Element = simdjson::dom::element;
+using Elements = simdjson::dom::array;
+
+/// Throws unless the object has this member, with this type.
+template <class Value>
+Value member_in(Element object, std::string_view name) {
+    Value value{};
+    if (const auto error = object[name].get(value))
+        throw std::runtime_error(fmt::format("{}: {}", name, simdjson::error_message(error)));
+    return value;
+}
+
+bool has_member(Element object, std::string_view name) {
+    return object[name].error() == simdjson::SUCCESS;
+}
+
+std::string text_in(Element object, std::string_view name) {
+    return std::string(member_in<std::string_view>(object, name));
+}
+
+Duration span_in(Element object, std::string_view name) {
+    return milliseconds(member_in<std::int64_t>(object, name));
+}
 
 /// The member that says whether the call succeeded. Null if the answer has none.
 const char* verdict_of(Verb verb) {
@@ -41,13 +63,12 @@ const char* verdict_of(Verb verb) {
     }
 }
 
-FencingToken token_in(const Json& object) {
-    return FencingToken(object.at("fencingToken").get<std::uint64_t>());
+FencingToken token_in(Element object) {
+    return FencingToken(member_in<std::uint64_t>(object, "fencingToken"));
 }
 
 /// Reads a time such as 2026-03-01T12:00:00.250Z.
-std::int64_t unix_ms_in(const Json& value) {
-    const auto text = value.get<std::string>();
+std::int64_t unix_ms_in(const std::string& text) {
     if (text.size() != 24) return 0;
     const auto at = [&](std::size_t from, std::size_t digits) {
         return std::stoll(text.substr(from, digits));
@@ -60,56 +81,58 @@ std::int64_t unix_ms_in(const Json& value) {
     return (((day * 24 + at(11, 2)) * 60 + at(14, 2)) * 60 + at(17, 2)) * 1'000 + at(20, 3);
 }
 
-void read_times(const Json& lock, Answer& answer) {
-    if (!lock.at("held").get<bool>()) return;
-    const Json& holder = lock.at("holder");
-    answer.shown.push_back({lock.at("resourceKey").get<std::string>(), token_in(holder),
-                            milliseconds(holder.at("heldForMs").get<std::int64_t>()),
-                            milliseconds(holder.at("remainingMs").get<std::int64_t>())});
+void read_times(Element lock, Answer& answer) {
+    if (!member_in<bool>(lock, "held")) return;
+    const auto holder = member_in<Element>(lock, "holder");
+    answer.shown.push_back({text_in(lock, "resourceKey"), token_in(holder),
+                            span_in(holder, "heldForMs"), span_in(holder, "remainingMs")});
 }
 
-void read_lock(const Json& body, Answer& answer) {
+void read_lock(Element body, Answer& answer) {
     read_times(body, answer);
-    answer.held = body.at("held").get<bool>();
+    answer.held = member_in<bool>(body, "held");
     if (answer.held) {
-        answer.token = token_in(body.at("holder"));
-        answer.holder = body.at("holder").at("clientId").get<std::string>();
-        answer.valid_for =
-            milliseconds(body.at("holder").at("leaseDurationMs").get<std::int64_t>());
+        const auto holder = member_in<Element>(body, "holder");
+        answer.token = token_in(holder);
+        answer.holder = text_in(holder, "clientId");
+        answer.valid_for = span_in(holder, "leaseDurationMs");
     }
-    for (const Json& waiter : body.at("waiters"))
-        answer.waiters.push_back(waiter.at("clientId").get<std::string>());
-    if (body.at("waiterCount") != answer.waiters.size() || body.contains("holder") != answer.held)
+    for (const Element waiter : member_in<Elements>(body, "waiters"))
+        answer.waiters.push_back(text_in(waiter, "clientId"));
+    if (member_in<std::uint64_t>(body, "waiterCount") != answer.waiters.size() ||
+        has_member(body, "holder") != answer.held)
         answer.flaw = "the description of the lock contradicts itself";
 }
 
-void read_success(Verb verb, const Json& body, Answer& answer) {
+void read_success(Verb verb, Element body, Answer& answer) {
     const bool renews = verb == Verb::Renew || verb == Verb::RenewSession;
     if (verb == Verb::Open || verb == Verb::Acquire || renews) {
-        answer.valid_for = milliseconds(body.at("validForMs").get<std::int64_t>());
-        answer.expires_ms = unix_ms_in(body.at(renews ? "newExpiresAt" : "expiresAt"));
+        answer.valid_for = span_in(body, "validForMs");
+        answer.expires_ms = unix_ms_in(text_in(body, renews ? "newExpiresAt" : "expiresAt"));
     }
     if (verb == Verb::Backup)
-        answer.token = FencingToken(body.at("highestToken").get<std::uint64_t>());
-    if (verb == Verb::Change && body.contains("cluster"))
-        answer.member = NodeId(body.at("member").get<std::uint32_t>());
-    else if (verb == Verb::Change && body.at("done") != true)
+        answer.token = FencingToken(member_in<std::uint64_t>(body, "highestToken"));
+    if (verb == Verb::Change && has_member(body, "cluster"))
+        answer.member =
+            NodeId(static_cast<std::uint32_t>(member_in<std::uint64_t>(body, "member")));
+    else if (verb == Verb::Change && !member_in<bool>(body, "done"))
         answer.flaw = "the body contradicts the status";
     if (verb == Verb::List) {
-        answer.more = body.at("more").get<bool>();
-        for (const Json& lock : body.at("locks")) {
-            answer.listed.push_back(lock.at("resourceKey").get<std::string>());
+        answer.more = member_in<bool>(body, "more");
+        for (const Element lock : member_in<Elements>(body, "locks")) {
+            answer.listed.push_back(text_in(lock, "resourceKey"));
             read_times(lock, answer);
         }
     }
-    if (verb == Verb::Open) answer.session = body.at("sessionId").get<std::string>();
+    if (verb == Verb::Open) answer.session = text_in(body, "sessionId");
     if (verb == Verb::Acquire) answer.token = token_in(body);
     if (verb == Verb::Show) read_lock(body, answer);
     if (verb != Verb::RenewSession && verb != Verb::List) return;
-    for (const Json& lock : body.at("locks"))
-        if (verb == Verb::RenewSession || lock.at("held").get<bool>())
-            answer.locks.emplace_back(lock.at("resourceKey").get<std::string>(),
-                                      token_in(verb == Verb::List ? lock.at("holder") : lock));
+    for (const Element lock : member_in<Elements>(body, "locks"))
+        if (verb == Verb::RenewSession || member_in<bool>(lock, "held"))
+            answer.locks.emplace_back(
+                text_in(lock, "resourceKey"),
+                token_in(verb == Verb::List ? member_in<Element>(lock, "holder") : lock));
 }
 
 }  // namespace
@@ -118,17 +141,19 @@ Answer read_answer(Verb verb, int status, std::string_view body) {
     Answer answer{status};
     if (verb == Verb::Crowd) return answer;
     try {
-        const Json parsed = Json::parse(body);
+        simdjson::dom::parser parser;
+        const Element parsed = parser.parse(body.empty() ? "" : body.data(), body.size());
         const char* verdict = verdict_of(verb);
         // After 504, the call may or may not have taken effect.
-        if (verdict != nullptr &&
-            (status == 504 ? parsed.contains(verdict) : parsed.at(verdict) != answer.ok()))
+        if (verdict != nullptr && (status == 504 ? has_member(parsed, verdict)
+                                                 : member_in<bool>(parsed, verdict) != answer.ok()))
             answer.flaw = "the body contradicts the status";
+        if (!answer.ok()) answer.error = text_in(parsed, "error");
         if (answer.ok())
             read_success(verb, parsed, answer);
-        else if (parsed.at("error").get_to(answer.error).empty())
+        else if (answer.error.empty())
             answer.flaw = "the error is empty";
-        else if (parsed.contains("fencingToken"))
+        else if (has_member(parsed, "fencingToken"))
             answer.flaw = "a refusal names a token";
     } catch (const std::exception& wrong) {
         answer.flaw = wrong.what();
@@ -146,42 +171,6 @@ const Answer& AnswerCache::read(Verb verb, int status, std::string_view body) {
         slot.body = body;
     }
     return *slot.answer;
-}
-
-bool describes(std::string_view body, const node::Node& node) {
-    const node::Config& config = node.config();
-    Json groups = Json::array();
-    for (std::uint32_t group = 0; group < config.groups; ++group) {
-        const raft::Replica& replica = node.server(group).replica();
-        const lock::Table& table = node.server(group).table();
-        Json members = Json::array();
-        for (const raft::Member& member : replica.members().members)
-            members.push_back(
-                {{"id", member.id.value}, {"address", member.address}, {"voter", member.votes}});
-        std::size_t locks = 0;
-        table.for_each_name("", [&](std::string_view name, LockId) {
-            locks += name == node::quiet_lock ? 0 : 1;
-            return true;
-        });
-        groups.push_back({{"group", group},
-                          {"leader", replica.leader().value},
-                          {"term", replica.term().value},
-                          {"commitIndex", replica.commit_index().value},
-                          {"appliedIndex", table.applied().value},
-                          {"locks", locks},
-                          {"sessions", table.session_count()},
-                          {"quiet", table.delayed(table.number_of(node::quiet_lock))},
-                          {"members", members}});
-    }
-    const Json known{{"cluster", fmt::format("{:016x}", config.cluster)},
-                     {"member", config.self.value},
-                     {"shards", config.groups},
-                     {"groups", groups}};
-    // The body may have more members than these.
-    const Json changes = Json::diff(known, Json::parse(body, nullptr, false));
-    return std::ranges::all_of(changes, [](const Json& change) {
-        return change.at("op") == "add" && !change.at("path").get<std::string>().ends_with("/-");
-    });
 }
 
 }  // namespace lockstep::services::lockstepd

@@ -26,7 +26,10 @@ bool knows_leaders(const node::Node& node) {
 }  // namespace
 
 HttpAudit::HttpAudit(Scene& scene)
-    : scene_(scene), recorder_(scene.recorder), judges_(scene.settings.audits) {}
+    : scene_(scene),
+      recorder_(scene.recorder),
+      judges_(scene.settings.audits),
+      servers_(scene.settings.servers.size() + 1) {}
 
 node::CallId HttpAudit::sent(sim::ProcessId caller, const Call& call) {
     if (call.verb == Verb::Close) ++close_calls_[call.session];
@@ -38,7 +41,7 @@ node::CallId HttpAudit::sent(sim::ProcessId caller, const Call& call) {
 /// A server may keep a part of its limits for calls that matter more.
 bool HttpAudit::crowded() const {
     std::uint64_t open = scene_.groups.size();  // a node may have a call of its own for each
-    for (const auto& [id, server] : servers_) open += server.open.size();
+    for (const Server& server : servers_) open += server.open.size();
     return 2 * open >= scene_.fewest_calls;
 }
 
@@ -50,14 +53,14 @@ const HttpAudit::Record* HttpAudit::received(const sim::Process& server, const n
     record.server = server.id();
     record.received = server.true_now();
     record.began = server.now();
-    record.too_late = servers_[server.id()].leaving;
+    record.too_late = servers_[server.id().value].leaving;
     record.joining = !scene_.serves_all(record.call.change.server);
     const node::Config& config = scene_.config;
     record.has_room = knows_leaders(node) && node.open_calls() <= config.calls_max;
     record.due = record.began + record.call.wait +
                  (record.call.verb == Verb::Change ? config.change_timeout : config.call_timeout);
     note_crowd(record);
-    servers_[server.id()].open.emplace(record.due, id);
+    servers_[server.id().value].open.emplace(record.due, id);
     for (Causes* causes : causes_of(record.call)) ++causes->unrefused;
     return &record;
 }
@@ -74,27 +77,27 @@ bool HttpAudit::hung_up(const sim::Process& server, node::CallId id) {
 }
 
 void HttpAudit::leaves(const sim::Process& server) {
-    servers_[server.id()].leaving = true;
+    servers_[server.id().value].leaving = true;
     for (auto& [id, record] : calls_)
         if (record.server == server.id()) end_wait(record, server.now());
 }
 
 void HttpAudit::end_wait(Record& record, LocalTime now) {
     if (record.call.wait.ns == 0) return;
-    auto& open = servers_[record.server].open;
+    auto& open = servers_[record.server.value].open;
     open.erase({record.due, record.id});
     record.due = std::min(record.due, now + scene_.config.call_timeout);
     open.emplace(record.due, record.id);
 }
 
 void HttpAudit::started(sim::ProcessId server) {
-    for (const auto& [due, id] : servers_[server].open) calls_.erase(id);
-    servers_[server] = {};
+    for (const auto& [due, id] : servers_[server.value].open) calls_.erase(id);
+    servers_[server.value] = {};
 }
 
 std::vector<node::CallId> HttpAudit::open_calls(sim::ProcessId server, sim::ProcessId caller) {
     std::vector<node::CallId> ids;
-    for (const auto& [due, id] : servers_[server].open)
+    for (const auto& [due, id] : servers_[server.value].open)
         if (calls_.at(id).caller == caller) ids.push_back(id);
     return ids;
 }
@@ -106,7 +109,7 @@ void HttpAudit::stepped(const sim::Process& server, LocalTime wake_at, bool tick
     if (std::exchange(members_checked_, members) != members && scene_.weather.disks_honest())
         judge(server.id(), [&] { check_member_causes(); });
 
-    const auto& open = servers_[server.id()].open;
+    const auto& open = servers_[server.id().value].open;
     if (open.empty()) return;
     const auto [due, id] = *open.begin();
     // A coarse timer fires late, so a call can be overdue. The node must then ask for a tick now.
@@ -132,7 +135,7 @@ std::optional<HttpAudit::Record> HttpAudit::answered(const sim::Process& server,
     Record record = std::move(calls_.extract(found).mapped());
     record.answered = server.true_now();
     if (crowded()) crowded_at_ = server.true_now();
-    servers_[server.id()].open.erase({record.due, record.id});
+    servers_[server.id().value].open.erase({record.due, record.id});
 
     const Answer& answer =
         scene_.answers.read(record.call.verb, given.response.status, given.response.body);
@@ -194,8 +197,8 @@ void HttpAudit::check_form(const Record& record, const Answer& answer, bool at_o
         call.verb == Verb::Renew || call.verb == Verb::RenewSession || call.verb == Verb::Release;
     const bool refused_with_acquires =
         keeps && answer.status == 503 && at_once && record.has_room &&
-        !servers_[record.server].leaving &&
-        servers_[record.server].open.size() >= scene_.config.calls_max;
+        !servers_[record.server.value].leaving &&
+        servers_[record.server.value].open.size() >= scene_.config.calls_max;
     LOCKSTEP_DEMAND("overload-spares-renewals", !refused_with_acquires,
                     "{}, although it is not beyond its limit for acquires", told(record, answer));
 }
@@ -250,7 +253,7 @@ void HttpAudit::check_failure(const Record& record, const Answer& answer) {
     const bool overtakes = scene_.settings.server_link.mode == sim::LinkMode::Datagram;
     const Duration enough =
         scene_.times.request * 4 + (overtakes ? scene_.settings.election_max * 2 : Duration());
-    const bool healthy = (!changes || call.idle) && !servers_[record.server].leaving &&
+    const bool healthy = (!changes || call.idle) && !servers_[record.server.value].leaving &&
                          scene_.serves_all(record.server) &&
                          scene_.weather.healthy_since(record.received) &&
                          scene_.config.call_timeout >= enough;

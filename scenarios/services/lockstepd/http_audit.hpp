@@ -59,7 +59,7 @@ public:
     void stepped(const sim::Process& server, LocalTime wake_at, bool ticked);
     void started(sim::ProcessId server);
     void leaves(const sim::Process& server);
-    bool is_leaving(sim::ProcessId server) { return servers_[server].leaving; }
+    bool is_leaving(sim::ProcessId server) { return servers_[server.value].leaving; }
     std::vector<node::CallId> open_calls(sim::ProcessId server, sim::ProcessId caller);
 
     void on_change(const Claim& claim) override;
@@ -156,7 +156,7 @@ private:
     std::map<node::CallId, Record> calls_;  ///< that are not answered yet
     node::CallId last_call_;
     sim::ProcessId reporter_;
-    std::map<sim::ProcessId, Server> servers_;
+    std::vector<Server> servers_;       ///< by id
     sim::SimTime crowded_at_{-1};       ///< when a limit of open calls could last have been reached
     std::map<AskId, Causes> acquires_;  ///< also of the calls that open a session
     std::map<AskId, std::vector<SessionId>> opened_;

@@ -10,7 +10,7 @@ void HttpAudit::count_marks(const Record& record, const Answer& answer) {
     const Verb verb = record.call.verb;
     if (verb == Verb::Bad) scene_.hit("http-bad-request");
     if (answer.status == 503) scene_.hit("http-unavailable");
-    const Server& server = servers_[record.server];
+    const Server& server = servers_[record.server.value];
     if (answer.status == 503 && !server.leaving && server.open.size() >= scene_.fewest_calls)
         scene_.hit("http-overloaded");
     if (answer.status == 503 && meets_quiet(record)) scene_.hit("http-quiet");

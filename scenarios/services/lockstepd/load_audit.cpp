@@ -16,7 +16,7 @@ void HttpAudit::note_crowd(Record& record) {
     if (record.call.verb == Verb::Crowd || config.calls_max < 32 ||
         config.server.pending < config.calls_max * 4 * scene_.settings.servers.size())
         return;
-    const auto& open = servers_[record.server].open;
+    const auto& open = servers_[record.server.value].open;
     std::map<std::string_view, std::size_t> crowds;
     std::size_t largest = 0;
     for (const auto& [due, id] : open)
@@ -46,7 +46,7 @@ void HttpAudit::check_bytes(const Record& record, const sim::Process& server, st
         return;
     if (bytes <= 1'024) return;  // each connection may have a short answer, such as a refusal
     const Duration moment = std::min(scene_.settings.server_link.delay.min, microseconds(500));
-    auto& lists = servers_[record.server].lists;
+    auto& lists = servers_[record.server.value].lists;
     while (!lists.empty() && lists.front().first + moment < server.true_now()) lists.pop_front();
     lists.emplace_back(server.true_now(), bytes);
     largest_answer_ = std::max(largest_answer_, bytes);

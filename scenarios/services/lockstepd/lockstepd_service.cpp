@@ -62,7 +62,7 @@ public:
         GuestService::on_world_event(stamp, event);
         scene_->weather.on(stamp, event);
     }
-    bool ignores_kind(std::size_t kind) const override { return world::is_replication(kind); }
+    bool ignores_kind(std::size_t kind) const override { return world::is_routine(kind); }
 
     void give_evidence_to(properties::EvidenceSink& sink) override {
         scene_->evidence.give_to(sink);

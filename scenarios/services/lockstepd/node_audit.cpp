@@ -27,14 +27,14 @@ std::optional<node::Letter> NodeAudit::read(const Blob& frame, NodeId receiver) 
 }
 
 void NodeAudit::before_frame(const Blob& frame) {
-    const auto letter = read(frame, process_.id());
-    if (!letter) return;
-    const auto* ask = std::get_if<node::Ask>(&letter->content);
+    node::Letter letter;
+    if (!node::read_letter(frame.bytes(), node_.config(), letter).empty()) return;
+    const auto* ask = std::get_if<node::Ask>(&letter.content);
     if (ask == nullptr) return;
-    const raft::Replica& own = replica(letter->group);
+    const raft::Replica& own = replica(letter.group);
     if (ask->kind == node::Ask::Kind::Change && own.voters().size() > 1) unconfirmed_ = ask->id;
     if (ask->kind == node::Ask::Kind::Order && own.leads() && ask->term != own.term())
-        stale_.emplace(letter->peer, ask->id);
+        stale_.emplace(letter.peer, ask->id);
 }
 
 void NodeAudit::after(std::span<const node::Effects::Frame> frames,

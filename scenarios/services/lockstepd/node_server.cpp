@@ -151,8 +151,8 @@ void NodeServer::on_request(const HttpRequest& message) {
 
 /// Frames travel over TCP, which repeats none.
 bool NodeServer::is_first_copy(std::uint64_t number) {
-    if (scene_.arrived[number]) return false;
-    scene_.arrived[number] = true;
+    if (scene_.arrived[number] != 0) return false;
+    scene_.arrived[number] = 1;
     return true;
 }
 
@@ -234,7 +234,7 @@ void NodeServer::report(node::Node& node, bool ticked) {
             audit_->after(std::span(effects_.frames).subspan(before.frames),
                           std::span(effects_.writes).subspan(before.writes));
         });
-    follow_members(node);
+    if (seen_.reports > before.reports) follow_members(node);
     while (seen_.answers < effects_.answers.size()) take(node, effects_.answers[seen_.answers++]);
     const LocalTime wake_at = node.wake_at();
     scene_.audit.stepped(process_, wake_at, ticked);
@@ -294,7 +294,7 @@ void NodeServer::flush() {
             sockets_->queue(frame.to, std::move(frame.bytes));
         } else if (frame.to.value <= scene_.settings.servers.size()) {
             process_.send_value(frame.to, PeerFrame{scene_.arrived.size(), std::move(frame.bytes)});
-            scene_.arrived.push_back(false);
+            scene_.arrived.push_back(0);
         }
     }
     for (auto& [caller, response] : responses_) process_.send_value(caller, std::move(response));

@@ -52,7 +52,7 @@ struct Scene {
     Evidence evidence{*this};
     Claims claims;
     std::set<std::pair<NodeId, std::string>> addresses;  ///< that any log has named
-    std::vector<bool> arrived;                           ///< by PeerFrame::number
+    std::vector<std::uint8_t> arrived;                   ///< by PeerFrame::number
     std::map<std::string_view, std::uint64_t> marks;
     Hosts hosts{*this};
     /// By group: the highest commit index of any server. Only with `hosts.used()`.

@@ -69,7 +69,7 @@ public:
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
-    bool ignores_kind(std::size_t kind) const override { return world::is_replication(kind); }
+    bool ignores_kind(std::size_t kind) const override { return world::is_routine(kind); }
 
 private:
     struct Grant {
