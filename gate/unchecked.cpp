@@ -39,9 +39,9 @@ std::vector<std::string> unchecked_demands(const GateReport& report) {
     std::vector<std::string> all;
     // A gate that stopped at a failure vouches for nothing, and the list would hide that failure.
     const auto never_ran = [](const Tally& tally) { return tally.runs() == 0; };
-    if (std::ranges::any_of(report.all.tallies, never_ran) &&
-        exit_code(report) == ExitCode::Violated)
-        return all;
+    const bool stopped =
+        report.stopped_at_failure || std::ranges::any_of(report.all.tallies, never_ran);
+    if (stopped && exit_code(report) == ExitCode::Violated) return all;
     for (const Tally& tally : report.all.tallies) {
         add_unmeasured_shares(report, tally, all);
         if (tally.runs() > 0) continue;  // otherwise it has no minimums

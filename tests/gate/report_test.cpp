@@ -132,6 +132,15 @@ TEST_CASE("gate: a violation has its time, a bad end has none") {
     CHECK(holds(harness::gate_text(report, {}), "      so it was\n"));
 }
 
+TEST_CASE("gate: after it stopped at a failure, no list of unchecked demands hides that failure") {
+    harness::GateReport report = hostile_report();
+    report.minimums.push_back({"one", harness::Feat::Fault, "pause", 5});
+    REQUIRE(exit_code(report) == harness::ExitCode::Violated);
+    CHECK(holds(harness::gate_text(report, {}), "were not checked"));
+    report.stopped_at_failure = true;
+    CHECK_FALSE(holds(harness::gate_text(report, {}), "were not checked"));
+}
+
 TEST_CASE("gate: lines of the terminal stay within its width") {
     harness::GateReport report = hostile_report();
     for (int i = 0; i < 20; ++i)
