@@ -1,4 +1,4 @@
-#include "cli/run_story.hpp"
+#include "repro/command/run_story.hpp"
 
 #include "harness/crash_log.hpp"
 #include "harness/isolated.hpp"

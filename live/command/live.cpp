@@ -1,8 +1,8 @@
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
-#include "cli/live_common.hpp"
-#include "cli/live_own.hpp"
-#include "cli/live_seeds.hpp"
+#include "live/command/live_common.hpp"
+#include "live/command/live_own.hpp"
+#include "live/command/live_seeds.hpp"
 #include "core/base/joined.hpp"
 #include "harness/stop_signals.hpp"
 

@@ -1,4 +1,4 @@
-#include "cli/lease_emit.hpp"
+#include "lease/command/lease_emit.hpp"
 
 #include "lease/answer_parts.hpp"
 #include "lease/choice.hpp"

@@ -1,4 +1,4 @@
-#include "cli/live_common.hpp"
+#include "live/command/live_common.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"

@@ -1,4 +1,4 @@
-#include "cli/batch_files.hpp"
+#include "gate/command/batch_files.hpp"
 
 #include "harness/export_json.hpp"
 #include "harness/services.hpp"

@@ -1,7 +1,7 @@
 // `replay` and `shrink` for a repro of real programs.
 #include "cli/input.hpp"
-#include "cli/live_common.hpp"
-#include "cli/live_seeds.hpp"
+#include "live/command/live_common.hpp"
+#include "live/command/live_seeds.hpp"
 #include "core/base/joined.hpp"
 #include "harness/explore_store.hpp"
 #include "harness/stop_signals.hpp"

@@ -1,9 +1,9 @@
 #include "gate/merge.hpp"
 
-#include "cli/batch_files.hpp"
+#include "gate/command/batch_files.hpp"
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
-#include "cli/live_seeds.hpp"
+#include "live/command/live_seeds.hpp"
 
 #include "text/text.hpp"
 #include <fmt/core.h>

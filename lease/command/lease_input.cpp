@@ -1,4 +1,4 @@
-#include "cli/lease_input.hpp"
+#include "lease/command/lease_input.hpp"
 
 #include "cli/input.hpp"
 #include "harness/explore_shard.hpp"

@@ -1,5 +1,5 @@
-#include "cli/live_common.hpp"
-#include "cli/live_own.hpp"
+#include "live/command/live_common.hpp"
+#include "live/command/live_own.hpp"
 #include "cli/output.hpp"
 #include "harness/stop_signals.hpp"
 

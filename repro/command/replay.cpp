@@ -1,6 +1,6 @@
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
-#include "cli/live_seeds.hpp"
+#include "live/command/live_seeds.hpp"
 #include "cli/output.hpp"
 #include "harness/crash_log.hpp"
 #include "harness/export_json.hpp"

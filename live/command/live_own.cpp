@@ -1,4 +1,4 @@
-#include "cli/live_own.hpp"
+#include "live/command/live_own.hpp"
 
 #include "cli/input.hpp"
 #include "harness/services.hpp"

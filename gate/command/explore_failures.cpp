@@ -1,8 +1,8 @@
-#include "cli/explore_failures.hpp"
+#include "gate/command/explore_failures.hpp"
 
 #include "cli/input.hpp"
 #include "cli/progress.hpp"
-#include "cli/shrink_progress.hpp"
+#include "repro/command/shrink_progress.hpp"
 #include "harness/failure_kinds.hpp"
 #include "harness/kind_list.hpp"
 #include "harness/services.hpp"

@@ -1,4 +1,4 @@
-#include "cli/gate_files.hpp"
+#include "gate/command/gate_files.hpp"
 
 #include "cli/input.hpp"
 #include "harness/explore_store.hpp"

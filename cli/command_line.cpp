@@ -1,5 +1,5 @@
 #include "cli/commands.hpp"
-#include "cli/hand_over.hpp"
+#include "live/command/hand_over.hpp"
 #include "cli/input.hpp"
 #include "cli/lockstep.hpp"
 #include "cli/parser.hpp"

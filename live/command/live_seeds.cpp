@@ -1,10 +1,10 @@
-#include "cli/live_seeds.hpp"
+#include "live/command/live_seeds.hpp"
 
 #include "cli/input.hpp"
-#include "cli/live_common.hpp"
+#include "live/command/live_common.hpp"
 #include "cli/output.hpp"
 #include "cli/progress.hpp"
-#include "cli/shrink_progress.hpp"
+#include "repro/command/shrink_progress.hpp"
 #include "harness/stop_signals.hpp"
 
 #include "live/seeds/episode_repro.hpp"

@@ -1,4 +1,4 @@
-#include "cli/lease_tables.hpp"
+#include "lease/command/lease_tables.hpp"
 
 #include "lease/plot_spots.hpp"
 #include <fmt/core.h>

@@ -1,7 +1,7 @@
 #include "gate/gate.hpp"
 
 #include "cli/commands.hpp"
-#include "cli/gate_files.hpp"
+#include "gate/command/gate_files.hpp"
 #include "cli/input.hpp"
 #include "cli/progress.hpp"
 #include "harness/catalogue.hpp"

@@ -1,8 +1,8 @@
 #include "harness/explore.hpp"
 
-#include "cli/batch_files.hpp"
+#include "gate/command/batch_files.hpp"
 #include "cli/commands.hpp"
-#include "cli/explore_failures.hpp"
+#include "gate/command/explore_failures.hpp"
 #include "cli/input.hpp"
 #include "cli/output.hpp"
 #include "cli/progress.hpp"

@@ -1,4 +1,4 @@
-#include "cli/run_exports.hpp"
+#include "repro/command/run_exports.hpp"
 
 #include "cli/input.hpp"
 #include "harness/services.hpp"

@@ -1,4 +1,4 @@
-#include "cli/hand_over.hpp"
+#include "live/command/hand_over.hpp"
 
 #include "live/linkage.hpp"
 #include "posix/child.hpp"

@@ -2,8 +2,8 @@
 
 #include "cli/commands.hpp"
 #include "cli/input.hpp"
-#include "cli/live_seeds.hpp"
-#include "cli/shrink_progress.hpp"
+#include "live/command/live_seeds.hpp"
+#include "repro/command/shrink_progress.hpp"
 #include "harness/crash_log.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"

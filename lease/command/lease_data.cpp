@@ -1,5 +1,5 @@
 #include "cli/input.hpp"
-#include "cli/lease_input.hpp"
+#include "lease/command/lease_input.hpp"
 #include "cli/output.hpp"
 #include "harness/services.hpp"
 

@@ -1,4 +1,4 @@
-#include "cli/shrink_progress.hpp"
+#include "repro/command/shrink_progress.hpp"
 
 #include "text/text.hpp"
 #include <fmt/core.h>

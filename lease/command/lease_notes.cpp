@@ -1,4 +1,4 @@
-#include "cli/lease_notes.hpp"
+#include "lease/command/lease_notes.hpp"
 
 #include "cli/input.hpp"
 #include "core/base/joined.hpp"
