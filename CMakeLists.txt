@@ -93,20 +93,25 @@ lockstep_library(services_adversary scenarios/services/adversary lockstep::servi
   lockstep::node)
 target_link_libraries(lockstep_services_adversary PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 lockstep_library(workloads scenarios/workloads lockstep::world)
+lockstep_library(models harness/models lockstep::services_redis lockstep::services_redlock
+  lockstep::services_zookeeper lockstep::services_etcd lockstep::services_consul
+  lockstep::services_chubby lockstep::services_consumers lockstep::services_none
+  lockstep::services_kubernetes lockstep::services_dynamodb lockstep::services_postgres)
 lockstep_library(harness harness lockstep::text lockstep::properties lockstep::services_raft
-  lockstep::services_redis lockstep::services_redlock lockstep::services_zookeeper
-  lockstep::services_etcd lockstep::services_consul lockstep::services_chubby
-  lockstep::services_consumers lockstep::services_none lockstep::services_kubernetes
-  lockstep::services_dynamodb lockstep::services_postgres lockstep::workloads)
+  lockstep::workloads)
+# A program with this property defines harness::models() itself, and need not wait for the models.
+target_link_libraries(lockstep_harness INTERFACE
+  $<$<NOT:$<BOOL:$<TARGET_PROPERTY:LOCKSTEP_WITHOUT_MODELS>>>:lockstep::models>)
 lockstep_embed_catalogue(story_harness adversaries catalogue histories incidents troubles)
 target_link_libraries(lockstep_harness PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 include(cmake/backtrace.cmake)
+lockstep_library(history_export harness/history_export lockstep::harness)
 lockstep_library(repro repro lockstep::harness)
 lockstep_embed_text(lockstep_repro repro/former_fingerprints.txt repro/former_fingerprints.hpp
   harness::former_fingerprints)
 target_compile_definitions(lockstep_repro PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
-lockstep_library(shrink repro/shrink lockstep::repro)
 lockstep_library(explain repro/explain lockstep::repro)
+lockstep_library(shrink repro/shrink lockstep::explain)
 lockstep_library(timeline repro/timeline lockstep::explain ZLIB::ZLIB)
 lockstep_embed_page(lockstep_timeline repro/timeline/page)
 target_link_libraries(lockstep_timeline PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
@@ -119,7 +124,7 @@ target_include_directories(lockstep_logs SYSTEM PRIVATE ${LOCKSTEP_FCCP})
 # simdjson's header is large, so only these files are compiled with it.
 set_source_files_properties(history/json_lines.cpp history/json_members.cpp
   PROPERTIES UNITY_GROUP json)
-lockstep_library(history history lockstep::timeline)
+lockstep_library(history history lockstep::timeline lockstep::history_export)
 target_link_libraries(lockstep_history PRIVATE ${simdjson_target})
 # simdjson is fast only when inlined, and without its own assertions. LOCKSTEP_ASSERT stays on.
 if(NOT LOCKSTEP_SANITIZE)
@@ -152,18 +157,23 @@ lockstep_library(lease_known lease/known lockstep::lease)
 lockstep_library(compare compare lockstep::shrink lockstep::timeline lockstep::plot)
 target_link_libraries(lockstep_compare PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 
-# These files include CLI11, which takes longer to compile than the files themselves. Compiled
+# Files with options include CLI11, which takes longer to compile than the files themselves. Compiled
 # together, they read it once.
-file(GLOB command_line cli/cli_main.cpp cli/completion.cpp cli/option_checks.cpp cli/parser*.cpp
-  cli/settings.cpp)
+file(GLOB command_line CONFIGURE_DEPENDS cli/command_line.cpp cli/completion.cpp
+  cli/option_checks.cpp cli/settings.cpp */command/*options.cpp)
 set_source_files_properties(${command_line} PROPERTIES UNITY_GROUP command_line)
 
+# The commands of the three uses.
+lockstep_library(uses "cli;gate/command;repro/command;lease/command" lockstep::timeline lockstep::gate
+  lockstep::lease_known lockstep::history_export)
+target_compile_definitions(lockstep_uses PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
+target_link_libraries(lockstep_uses PRIVATE $<BUILD_INTERFACE:CLI11::CLI11>)
+lockstep_embed_text(lockstep_uses docs/properties.md repro/command/commands.hpp cli::properties_page)
+
 # The whole program except main(), for programs that test your own service.
-lockstep_library(cli cli lockstep::live_seeds lockstep::timeline lockstep::gate lockstep::compare
-  lockstep::lease_known lockstep::services_lockstepd lockstep::services_adversary)
-target_compile_definitions(lockstep_cli PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
+lockstep_library(cli "compare/command;history/command;live/command;program" lockstep::uses
+  lockstep::live_seeds lockstep::compare lockstep::services_lockstepd lockstep::services_adversary)
 target_link_libraries(lockstep_cli PRIVATE $<BUILD_INTERFACE:CLI11::CLI11>)
-lockstep_embed_text(lockstep_cli docs/properties.md cli/commands.hpp cli::properties_page)
 
 # Lets an exploration notice when the core reads an empty optional, or past the end of a vector.
 if(NOT LOCKSTEP_LTO)
@@ -187,7 +197,7 @@ endif()
 
 # Optimising instrumented code takes minutes, and these builds hardly run the libraries below.
 if(LOCKSTEP_SANITIZE)
-  set(cold cli compare gate shrink explain timeline repro live adapter lease lease_known
+  set(cold cli uses compare gate shrink explain timeline repro live adapter lease lease_known
     live_servers live_situations live_drivers live_real live_simulated live_explore live_seeds)
   if(LOCKSTEP_FUZZ)
     list(APPEND cold harness world workloads services_kv services_raft services_redis sim)
@@ -200,7 +210,7 @@ if(LOCKSTEP_SANITIZE)
 endif()
 
 # A run spends no time in these libraries, so the everyday build optimises them less.
-foreach(name IN ITEMS cli compare gate repro shrink explain timeline live adapter lease_known
+foreach(name IN ITEMS cli uses compare gate repro shrink explain timeline live adapter lease_known
     plot posix live_servers live_situations live_drivers live_real live_simulated live_explore
     live_seeds scenario)
   target_compile_options(lockstep_${name} PRIVATE ${lockstep_rarely_run})
@@ -230,7 +240,7 @@ target_link_libraries(lockstep_compare INTERFACE $<INSTALL_INTERFACE:lockstep::l
 target_link_libraries(lockstep_adapter INTERFACE $<INSTALL_INTERFACE:lockstep::gate>)
 target_link_libraries(lockstep_lease INTERFACE $<INSTALL_INTERFACE:lockstep::lease_known>)
 
-add_executable(lockstep cli/main.cpp)
+add_executable(lockstep program/main.cpp)
 target_link_libraries(lockstep PRIVATE lockstep::cli)
 lockstep_link_time_optimised(lockstep)
 if(LOCKSTEP_STATIC)
@@ -243,6 +253,13 @@ include(raft_kit/raft_kit.cmake)
 # <lockstep/lockstep.hpp> for projects that build Lockstep as a part of their own.
 file(CONFIGURE OUTPUT include/lockstep/lockstep.hpp CONTENT "#include \"cli/lockstep.hpp\"\n")
 target_include_directories(lockstep_cli INTERFACE $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
+# Such projects may also include a header by a path that it had in a release.
+if(NOT PROJECT_IS_TOP_LEVEL)
+  include(cmake/install_headers.cmake)
+  lockstep_write_forwarders(${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/forwarding)
+  target_include_directories(lockstep_options SYSTEM INTERFACE
+    $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/forwarding>)
+endif()
 
 if(PROJECT_IS_TOP_LEVEL AND CURL_FOUND)
   add_subdirectory(serve)
@@ -263,6 +280,11 @@ if(LOCKSTEP_INSTALL)
   include(cmake/packages.cmake)
 endif()
 lockstep_first_story()
+# script/run shows the three uses with this program. Its name is what the printed commands begin with.
+add_executable(first_uses EXCLUDE_FROM_ALL program/first/main.cpp)
+target_link_libraries(first_uses PRIVATE lockstep::uses)
+set_target_properties(first_uses PROPERTIES LOCKSTEP_WITHOUT_MODELS ON OUTPUT_NAME lockstep
+  RUNTIME_OUTPUT_DIRECTORY first)
 add_subdirectory(bench)
 if(LOCKSTEP_FUZZ)
   add_subdirectory(tests/fuzz)

@@ -1,17 +1,11 @@
-#include "cli/commands.hpp"
-#include "live/command/hand_over.hpp"
+#include "cli/command_line.hpp"
+
 #include "cli/input.hpp"
-#include "cli/lockstep.hpp"
-#include "cli/parser.hpp"
-#include "harness/built_in.hpp"
+#include "cli/program.hpp"
 #include "harness/services.hpp"
 #include "harness/worker.hpp"
 #include "scenarios/scenario_fields.hpp"
-#include "scenarios/services/adversary/adversary_service.hpp"
-#include "scenarios/services/lockstepd/lockstepd_service.hpp"
 
-#include "live/drivers/job.hpp"
-#include "live/guest.hpp"
 #include "text/text.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/core.h>
@@ -24,6 +18,7 @@
 #include <cstring>
 #include <exception>
 #include <fcntl.h>
+#include <filesystem>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -113,11 +108,14 @@ void open_standard_streams() {
     }
 }
 
-int dispatch(int argc, char** argv) {
-    CLI::App app{about, harness::program_name()};
-    app.footer(first_steps);
-    cli::Arguments arguments;
-    cli::add_commands(app, arguments);
+int dispatch(const cli::Program& program, int argc, char** argv) {
+    cli::CommandLine line(about, first_steps);
+    for (const cli::Heading& heading : program.headings)
+        for (const auto add : heading.commands) {
+            add(line);
+            line.last().options->group(heading.title);
+        }
+    CLI::App& app = line.app();
     if (argc == 1) {
         fmt::print("{}", app.help());
         return static_cast<int>(ExitCode::BadInput);
@@ -139,68 +137,76 @@ int dispatch(int argc, char** argv) {
         // A required option may be missing because the user wrote it in a settings file, where it
         // has no effect. Check the file first, because its error explains this better.
         const bool lacks = dynamic_cast<const CLI::RequiredError*>(&e) != nullptr;
-        if (lacks && app.count("--no-config") == 0 && cli::has_settings(command_in(app)))
-            if (const auto error = cli::apply_settings(app, arguments, app.count("--config") > 0))
+        if (const cli::Command* command = line.find(command_in(app)); lacks && command != nullptr)
+            if (const auto error = line.apply_settings(*command))
                 return static_cast<int>(cli::bad_input(*error));
         const bool extras = dynamic_cast<const CLI::ExtrasError*>(&e) != nullptr;
         return refuse(extras ? about_extras(app) : e.what(), command_in(app));
     }
-    const std::string command = app.get_subcommands().front()->get_name();
-    if (command == "live")
-        if (const auto error = cli::hand_over_live(argv))
+    const cli::Command& command = *line.find(command_in(app));
+    if (command.hand_over != nullptr)
+        if (const auto error = command.hand_over(argv))
             return static_cast<int>(cli::bad_input(*error));
-    arguments.run.seed_given = app.get_subcommand("run")->count("--seed") > 0;
-    arguments.shrink.seed_given = app.get_subcommand("shrink")->count("--seed") > 0;
-    arguments.pinpoint.seed_given = app.get_subcommand("pinpoint")->count("--seed") > 0;
-    if (!arguments.no_config && cli::has_settings(command))
-        if (const auto error = cli::apply_settings(app, arguments, app.count("--config") > 0))
-            return static_cast<int>(cli::bad_input(*error));
-    cli::prepare_repeats(app, arguments);
-    ExitCode code = ExitCode::AsExpected;
-    if (command == "list") code = cli::list(arguments.list);
-    if (command == "show") code = cli::show(arguments.show);
-    if (command == "explain") code = cli::explain(arguments.explain);
-    if (command == "run") code = cli::run(arguments.run);
-    if (command == "explore") code = cli::explore(arguments.explore);
-    if (command == "live") code = cli::live(arguments.live);
-    if (command == "compare") code = cli::compare(arguments.compare);
-    if (command == "gate") code = cli::gate(arguments.gate);
-    if (command == "confirm") code = cli::confirm(arguments.confirm);
-    if (command == "merge") code = cli::merge(arguments.merge);
-    if (command == "digest") code = cli::digest(arguments.digest);
-    if (command == "pinpoint") code = cli::pinpoint(arguments.pinpoint);
-    if (command == "shrink") code = cli::shrink(arguments.shrink);
-    if (command == "replay") code = cli::replay(arguments.replay);
-    if (command == "accept") code = cli::accept(arguments.accept);
-    if (command == "check") code = cli::check(arguments.check);
-    if (command == "data") code = cli::data(arguments.data);
-    if (command == "probe") code = cli::probe(arguments.probe);
-    if (command == "lease") code = cli::lease(arguments.lease);
-    if (command == "completion") fmt::print("{}", cli::completion(app, arguments.shell));
-    if (command == "version") code = cli::version();
-    return static_cast<int>(code);
+    if (const auto error = line.apply_settings(command))
+        return static_cast<int>(cli::bad_input(*error));
+    if (command.prepare) command.prepare();
+    return static_cast<int>(command.run());
 }
 
 }  // namespace
 
-int lockstep::cli_main(int argc, char** argv) {
+namespace lockstep::cli {
+
+CommandLine::CommandLine(const std::string& about, const std::string& footer)
+    : app_(about, harness::program_name()) {
+    app_.footer(footer);
+    app_.require_subcommand(1);
+    app_.fallthrough();
+    app_.set_version_flag("--version", version_text());
+    app_.add_option("--config", config_, "File with default options (default lockstep.toml)");
+    app_.add_flag("--no-config", no_config_, "Ignores lockstep.toml");
+    app_.get_formatter()->column_width(26);
+}
+
+Command& CommandLine::add(const char* name, const char* about) {
+    return commands_.emplace_back(Command{app_.add_subcommand(name, about)});
+}
+
+Command* CommandLine::find(const std::string& name) {
+    for (Command& command : commands_)
+        if (command.options->get_name() == name) return &command;
+    return nullptr;
+}
+
+bool CommandLine::repeats_need_no_config(const Words* sets) {
+    std::error_code code;
+    const auto there = std::filesystem::symlink_status(harness::settings_file, code).type();
+    if (there == std::filesystem::file_type::not_found) return false;
+    if (no_config_ || app_.count("--config") > 0) return true;
+    const Command* run = find("run");
+    return sets != nullptr && sets->empty() && run != nullptr && run->options->count("--set") > 0;
+}
+
+void add_version(CommandLine& line) {
+    Command& command = line.add("version", "Prints version, plan epoch, compiler and build");
+    command.options->footer("Two programs with the same build hash print the same digests.");
+    command.run = version;
+    command.has_settings = false;
+}
+
+}  // namespace lockstep::cli
+
+int lockstep::cli::run_program(const Program& program, int argc, char** argv) {
     open_standard_streams();
     // With this signal ignored, a file that exceeds the size limit causes a write error, like a
     // full disk.
     ::signal(SIGXFSZ, SIG_IGN);
     try {
         const std::string_view path = argc > 0 ? argv[0] : "";
-        if (adapter::is_job(path)) return adapter::run_job(path);
-        if (argc == 3 && argv[1] == live::guest_option) {
-            if (const auto error = cli::hand_over_live(argv))
-                return static_cast<int>(cli::bad_input(*error));
-            return live::run_guest(argv[2]);
-        }
-        harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
-        harness::add_built_in(services::adversary::service_name, services::make_adversary,
-                              services::adversary_face());
+        if (program.begin != nullptr)
+            if (const auto code = program.begin(argc, argv)) return *code;
         harness::begin_program(std::string(path.substr(path.rfind('/') + 1)));
-        const int code = dispatch(argc, argv);
+        const int code = dispatch(program, argc, argv);
         // If a full disk cuts off a table, report an error. Otherwise the table would look
         // complete.
         if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return code;

@@ -1,24 +1,20 @@
-#include "cli/parser.hpp"
+#include "cli/command_line.hpp"
 #include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
 #include "properties/property.hpp"
 #include "scenarios/scenario_fields.hpp"
 
-#include "live/adapter/command.hpp"
-#include "live/cluster.hpp"
-#include "live/seeds/subject_options.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace lockstep::cli {
 namespace {
-
-using Words = std::vector<std::string>;
 
 /// Returns the keys that --set accepts in any scenario. Each ends with "=".
 Words set_keys() {
@@ -39,18 +35,6 @@ Words scenario_names() {
     return names;
 }
 
-Words property_codes() {
-    Words codes;
-    for (const auto id : properties::all_properties()) codes.emplace_back(properties::code_of(id));
-    return codes;
-}
-
-Words service_names() {
-    Words names;
-    for (const auto& service : harness::services()) names.push_back(service.name);
-    return names;
-}
-
 void add_names(const CLI::Option& option, Words& names) {
     if (option.get_group().empty()) return;  // the help does not show it either
     for (const auto& name : option.get_lnames()) names.push_back("--" + name);
@@ -64,50 +48,59 @@ void add_valued(const CLI::App& command, Words& names) {
 }
 
 /// Returns one arm of the shell's `case` statement for each command.
-std::string arms(const std::vector<const CLI::App*>& commands,
-                 std::string (*words_of)(const CLI::App&)) {
+std::string arms(CommandLine& line, std::string (*words_of)(const Command&)) {
     std::string out;
-    for (const CLI::App* command : commands)
-        if (const std::string words = words_of(*command); !words.empty())
-            out += fmt::format("        {}) {} ;;\n", command->get_name(), words);
+    for (const Command& command : line.commands())
+        if (const std::string words = words_of(command); !words.empty())
+            out += fmt::format("        {}) {} ;;\n", command.options->get_name(), words);
     return out;
 }
 
-std::string options_arm(const CLI::App& command) {
+std::string options_arm(const Command& command) {
     Words names;
-    for (const CLI::Option* option : command.get_options()) add_names(*option, names);
+    for (const CLI::Option* option : command.options->get_options()) add_names(*option, names);
     return fmt::format("options='{}'", joined(names, " "));
 }
 
-Words live_services() {
-    Words names;
-    for (const live::Service& service : live::services()) names.emplace_back(service.name);
-    for (const std::string& name : adapter::server_names())
-        if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
-    return names;
+std::string arguments_arm(const Command& command) {
+    const Completions& offered = command.completions;
+    Words arm;
+    if (offered.words != nullptr)
+        arm.push_back(fmt::format("words='{}'", joined(offered.words(), " ")));
+    if (offered.scenarios) arm.emplace_back("words=$scenarios");
+    if (!offered.files.empty()) arm.push_back(fmt::format("files='{}'", offered.files));
+    return joined(arm, " ");
 }
 
-std::string arguments_arm(const CLI::App& command) {
-    const std::string& name = command.get_name();
-    if (name == "list") return fmt::format("words='{}'", joined(list_groups(), " "));
-    if (name == "compare") return fmt::format("words='{}'", joined(service_names(), " "));
-    if (name == "live") return fmt::format("words='{}'", joined(live_services(), " "));
-    if (name == "completion") return "words='bash zsh'";
-    if (name == "show") return "words=$scenarios";
-    if (name == "explain") return fmt::format("words='{}'", joined(property_codes(), " "));
-    if (name == "replay" || name == "accept") return "files='!*.toml'";
-    if (name == "check" || name == "data") return "files='!*'";
-    if (name == "confirm") return "files='!*.toml'";
-    if (name == "merge") return "files='*'";
-    for (const CLI::Option* option : command.get_options())
-        if (option->get_positional() && option->get_name().starts_with("scenario"))
-            return "words=$scenarios files='!*.toml'";
-    return "";
+/// Returns the arms for the options whose values are known: words, folders or files.
+std::string value_arms(CommandLine& line, const std::string& function) {
+    std::string out;
+    std::set<std::string> folders;
+    std::set<std::string> files{"--config"};
+    for (const Command& command : line.commands()) {
+        const Completions& offered = command.completions;
+        files.insert(offered.file_options.begin(), offered.file_options.end());
+        for (const CLI::Option* option : command.options->get_options()) {
+            if (option->get_positional()) continue;
+            if (option->get_type_name() == "DIR") folders.insert(option->get_name());
+            if (option->get_type_name() == "FILE") files.insert(option->get_name());
+        }
+        if (offered.values == nullptr) continue;
+        for (const auto& [options, code] : offered.values())
+            out += fmt::format(
+                "        {}) {}; COMPREPLY=($(compgen -W \"$words\" -- \"$word\")); return ;;\n",
+                options, code);
+    }
+    const auto paths = [&](const std::set<std::string>& options, const char* kind) {
+        return fmt::format("        {}) _{}_paths {} -- \"$word\"; return ;;\n",
+                           joined(options, " | "), function, kind);
+    };
+    return out + paths(folders, "-d") + paths(files, "-f");
 }
 
 // Placeholders: {0} the name of the shell function, {1} the program, {2} commands, {3} scenarios,
 // {4} keys of --set, {5} options with values, {6} options of each command, {7} arguments of each
-// command, {8} situations of `live`, {9} its kinds of failure.
+// command, {8} values of options.
 constexpr const char* script = R"(# Completion of {1} for bash, written by `{1} completion bash`.
 _{0}_paths() {{
     local path
@@ -128,21 +121,7 @@ _{0}() {{
             compopt -o nospace 2>/dev/null
             COMPREPLY=($(compgen -W '{4}' -- "$word"))
             return ;;
-        --wire-codec) COMPREPLY=($(compgen -W 'on off' -- "$word")); return ;;
-        --aim) COMPREPLY=($(compgen -W 'leader server holder client' -- "$word")); return ;;
-        --workload) COMPREPLY=($(compgen -W 'counter election cron' -- "$word")); return ;;
-        --situation | --expect)
-            words='{8}'
-            [[ $before == --expect && " ${{COMP_WORDS[*]}} " == *" --seeds "* ]] && words='{9}'
-            COMPREPLY=($(compgen -W "$words" -- "$word"))
-            return ;;
-        --out | --to | --regressions)
-            _{0}_paths -d -- "$word"
-            return ;;
-        --config | --json | --junit | --summary | --known | --rates | --baseline | --events | --history | --html | --markdown | --perfetto | --csv | --from | --plots | --pauses | --rtt | --disk | --outages | --partitions | --observed | --server | --password-file | --cacert | --cert | --key)
-            _{0}_paths -f -- "$word"
-            return ;;
-        = | {5}) return ;;
+{8}        = | {5}) return ;;
     esac
     case $command in
 {6}    esac
@@ -174,15 +153,12 @@ constexpr const char* zsh_words = R"(_{0}_zsh() {{
 complete -o nospace -F _{0}_zsh {1}
 )";
 
-}  // namespace
-
-std::string completion(const CLI::App& app, const std::string& shell) {
-    const auto commands = app.get_subcommands([](const CLI::App*) { return true; });
+std::string completion(CommandLine& line, const std::string& shell) {
     Words names;
     Words valued;
-    for (const CLI::App* command : commands) {
-        names.push_back(command->get_name());
-        add_valued(*command, valued);
+    for (const Command& command : line.commands()) {
+        names.push_back(command.options->get_name());
+        add_valued(*command.options, valued);
     }
     std::sort(valued.begin(), valued.end());
     valued.erase(std::unique(valued.begin(), valued.end()), valued.end());
@@ -201,10 +177,30 @@ std::string completion(const CLI::App& app, const std::string& shell) {
     return before +
            fmt::format(fmt::runtime(script), function, program, joined(names, " "),
                        joined(scenario_names(), " "), joined(set_keys(), " "),
-                       joined(valued, " | "), arms(commands, options_arm),
-                       arms(commands, arguments_arm), joined(adapter::situation_names(), " "),
-                       joined(adapter::failure_names(), " ")) +
+                       joined(valued, " | "), arms(line, options_arm), arms(line, arguments_arm),
+                       value_arms(line, function)) +
            after;
+}
+
+}  // namespace
+
+void add_completion(CommandLine& line) {
+    Command& command = line.add("completion", "Prints a completion script for bash or zsh");
+    auto& shell = command.arguments.emplace<std::string>();
+    command.options->add_option("shell", shell, "bash or zsh")
+        ->type_name("SHELL")
+        ->required()
+        ->check(CLI::IsMember({"bash", "zsh"}).description(""));
+    command.options->footer(
+        "Put one of these lines into ~/.bashrc or ~/.zshrc:\n"
+        "  eval \"$(lockstep completion bash)\"\n"
+        "  eval \"$(lockstep completion zsh)\"");
+    command.run = [&line, &shell] {
+        fmt::print("{}", completion(line, shell));
+        return ExitCode::AsExpected;
+    };
+    command.has_settings = false;
+    command.completions.words = [] { return Words{"bash", "zsh"}; };
 }
 
 }  // namespace lockstep::cli

@@ -84,16 +84,6 @@ std::uint64_t seed_for(const scenario::Scenario& scenario, std::uint64_t seed, b
     return scenario.repro && !given ? scenario.repro->seed : seed;
 }
 
-bool any_reader_uses(std::string_view formats, std::string_view option) {
-    const auto has = [formats](std::string_view name) {
-        return formats.find(name) != std::string_view::npos;
-    };
-    if (has("csv") || has("numbers")) return true;
-    if (option == "--column") return has("prometheus");
-    if (option == "--unit") return has("pattern") || has("prometheus-range") || has("hdr");
-    return has("pattern") || (option == "--dates" && has("ping"));
-}
-
 std::string sets_text(const std::vector<std::string>& sets) {
     std::string text;
     for (const std::string& set : sets)

@@ -37,9 +37,6 @@ std::vector<std::string> or_catalogue(const std::vector<std::string>& names);
 /// Returns the seed of a repro, unless `seed` was given on the command line. Otherwise returns
 /// `seed`.
 std::uint64_t seed_for(const scenario::Scenario& scenario, std::uint64_t seed, bool given);
-/// True if a reader of one of the formats uses the option: --column, --unit, --decimal or --dates.
-/// `formats` has their names, with any separator.
-bool any_reader_uses(std::string_view formats, std::string_view option);
 /// Returns "--set a=1 --set b=2", as a shell reads it.
 std::string sets_text(const std::vector<std::string>& sets);
 

@@ -5,7 +5,7 @@
 # If the program does not link, add the file that it lacks to story_sources. Or add the beginning of
 # the name of a file that it does not need to not_for_story.
 file(GLOB story_sources CONFIGURE_DEPENDS harness/*.cpp repro/story*.cpp repro/member_words.cpp)
-set(not_for_story batch crash_log crash_place determinism explore export_json isolated models
+set(not_for_story batch crash_log crash_place determinism explore export_json isolated
   results stop_signals summary supervisor worker)
 list(JOIN not_for_story "|" not_for_story)
 list(FILTER story_sources EXCLUDE REGEX "/harness/(${not_for_story})[a-z_]*\\.cpp$")

@@ -1,10 +1,11 @@
-# lockstep_install_headers(SOURCES SCRATCH DESTINATION): installs what cmake/headers.txt lists. Runs
-# while installing. Forwarding headers are written to the folder SCRATCH first.
 cmake_policy(VERSION 3.25)
 
-function(lockstep_install_headers sources scratch destination)
-  cmake_path(ABSOLUTE_PATH destination BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}")
+# lockstep_write_forwarders(SOURCES FOLDER): writes a forwarding header into FOLDER for each header
+# of cmake/headers.txt that has moved. Sets `forwarders` to their paths, and `needed` to the listed
+# headers that are in SOURCES.
+function(lockstep_write_forwarders sources folder)
   file(STRINGS "${sources}/cmake/headers.txt" lines REGEX "^[a-z]")
+  set(forwarders "")
   set(needed "")
   foreach(line IN LISTS lines)
     string(REPLACE " " ";" replacements "${line}")
@@ -13,9 +14,20 @@ function(lockstep_install_headers sources scratch destination)
       list(APPEND needed ${header})
       continue()
     endif()
+    list(APPEND forwarders ${header})
     list(APPEND needed ${replacements})
     list(JOIN replacements "\"\n#include \"" includes)
-    file(WRITE "${scratch}/${header}" "#pragma once\n\n#include \"${includes}\"\n")
+    file(CONFIGURE OUTPUT "${folder}/${header}" CONTENT "#pragma once\n\n#include \"${includes}\"\n" @ONLY)
+  endforeach()
+  return(PROPAGATE forwarders needed)
+endfunction()
+
+# lockstep_install_headers(SOURCES SCRATCH DESTINATION): installs what cmake/headers.txt lists. Runs
+# while installing. Forwarding headers are written to the folder SCRATCH first.
+function(lockstep_install_headers sources scratch destination)
+  cmake_path(ABSOLUTE_PATH destination BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}")
+  lockstep_write_forwarders("${sources}" "${scratch}")
+  foreach(header IN LISTS forwarders)
     cmake_path(GET header PARENT_PATH folder)
     file(INSTALL "${scratch}/${header}" DESTINATION "${destination}/${folder}")
   endforeach()

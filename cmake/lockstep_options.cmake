@@ -133,11 +133,12 @@ function(lockstep_unity_files variable name max_files)
   set(${variable} ${outputs} PARENT_SCOPE)
 endfunction()
 
-# lockstep_library(NAME FOLDER LINKS...): makes one target of all sources directly in FOLDER. Leaves
+# lockstep_library(NAME FOLDERS LINKS...): makes one target of all sources directly in FOLDERS. Leaves
 # out main.cpp, which belongs to a program. Sources in the list story_sources also form the object
 # library story_NAME, which can be built before the rest (cmake/first_story.cmake).
 function(lockstep_library name folder)
-  file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
+  list(TRANSFORM folder REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1/*.cpp" OUTPUT_VARIABLE patterns)
+  file(GLOB sources CONFIGURE_DEPENDS ${patterns})
   list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
   if(NOT sources)
     add_library(lockstep_${name} INTERFACE)

@@ -8,7 +8,7 @@
 #include "harness/stop_signals.hpp"
 #include "scenarios/scenario_toml.hpp"
 
-#include "gate/shrunk_failure.hpp"
+#include "repro/shrink/shrunk_failure.hpp"
 #include "text/paths.hpp"
 #include <fmt/core.h>
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "harness/history_export/record.hpp"
+
 #include "history/clocks.hpp"
 #include "history/findings.hpp"
 #include "history/floor.hpp"
@@ -8,7 +10,6 @@
 #include "history/listener.hpp"
 #include "history/numbering.hpp"
 #include "history/outages.hpp"
-#include "history/record.hpp"
 #include "history/resources.hpp"
 #include "history/terms.hpp"
 #include "history/unit_check.hpp"

@@ -1,8 +1,9 @@
 #pragma once
 
+#include "harness/history_export/record.hpp"
+
 #include "history/json_lines.hpp"
 #include "history/map_splitter.hpp"
-#include "history/record.hpp"
 
 #include <cstdint>
 #include <functional>

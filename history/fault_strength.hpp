@@ -1,8 +1,9 @@
 #pragma once
 
+#include "harness/history_export/record.hpp"
+
 #include "history/findings.hpp"
 #include "history/numbering.hpp"
-#include "history/record.hpp"
 #include "history/terms.hpp"
 
 #include <cstdint>

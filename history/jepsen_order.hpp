@@ -1,7 +1,8 @@
 #pragma once
 
+#include "harness/history_export/record.hpp"
+
 #include "history/numbering.hpp"
-#include "history/record.hpp"
 
 #include <cstdint>
 #include <vector>

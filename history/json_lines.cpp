@@ -87,18 +87,7 @@ int position_of(std::string_view text) {
     }
 }
 
-constexpr std::array<std::string_view, 7> op_names{"acquire", "renew", "release", "write",
-                                                   "read",    "lost",  "fault"};
-constexpr std::array<std::string_view, 4> kind_names{"call", "ok", "no", "unknown"};
-
 }  // namespace
-
-std::string_view to_string(Op op) {
-    return op_names[static_cast<std::size_t>(op)];
-}
-std::string_view to_string(Kind kind) {
-    return kind_names[static_cast<std::size_t>(kind)];
-}
 
 Got JsonLines::read(std::string_view text, Record& record, Header& header) {
     if (!text.starts_with('{') && text.find_first_not_of(" \t\r\n") == std::string_view::npos)

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "history/record.hpp"
+#include "harness/history_export/record.hpp"
 
 #include <array>
 #include <cstddef>

@@ -1,8 +1,9 @@
 #pragma once
 
+#include "harness/history_export/record.hpp"
+
 #include "history/open_call.hpp"
 #include "history/overlaps.hpp"
-#include "history/record.hpp"
 
 #include <cstdint>
 

@@ -1,13 +1,13 @@
 #pragma once
 
 #include "core/base/result.hpp"
+#include "harness/history_export/record.hpp"
 
 #include "history/edn_forms.hpp"
 #include "history/findings.hpp"
 #include "history/jepsen_order.hpp"
 #include "history/json_lines.hpp"
 #include "history/map_splitter.hpp"
-#include "history/record.hpp"
 #include "input/line_source.hpp"
 #include "input/log_lines.hpp"
 

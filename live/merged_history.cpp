@@ -1,7 +1,7 @@
 #include "live/merged_history.hpp"
 
-#include "history/json_writer.hpp"
 #include "history/timeline.hpp"
+#include "text/json_writer.hpp"
 #include "text/paths.hpp"
 
 #include <algorithm>

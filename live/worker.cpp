@@ -2,10 +2,10 @@
 
 #include "core/base/prng.hpp"
 
-#include "history/json_writer.hpp"
 #include "live/client_news.hpp"
 #include "live/clock.hpp"
 #include "live/store.hpp"
+#include "text/json_writer.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -1,10 +1,10 @@
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "cli/output.hpp"
 #include "cli/progress.hpp"
 #include "harness/explore_store.hpp"
 #include "harness/services.hpp"
 
+#include "compare/command/commands.hpp"
 #include "compare/compare_json.hpp"
 #include "compare/comparison.hpp"
 #include "compare/markdown.hpp"

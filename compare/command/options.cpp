@@ -1,12 +1,30 @@
-#include "cli/parser_compare.hpp"
-
+#include "cli/command_line.hpp"
 #include "cli/option_checks.hpp"
+#include "harness/services.hpp"
+
+#include "compare/command/commands.hpp"
 
 namespace lockstep::cli {
+namespace {
 
-void add_compare(CLI::App& app, CompareArguments& arguments) {
-    CLI::App* command =
-        app.add_subcommand("compare", "Shows which trouble the known lock services survive");
+Words service_names() {
+    Words names;
+    for (const auto& service : harness::services()) names.push_back(service.name);
+    return names;
+}
+
+}  // namespace
+
+void add_compare(CommandLine& line) {
+    auto& arguments =
+        line.add("compare", "Shows which trouble the known lock services survive", compare);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.own_keys = {"lease"};  // otherwise the range that the command `lease` tries
+    added.completions = {.words = service_names};
+    added.prepare = [&line, &arguments] {
+        arguments.reproduce_without_config = line.repeats_need_no_config();
+    };
     command
         ->add_option("services", arguments.services,
                      "Services to compare (default: the table in docs/compare.md)")

@@ -1,10 +1,10 @@
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_toml.hpp"
 
-#include "gate/shrunk_failure.hpp"
+#include "gate/command/commands.hpp"
 #include "repro/repro.hpp"
+#include "repro/shrink/shrunk_failure.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -1,10 +1,11 @@
 #pragma once
 
-#include "cli/commands.hpp"
 #include "cli/output.hpp"
 #include "core/base/result.hpp"
 #include "harness/batch.hpp"
 #include "scenarios/resolve.hpp"
+
+#include "gate/command/commands.hpp"
 
 #include <string>
 

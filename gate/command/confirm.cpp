@@ -1,9 +1,9 @@
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "cli/progress.hpp"
 #include "harness/explore.hpp"
 #include "harness/services.hpp"
 
+#include "gate/command/commands.hpp"
 #include "gate/odds.hpp"
 #include "repro/repro.hpp"
 #include "text/text.hpp"

@@ -1,8 +1,5 @@
 #include "harness/explore.hpp"
 
-#include "gate/command/batch_files.hpp"
-#include "cli/commands.hpp"
-#include "gate/command/explore_failures.hpp"
 #include "cli/input.hpp"
 #include "cli/output.hpp"
 #include "cli/progress.hpp"
@@ -13,6 +10,9 @@
 #include "harness/services.hpp"
 #include "scenarios/resolve.hpp"
 
+#include "gate/command/batch_files.hpp"
+#include "gate/command/commands.hpp"
+#include "gate/command/explore_failures.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -2,14 +2,14 @@
 
 #include "cli/input.hpp"
 #include "cli/progress.hpp"
-#include "repro/command/shrink_progress.hpp"
 #include "harness/failure_kinds.hpp"
 #include "harness/kind_list.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
-#include "gate/shrunk_failure.hpp"
+#include "repro/command/shrink_progress.hpp"
 #include "repro/examine.hpp"
+#include "repro/shrink/shrunk_failure.hpp"
 #include "repro/worth_explaining.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>

@@ -1,8 +1,9 @@
 #pragma once
 
-#include "cli/commands.hpp"
 #include "harness/batch.hpp"
 #include "scenarios/scenario.hpp"
+
+#include "gate/command/commands.hpp"
 
 #include <vector>
 

@@ -1,7 +1,5 @@
 #include "gate/gate.hpp"
 
-#include "cli/commands.hpp"
-#include "gate/command/gate_files.hpp"
 #include "cli/input.hpp"
 #include "cli/progress.hpp"
 #include "harness/catalogue.hpp"
@@ -9,6 +7,8 @@
 #include "harness/stop_signals.hpp"
 
 #include "gate/baseline.hpp"
+#include "gate/command/commands.hpp"
+#include "gate/command/gate_files.hpp"
 #include "gate/failure_files.hpp"
 #include "gate/gate_runs.hpp"
 #include "gate/gate_totals.hpp"

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "cli/commands.hpp"
 #include "cli/output.hpp"
 #include "core/base/result.hpp"
 
+#include "gate/command/commands.hpp"
 #include "gate/gate.hpp"
 
 #include <string>

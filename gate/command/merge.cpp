@@ -1,29 +1,17 @@
 #include "gate/merge.hpp"
 
-#include "gate/command/batch_files.hpp"
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
-#include "live/command/live_seeds.hpp"
 
+#include "gate/command/batch_files.hpp"
+#include "gate/command/commands.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <cstdio>
-#include <filesystem>
-#include <fstream>
-#include <system_error>
 
 namespace lockstep::cli {
 
 ExitCode merge(const MergeArguments& arguments) {
-    const auto is_json = [](const std::string& path) {
-        std::error_code unknown;
-        if (std::filesystem::is_directory(path, unknown)) return false;
-        return path.ends_with(".json") || (std::filesystem::is_regular_file(path, unknown) &&
-                                           std::ifstream(path).peek() == '{');
-    };
-    if (std::ranges::any_of(arguments.directories, is_json)) return merge_seeds(arguments);
     const auto merged = harness::merge(arguments.directories, {arguments.partial, arguments.out});
     if (!merged) return bad_input(merged.error());
     // Open the output files only after a successful merge. A failed merge then changes no existing

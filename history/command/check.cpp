@@ -1,9 +1,9 @@
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "cli/output.hpp"
 #include "cli/status_line.hpp"
 #include "harness/services.hpp"
 
+#include "history/command/commands.hpp"
 #include "history/judge_file.hpp"
 #include "history/report.hpp"
 #include "history/timeline.hpp"

@@ -1,10 +1,10 @@
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "cli/status_line.hpp"
 
-#include "history/json_writer.hpp"
+#include "lease/command/commands.hpp"
 #include "lease/logs/format.hpp"
 #include "lease/logs/read.hpp"
+#include "text/json_writer.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 
@@ -309,6 +309,16 @@ void show_bytes(StatusLine& line, std::uint64_t read, std::uint64_t size) {
 }
 
 }  // namespace
+
+bool any_reader_uses(std::string_view formats, std::string_view option) {
+    const auto has = [formats](std::string_view name) {
+        return formats.find(name) != std::string_view::npos;
+    };
+    if (has("csv") || has("numbers")) return true;
+    if (option == "--column") return has("prometheus");
+    if (option == "--unit") return has("pattern") || has("prometheus-range") || has("hdr");
+    return has("pattern") || (option == "--dates" && has("ping"));
+}
 
 ExitCode data(const DataArguments& arguments) {
     data::ReadOptions options;

@@ -1,9 +1,9 @@
 #include "cli/input.hpp"
-#include "lease/command/lease_input.hpp"
 #include "cli/output.hpp"
 #include "harness/services.hpp"
 
 #include "lease/account.hpp"
+#include "lease/command/lease_input.hpp"
 #include "lease/logs/read.hpp"
 #include "lease/occurrences.hpp"
 #include "lease/rate.hpp"

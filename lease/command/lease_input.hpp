@@ -1,8 +1,8 @@
 #pragma once
 
-#include "cli/commands.hpp"
 #include "core/base/result.hpp"
 
+#include "lease/command/commands.hpp"
 #include "lease/sweep.hpp"
 #include "lease/wants.hpp"
 

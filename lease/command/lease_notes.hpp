@@ -1,7 +1,6 @@
 #pragma once
 
-#include "cli/commands.hpp"
-
+#include "lease/command/commands.hpp"
 #include "lease/report.hpp"
 
 #include <string>

@@ -1,8 +1,8 @@
-#include "cli/parser_lease.hpp"
-
+#include "cli/command_line.hpp"
 #include "cli/option_checks.hpp"
 #include "core/base/joined.hpp"
 
+#include "lease/command/commands.hpp"
 #include "lease/emit.hpp"
 #include "lease/logs/read.hpp"
 #include "lease/setting.hpp"
@@ -46,9 +46,11 @@ std::vector<CLI::Option*> add_reading_options(CLI::App& command, Arguments& argu
 
 }  // namespace
 
-void add_data(CLI::App& app, DataArguments& arguments) {
-    CLI::App* command =
-        app.add_subcommand("data", "Summarises logs of pauses, latencies and disks");
+void add_data(CommandLine& line) {
+    auto& arguments = line.add("data", "Summarises logs of pauses, latencies and disks", data);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.completions = {.files = "!*"};
     command->add_option("files", arguments.files, "Log files, also as gzip; - for stdin")
         ->type_name("FILE")
         ->required();
@@ -70,9 +72,11 @@ void add_data(CLI::App& app, DataArguments& arguments) {
                     "  lockstep data stalls.csv --column pause --unit ms --as pause");
 }
 
-void add_probe(CLI::App& app, ProbeArguments& arguments) {
-    CLI::App* command =
-        app.add_subcommand("probe", "Measures pauses of this machine, and connections");
+void add_probe(CommandLine& line) {
+    auto& arguments = line.add("probe", "Measures pauses of this machine, and connections", probe);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.own_keys = {"out"};  // a file; for other commands, the folder for results
     command->add_option("--for", arguments.span, "Length of the measurement (default 10m)")
         ->type_name("SPAN")
         ->check(wall_time());
@@ -286,8 +290,12 @@ private:
 
 }  // namespace
 
-void add_lease(CLI::App& app, LeaseArguments& arguments) {
-    CLI::App* command = app.add_subcommand("lease", "Recommends a lease, from your own logs");
+void add_lease(CommandLine& line) {
+    auto& arguments = line.add("lease", "Recommends a lease, from your own logs", lease);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.completions = {
+        .file_options = {"--pauses", "--rtt", "--disk", "--outages", "--partitions", "--observed"}};
     LeaseOptions(*command, arguments).add();
     command->footer(
         "Simulates months of one lock for each setting, with the same pauses and outages.\n"

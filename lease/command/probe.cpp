@@ -1,9 +1,9 @@
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "cli/output.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 
+#include "lease/command/commands.hpp"
 #include "lease/logs/probe_text.hpp"
 #include "text/paths.hpp"
 #include "text/text.hpp"

@@ -1,12 +1,12 @@
 #include "live/adapter/history_file.hpp"
 
-#include "history/json_writer.hpp"
 #include "history/judge_file.hpp"
 #include "history/timeline.hpp"
 #include "live/situations/beliefs.hpp"
 #include "live/situations/engine.hpp"
 #include "live/situations/judge.hpp"
 #include "posix/pipe.hpp"
+#include "text/json_writer.hpp"
 #include "text/paths.hpp"
 #include <fmt/core.h>
 

@@ -2,7 +2,7 @@
 
 #include "core/base/joined.hpp"
 
-#include "history/json_writer.hpp"
+#include "text/json_writer.hpp"
 #include "text/junit.hpp"
 #include <fmt/core.h>
 

@@ -1,7 +1,6 @@
 #pragma once
 
-#include "cli/commands.hpp"
-
+#include "live/command/commands.hpp"
 #include "live/score.hpp"
 
 #include <cstdint>

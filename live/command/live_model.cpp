@@ -1,14 +1,14 @@
-#include "live/command/live_common.hpp"
 #include "harness/catalogue.hpp"
+#include "harness/history_export/writer.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 #include "scenarios/scenario_fields.hpp"
 
-#include "history/json_writer.hpp"
 #include "history/judge_file.hpp"
-#include "history/writer.hpp"
+#include "live/command/live_common.hpp"
 #include "live/servers/versions.hpp"
+#include "text/json_writer.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "cli/commands.hpp"
 #include "core/base/result.hpp"
 #include "core/base/time.hpp"
 
+#include "live/command/commands.hpp"
 #include "live/test.hpp"
 
 #include <cstdint>

@@ -1,11 +1,11 @@
 // `replay` and `shrink` for a repro of real programs.
 #include "cli/input.hpp"
-#include "live/command/live_common.hpp"
-#include "live/command/live_seeds.hpp"
 #include "core/base/joined.hpp"
 #include "harness/explore_store.hpp"
 #include "harness/stop_signals.hpp"
 
+#include "live/command/live_common.hpp"
+#include "live/command/live_seeds.hpp"
 #include "live/seeds/episode_repro.hpp"
 #include "sandbox/world.hpp"
 #include <fmt/core.h>

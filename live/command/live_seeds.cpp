@@ -1,15 +1,15 @@
 #include "live/command/live_seeds.hpp"
 
 #include "cli/input.hpp"
-#include "live/command/live_common.hpp"
 #include "cli/output.hpp"
 #include "cli/progress.hpp"
-#include "repro/command/shrink_progress.hpp"
 #include "harness/stop_signals.hpp"
 
+#include "live/command/live_common.hpp"
 #include "live/seeds/episode_repro.hpp"
 #include "live/seeds/merge_json.hpp"
 #include "live/seeds/seeds_report.hpp"
+#include "repro/command/shrink_progress.hpp"
 #include "sandbox/world.hpp"
 #include <fmt/core.h>
 

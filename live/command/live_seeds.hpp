@@ -1,8 +1,9 @@
 #pragma once
 
-#include "cli/commands.hpp"
-
+#include "gate/command/commands.hpp"
+#include "live/command/commands.hpp"
 #include "live/seeds/finding.hpp"
+#include "repro/command/commands.hpp"
 
 #include <chrono>
 
@@ -15,10 +16,13 @@ bool draws_episodes(const LiveArguments& arguments);
 ExitCode live_seeds(const LiveArguments& arguments);
 
 /// `merge`, for the JSON reports of shards.
+bool merges_seeds(const MergeArguments& arguments);
 ExitCode merge_seeds(const MergeArguments& arguments);
 
 /// `replay` and `shrink`, for a file that is a scenario::is_repro_of_programs().
+bool replays_programs(const ReplayArguments& arguments);
 ExitCode replay_programs(const ReplayArguments& arguments);
+bool shrinks_programs(const ShrinkArguments& arguments);
 ExitCode shrink_programs(const ShrinkArguments& arguments);
 
 /// adapter::work_out(), with progress lines. Without a budget, it does not shrink.

@@ -1,8 +1,8 @@
-#include "live/command/live_common.hpp"
-#include "live/command/live_own.hpp"
 #include "cli/output.hpp"
 #include "harness/stop_signals.hpp"
 
+#include "live/command/live_common.hpp"
+#include "live/command/live_own.hpp"
 #include "live/merged_history.hpp"
 #include "live/strength.hpp"
 #include "text/markdown.hpp"

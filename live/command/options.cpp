@@ -1,10 +1,17 @@
-#include "cli/parser_live.hpp"
-
+#include "cli/command_line.hpp"
 #include "cli/input.hpp"
 #include "cli/option_checks.hpp"
+#include "core/base/joined.hpp"
 
+#include "live/adapter/command.hpp"
+#include "live/cluster.hpp"
+#include "live/command/commands.hpp"
+#include "live/command/hand_over.hpp"
+#include "live/command/live_seeds.hpp"
+#include "live/seeds/subject_options.hpp"
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <chrono>
 #include <initializer_list>
 #include <string>
@@ -133,11 +140,43 @@ void refuse_mixtures(const CLI::App& command) {
     refuse(drawing, {"--against-model", "--history", "--markdown"}, "expected only one of them");
 }
 
+Words live_services() {
+    Words names;
+    for (const live::Service& service : live::services()) names.emplace_back(service.name);
+    for (const std::string& name : adapter::server_names())
+        if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
+    return names;
+}
+
+std::vector<std::pair<std::string, std::string>> live_values() {
+    return {
+        {"--aim", "words='leader server holder client'"},
+        {"--workload", "words='counter election cron'"},
+        {"--situation | --expect",
+         fmt::format(
+             R"(words='{}'; [[ $before == --expect && " ${{COMP_WORDS[*]}} " == *" --seeds "* ]] && words='{}')",
+             joined(adapter::situation_names(), " "), joined(adapter::failure_names(), " "))}};
+}
+
+/// `replay`, `shrink` and `merge` also take the files of `live`.
+void join_other_commands(CommandLine& line) {
+    Command& added = line.last();
+    added.hand_over = hand_over_live;
+    added.own_keys = {"seeds", "seed"};  // they change what `live` does
+    added.completions = {
+        .words = live_services, .file_options = {"--server"}, .values = live_values};
+    line.take_over("replay", replays_programs, replay_programs);
+    line.take_over("shrink", shrinks_programs, shrink_programs);
+    line.take_over("merge", merges_seeds, merge_seeds);
+}
+
 }  // namespace
 
-void add_live(CLI::App& app, LiveArguments& arguments) {
-    CLI::App* command =
-        app.add_subcommand("live", "Tests a real lock service or library on this machine");
+void add_live(CommandLine& line) {
+    auto& arguments =
+        line.add("live", "Tests a real lock service or library on this machine", live);
+    CLI::App* command = line.last().options;
+    join_other_commands(line);
     const auto text = [&](const char* name, std::string& value, const char* type,
                           const char* help) {
         return command->add_option(name, value, help)->type_name(type);

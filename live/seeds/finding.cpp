@@ -4,11 +4,11 @@
 #include "harness/explore_store.hpp"
 #include "harness/services.hpp"
 
-#include "gate/shrunk_failure.hpp"
 #include "live/adapter/advice.hpp"
 #include "live/seeds/episode_repro.hpp"
 #include "live/seeds/shrink_episode.hpp"
 #include "repro/repro.hpp"
+#include "repro/shrink/shrunk_failure.hpp"
 #include "text/paths.hpp"
 #include <fmt/core.h>
 

@@ -1,9 +1,9 @@
 // Writes a SeedsReport as text, JSON and JUnit XML.
 #include "core/base/joined.hpp"
 
-#include "history/json_writer.hpp"
 #include "live/seeds/episode_repro.hpp"
 #include "live/seeds/seeds_report.hpp"
+#include "text/json_writer.hpp"
 #include "text/junit.hpp"
 #include <fmt/core.h>
 

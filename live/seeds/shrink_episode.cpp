@@ -2,8 +2,8 @@
 
 #include "scenarios/fault_file.hpp"
 
-#include "gate/shrunk_failure.hpp"
 #include "repro/shrink/search.hpp"
+#include "repro/shrink/shrunk_failure.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

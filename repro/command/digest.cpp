@@ -1,4 +1,3 @@
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "harness/determinism.hpp"
 #include "harness/failure_kinds.hpp"
@@ -9,6 +8,7 @@
 #include "harness/supervisor.hpp"
 #include "harness/verdict.hpp"
 
+#include "repro/command/commands.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -1,4 +1,3 @@
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
@@ -6,6 +5,7 @@
 #include "properties/property.hpp"
 #include "scenarios/scenario_fields.hpp"
 
+#include "repro/command/commands.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 

@@ -1,12 +1,19 @@
-#include "cli/parser_failures.hpp"
-
+#include "cli/command_line.hpp"
 #include "cli/option_checks.hpp"
+
+#include "repro/command/commands.hpp"
 
 namespace lockstep::cli {
 
-void add_shrink(CLI::App& app, ShrinkArguments& arguments) {
-    CLI::App* command =
-        app.add_subcommand("shrink", "Finds the smallest scenario that fails in the same way");
+void add_shrink(CommandLine& line) {
+    auto& arguments =
+        line.add("shrink", "Finds the smallest scenario that fails in the same way", shrink);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.origins = {{"--set", &arguments.sets_from}};
+    added.completions = {.scenarios = true, .files = "!*.toml"};
+    command->final_callback(
+        [command, &arguments] { arguments.seed_given = command->count("--seed") > 0; });
     command->add_option("scenario", arguments.scenario, scenario_help)->required();
     command->add_option("--seed", arguments.seed, "Seed that fails (default: a repro's, or 1)")
         ->type_name("N")
@@ -33,8 +40,12 @@ void add_shrink(CLI::App& app, ShrinkArguments& arguments) {
         "  lockstep shrink chaos --seed 4711 --property LOCK-3 --for 10m --out mine.toml");
 }
 
-void add_replay(CLI::App& app, ReplayArguments& arguments) {
-    CLI::App* command = app.add_subcommand("replay", "Runs a repro to see whether it still fails");
+void add_replay(CommandLine& line) {
+    auto& arguments = line.add("replay", "Runs a repro to see whether it still fails", replay);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.own_keys = {"set"};  // a repro has the settings with which it was found
+    added.completions = {.files = "!*.toml"};
     command->add_option("repro", arguments.file, "A file that `shrink`, `explore` or `live` wrote")
         ->required();
     command
@@ -57,29 +68,15 @@ void add_replay(CLI::App& app, ReplayArguments& arguments) {
         "  lockstep replay mine.toml --against a.jsonl");
 }
 
-void add_accept(CLI::App& app, AcceptArguments& arguments) {
-    CLI::App* command = app.add_subcommand("accept", "Keeps a repro as a regression");
-    command->add_option("repro", arguments.file, "A file that `shrink` or `explore` wrote")
-        ->required();
-    command->add_option("--to", arguments.to, "Folder (default scenarios/regressions)")
-        ->type_name("DIR");
-    command->add_option("--name", arguments.name, "Name of the new file (default: the same)")
-        ->type_name("NAME");
-    command
-        ->add_option("--story", arguments.story,
-                     "What the regression is about (default: the explanation)")
-        ->type_name("TEXT");
-    command->footer(
-        "Runs the repro first, and refuses it if a fault no longer hits anybody. Does not\n"
-        "overwrite files.\n"
-        "\n"
-        "Example:\n"
-        "  lockstep accept .lockstep/repros/chaos-LOCK-3-4711.toml --name early-expiry");
-}
-
-void add_pinpoint(CLI::App& app, PinpointArguments& arguments) {
-    CLI::App* command =
-        app.add_subcommand("pinpoint", "Finds the moment from which a run was bound to fail");
+void add_pinpoint(CommandLine& line) {
+    auto& arguments =
+        line.add("pinpoint", "Finds the moment from which a run was bound to fail", pinpoint);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.origins = {{"--set", &arguments.sets_from}};
+    added.completions = {.scenarios = true, .files = "!*.toml"};
+    command->final_callback(
+        [command, &arguments] { arguments.seed_given = command->count("--seed") > 0; });
     command
         ->add_option("scenario", arguments.scenario, "A repro, or the name or path of a scenario")
         ->required();

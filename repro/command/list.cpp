@@ -1,4 +1,3 @@
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/marks.hpp"
@@ -8,6 +7,7 @@
 #include "properties/property.hpp"
 #include "sim/fault.hpp"
 
+#include "repro/command/commands.hpp"
 #include "text/text.hpp"
 #include <fmt/core.h>
 

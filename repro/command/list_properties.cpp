@@ -1,9 +1,9 @@
-#include "cli/commands.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "properties/property.hpp"
 #include "scenarios/scenario.hpp"
 
+#include "repro/command/commands.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

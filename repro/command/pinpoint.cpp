@@ -1,6 +1,5 @@
 #include "repro/explain/pinpoint.hpp"
 
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "cli/output.hpp"
 #include "cli/progress.hpp"
@@ -9,6 +8,7 @@
 #include "harness/stop_signals.hpp"
 #include "harness/verdict.hpp"
 
+#include "repro/command/commands.hpp"
 #include "repro/timeline/timeline.hpp"
 #include <fmt/core.h>
 

@@ -1,6 +1,4 @@
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
-#include "live/command/live_seeds.hpp"
 #include "cli/output.hpp"
 #include "harness/crash_log.hpp"
 #include "harness/export_json.hpp"
@@ -9,10 +7,11 @@
 #include "harness/stop_signals.hpp"
 #include "scenarios/fault_file.hpp"
 
-#include "gate/shrunk_failure.hpp"
+#include "repro/command/commands.hpp"
 #include "repro/explain/every_fault.hpp"
 #include "repro/explain/failure_report.hpp"
 #include "repro/repro.hpp"
+#include "repro/shrink/shrunk_failure.hpp"
 #include "repro/story.hpp"
 #include "text/paths.hpp"
 #include <fmt/core.h>
@@ -173,7 +172,6 @@ Result<bool> compare(const ReplayArguments& arguments, const Repro& repro, const
 }  // namespace
 
 ExitCode replay(const ReplayArguments& arguments) {
-    if (scenario::is_repro_of_programs(arguments.file)) return replay_programs(arguments);
     const auto loaded = harness::load_repro(arguments.file, arguments.sets);
     if (!loaded) return bad_input(loaded.error());
     const Repro& repro = loaded.value();

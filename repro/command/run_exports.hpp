@@ -1,8 +1,9 @@
 #pragma once
 
-#include "cli/commands.hpp"
 #include "cli/output.hpp"
 #include "core/base/result.hpp"
+
+#include "repro/command/commands.hpp"
 
 #include <array>
 #include <cstddef>

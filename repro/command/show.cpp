@@ -1,8 +1,8 @@
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
 #include "harness/catalogue.hpp"
 #include "scenarios/scenario_toml.hpp"
 
+#include "repro/command/commands.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

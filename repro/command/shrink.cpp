@@ -1,16 +1,15 @@
 #include "repro/shrink/shrink.hpp"
 
-#include "cli/commands.hpp"
 #include "cli/input.hpp"
-#include "live/command/live_seeds.hpp"
-#include "repro/command/shrink_progress.hpp"
 #include "harness/crash_log.hpp"
 #include "harness/services.hpp"
 #include "harness/stop_signals.hpp"
 #include "scenarios/fault_file.hpp"
 
-#include "gate/shrunk_failure.hpp"
+#include "repro/command/commands.hpp"
+#include "repro/command/shrink_progress.hpp"
 #include "repro/examine.hpp"
+#include "repro/shrink/shrunk_failure.hpp"
 #include "text/paths.hpp"
 #include <fmt/core.h>
 
@@ -67,8 +66,6 @@ std::pair<std::string, std::string> place_of(const ShrinkArguments& arguments,
 }  // namespace
 
 ExitCode shrink(const ShrinkArguments& arguments) {
-    if (scenario::is_repro_of_programs(path_of(arguments.scenario)))
-        return shrink_programs(arguments);
     const auto loaded = load_scenario(
         arguments.scenario, {{arguments.scenario}, arguments.sets, {}, arguments.sets_from});
     if (!loaded) return bad_input(loaded.error());

@@ -9,9 +9,9 @@
 #include "tests/guest/post.hpp"
 #include "tests/support/catch.hpp"
 
-#include "gate/shrunk_failure.hpp"
 #include "repro/cause_finder.hpp"
 #include "repro/explain/every_fault.hpp"
+#include "repro/shrink/shrunk_failure.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

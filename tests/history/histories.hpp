@@ -1,6 +1,7 @@
 #pragma once
 
 #include "harness/catalogue.hpp"
+#include "harness/history_export/writer.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "tests/support/catch.hpp"
@@ -8,7 +9,6 @@
 
 #include "history/judge_file.hpp"
 #include "history/report.hpp"
-#include "history/writer.hpp"
 
 #include <cstdio>
 #include <cstdlib>

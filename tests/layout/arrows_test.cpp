@@ -86,6 +86,8 @@ TEST_CASE("layout: arrows go down, all the way, and nowhere else") {
     CHECK_FALSE(arrow_allowed("scenarios/services/raft", "scenarios/workloads"));
     CHECK_FALSE(arrow_allowed("scenarios/services/redis", "scenarios/services/raft"));
     CHECK_FALSE(arrow_allowed("harness", "cli"));
+    CHECK_FALSE(arrow_allowed("cli", "gate"));
+    CHECK_FALSE(arrow_allowed("repro/command", "live"));
     CHECK_FALSE(arrow_allowed("harness", "repro"));
     CHECK_FALSE(arrow_allowed("lease", "gate"));
     CHECK_FALSE(arrow_allowed("compare", "lease"));
@@ -130,7 +132,7 @@ TEST_CASE("layout: a library stays in its room") {
     CHECK(angled("tests/sim/fiber_test.cpp", "boost/context/fiber.hpp"));
     CHECK_FALSE(angled("scenarios/scenario_toml.cpp", "toml.hpp"));
     CHECK(angled("scenarios/scenario.cpp", "toml.hpp"));
-    CHECK_FALSE(angled("cli/main.cpp", "CLI/CLI.hpp"));
+    CHECK_FALSE(angled("cli/settings.cpp", "CLI/CLI.hpp"));
     CHECK(angled("harness/run.cpp", "CLI/CLI.hpp"));
     CHECK_FALSE(angled("tests/rapid/wal_rapid.cpp", "rapidcheck.h"));
     CHECK(angled("tests/core/raft/wal_test.cpp", "rapidcheck.h"));

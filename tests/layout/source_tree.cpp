@@ -25,9 +25,9 @@ std::vector<SourceFile> read_tree() {
     const fs::path root = places::source_dir;
     std::vector<SourceFile> files;
     for (const char* folder :
-         {"text",    "posix",    "input",   "core",  "sim",     "properties", "scenarios",
-          "harness", "gate",     "repro",   "lease", "history", "live",       "compare",
-          "cli",     "raft_kit", "sandbox", "serve", "tests",   "bench"}) {
+         {"text",    "posix",   "input",    "core",    "sim",     "properties", "scenarios",
+          "harness", "gate",    "repro",    "lease",   "history", "live",       "compare",
+          "cli",     "program", "raft_kit", "sandbox", "serve",   "tests",      "bench"}) {
         if (!fs::exists(root / folder)) continue;
         for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
             const std::string extension = entry.path().extension().string();

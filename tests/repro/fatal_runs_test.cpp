@@ -4,8 +4,8 @@
 #include "tests/support/scenario_text.hpp"
 #include "tests/support/wrapped_raft.hpp"
 
-#include "gate/shrunk_failure.hpp"
 #include "repro/examine.hpp"
+#include "repro/shrink/shrunk_failure.hpp"
 
 #include <csignal>
 #include <unistd.h>

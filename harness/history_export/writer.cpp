@@ -1,9 +1,9 @@
-#include "history/writer.hpp"
+#include "harness/history_export/writer.hpp"
 
+#include "harness/history_export/record.hpp"
 #include "harness/services.hpp"
 
-#include "history/json_writer.hpp"
-#include "history/record.hpp"
+#include "text/json_writer.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

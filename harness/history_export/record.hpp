@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -16,8 +17,16 @@ enum class Kind : std::uint8_t { Call, Ok, No, Unknown };
 /// Any number of `Shared` holds of a lock may exist at once, but none beside an exclusive hold.
 enum class Mode : std::uint8_t { Exclusive, Shared };
 
-std::string_view to_string(Op);
-std::string_view to_string(Kind);
+inline constexpr std::array<std::string_view, 7> op_names{"acquire", "renew", "release", "write",
+                                                          "read",    "lost",  "fault"};
+inline constexpr std::array<std::string_view, 4> kind_names{"call", "ok", "no", "unknown"};
+
+inline std::string_view to_string(Op op) {
+    return op_names[static_cast<std::size_t>(op)];
+}
+inline std::string_view to_string(Kind kind) {
+    return kind_names[static_cast<std::size_t>(kind)];
+}
 
 /// A number that a line may leave out.
 template <class T>

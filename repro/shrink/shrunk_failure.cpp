@@ -1,4 +1,4 @@
-#include "gate/shrunk_failure.hpp"
+#include "repro/shrink/shrunk_failure.hpp"
 
 #include "core/base/joined.hpp"
 #include "harness/crash_log.hpp"
