@@ -168,7 +168,7 @@ if(TARGET lockstepd)
     string(REGEX REPLACE ".*/tests/(.*)_test.py" "\\1" name ${source})
     string(REGEX REPLACE "^serve/" "" name ${name})
     string(REPLACE "/" "." name tests_serve.${name})
-    add_test(NAME ${name} COMMAND /usr/bin/python3 -B ${source})
+    add_test(NAME ${name} COMMAND /usr/bin/python3 -B ${source} -v)
     set_tests_properties(${name} PROPERTIES TIMEOUT 600 ENVIRONMENT
       "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/serve;LOCKSTEP_BUILD=${PROJECT_BINARY_DIR}")
   endforeach()

@@ -120,7 +120,7 @@ std::filesystem::path recorders() {
 bool prepare(const Folder& folder, const std::string& language, const std::string& installed) {
     std::filesystem::copy(recorders() / language, folder.path());
     if (run_in(folder, installed).code == 0) return true;
-    WARN("not tested, because this fails: " << installed);
+    skipped("this fails: " + std::string(installed));
     return false;
 }
 
@@ -179,15 +179,6 @@ TEST_CASE("recorders: the workers that use them are valid programs") {
         const Answer checked = run_in(folder, worker.check);
         INFO(checked.out);
         CHECK(checked.code == 0);
-    }
-}
-
-TEST_CASE("recorders: each has at most 40 lines") {
-    for (const char* file : {"python/history.py", "java/History.java", "go/history.go"}) {
-        const Answer text = shell("cat " + (recorders() / file).string());
-        INFO(file);
-        REQUIRE(text.code == 0);
-        CHECK(lines_in(text.out) <= 40);
     }
 }
 

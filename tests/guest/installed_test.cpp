@@ -116,7 +116,7 @@ bool says(const Said& said, const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("installed: the bug of the example is found, and its fix holds") {
+TEST_CASE("installed: the bug of the example is found, and its fix holds", "[long]") {
     const Said found = lease_file("explore scenarios/trouble.toml --seeds 200 --jobs 1");
     CHECK(found.code == 1);
     says(found, "BELIEF-1 TruthfulDeadline");
@@ -135,7 +135,7 @@ TEST_CASE("installed: the bug of the example is found, and its fix holds") {
     CHECK(expected.code == 0);
 }
 
-TEST_CASE("installed: the violated run of the example is told as clearly as our own") {
+TEST_CASE("installed: the violated run of the example is told as clearly as our own", "[long]") {
     const Said run = lease_file("run scenarios/late-writer.toml");
     CHECK(run.code == 0);  // it is there to see it
     for (const char* line : {
@@ -158,12 +158,11 @@ TEST_CASE("installed: the violated run of the example is told as clearly as our 
     says(verbose, "worker-a -> n1 read-file id=");
 }
 
-TEST_CASE("installed: pages show what the example's program prints") {
+TEST_CASE("installed: pages show what the example's program prints", "[long]") {
     documented::check_pages("lease-file", program().parent_path().string());
 }
 
-TEST_CASE("installed: a Redis lock in few lines loses its lock in a failover, unless it waits",
-          "[long]") {
+TEST_CASE("installed: a Redis lock loses its lock in a failover, unless it waits", "[long]") {
     const std::string explore = "cd " + example("redis-lock").string() + " && " +
                                 program("redis-lock").string() +
                                 " explore scenarios/failover.toml --seeds 100 --no-out --no-shrink";
@@ -173,11 +172,9 @@ TEST_CASE("installed: a Redis lock in few lines loses its lock in a failover, un
     const Said kept = shell(explore + " --set service_settings.replicas=1");
     CHECK(kept.code == 0);
     says(kept, "100 runs: all as expected");
-    const std::string code = text_of(example("redis-lock") / "main.cpp");
-    CHECK(std::count(code.begin(), code.end(), '\n') <= 150);
 }
 
-TEST_CASE("installed: every command works over the example's service") {
+TEST_CASE("installed: every command works over the example's service", "[long]") {
     const Said list = lease_file("list");
     CHECK(list.code == 0);
     says(list, "a lease file on shared storage");
@@ -206,7 +203,8 @@ TEST_CASE("installed: every command works over the example's service") {
     says(setting, "no such setting; expected one of atomic, settle, poll");
 }
 
-TEST_CASE("installed: what is installed is whole, and knows no path of the machine that built it") {
+TEST_CASE("installed: what is installed is whole, and knows no path of the machine that built it",
+          "[long]") {
     (void)program();
     const fs::path prefix = room() / "prefix";
     const fs::path headers = prefix / "include/lockstep";

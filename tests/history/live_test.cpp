@@ -18,7 +18,7 @@ bool can_test(const std::string& service) {
     const Answer answer =
         lockstep_says("live " + service + " --faults none --run-for 1ms --history /dev/null");
     const bool missing = says(answer, "is not installed") || says(answer, "was built without");
-    if (missing) WARN(answer.out);
+    if (missing) skipped(answer.out);
     return !missing;
 }
 
@@ -73,8 +73,9 @@ TEST_CASE("live: without checks, the store is to blame for a late write of a car
     CHECK(answer.out.find("The store accepted a late write") != std::string::npos);
 }
 
-TEST_CASE("live: the model, too, pauses a careful holder between its check and its write") {
-    if (std::getenv("LOCKSTEP_LONG_TESTS") == nullptr || !can_test("redis")) return;
+TEST_CASE("live: the model, too, pauses a careful holder between its check and its write",
+          "[long]") {
+    if (!can_test("redis")) return;
     const Folder folder;
     const Answer answer = folder.lockstep_says(
         "live redis --careful --fencing none --aim holder --ttl 1s --run-for 3s --clients 2 "

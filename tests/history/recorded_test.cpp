@@ -69,7 +69,7 @@ std::string without(const std::vector<std::string>& names, int fd) {
 TEST_CASE("histories: what real servers did") {
     const std::filesystem::path folder =
         std::filesystem::path(places::source_dir).parent_path() / "shared/data/histories";
-    if (!std::filesystem::exists(folder)) return;
+    if (!std::filesystem::exists(folder)) return skipped("there is no ../shared");
     for (const Recorded& recorded : all_recorded) {
         const std::string path = (folder / recorded.name).string() + ".jsonl.gz";
         std::FILE* file = std::fopen(path.c_str(), "rb");

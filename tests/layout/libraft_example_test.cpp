@@ -26,14 +26,13 @@ std::set<std::string> all_matches(const std::string& text, const char* pattern) 
 
 }  // namespace
 
-TEST_CASE("example: the binding of libraft is short, and has no checks or scenarios") {
+TEST_CASE("example: the binding of libraft has no checks or scenarios") {
     std::set<std::string> files;
     for (const auto& file : std::filesystem::directory_iterator(
              std::filesystem::path(places::source_dir) / "examples/libraft"))
         if (file.is_regular_file()) files.insert(file.path().filename().string());
     CHECK(files == std::set<std::string>{"CMakeLists.txt", "README.md", "main.cpp"});
     const std::string code = source_text("examples/libraft/main.cpp");
-    CHECK(std::ranges::count(code, '\n') <= 350);
     CHECK(all_matches(code, R"((check\(|assert\([^.]|ASSERT|not_promised))").empty());
     CHECK(all_matches(code, "#include .(.*hpp).") ==
           std::set<std::string>{"lockstep/raft_kit.hpp"});

@@ -44,7 +44,7 @@ TEST_CASE("mutants: a file that no longer fits the source is refused") {
 
 TEST_CASE("mutants: generated changes spare assertions and printers, and harmless needs a reason") {
     if (shell("command -v python3").code != 0) {
-        WARN("skipped: needs python3");
+        skipped("needs python3");
         return;
     }
     const Folder tree;
@@ -74,11 +74,7 @@ auto to_string(int n) { return n < 0; }
 }
 
 // One for each part of the core. Each is found in a fraction of a second.
-TEST_CASE("mutants: an exploration finds five planted bugs") {
-    if (std::getenv("LOCKSTEP_LONG_TESTS") == nullptr) {
-        WARN("skipped: builds five programs; LOCKSTEP_LONG_TESTS=1 runs it");
-        return;
-    }
+TEST_CASE("mutants: an exploration finds five planted bugs", "[long]") {
     const Answer answer = mutants(
         "--starts 1 --no-shrink --jobs 2 append-acknowledged-before-durable failed-sync-repeated "
         "answer-of-open-request-forgotten first-lease-too-short cancel-not-sent");

@@ -1,6 +1,8 @@
 #include "tests/properties/story.hpp"
 #include "tests/support/catch.hpp"
 
+#include <sys/resource.h>
+
 namespace lockstep::properties::test {
 namespace {
 
@@ -215,6 +217,12 @@ TEST_CASE("properties: a log that another life left shorter is no violation by i
 }
 
 TEST_CASE("properties: indices out of all proportion cost no memory") {
+    const auto peak_kib = [] {
+        rusage usage{};
+        ::getrusage(RUSAGE_SELF, &usage);
+        return usage.ru_maxrss;
+    };
+    const auto before = peak_kib();
     Story story;
     for (const std::uint64_t index : {1ULL, 1ULL << 40, 5ULL, ~0ULL >> 1, 6ULL})
         story.by(n1, entry(index, 1, index))
@@ -222,6 +230,8 @@ TEST_CASE("properties: indices out of all proportion cost no memory") {
             .by(n1, commits(index, 1, index));
     story.by(sim::ProcessId(4'000'000'000), leads(9)).by(n1, recovered(1ULL << 50, 3, 1, 1));
     story.end();
+    CHECK(story.violations() > 0);
+    CHECK(peak_kib() - before < 16 * 1024);
 }
 
 }  // namespace

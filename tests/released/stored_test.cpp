@@ -79,7 +79,7 @@ TEST_CASE("released: shards of live merge, and keep their failures") {
 TEST_CASE("released: a repro of real programs fails again") {
     const Stored files("a2db2d0");
     if (program::shell("command -v redis-server").code != 0) {
-        WARN("skipped: install redis-server to replay repro-live.toml");
+        skipped("install redis-server to replay repro-live.toml");
         return;
     }
     CHECK_FALSE(says(files.expect("replay repro-live.toml", 1, "FAILS AGAIN"), "edited"));

@@ -148,6 +148,6 @@ TEST_CASE("workflows: each example passes, and fails after a violation") {
 }  // namespace lockstep::test::workflows
 #else
 TEST_CASE("workflows: are not run without yaml-cpp") {
-    WARN("skipped: install yaml-cpp to run the workflows of examples/ci");
+    skipped("install yaml-cpp to run the workflows of examples/ci");
 }
 #endif

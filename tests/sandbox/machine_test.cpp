@@ -141,7 +141,7 @@ TEST_CASE("machine: a world needs no root") {
 }
 
 TEST_CASE("machine: root may start a guest as another user") {
-    if (::getuid() != 0) WARN("not tested, because it needs root");
+    if (::getuid() != 0) skipped("it needs root");
     if (must_skip() || ::getuid() != 0) return;
     const Folder folder;
     const std::string outcome = apart([&] {

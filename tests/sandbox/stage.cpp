@@ -63,7 +63,7 @@ bool must_skip() {
     static const std::string why = apart(sandbox::why_unavailable);
     // A crash must not pass for a reason.
     REQUIRE(!why.ends_with('\n'));
-    if (!why.empty()) WARN("skipped: " << why);
+    if (!why.empty()) skipped(why);
     return !why.empty();
 }
 

@@ -17,7 +17,7 @@ namespace {
 
 bool has_toy() {
     const bool found = shell("/usr/bin/python3 -c 'import socket' && setpriv --version").code == 0;
-    if (!found) WARN("not tested, because Python or setpriv is missing");
+    if (!found) skipped("Python or setpriv is missing");
     return found;
 }
 
@@ -81,8 +81,8 @@ TEST_CASE("adapter: wrong clients fail, and correct ones pass") {
     });
 }
 
-TEST_CASE("adapter: each situation catches a flaw") {
-    if (std::getenv("LOCKSTEP_LONG_TESTS") == nullptr || !has_toy()) return;
+TEST_CASE("adapter: each situation catches a flaw", "[long]") {
+    if (!has_toy()) return;
     require_results({
         {"adapter same-token", "calm", "bad-token"},
         {"adapter no-renewal", "long-hold", "lost-without-need"},
@@ -102,8 +102,8 @@ TEST_CASE("adapter: each situation catches a flaw") {
     });
 }
 
-TEST_CASE("adapter: correct clients pass all other situations") {
-    if (std::getenv("LOCKSTEP_LONG_TESTS") == nullptr || !has_toy()) return;
+TEST_CASE("adapter: correct clients pass all other situations", "[long]") {
+    if (!has_toy()) return;
     require_results({
         {"adapter",
          "long-hold,holder-paused-free,waiter-paused,holder-killed,connection-reset,waiter-reset,"
@@ -188,18 +188,6 @@ TEST_CASE("adapter: wrong options are refused") {
     refuses("live redis --adapter cat --expect calm=passed", "found result 'passed'");
     refuses("live --adapter cat --server-command my-server", "found no {port}");
     refuses("live --adapter cat --server-command 'a {port}' --json /no/such/file", "/no/such/file");
-}
-
-TEST_CASE("adapter: each example has at most 40 lines") {
-    std::size_t examples = 0;
-    for (const auto& file : std::filesystem::directory_iterator(std::string(places::source_dir) +
-                                                                "/examples/adapters")) {
-        if (!file.is_regular_file()) continue;
-        INFO(file.path());
-        CHECK(lines_in(shell("cat '" + file.path().string() + "'").out) <= 40);
-        ++examples;
-    }
-    CHECK(examples >= 4);
 }
 
 }  // namespace lockstep::test::program

@@ -29,7 +29,7 @@ std::string adapter_of(const std::string& service, const std::string& lock) {
 
 bool can_run_python() {
     const bool found = shell("/usr/bin/python3 -c 'import socket'").code == 0;
-    if (!found) WARN("not tested, because Python is missing");
+    if (!found) skipped("Python is missing");
     return found;
 }
 
@@ -64,7 +64,7 @@ void require_lock_results(const std::vector<LockCase>& cases) {
         INFO(out);
         if (out.find("is not installed") != out.npos ||
             out.find("cannot be run here: it is about wrong clocks") != out.npos) {
-            WARN("not tested: " << out);
+            skipped(out);
             continue;
         }
         const auto report = nlohmann::json::parse(folder.read(std::to_string(i) + ".sh.json"));
@@ -122,7 +122,7 @@ TEST_CASE("adapter-kinds: errors without a fault are named") {
                                adapter_of("redis", "mutex raises") + "'");
     INFO(answer.out);
     if (says(answer, "is not installed")) {
-        WARN("not tested: " << answer.out);
+        skipped(answer.out);
         return;
     }
     CHECK(answer.code == 0);
@@ -205,7 +205,7 @@ TEST_CASE("adapter-kinds: a lock moves in clusters of etcd and ZooKeeper", "[lon
     const Folder folder;
     const auto passes = [&](const std::string& needs, const std::string& arguments) {
         if (shell(needs).code != 0) {
-            WARN("not tested, because this fails: " << needs);
+            skipped("this fails: " + std::string(needs));
             return;
         }
         const Answer answer = folder.lockstep_says("live " + arguments + " --situation calm");
@@ -229,7 +229,7 @@ TEST_CASE("adapter-kinds: a control that does not start excuses no second holder
         folder.lockstep_says("live redis --adapter 'sh client' --situation clock-ahead");
     INFO(answer.out);
     if (says(answer, "is not installed") || says(answer, "cannot be run here")) {
-        WARN("not tested: " << answer.out);
+        skipped(answer.out);
         return;
     }
     CHECK(says(answer, "trying clock-ahead again"));

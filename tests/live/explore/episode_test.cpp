@@ -30,7 +30,7 @@ std::optional<Subject> redis_lock(const std::string& lock) {
     if (test::program::shell("/usr/bin/python3 -c 'import socket'").code != 0)
         why = "Python is missing";
     if (!why.empty()) {
-        WARN("not tested: " << why);
+        test::skipped(why);
         return std::nullopt;
     }
     setup.server_program = program.value();

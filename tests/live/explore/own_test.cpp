@@ -26,7 +26,7 @@ bool can_simulate_own(const std::string& name) {
     if (!posix::installed(service.program) && !std::filesystem::exists(beside))
         why = std::string(service.program) + " is missing";
     if (service.make.local == nullptr) why = "this build has no client for " + name;
-    if (!why.empty()) WARN("not tested: " << why);
+    if (!why.empty()) skipped(why);
     return why.empty();
 }
 

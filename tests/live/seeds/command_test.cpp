@@ -17,7 +17,7 @@ bool can_explore_redis() {
     std::string why = sandbox::why_unavailable();
     if (shell("redis-server --version && /usr/bin/python3 -c 'import socket'").code != 0)
         why = "Redis or Python is missing";
-    if (!why.empty()) WARN("not tested: " << why);
+    if (!why.empty()) skipped(why);
     return why.empty();
 }
 

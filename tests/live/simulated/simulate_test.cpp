@@ -23,10 +23,10 @@ namespace {
 /// `programs` is a command that succeeds if all that the test needs is installed.
 bool can_simulate(const std::string& programs = "true") {
     static const std::string why = sandbox::why_unavailable();
-    if (!why.empty()) WARN("not tested: " << why);
+    if (!why.empty()) skipped(why);
     if (!why.empty()) return false;
     const bool found = shell("/usr/bin/python3 -S -c 'import socket' && " + programs).code == 0;
-    if (!found) WARN("not tested, because Python is missing, or this fails: " << programs);
+    if (!found) skipped("Python is missing, or this fails: " + std::string(programs));
     return found;
 }
 
@@ -260,7 +260,7 @@ TEST_CASE("simulate: files that runs share change no run of PostgreSQL", "[long]
     adapter::Setup setup;
     setup.server = live::server_kind("postgres");
     const auto program = live::find_program(*setup.server, "");
-    if (!program) WARN("not tested: " << program.error().message);
+    if (!program) skipped(program.error().message);
     if (!program || !can_simulate()) return;
     setup.server_program = program.value();
     const Folder folder;
