@@ -281,7 +281,7 @@ if(LOCKSTEP_INSTALL)
 endif()
 lockstep_first_story()
 # script/run shows the three uses with this program. Its name is what the printed commands begin with.
-add_executable(first_uses EXCLUDE_FROM_ALL program/first/main.cpp)
+add_executable(first_uses program/first/main.cpp)
 target_link_libraries(first_uses PRIVATE lockstep::uses)
 set_target_properties(first_uses PROPERTIES LOCKSTEP_WITHOUT_MODELS ON OUTPUT_NAME lockstep
   RUNTIME_OUTPUT_DIRECTORY first)

@@ -119,6 +119,14 @@ if(CMAKE_GENERATOR STREQUAL "Ninja" AND PROJECT_IS_TOP_LEVEL)
   add_test(NAME story.without-models COMMAND ${CMAKE_MAKE_PROGRAM} -C ${PROJECT_BINARY_DIR} -t commands story)
   set_tests_properties(story.without-models PROPERTIES
     FAIL_REGULAR_EXPRESSION "lockstep_(services_kv|services_lockstepd|harness)\\.dir")
+  add_test(NAME first_uses.without-other-tools
+    COMMAND ${CMAKE_MAKE_PROGRAM} -C ${PROJECT_BINARY_DIR} -t commands first_uses)
+  set_tests_properties(first_uses.without-other-tools PROPERTIES
+    FAIL_REGULAR_EXPRESSION "lockstep_(models|services_lockstepd|history|live|sandbox|compare)\\.dir")
+  add_test(NAME first_uses.gates-its-own-service COMMAND first_uses gate chaos --seeds 2 --corpus 1)
+  add_test(NAME first_uses.refuses-the-catalogue COMMAND first_uses gate)
+  set_tests_properties(first_uses.refuses-the-catalogue PROPERTIES
+    PASS_REGULAR_EXPRESSION "the services of this program are raft")
 endif()
 
 # A program whose service crashes in a shared library, for cli/crash_test.cpp.

@@ -411,7 +411,7 @@ TEST_CASE("data: real logs have the stops that are known of them") {
     const std::string root =
         given != nullptr ? given : std::string(places::source_dir) + "/../shared";
     if (!std::filesystem::exists(root + "/data/pauses")) {
-        skipped("there is no ../shared");
+        test::skipped("there is no ../shared");
         return;
     }
     struct Known {
