@@ -163,9 +163,8 @@ std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>&
             lines.push_back(warning_line(std::move(why)));
     }
     if (!knows_outages(sweep) && outage_to_survive(wants).ns == 0)
-        lines.push_back(
-            warning_line("No outages are given. They cost leases, too: add --outages, --partitions "
-                         "or --failovers."));
+        lines.push_back(warning_line(
+            "No outages are given. They cost leases, too: add --outages or --partitions."));
     return lines;
 }
 

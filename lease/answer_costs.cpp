@@ -105,8 +105,9 @@ private:
         if (to)
             return fmt::format("{} if a lost lease costs less than {}. Just above that, {} wins.",
                                wins, cost_text(to->loss_cost_s), short_name(*to->rival));
-        if (!exists || !support_.is_full() || !conclusions_.wants.empty() ||
-            contenders(sweep_, {}).size() < 2)
+        // OpenShift's preset tries no shorter lease.
+        if (!exists || winner_.setting.accepts_slow_release || !support_.is_full() ||
+            !conclusions_.wants.empty() || contenders(sweep_, {}).size() < 2)
             return "";
         return wins + " whatever a lost lease costs.";
     }

@@ -202,7 +202,7 @@ bool targets_replace_price(const Sweep& sweep, const std::vector<Want>& wants) {
     if (limits_losses(wants)) return true;
     const Duration outage = outage_to_survive(wants);
     return outage.ns > 0 && std::ranges::none_of(sweep.inputs, [outage](const Input& input) {
-               return input.name == "pauses" && longest_event(input) > outage;
+               return costs_leases(input) && longest_event(input) > outage;
            });
 }
 

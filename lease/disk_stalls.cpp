@@ -10,6 +10,11 @@ bool is_stalled_sync(const data::Series& syncs, Duration length) {
     return syncs.none_below.ns > 0 || length > longest_usual_sync;
 }
 
+/// etcd has a bucket that ends at 1.024 s, so a bucket's end does not tell.
+Duration middle_of(const data::Bucket& bucket) {
+    return bucket.above / 2 + bucket.up_to / 2;
+}
+
 /// Returns only the stalls of the series, or only its other syncs.
 data::Series part_of_syncs(const data::Series& syncs, bool stalls) {
     data::Series part = syncs;
@@ -17,7 +22,7 @@ data::Series part_of_syncs(const data::Series& syncs, bool stalls) {
         return is_stalled_sync(syncs, point.length) != stalls;
     });
     std::erase_if(part.buckets, [&](const data::Bucket& bucket) {
-        return is_stalled_sync(syncs, bucket.up_to) != stalls;
+        return is_stalled_sync(syncs, middle_of(bucket)) != stalls;
     });
     const auto is_filled = [](const data::Bucket& bucket) { return bucket.count > 0; };
     if (part.points.empty() && std::ranges::none_of(part.buckets, is_filled)) return {};
@@ -31,7 +36,7 @@ std::uint64_t count_stalls(const data::Series& syncs) {
     for (const data::Point& point : syncs.points)
         if (is_stalled_sync(syncs, point.length)) ++count;
     for (const data::Bucket& bucket : syncs.buckets)
-        if (is_stalled_sync(syncs, bucket.up_to)) count += bucket.count;
+        if (is_stalled_sync(syncs, middle_of(bucket))) count += bucket.count;
     return count;
 }
 

@@ -55,7 +55,7 @@ std::optional<FavouredByDefaults> favoured_by_defaults(const SettingResult& reco
 
 bool knows_outages(const Sweep& sweep) {
     return std::ranges::any_of(sweep.inputs, [](const Input& input) {
-        return input.name == "outages" || input.name == "partitions" || input.name == "failovers";
+        return input.name == "outages" || input.name == "partitions";
     });
 }
 
@@ -94,7 +94,7 @@ std::string why_not_emitted(const SettingResult& recommended, const Sweep& sweep
     if (support.open_ended != nullptr) return "the length of the longest stops is unknown";
     if (support.without_rate != nullptr) return "the log is too short to give a rate";
     // Such a long lease was chosen for a reason.
-    if (support.ignores_outages && sweep.now && sweep.now->figures.outage_borne > usual_lease)
+    if (support.ignores_outages && sweep.now && sweep.now->setting.lease > usual_lease)
         return "no input says which outages the lease has to survive";
     return "";
 }

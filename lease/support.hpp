@@ -41,7 +41,7 @@ Support support_of(const SettingResult& recommended, const Sweep& sweep,
 std::string why_not_emitted(const SettingResult& recommended, const Sweep& sweep,
                             const Conclusions& conclusions);
 
-/// True if an input says when the holder cannot reach the service.
+/// True if an input says when the holder cannot reach the service, for longer than an election.
 bool knows_outages(const Sweep& sweep);
 /// Returns an input that can cost leases and has values of unknown length, or null.
 const Input* open_ended_input(const Sweep& sweep);

@@ -57,9 +57,11 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
     };
     std::vector<AnswerLine> notes;
     if (const std::string why = why_now_is_unsafe(sweep); sweep.now && !why.empty())
-        notes.push_back(warning_line(fmt::format(
-            "Your current setting, {}, is not safe{}: {}.", setting_text(sweep.now->setting),
-            sweep.now->setting.release_on_cancel ? " with ReleaseOnCancel" : "", why)));
+        notes.push_back(warning_line(
+            fmt::format("Your current setting, {}, is not safe{}: {}.",
+                        setting_text(sweep.now->setting),
+                        sweep.now->setting.release_on_cancel ? " with ReleaseOnCancel" : "", why),
+            Rank::Essential));
     const std::string library = system == &patroni
                                     ? std::string(system->version)
                                     : fmt::format("({} {})", system->client, system->version);

@@ -90,14 +90,15 @@ std::set<std::int64_t> leases_worth_trying_s(const Choices& choices, const Troub
 }
 
 /// The time for a simulation grows with its renewals. An unlisted setting may take a fraction of a
-/// second, or as long as a listed one.
-bool is_quick_to_simulate(const Setting& setting, const SweepPlan& plan, const Conditions& world) {
+/// second, or `times` as long as a listed one.
+bool is_quick_to_simulate(const Setting& setting, const SweepPlan& plan, const Conditions& world,
+                          std::int64_t times = 1) {
     const bool computed = computes_renewals(plan) &&
                           FastForward(setting, world, plan.seed, seconds(3'600)).possible();
     const std::int64_t most_renewals = computed ? 12'000'000 : 1'000'000;
     const Duration most_often =
         std::ranges::min(plan.settings, {}, &Setting::renew_every).renew_every;
-    return setting.renew_every >= std::min(most_often, plan.span / most_renewals);
+    return setting.renew_every >= std::min(most_often / times, plan.span / most_renewals);
 }
 
 bool is_close_to_listed(Duration lease, const SweepPlan& plan) {
@@ -172,10 +173,13 @@ std::vector<Setting> searched_settings(const Choices& choices, const SweepPlan& 
     std::vector<Setting> all = plan.settings;
     if (has_target)
         if (auto reshaped = settings_of(shaped)) all = std::move(reshaped).value();
+    // A long calm log speaks for a short lease, but it also makes the span long.
+    constexpr std::int64_t patience = 4;
     for (const std::int64_t lease_s : leases)
         for (const Setting& setting : settings_with_lease(few, lease_s))
             if (std::ranges::count(plan.settings, setting.lease, &Setting::lease) == 0 &&
-                std::ranges::count(all, setting) == 0 && is_quick_to_simulate(setting, plan, world))
+                std::ranges::count(all, setting) == 0 &&
+                is_quick_to_simulate(setting, plan, world, patience))
                 all.push_back(setting);
     if (!is_preset) std::ranges::stable_sort(all, {}, &Setting::lease);
     // OpenShift's times stand for outages of its API server, which the inputs need not show.

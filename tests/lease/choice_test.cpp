@@ -286,6 +286,29 @@ TEST_CASE("lease-choice: stalls of the disk cost leases, and leave the other syn
     CHECK(cases.lease(open + "--want 'losses < 5/month'").code == 3);
 }
 
+TEST_CASE("lease-choice: only inputs about outages let it cut a long lease") {
+    const Cases cases;
+    for (const char* more : {"--now 30s/20s/5s", "--now 137s/107s/26s --failovers 1/month"}) {
+        const Advice advice = cases.lease(
+            fmt::format("--pauses '1/day x 100ms' --crashes 5/day --emit kubernetes {}", more));
+        CHECK(advice.code == 3);
+        CHECK(advice.says("no input says which outages"));
+    }
+}
+
+TEST_CASE("lease-choice: a target for short outages does not make longer ones free") {
+    const Advice advice = Cases().lease(
+        "--outages '1/week x 20s..90s' --want 'outage survived > 15s' --emit kubernetes");
+    CHECK(advice.lease_s() > 90);
+}
+
+TEST_CASE("lease-choice: a long span does not keep the search from short leases") {
+    const Advice advice = Cases().lease(
+        "--pauses '1/day x 100ms' --outages 0 --crashes 5/day --loss-cost 10s --span 540d "
+        "--preset kubernetes --now 15s/10s/2s");
+    CHECK(advice.lease_s() < 10);
+}
+
 TEST_CASE("lease-choice: a rate of 0 means never") {
     const Advice advice = Cases().lease("--pauses '1/day x 14s' --crashes 0 --deploys 0 --disk 0");
     CHECK(advice.code == 0);
