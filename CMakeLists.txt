@@ -99,9 +99,11 @@ lockstep_library(models harness/models lockstep::services_redis lockstep::servic
   lockstep::services_kubernetes lockstep::services_dynamodb lockstep::services_postgres)
 lockstep_library(harness harness lockstep::text lockstep::properties lockstep::services_raft
   lockstep::workloads)
-# A program with this property defines harness::models() itself, and need not wait for the models.
+# A program with the property LOCKSTEP_WITHOUT_MODELS defines harness::models() itself. Neither it
+# nor any static library needs to wait for the models.
+set(is_static $<STREQUAL:$<TARGET_PROPERTY:TYPE>,STATIC_LIBRARY>)
 target_link_libraries(lockstep_harness INTERFACE
-  $<$<NOT:$<BOOL:$<TARGET_PROPERTY:LOCKSTEP_WITHOUT_MODELS>>>:lockstep::models>)
+  $<$<NOT:$<OR:${is_static},$<BOOL:$<TARGET_PROPERTY:LOCKSTEP_WITHOUT_MODELS>>>>:lockstep::models>)
 lockstep_embed_catalogue(story_harness adversaries catalogue histories incidents troubles)
 target_link_libraries(lockstep_harness PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 include(cmake/backtrace.cmake)

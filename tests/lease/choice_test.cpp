@@ -288,9 +288,10 @@ TEST_CASE("lease-choice: stalls of the disk cost leases, and leave the other syn
 
 TEST_CASE("lease-choice: only inputs about outages let it cut a long lease") {
     const Cases cases;
+    cases.write_gc_log("calm.log", 90);
     for (const char* more : {"--now 30s/20s/5s", "--now 137s/107s/26s --failovers 1/month"}) {
-        const Advice advice = cases.lease(
-            fmt::format("--pauses '1/day x 100ms' --crashes 5/day --emit kubernetes {}", more));
+        const Advice advice =
+            cases.lease(fmt::format("--pauses calm.log --emit kubernetes {}", more));
         CHECK(advice.code == 3);
         CHECK(advice.says("no input says which outages"));
     }
