@@ -190,11 +190,12 @@ if(LOCKSTEP_LTO AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   foreach(name IN ITEMS sim raft lock server services_raft properties world)
     target_compile_options(lockstep_${name} PRIVATE -O3)
   endforeach()
-  # With that much inlining, g++ 12 wrongly warns about moves of variants.
   foreach(name IN ITEMS sim raft lock server properties services_raft)
     target_compile_options(lockstep_${name} PRIVATE --param=max-inline-insns-auto=80
-      --param=inline-unit-growth=100 -fno-tree-vectorize -Wno-maybe-uninitialized)
+      --param=inline-unit-growth=100 -fno-tree-vectorize)
   endforeach()
+  # With that much inlining, g++ 12 wrongly warns about the move of a variant.
+  target_compile_options(lockstep_services_raft PRIVATE -Wno-maybe-uninitialized)
 endif()
 
 # Optimising instrumented code takes minutes, and these builds hardly run the libraries below.

@@ -49,12 +49,6 @@ constexpr const char* first_steps =
     "property was violated, 2 bad input, 3 undecided (interrupted, out of time),\n"
     "4 inconclusive (the run did not exercise what it must, or digests differ).";
 
-bool is_command(const CLI::App& app, const std::string& name) {
-    const auto commands = app.get_subcommands([](const CLI::App*) { return true; });
-    return std::any_of(commands.begin(), commands.end(),
-                       [&](const CLI::App* command) { return command->check_name(name); });
-}
-
 std::string command_names(const CLI::App& app) {
     std::string names;
     for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; }))
@@ -127,7 +121,7 @@ int dispatch(const cli::Program& program, int argc, char** argv) {
         argc = std::min(argc, 3);
         argv = about_command.data();
     }
-    if (argv[1][0] != '-' && !is_command(app, argv[1]))
+    if (argv[1][0] != '-' && line.find(argv[1]) == nullptr)
         return refuse(fmt::format("no command is called '{}'; expected one of {}", argv[1],
                                   command_names(app)));
     try {

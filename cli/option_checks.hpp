@@ -26,4 +26,12 @@ void add_jobs(CLI::App* command, std::uint64_t& jobs,
               const char* help = "Worker processes (default: one for each core)");
 void add_sets(CLI::App* command, std::vector<std::string>& sets);
 
+/// A repro has its own seed. Only --seed on the command line replaces it, not a settings file.
+template <class Arguments>
+void add_seed(CLI::App* command, Arguments& arguments, const char* help) {
+    command->add_option("--seed", arguments.seed, help)->type_name("N")->check(whole_number());
+    command->final_callback(
+        [command, &arguments] { arguments.seed_given = command->count("--seed") > 0; });
+}
+
 }  // namespace lockstep::cli

@@ -29,8 +29,7 @@ std::string release_advice(const Setting& s) {
     if (s.accepts_slow_release)
         return fmt::format(
             "ReleaseOnCancel is on, as always in library-go. If its requests hang, a cut-off "
-            "leader "
-            "works for up to {}.",
+            "leader works for up to {}.",
             works);
     if (s.release_on_cancel)
         return fmt::format(

@@ -68,7 +68,6 @@ struct ExploreArguments {
     Origin scenarios_from = {};
     Origin sets_from = {};
     bool reproduce_without_config = false;  ///< the command that reproduces a run needs --no-config
-    bool keeps_results = false;             ///< the command line has --out, and no --no-out
 };
 ExitCode explore(const ExploreArguments& arguments);
 

@@ -37,12 +37,12 @@ void add_explore(CommandLine& line) {
     CLI::App* command = added.options;
     added.origins = {{"--set", &arguments.sets_from}, {"scenarios", &arguments.scenarios_from}};
     added.completions = {.scenarios = true, .files = "!*.toml"};
-    // --out on the command line wins over `no-out` in the settings file.
-    command->final_callback([command, &arguments] {
-        arguments.keeps_results = command->count("--out") > 0 && command->count("--no-out") == 0;
+    // The settings file cannot change an option that counts as given. So --out on the command line
+    // wins over `no-out` in that file.
+    command->final_callback([command] {
+        if (command->count("--out") > 0) command->get_option("--no-out")->add_result("false");
     });
     added.prepare = [&line, &arguments] {
-        if (arguments.keeps_results) arguments.no_out = false;
         arguments.reproduce_without_config = line.repeats_need_no_config(&arguments.sets);
     };
     command->add_option("scenarios", arguments.scenarios,

@@ -12,12 +12,8 @@ void add_shrink(CommandLine& line) {
     CLI::App* command = added.options;
     added.origins = {{"--set", &arguments.sets_from}};
     added.completions = {.scenarios = true, .files = "!*.toml"};
-    command->final_callback(
-        [command, &arguments] { arguments.seed_given = command->count("--seed") > 0; });
     command->add_option("scenario", arguments.scenario, scenario_help)->required();
-    command->add_option("--seed", arguments.seed, "Seed that fails (default: a repro's, or 1)")
-        ->type_name("N")
-        ->check(whole_number());
+    add_seed(command, arguments, "Seed that fails (default: a repro's, or 1)");
     command
         ->add_option("--property", arguments.property, "Property that fails (default: the first)")
         ->type_name("ID");
@@ -75,14 +71,10 @@ void add_pinpoint(CommandLine& line) {
     CLI::App* command = added.options;
     added.origins = {{"--set", &arguments.sets_from}};
     added.completions = {.scenarios = true, .files = "!*.toml"};
-    command->final_callback(
-        [command, &arguments] { arguments.seed_given = command->count("--seed") > 0; });
     command
         ->add_option("scenario", arguments.scenario, "A repro, or the name or path of a scenario")
         ->required();
-    command->add_option("--seed", arguments.seed, "Seed (default: the repro's, or 1)")
-        ->type_name("N")
-        ->check(whole_number());
+    add_seed(command, arguments, "Seed (default: the repro's, or 1)");
     command
         ->add_option("--property", arguments.property, "Property that fails (default: the first)")
         ->type_name("ID");

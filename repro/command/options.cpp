@@ -32,12 +32,8 @@ void add_run(CommandLine& line) {
     added.prepare = [&line, &arguments] {
         arguments.reproduce_without_config = line.repeats_need_no_config();
     };
-    command->final_callback(
-        [command, &arguments] { arguments.seed_given = command->count("--seed") > 0; });
     command->add_option("scenario", arguments.scenario, scenario_help)->required();
-    command->add_option("--seed", arguments.seed, "Random seed (default: a repro's, or 1)")
-        ->type_name("N")
-        ->check(whole_number());
+    add_seed(command, arguments, "Random seed (default: a repro's, or 1)");
     add_sets(command, arguments.sets);
     command->add_flag("-v,--verbose", arguments.verbose,
                       "Prints every event, message, mark and property");
