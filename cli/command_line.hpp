@@ -80,8 +80,10 @@ public:
     std::deque<Command>& commands() { return commands_; }
     CLI::App& app() { return app_; }
 
-    /// True if a printed `lockstep run` needs --no-config, because the settings file would change
-    /// that run. `sets` are the values of --set that it is printed with, if they can differ.
+    /// Reports print a `lockstep run` command that repeats a run. Returns true if that command
+    /// needs
+    /// --no-config, because lockstep.toml would change the run. Pass `sets` if the reporting
+    /// command can have other values of --set than `run`.
     bool repeats_need_no_config(const Words* sets = nullptr);
 
     /// Reads the settings file, if the command has settings. Its values apply to options that the

@@ -14,7 +14,7 @@ inline constexpr Duration telling_log = seconds(std::int64_t{28} * 86'400);
 /// With little data, the answer lies between these leases.
 inline constexpr Duration shortest_usual_lease = seconds(10);
 inline constexpr Duration usual_lease = seconds(15);
-/// The usual lease survives this, also with the deadline of Kubernetes.
+/// A lease of 15 s survives a stop of this length, even with Kubernetes' deadline of 10 s.
 inline constexpr Duration harmless_stop = seconds(8);
 
 /// True if the log covers less than a day, and has events that would decide the lease: crashes,

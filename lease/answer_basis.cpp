@@ -59,10 +59,10 @@ std::string weights_text(const Sweep& sweep, const Conclusions& conclusions) {
     const Prices& prices = conclusions.answer.prices;
     if (prices.loss_cost_s == 0) return "";
     std::vector<std::string> parts;
-    if (!prices.loss_cost_stated) parts.emplace_back("known losses without --loss-cost");
+    if (!prices.loss_cost_stated) parts.emplace_back("each loss");
     if (Chooser(sweep, conclusions.wants, prices).has_little_data())
-        parts.emplace_back("unseen stops of a lease below 10 s");
-    return parts.empty() ? "" : joined(parts, " and ") + " count ten times";
+        parts.emplace_back("unseen stops if the lease is below 10 s");
+    return parts.empty() ? "" : "to be safe, these count ten times: " + joined(parts, "; ");
 }
 
 /// Lists the inputs that do not come from files. The line with the prices has the other two.

@@ -10,7 +10,7 @@ bool is_stalled_sync(const data::Series& syncs, Duration length) {
     return syncs.none_below.ns > 0 || length > longest_usual_sync;
 }
 
-/// etcd has a bucket that ends at 1.024 s, so a bucket's end does not tell.
+/// A bucket counts as stalls by its middle. By its end, etcd's bucket from 0.512 to 1.024 s would.
 Duration middle_of(const data::Bucket& bucket) {
     return bucket.above / 2 + bucket.up_to / 2;
 }

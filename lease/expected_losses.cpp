@@ -97,7 +97,7 @@ LoggedLosses losses_in(const data::Series& series, const Tolerance& tolerance, D
     return losses;
 }
 
-/// The effects of the losses of a month.
+/// Takeovers, refused writes and double belief in a month, from assumed and from logged stops.
 struct MonthlyEffects {
     LossEffects assumed;
     LossEffects logged;
@@ -141,9 +141,9 @@ Figure losses_by_stops(const Setting& setting, const Conditions& world, MonthlyE
         assumed + logged.sum, {}, {assumed + data.low, assumed + data.high + logged.open}, assumed};
 }
 
-/// A replay joins the end of a log to its start. A list of outages ends with one and begins with
-/// one, so they become one long outage that never happened. Returns the most losses a month that
-/// such seams can cause in the simulation.
+/// The simulation repeats a log many times. If the log begins and ends with an outage, the last one
+/// runs into the first, and makes a long outage that never happened. Returns the most losses a
+/// month that this can add.
 double losses_at_seams(const Setting& setting, const Conditions& world) {
     double losses = 0;
     for (const auto& [kind, source] : stop_sources(world)) {

@@ -14,7 +14,8 @@ namespace lockstep::lease {
 /// when many short outages hit one attempt after the other.
 void expect_losses(SettingResult& result, const RawResult& raw, const Conditions& conditions);
 
-/// Puts the counted losses back.
+/// Replaces the expected number of losses by the number that the simulation counted. The figures
+/// for their effects stay as they are.
 void use_counted_losses(SettingResult& result);
 
 }  // namespace lockstep::lease

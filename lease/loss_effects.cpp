@@ -71,7 +71,7 @@ LossEffects FatalStops::effects(const Conditions& world, Duration answer) const 
     return sum;
 }
 
-/// Returns the mean effects of a loss by a stop of this length.
+/// Simulates `repeats` stops of this length. Returns what one lost lease causes on average.
 LossEffects FatalStops::effects_of_one(double length_s, int repeats, Conditions world) const {
     data::Series& stops = (kind_ == Harm::Kind::Pause       ? world.pauses
                            : kind_ == Harm::Kind::Partition ? world.partitions

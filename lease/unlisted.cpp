@@ -89,8 +89,8 @@ std::set<std::int64_t> leases_worth_trying_s(const Choices& choices, const Troub
     return leases;
 }
 
-/// The time for a simulation grows with its renewals. An unlisted setting may take a fraction of a
-/// second, or `times` as long as a listed one.
+/// The time for a simulation grows with its renewals. A setting is quick if it takes a fraction of
+/// a second, or at most `times` as long as the slowest listed setting.
 bool is_quick_to_simulate(const Setting& setting, const SweepPlan& plan, const Conditions& world,
                           std::int64_t times = 1) {
     const bool computed = computes_renewals(plan) &&

@@ -23,7 +23,7 @@ struct Identity {
 /// Writes the version and then the identity. Every later version must also begin with its number.
 void encode(const Identity& identity, Writer& out);
 
-/// Reads what `encode` wrote after the version.
+/// For a caller that has read the version already. Accepts any cluster and group.
 Identity read_identity_after_version(Reader& in);
 
 /// Reads what `encode` wrote. Returns why `own` must refuse what follows, as the end of a sentence,

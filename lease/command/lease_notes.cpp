@@ -168,7 +168,7 @@ std::vector<std::string> unused_options(const LeaseArguments& arguments,
 
 std::vector<std::string> unused_by_compare(const LeaseArguments& arguments) {
     std::vector<std::string> options = arguments.given;
-    // The parser gives a hidden option, such as --compare, an empty name.
+    // --compare is hidden from the help, so CLI11 lists it under the name "".
     for (const char* used : {"", "--compare", "--seed", "--plots"}) std::erase(options, used);
     if (!arguments.pauses.empty() && !lease::looks_like_rate(arguments.pauses)) {
         std::erase(options, "--pauses");

@@ -50,7 +50,7 @@ public:
 
 /// True for the kinds that every replica reports for every log entry. Most events are of these.
 bool is_replication(std::size_t kind);
-/// True for these, and for the points of workers: events that change no lock and no leader.
+/// True for the kinds of replication and for PointReached. They change no lock and no leader.
 bool is_routine(std::size_t kind);
 
 /// Who checks a promise that events cannot show. Each judge is one property.

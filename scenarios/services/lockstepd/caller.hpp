@@ -50,7 +50,7 @@ private:
     sim::Condition answered_;
     sim::ProcessId home_;
     bool home_works_ = false;
-    LocalTime stays_until_{INT64_MIN};  ///< at home, after a failure elsewhere
+    LocalTime stays_until_{INT64_MIN};  ///< until then, all calls go to `home_`
 };
 
 }  // namespace lockstep::services::lockstepd
