@@ -2,15 +2,11 @@
 
 #include "harness/batch.hpp"
 
-#include <cstdint>
 #include <string>
 #include <vector>
 
 /// Names the demands that a batch had too few runs to check. They do not change the exit code.
 namespace lockstep::harness {
-
-/// A minimum share is checked only in batches with at least this many runs.
-inline constexpr std::uint64_t runs_for_a_share = 100;
 
 /// "LOCK-1 is judged in 95% of runs"
 std::string share_demand(properties::PropertyId id, Ppm share);

@@ -1,7 +1,6 @@
 #include "harness/tally.hpp"
 
 #include "core/base/hash.hpp"
-#include "harness/batch_unchecked.hpp"
 #include "harness/crash_kind.hpp"
 #include "harness/exercise.hpp"
 #include "harness/failure_kinds.hpp"

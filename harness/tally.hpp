@@ -11,6 +11,9 @@
 
 namespace lockstep::harness {
 
+/// A minimum share is checked only in batches with at least this many runs.
+inline constexpr std::uint64_t runs_for_a_share = 100;
+
 /// Counts the verdicts of one property over several runs.
 struct PropertyTally {
     std::uint64_t held = 0;
