@@ -1,14 +1,14 @@
 // Runs one scenario of the catalogue and tells what happened, like `lockstep run`. Shows how to use
 // Lockstep as a library. script/run builds this program first, because it needs only a part of the
 // code.
-#include "repro/story.hpp"
+#include "tools/repro/story/story.hpp"
 
 #include "harness/catalogue.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
-#include "harness/verdict.hpp"
+#include "harness/verdict/verdict.hpp"
+#include "support/text/text.hpp"
 
-#include "text/text.hpp"
 #include <fmt/core.h>
 
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "harness/catalogue.hpp"
-#include "properties/property.hpp"
+#include "properties/facts/property.hpp"
 #include "scenarios/resolve.hpp"
 
 #include <functional>

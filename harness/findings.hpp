@@ -1,6 +1,6 @@
 #pragma once
 
-#include "properties/property.hpp"
+#include "properties/facts/property.hpp"
 #include "scenarios/world/recorder.hpp"
 
 #include <vector>

@@ -1,6 +1,6 @@
 // Counts the marks about members, transfers and groups.
 #include "harness/marks.hpp"
-#include "properties/members.hpp"
+#include "properties/facts/members.hpp"
 
 #include <algorithm>
 

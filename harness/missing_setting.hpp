@@ -1,7 +1,7 @@
 #pragma once
 
 #include "harness/marks.hpp"
-#include "properties/property.hpp"
+#include "properties/facts/property.hpp"
 #include "scenarios/scenario.hpp"
 
 #include <string>

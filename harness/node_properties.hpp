@@ -1,8 +1,8 @@
 #pragma once
 
 #include "harness/group_properties.hpp"
-#include "properties/evidence_sink.hpp"
-#include "properties/ledger.hpp"
+#include "properties/facts/evidence_sink.hpp"
+#include "properties/facts/ledger.hpp"
 #include "sim/world.hpp"
 
 #include <cstddef>

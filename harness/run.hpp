@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/events/event.hpp"
-#include "properties/property.hpp"
+#include "properties/facts/property.hpp"
 #include "scenarios/scenario.hpp"
 #include "sim/world_events.hpp"
 

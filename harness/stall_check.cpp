@@ -2,7 +2,7 @@
 
 #include "harness/group_properties.hpp"
 #include "harness/services.hpp"
-#include "properties/context.hpp"
+#include "properties/facts/context.hpp"
 
 #include <fmt/core.h>
 

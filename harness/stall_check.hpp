@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
-#include "properties/property.hpp"
+#include "properties/facts/property.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "properties/linearizable_schedule.hpp"
+#include "properties/linearizable/linearizable_schedule.hpp"
 
 /// Names of release d62095c. Only the forwarding headers of cmake/headers.txt include this file.
 namespace lockstep::properties::lin {

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/events/event.hpp"
-#include "properties/property.hpp"
-#include "properties/setup.hpp"
+#include "properties/facts/property.hpp"
+#include "properties/facts/setup.hpp"
 #include "sim/world_events.hpp"
 
 #include <memory>

@@ -1,6 +1,7 @@
 #include "scenarios/scenario_text.hpp"
 
-#include "text/utf8.hpp"
+#include "support/text/utf8.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

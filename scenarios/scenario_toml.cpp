@@ -6,8 +6,8 @@
 #include "scenarios/scenario_text.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "scenarios/toml_hints.hpp"
+#include "support/input/document.hpp"
 
-#include "input/document.hpp"
 #include <fmt/core.h>
 #include <toml.hpp>
 

@@ -1,7 +1,8 @@
 #include "scenarios/toml_hints.hpp"
 
-#include "input/words.hpp"
-#include "text/utf8.hpp"
+#include "support/input/words.hpp"
+#include "support/text/utf8.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -2,8 +2,8 @@
 
 #include "harness/history_export/record.hpp"
 #include "harness/services.hpp"
+#include "support/text/json_writer.hpp"
 
-#include "text/json_writer.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -4,7 +4,8 @@
 #include "serve/common/name_cache.hpp"
 #include "serve/common/time.hpp"
 #include "serve/common/trust.hpp"
-#include "text/text.hpp"
+#include "support/text/text.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

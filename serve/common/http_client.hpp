@@ -2,7 +2,6 @@
 
 #include "core/base/result.hpp"
 #include "core/base/time.hpp"
-
 #include "serve/common/tls.hpp"
 
 #include <cstdint>

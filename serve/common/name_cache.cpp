@@ -1,7 +1,7 @@
 #include "serve/common/name_cache.hpp"
 
-#include "posix/descriptor.hpp"
 #include "serve/common/time.hpp"
+#include "support/posix/descriptor.hpp"
 
 #include <algorithm>
 #include <arpa/inet.h>

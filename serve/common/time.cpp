@@ -1,7 +1,8 @@
 #include "serve/common/time.hpp"
 
 #include "serve/common/failure.hpp"
-#include "text/text.hpp"
+#include "support/text/text.hpp"
+
 #include <fmt/core.h>
 
 #include <array>

@@ -2,6 +2,7 @@
 
 #include "serve/common/failure.hpp"
 #include "serve/common/trust.hpp"
+
 #include <fmt/core.h>
 
 #include <cstddef>

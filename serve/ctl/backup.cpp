@@ -1,7 +1,8 @@
-#include "posix/descriptor.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/service.hpp"
+#include "support/posix/descriptor.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

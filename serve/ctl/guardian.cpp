@@ -1,10 +1,11 @@
 #include "serve/ctl/guardian.hpp"
 
-#include "posix/process_tree.hpp"
 #include "serve/common/time.hpp"
 #include "serve/ctl/failure.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/own_process.hpp"
+#include "support/posix/process_tree.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

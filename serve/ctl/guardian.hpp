@@ -1,8 +1,8 @@
 #pragma once
 
-#include "posix/descriptor.hpp"
 #include "serve/ctl/guardian_protocol.hpp"
 #include "serve/ctl/waker.hpp"
+#include "support/posix/descriptor.hpp"
 
 #include <optional>
 #include <set>

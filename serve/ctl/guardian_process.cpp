@@ -1,13 +1,13 @@
 // The guardian is the job's parent. It uses no network and prints nothing, so nothing can keep it
 // from its deadline.
-#include "posix/child.hpp"
-#include "posix/process_tree.hpp"
 #include "serve/common/time.hpp"
 #include "serve/ctl/failure.hpp"
 #include "serve/ctl/guardian_protocol.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/own_process.hpp"
 #include "serve/ctl/witness.hpp"
+#include "support/posix/child.hpp"
+#include "support/posix/process_tree.hpp"
 
 #include <algorithm>
 #include <array>

@@ -2,9 +2,8 @@
 
 #include "core/base/time.hpp"
 #include "core/holder/schedule.hpp"
-
-#include "posix/descriptor.hpp"
 #include "serve/ctl/waker.hpp"
+#include "support/posix/descriptor.hpp"
 
 #include <csignal>
 #include <cstdint>

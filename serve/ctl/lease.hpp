@@ -1,7 +1,6 @@
 #pragma once
 
 #include "core/holder/holder.hpp"
-
 #include "serve/common/http_client.hpp"
 #include "serve/ctl/service.hpp"
 #include "serve/ctl/waker.hpp"

@@ -1,6 +1,7 @@
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/failure.hpp"
 #include "serve/ctl/output.hpp"
+
 #include <CLI/CLI.hpp>
 
 #include <algorithm>

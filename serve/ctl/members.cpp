@@ -1,6 +1,7 @@
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/service.hpp"
+
 #include <fmt/core.h>
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "serve/ctl/output.hpp"
 
 #include "serve/ctl/failure.hpp"
-#include "text/text.hpp"
+#include "support/text/text.hpp"
 
 #include <cstdio>
 #include <string>

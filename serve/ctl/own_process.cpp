@@ -1,7 +1,7 @@
 #include "serve/ctl/own_process.hpp"
 
-#include "posix/process_tree.hpp"
 #include "serve/ctl/failure.hpp"
+#include "support/posix/process_tree.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,6 +1,7 @@
 #include "serve/ctl/service.hpp"
 
 #include "serve/common/time.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -1,11 +1,11 @@
 #pragma once
 
 #include "core/base/time.hpp"
-
 #include "serve/common/http_client.hpp"
 #include "serve/common/tls.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/failure.hpp"
+
 #include <nlohmann/json.hpp>
 
 #include <cstddef>

@@ -2,7 +2,8 @@
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/service.hpp"
-#include "text/text.hpp"
+#include "support/text/text.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

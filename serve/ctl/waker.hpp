@@ -1,8 +1,7 @@
 #pragma once
 
 #include "core/base/time.hpp"
-
-#include "posix/descriptor.hpp"
+#include "support/posix/descriptor.hpp"
 
 #include <csignal>
 #include <optional>

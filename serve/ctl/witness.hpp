@@ -1,7 +1,7 @@
 #pragma once
 
-#include "posix/descriptor.hpp"
 #include "serve/ctl/waker.hpp"
+#include "support/posix/descriptor.hpp"
 
 #include <optional>
 #include <span>

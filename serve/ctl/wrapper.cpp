@@ -1,14 +1,14 @@
 // `lockstepctl lock`. The wrapper talks to the servers, and its guardian runs the job. Each stops
 // the job if the other fails. core/holder decides what to ask, and when to give up.
 #include "core/holder/holder.hpp"
-
 #include "serve/common/time.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/guardian.hpp"
 #include "serve/ctl/lease.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/own_process.hpp"
-#include "text/text.hpp"
+#include "support/text/text.hpp"
+
 #include <climits>
 #include <fmt/core.h>
 

@@ -1,6 +1,7 @@
 #include "serve/daemon/address.hpp"
 
 #include "serve/common/failure.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "posix/descriptor.hpp"
 #include "serve/daemon/files.hpp"
+#include "support/posix/descriptor.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -3,7 +3,6 @@
 #include "core/base/time.hpp"
 #include "core/node/effects.hpp"
 #include "core/node/http.hpp"
-
 #include "serve/daemon/certificates.hpp"
 #include "serve/daemon/http_request.hpp"
 #include "serve/daemon/http_response.hpp"

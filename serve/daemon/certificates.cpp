@@ -4,6 +4,7 @@
 #include "serve/daemon/address.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
+
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 

@@ -2,7 +2,6 @@
 
 #include "core/base/result.hpp"
 #include "core/node/http.hpp"
-
 #include "serve/common/tls.hpp"
 #include "serve/common/trust.hpp"
 #include "serve/daemon/loop.hpp"

@@ -2,7 +2,6 @@
 
 #include "core/base/time.hpp"
 #include "core/node/config.hpp"
-
 #include "serve/common/tls.hpp"
 #include "serve/daemon/callers.hpp"
 

@@ -1,6 +1,5 @@
 #include "core/node/backup.hpp"
 #include "core/server/server.hpp"
-
 #include "serve/common/http_client.hpp"
 #include "serve/common/time.hpp"
 #include "serve/daemon/address.hpp"
@@ -9,7 +8,8 @@
 #include "serve/daemon/documents.hpp"
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/system.hpp"
-#include "text/text.hpp"
+#include "support/text/text.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -1,9 +1,8 @@
 #pragma once
 
 #include "core/base/time.hpp"
-
-#include "posix/descriptor.hpp"
 #include "serve/daemon/loop.hpp"
+#include "support/posix/descriptor.hpp"
 
 #include <condition_variable>
 #include <cstddef>

@@ -3,7 +3,6 @@
 #include "core/node/config.hpp"
 #include "core/node/effects.hpp"
 #include "core/node/node.hpp"
-
 #include "serve/common/tls.hpp"
 #include "serve/daemon/address.hpp"
 #include "serve/daemon/callers.hpp"

@@ -3,13 +3,13 @@
 #include "core/base/codec.hpp"
 #include "core/raft/log_file.hpp"
 #include "core/raft/wal.hpp"
-
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/identity_file.hpp"
 #include "serve/daemon/log_writer.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
-#include "text/text.hpp"
+#include "support/text/text.hpp"
+
 #include <fmt/core.h>
 
 #include <cerrno>

@@ -2,7 +2,6 @@
 
 #include "core/raft/identity.hpp"
 #include "core/raft/types.hpp"
-
 #include "serve/daemon/files.hpp"
 
 #include <optional>

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "core/base/result.hpp"
-
 #include "serve/daemon/address.hpp"
 #include "serve/daemon/stream.hpp"
 

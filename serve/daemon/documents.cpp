@@ -2,7 +2,6 @@
 
 #include "core/node/config.hpp"
 #include "core/node/json_members.hpp"
-
 #include "serve/common/failure.hpp"
 
 #include <charconv>

@@ -2,7 +2,6 @@
 
 #include "core/events/event_lines.hpp"
 #include "core/node/effects.hpp"
-
 #include "serve/daemon/files.hpp"
 
 #include <span>

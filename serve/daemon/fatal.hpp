@@ -1,7 +1,6 @@
 #pragma once
 
 #include "core/base/result.hpp"
-
 #include "serve/common/failure.hpp"
 
 #include <cerrno>

@@ -1,6 +1,7 @@
 #include "serve/daemon/files.hpp"
 
 #include "serve/daemon/fatal.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

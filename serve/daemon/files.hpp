@@ -1,6 +1,6 @@
 #pragma once
 
-#include "posix/descriptor.hpp"
+#include "support/posix/descriptor.hpp"
 
 #include <cstddef>
 #include <cstdint>

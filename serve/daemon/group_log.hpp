@@ -3,7 +3,6 @@
 #include "core/raft/identity.hpp"
 #include "core/raft/log_file.hpp"
 #include "core/raft/types.hpp"
-
 #include "serve/daemon/crew.hpp"
 #include "serve/daemon/files.hpp"
 #include "serve/daemon/log_writer.hpp"

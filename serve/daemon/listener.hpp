@@ -1,9 +1,9 @@
 #pragma once
 
-#include "posix/descriptor.hpp"
 #include "serve/daemon/address.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/loop.hpp"
+#include "support/posix/descriptor.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,7 +1,8 @@
 #include "serve/daemon/logging.hpp"
 
 #include "serve/common/time.hpp"
-#include "text/text.hpp"
+#include "support/text/text.hpp"
+
 #include <fmt/core.h>
 
 #include <memory>

@@ -1,11 +1,11 @@
 #include "core/base/assert.hpp"
 #include "core/node/backup.hpp"
-
 #include "serve/common/time.hpp"
 #include "serve/daemon/commands.hpp"
 #include "serve/daemon/documents.hpp"
 #include "serve/daemon/fatal.hpp"
-#include "text/text.hpp"
+#include "support/text/text.hpp"
+
 #include <CLI/CLI.hpp>
 #include <fmt/core.h>
 

@@ -1,7 +1,6 @@
 #include "serve/daemon/metrics.hpp"
 
 #include "core/node/call.hpp"
-
 #include "serve/common/time.hpp"
 
 #include <algorithm>

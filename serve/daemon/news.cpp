@@ -2,7 +2,8 @@
 
 #include "serve/common/time.hpp"
 #include "serve/daemon/logging.hpp"
-#include "text/text.hpp"
+#include "support/text/text.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

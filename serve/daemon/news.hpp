@@ -3,7 +3,6 @@
 #include "core/base/strong.hpp"
 #include "core/node/node.hpp"
 #include "core/raft/members_watch.hpp"
-
 #include "serve/daemon/metrics.hpp"
 
 #include <vector>

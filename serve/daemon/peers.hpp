@@ -1,7 +1,6 @@
 #pragma once
 
 #include "core/node/links.hpp"
-
 #include "serve/daemon/dialer.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/peer_protocol.hpp"

@@ -6,6 +6,7 @@
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>

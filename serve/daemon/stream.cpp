@@ -1,7 +1,6 @@
 #include "serve/daemon/stream.hpp"
 
 #include "core/node/http.hpp"
-
 #include "serve/common/failure.hpp"
 #include "serve/common/trust.hpp"
 #include "serve/daemon/http_response.hpp"

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "posix/descriptor.hpp"
 #include "serve/common/tls.hpp"
 #include "serve/daemon/address.hpp"
 #include "serve/daemon/loop.hpp"
+#include "support/posix/descriptor.hpp"
 
 #include <cstddef>
 #include <cstdint>

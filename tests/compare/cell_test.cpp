@@ -1,9 +1,8 @@
-#include "compare/cell.hpp"
+#include "tools/compare/cell.hpp"
 
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
-
-#include "compare/verdict.hpp"
+#include "tools/compare/verdict.hpp"
 
 namespace lockstep::test {
 namespace {

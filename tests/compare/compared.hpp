@@ -1,8 +1,7 @@
 #pragma once
 
 #include "tests/support/catch.hpp"
-
-#include "compare/comparison.hpp"
+#include "tools/compare/comparison.hpp"
 
 #include <cstdint>
 #include <utility>

@@ -1,16 +1,16 @@
-#include "compare/comparison.hpp"
+#include "tools/compare/comparison.hpp"
 
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/compare/compared.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/compare/compare_json.hpp"
+#include "tools/compare/costs_table.hpp"
+#include "tools/compare/markdown.hpp"
+#include "tools/compare/page.hpp"
+#include "tools/compare/verdict.hpp"
 
-#include "compare/compare_json.hpp"
-#include "compare/costs_table.hpp"
-#include "compare/markdown.hpp"
-#include "compare/page.hpp"
-#include "compare/verdict.hpp"
 #include <fmt/core.h>
 
 #include <cstddef>

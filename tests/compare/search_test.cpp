@@ -1,12 +1,11 @@
-#include "compare/search.hpp"
+#include "tools/compare/search.hpp"
 
 #include "tests/compare/compared.hpp"
 #include "tests/support/catch.hpp"
-
-#include "compare/compare_json.hpp"
-#include "compare/costs_table.hpp"
-#include "compare/row_facts.hpp"
-#include "compare/verdict.hpp"
+#include "tools/compare/compare_json.hpp"
+#include "tools/compare/costs_table.hpp"
+#include "tools/compare/row_facts.hpp"
+#include "tools/compare/verdict.hpp"
 
 #include <cstdlib>
 #include <map>

@@ -1,4 +1,4 @@
-#include "compare/vacancy.hpp"
+#include "tools/compare/vacancy.hpp"
 
 #include "tests/support/catch.hpp"
 

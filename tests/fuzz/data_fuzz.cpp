@@ -1,8 +1,7 @@
 // Readers of logs take any bytes. What they find is ordered and in bounds, and the same when the
 // bytes come again.
 #include "tests/fuzz/fuzz.hpp"
-
-#include "lease/logs/format.hpp"
+#include "tools/lease/logs/series/format.hpp"
 
 #include <string_view>
 

@@ -2,10 +2,9 @@
 // within its limits, and a cluster can start from it.
 #include "core/node/backup.hpp"
 #include "core/node/config.hpp"
-#include "tests/fuzz/fuzz.hpp"
-
 #include "serve/daemon/documents.hpp"
 #include "serve/daemon/identity_file.hpp"
+#include "tests/fuzz/fuzz.hpp"
 
 #include <array>
 #include <string_view>

@@ -1,11 +1,10 @@
 // Whatever the bytes, a history is judged, or its first bad line is named. The first byte chooses
 // what is said of its clocks and units.
 #include "scenarios/toml_hints.hpp"
+#include "support/input/document.hpp"
 #include "tests/fuzz/fuzz.hpp"
-
-#include "history/judge_file.hpp"
-#include "history/report.hpp"
-#include "input/document.hpp"
+#include "tools/history/judge_file.hpp"
+#include "tools/history/report.hpp"
 
 #include <sys/mman.h>
 #include <unistd.h>

@@ -5,10 +5,9 @@
 // server. Nothing else may.
 #include "core/base/assert.hpp"
 #include "core/node/ask.hpp"
+#include "serve/daemon/peer_protocol.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/lone_node.hpp"
-
-#include "serve/daemon/peer_protocol.hpp"
 
 #include <string>
 #include <string_view>

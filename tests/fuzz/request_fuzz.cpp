@@ -1,10 +1,10 @@
 // The input is what a caller sends on one connection. lockstepd's parser takes it apart, and a node
 // gets the requests. Each gets exactly one answer, which is a JSON object. A request means the same
 // however it is split into packets.
+#include "serve/daemon/http_request.hpp"
 #include "tests/fuzz/fuzz.hpp"
 #include "tests/fuzz/lone_node.hpp"
 
-#include "serve/daemon/http_request.hpp"
 #include <nlohmann/json.hpp>
 
 #include <set>

@@ -1,8 +1,8 @@
 #include "scenarios/moves.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/gate/turns.hpp"
 
-#include "gate/turns.hpp"
 #include <nlohmann/json.hpp>
 
 #include <array>

@@ -1,12 +1,11 @@
 // Where the gate spends its time, and which failures of the baseline are the same.
 #include "harness/catalogue.hpp"
-#include "harness/isolated.hpp"
+#include "harness/explore/isolated.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "tests/cli/program.hpp"
-
-#include "gate/baseline.hpp"
-#include "gate/gate_runs.hpp"
-#include "gate/seed_order.hpp"
+#include "tools/gate/baseline.hpp"
+#include "tools/gate/gate_runs.hpp"
+#include "tools/gate/seed_order.hpp"
 
 #include <csignal>
 

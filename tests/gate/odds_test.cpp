@@ -1,15 +1,14 @@
-#include "gate/odds.hpp"
+#include "tools/gate/odds.hpp"
 
 #include "harness/catalogue.hpp"
-#include "harness/explore_shard.hpp"
+#include "harness/explore/explore_shard.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
-
-#include "gate/baseline.hpp"
-#include "gate/gate.hpp"
-#include "gate/junit.hpp"
-#include "gate/known.hpp"
-#include "gate/minimums.hpp"
+#include "tools/gate/baseline.hpp"
+#include "tools/gate/gate.hpp"
+#include "tools/gate/junit.hpp"
+#include "tools/gate/known.hpp"
+#include "tools/gate/minimums.hpp"
 
 #include <cmath>
 #include <filesystem>

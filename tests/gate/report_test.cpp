@@ -1,10 +1,9 @@
 // What a gate tells of failures whose texts come from anywhere.
 #include "harness/catalogue.hpp"
-#include "harness/stop_signals.hpp"
+#include "harness/explore/stop_signals.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
-
-#include "gate/gate_runs.hpp"
+#include "tools/gate/gate_runs.hpp"
 
 #include <algorithm>
 #include <csignal>

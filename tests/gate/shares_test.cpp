@@ -1,8 +1,8 @@
 // How the gate divides its time between services.
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/gate/gate_totals.hpp"
 
-#include "gate/gate_totals.hpp"
 #include <nlohmann/json.hpp>
 
 #include <chrono>

@@ -4,9 +4,8 @@
 #include "scenarios/scenario_toml.hpp"
 #include "tests/guest/post.hpp"
 #include "tests/support/catch.hpp"
-
-#include "repro/explain/explanation.hpp"
-#include "repro/fingerprint.hpp"
+#include "tools/repro/explain/explanation.hpp"
+#include "tools/repro/fingerprint.hpp"
 
 #include <cstddef>
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cli/lockstep.hpp"
+#include "tools/cli/lockstep.hpp"
 
 #include <memory>
 

@@ -8,10 +8,10 @@
 #include "tests/cli/program.hpp"
 #include "tests/guest/post.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/repro/cause_finder.hpp"
+#include "tools/repro/explain/every_fault.hpp"
+#include "tools/repro/shrink/shrunk_failure.hpp"
 
-#include "repro/cause_finder.hpp"
-#include "repro/explain/every_fault.hpp"
-#include "repro/shrink/shrunk_failure.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

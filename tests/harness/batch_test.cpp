@@ -1,4 +1,4 @@
-#include "harness/batch.hpp"
+#include "harness/report/batch.hpp"
 
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"

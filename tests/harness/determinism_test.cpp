@@ -1,4 +1,4 @@
-#include "harness/determinism.hpp"
+#include "harness/explore/determinism.hpp"
 
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"

@@ -1,6 +1,6 @@
-#include "harness/explore_store.hpp"
+#include "harness/explore/explore_store.hpp"
 
-#include "harness/batch.hpp"
+#include "harness/report/batch.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 

@@ -1,6 +1,6 @@
-#include "harness/explore.hpp"
+#include "harness/explore/explore.hpp"
 
-#include "harness/batch.hpp"
+#include "harness/report/batch.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 

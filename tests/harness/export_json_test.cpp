@@ -1,4 +1,4 @@
-#include "harness/export_json.hpp"
+#include "harness/report/export_json.hpp"
 
 #include "scenarios/resolve.hpp"
 #include "tests/harness/fixtures.hpp"

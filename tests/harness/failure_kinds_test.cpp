@@ -1,12 +1,12 @@
-#include "harness/failure_kinds.hpp"
+#include "harness/verdict/failure_kinds.hpp"
 
-#include "harness/batch.hpp"
-#include "harness/crash_kind.hpp"
-#include "harness/kind_list.hpp"
+#include "harness/report/batch.hpp"
+#include "harness/report/kind_list.hpp"
+#include "harness/verdict/crash_kind.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/gate/junit.hpp"
 
-#include "gate/junit.hpp"
 #include <fmt/core.h>
 
 #include <set>

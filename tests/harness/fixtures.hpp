@@ -1,8 +1,8 @@
 #pragma once
 
-#include "harness/batch.hpp"
+#include "harness/report/batch.hpp"
 #include "harness/run.hpp"
-#include "harness/tally.hpp"
+#include "harness/verdict/tally.hpp"
 #include "tests/support/places.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "harness/judge.hpp"
 
 #include "harness/catalogue.hpp"
-#include "harness/tally.hpp"
+#include "harness/verdict/tally.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"

@@ -1,5 +1,5 @@
-#include "harness/batch.hpp"
-#include "harness/verdict.hpp"
+#include "harness/report/batch.hpp"
+#include "harness/verdict/verdict.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 

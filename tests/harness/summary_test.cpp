@@ -1,4 +1,4 @@
-#include "harness/summary.hpp"
+#include "harness/explore/summary.hpp"
 
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"

@@ -6,9 +6,8 @@
 #include "harness/services.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-
-#include "history/judge_file.hpp"
-#include "history/report.hpp"
+#include "tools/history/judge_file.hpp"
+#include "tools/history/report.hpp"
 
 #include <cstdio>
 #include <cstdlib>

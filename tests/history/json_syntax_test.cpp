@@ -1,7 +1,6 @@
 // What the JSON parser accepts, and where it says that a mistake is.
 #include "tests/support/catch.hpp"
-
-#include "history/json_lines.hpp"
+#include "tools/history/read/json_lines.hpp"
 
 #include <initializer_list>
 #include <string>

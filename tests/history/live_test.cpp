@@ -2,8 +2,7 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-
-#include "live/score.hpp"
+#include "tools/live/own/score.hpp"
 
 #include <chrono>
 #include <cstdlib>

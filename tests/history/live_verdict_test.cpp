@@ -1,11 +1,10 @@
 // What `lockstep live` concludes, without real servers.
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
-
-#include "live/client_news.hpp"
-#include "live/clock.hpp"
-#include "live/servers/versions.hpp"
-#include "live/strength.hpp"
+#include "tools/live/common/clock.hpp"
+#include "tools/live/own/client_news.hpp"
+#include "tools/live/own/strength.hpp"
+#include "tools/live/servers/versions.hpp"
 
 #include <array>
 #include <cerrno>

@@ -1,7 +1,6 @@
 #include "tests/history/histories.hpp"
-
-#include "history/edn_forms.hpp"
-#include "history/json_lines.hpp"
+#include "tools/history/read/edn_forms.hpp"
+#include "tools/history/read/json_lines.hpp"
 
 namespace lockstep::test::histories {
 namespace {

@@ -2,9 +2,8 @@
 // (scenarios/histories) under the same faults.
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
+#include "support/input/line_source.hpp"
 #include "tests/history/histories.hpp"
-
-#include "input/line_source.hpp"
 
 #include <array>
 #include <cmath>

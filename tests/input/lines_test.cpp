@@ -1,11 +1,10 @@
+#include "support/input/document.hpp"
+#include "support/input/file.hpp"
+#include "support/input/log_lines.hpp"
+#include "support/input/words.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/input/forms.hpp"
 #include "tests/support/catch.hpp"
-
-#include "input/document.hpp"
-#include "input/file.hpp"
-#include "input/log_lines.hpp"
-#include "input/words.hpp"
 
 namespace lockstep::test::file_forms {
 namespace {

@@ -2,13 +2,13 @@
 #include "scenarios/scenario_toml.hpp"
 #include "sim/fault.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/compare/cell.hpp"
+#include "tools/compare/vacancy.hpp"
+#include "tools/lease/model/emit.hpp"
+#include "tools/lease/model/statistics.hpp"
+#include "tools/lease/model/sweep.hpp"
+#include "tools/lease/model/system_rules.hpp"
 
-#include "compare/cell.hpp"
-#include "compare/vacancy.hpp"
-#include "lease/emit.hpp"
-#include "lease/statistics.hpp"
-#include "lease/sweep.hpp"
-#include "lease/system_rules.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

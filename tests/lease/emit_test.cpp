@@ -1,4 +1,4 @@
-#include "lease/emit.hpp"
+#include "tools/lease/model/emit.hpp"
 
 #include "tests/support/catch.hpp"
 

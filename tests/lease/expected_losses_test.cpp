@@ -1,10 +1,9 @@
 // The expected losses come from formulas. These tests hold them against what the simulation counts.
 #include "tests/support/catch.hpp"
-
-#include "lease/model.hpp"
-#include "lease/statistics.hpp"
-#include "lease/sweep.hpp"
-#include "lease/system_rules.hpp"
+#include "tools/lease/model/model.hpp"
+#include "tools/lease/model/statistics.hpp"
+#include "tools/lease/model/sweep.hpp"
+#include "tools/lease/model/system_rules.hpp"
 
 #include <cmath>
 #include <vector>

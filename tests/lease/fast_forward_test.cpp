@@ -1,7 +1,6 @@
 // Compares computed renewals with simulated ones.
 #include "tests/support/catch.hpp"
-
-#include "lease/model.hpp"
+#include "tools/lease/model/model.hpp"
 
 #include <cstdlib>
 #include <vector>

@@ -1,6 +1,5 @@
 #include "tests/support/catch.hpp"
-
-#include "lease/known/comparison.hpp"
+#include "tools/lease/known/comparison.hpp"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "lease/model.hpp"
+#include "tools/lease/model/model.hpp"
 
 #include "tests/support/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "lease/occurrences.hpp"
+#include "tools/lease/model/occurrences.hpp"
 
 #include "tests/support/catch.hpp"
 

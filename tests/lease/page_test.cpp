@@ -1,10 +1,9 @@
-#include "lease/page.hpp"
+#include "tools/lease/page/page.hpp"
 
+#include "support/text/plot/plot_labels.hpp"
+#include "support/text/plot/plot_scale.hpp"
 #include "tests/support/catch.hpp"
-
-#include "lease/plot_text.hpp"
-#include "text/plot/plot_labels.hpp"
-#include "text/plot/plot_scale.hpp"
+#include "tools/lease/advice/plot_text.hpp"
 
 #include <algorithm>
 #include <limits>

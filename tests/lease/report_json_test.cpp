@@ -1,6 +1,5 @@
 #include "tests/support/catch.hpp"
-
-#include "lease/report.hpp"
+#include "tools/lease/advice/report.hpp"
 
 #include <string>
 #include <utility>

@@ -1,10 +1,9 @@
-#include "lease/setting.hpp"
+#include "tools/lease/model/setting.hpp"
 
 #include "tests/support/catch.hpp"
-
-#include "lease/figures.hpp"
-#include "lease/rate.hpp"
-#include "lease/system_rules.hpp"
+#include "tools/lease/model/figures.hpp"
+#include "tools/lease/model/rate.hpp"
+#include "tools/lease/model/system_rules.hpp"
 
 namespace lockstep::test {
 namespace {

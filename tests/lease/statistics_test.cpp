@@ -1,4 +1,4 @@
-#include "lease/statistics.hpp"
+#include "tools/lease/model/statistics.hpp"
 
 #include "tests/support/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "lease/sweep.hpp"
+#include "tools/lease/model/sweep.hpp"
 
 #include "tests/support/catch.hpp"
 

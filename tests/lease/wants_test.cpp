@@ -1,8 +1,7 @@
-#include "lease/wants.hpp"
+#include "tools/lease/advice/wants.hpp"
 
 #include "tests/support/catch.hpp"
-
-#include "lease/report.hpp"
+#include "tools/lease/advice/report.hpp"
 
 #include <cmath>
 #include <limits>

@@ -2,9 +2,8 @@
 #include "core/events/event_lines.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
-
-#include "live/event_judge.hpp"
-#include "live/event_reader.hpp"
+#include "tools/history/server_events/event_judge.hpp"
+#include "tools/history/server_events/event_reader.hpp"
 
 #include <array>
 #include <cstdint>

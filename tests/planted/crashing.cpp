@@ -5,8 +5,8 @@
 //   CRASH_SEED=N       only this seed has the bug of CRASH
 //   CRASH_IN_RUN=N     only the N-th run of each process has it, whatever its seed
 //   CRASH_AFTER=S      it strikes after this many simulated seconds (default 2)
-#include "cli/lockstep.hpp"
 #include "tests/support/wrapped_raft.hpp"
+#include "tools/cli/lockstep.hpp"
 
 #include <cstdlib>
 #include <memory>

@@ -1,8 +1,8 @@
 // The program with two more services: Raft, with a use of an order that nobody promised planted in
 // its clients. The gates must catch both: `by-address` differs between two runs of one program
 // (digest --twice), `by-hash` between two standard libraries only.
-#include "cli/lockstep.hpp"
 #include "tests/support/wrapped_raft.hpp"
+#include "tools/cli/lockstep.hpp"
 
 #include <memory>
 #include <set>

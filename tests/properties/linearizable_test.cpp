@@ -1,4 +1,4 @@
-#include "properties/linearizable_history.hpp"
+#include "properties/linearizable/linearizable_history.hpp"
 #include "tests/properties/story.hpp"
 #include "tests/support/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "properties/ledger.hpp"
+#include "properties/facts/ledger.hpp"
 #include "tests/properties/pairs.hpp"
 #include "tests/support/catch.hpp"
 

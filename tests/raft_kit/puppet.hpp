@@ -4,9 +4,8 @@
 #include "harness/run.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "tests/support/catch.hpp"
-
-#include "raft_kit/lock_machine.hpp"
-#include "raft_kit/raft_kit.hpp"
+#include "tools/raft_kit/lock_machine.hpp"
+#include "tools/raft_kit/raft_kit.hpp"
 
 #include <functional>
 #include <string>

@@ -2,8 +2,7 @@
 
 #include "core/raft/codec.hpp"
 #include "core/raft/replica.hpp"
-
-#include "raft_kit/raft_kit.hpp"
+#include "tools/raft_kit/raft_kit.hpp"
 
 #include <optional>
 #include <utility>

@@ -1,6 +1,6 @@
-#include "cli/lockstep.hpp"
 #include "tests/raft_kit/replica_binding.hpp"
 #include "tests/raft_kit/toy_raft.hpp"
+#include "tools/cli/lockstep.hpp"
 
 // NOLINTNEXTLINE(bugprone-exception-escape): add_raft throws only for a mistake in this program
 int main(int argc, char** argv) {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "properties/linearizable_history.hpp"
+#include "properties/linearizable/linearizable_history.hpp"
 
 #include <cstdint>
 #include <ostream>

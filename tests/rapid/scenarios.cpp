@@ -1,6 +1,6 @@
 #include "tests/rapid/scenarios.hpp"
 
-#include "repro/shrink/simpler.hpp"
+#include "tools/repro/shrink/simpler.hpp"
 
 #include <utility>
 #include <vector>

@@ -2,9 +2,8 @@
 #include "tests/rapid/scenarios.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/rapid.hpp"
-
-#include "repro/shrink/shrink.hpp"
-#include "repro/shrink/simpler.hpp"
+#include "tools/repro/shrink/shrink.hpp"
+#include "tools/repro/shrink/simpler.hpp"
 
 #include <algorithm>
 #include <cstdlib>

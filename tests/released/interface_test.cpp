@@ -5,9 +5,9 @@
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 #include "tests/released/release.hpp"
+#include "tools/repro/fingerprint.hpp"
+#include "tools/repro/former_fingerprints.hpp"
 
-#include "repro/fingerprint.hpp"
-#include "repro/former_fingerprints.hpp"
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 

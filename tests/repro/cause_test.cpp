@@ -3,10 +3,9 @@
 #include "harness/services.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/scenario_text.hpp"
-
-#include "repro/cause_finder.hpp"
-#include "repro/repro.hpp"
-#include "repro/shrink/shrink.hpp"
+#include "tools/repro/cause_finder.hpp"
+#include "tools/repro/repro.hpp"
+#include "tools/repro/shrink/shrink.hpp"
 
 #include <algorithm>
 #include <string>

@@ -1,8 +1,7 @@
 #pragma once
 
 #include "tests/harness/fixtures.hpp"
-
-#include "repro/explain/explanation.hpp"
+#include "tools/repro/explain/explanation.hpp"
 
 #include <algorithm>
 #include <type_traits>

@@ -2,9 +2,8 @@
 #include "harness/bound_rafts.hpp"
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
-
-#include "repro/explain/failure_report.hpp"
-#include "repro/explain/last_steps.hpp"
+#include "tools/repro/explain/failure_report.hpp"
+#include "tools/repro/explain/last_steps.hpp"
 
 #include <initializer_list>
 #include <string>

@@ -2,10 +2,9 @@
 #include "harness/services.hpp"
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
-
-#include "repro/explain/chronicle.hpp"
-#include "repro/explain/explanation.hpp"
-#include "repro/explain/failure_report.hpp"
+#include "tools/repro/explain/chronicle.hpp"
+#include "tools/repro/explain/explanation.hpp"
+#include "tools/repro/explain/failure_report.hpp"
 
 #include <algorithm>
 #include <sstream>

@@ -1,8 +1,7 @@
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
-
-#include "repro/explain/causality.hpp"
-#include "repro/explain/explanation.hpp"
+#include "tools/repro/explain/causality.hpp"
+#include "tools/repro/explain/explanation.hpp"
 
 #include <algorithm>
 

@@ -1,9 +1,8 @@
 // Explanations that follow one entry, request or message through a run.
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
-
-#include "repro/explain/failure_report.hpp"
-#include "repro/explain/last_steps.hpp"
+#include "tools/repro/explain/failure_report.hpp"
+#include "tools/repro/explain/last_steps.hpp"
 
 namespace lockstep::test::explain::traces {
 

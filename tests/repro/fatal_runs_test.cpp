@@ -1,11 +1,10 @@
 // Tested code that ends or blocks its process must not take the tools with it.
 #include "harness/catalogue.hpp"
-#include "harness/isolated.hpp"
+#include "harness/explore/isolated.hpp"
 #include "tests/support/scenario_text.hpp"
 #include "tests/support/wrapped_raft.hpp"
-
-#include "repro/examine.hpp"
-#include "repro/shrink/shrunk_failure.hpp"
+#include "tools/repro/examine.hpp"
+#include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include <csignal>
 #include <unistd.h>

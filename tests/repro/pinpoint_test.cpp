@@ -1,4 +1,4 @@
-#include "repro/explain/pinpoint.hpp"
+#include "tools/repro/explain/pinpoint.hpp"
 
 #include "harness/catalogue.hpp"
 #include "tests/repro/explain_logs.hpp"

@@ -1,13 +1,12 @@
-#include "repro/repro.hpp"
+#include "tools/repro/repro.hpp"
 
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-
-#include "repro/shrink/shrink.hpp"
-#include "repro/shrink/simpler.hpp"
+#include "tools/repro/shrink/shrink.hpp"
+#include "tools/repro/shrink/simpler.hpp"
 
 #include <algorithm>
 #include <cstdlib>

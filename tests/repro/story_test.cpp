@@ -1,4 +1,4 @@
-#include "repro/story.hpp"
+#include "tools/repro/story/story.hpp"
 
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"

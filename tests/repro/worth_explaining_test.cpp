@@ -1,7 +1,7 @@
-#include "repro/worth_explaining.hpp"
+#include "tools/repro/worth_explaining.hpp"
 
-#include "harness/failure_kinds.hpp"
-#include "harness/kind_list.hpp"
+#include "harness/report/kind_list.hpp"
+#include "harness/verdict/failure_kinds.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 

@@ -1,10 +1,10 @@
 #include "harness/catalogue.hpp"
 
-#include "harness/determinism.hpp"
+#include "harness/explore/determinism.hpp"
 #include "harness/judge.hpp"
 #include "harness/marks.hpp"
 #include "harness/run.hpp"
-#include "harness/tally.hpp"
+#include "harness/verdict/tally.hpp"
 #include "tests/support/catch.hpp"
 
 #include <cstdlib>

@@ -2,9 +2,8 @@
 #include "harness/services.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-
-#include "gate/failure_files.hpp"
-#include "repro/repro.hpp"
+#include "tools/gate/failure_files.hpp"
+#include "tools/repro/repro.hpp"
 
 #include <algorithm>
 #include <string>

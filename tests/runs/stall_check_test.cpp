@@ -3,7 +3,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "harness/services.hpp"
-#include "properties/ledger.hpp"
+#include "properties/facts/ledger.hpp"
 #include "tests/support/catch.hpp"
 
 #include <string>

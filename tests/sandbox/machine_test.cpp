@@ -1,9 +1,8 @@
 // Tests which rights the sandbox needs on the real machine, and that it leaves nothing behind.
+#include "support/posix/child.hpp"
+#include "support/posix/pipe.hpp"
 #include "tests/sandbox/stage.hpp"
 #include "tests/support/catch.hpp"
-
-#include "posix/child.hpp"
-#include "posix/pipe.hpp"
 
 #include <csignal>
 #include <fstream>

@@ -1,10 +1,10 @@
 #include "tests/sandbox/stage.hpp"
 
+#include "support/posix/child.hpp"
+#include "support/posix/pipe.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
 
-#include "posix/child.hpp"
-#include "posix/pipe.hpp"
 #include <fmt/core.h>
 
 #include <csignal>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "sandbox/world.hpp"
+#include "tools/sandbox/world.hpp"
 
 #include <deque>
 #include <source_location>

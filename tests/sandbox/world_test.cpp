@@ -1,7 +1,6 @@
 #include "tests/sandbox/stage.hpp"
 #include "tests/support/catch.hpp"
-
-#include "sandbox/request.hpp"
+#include "tools/sandbox/request.hpp"
 
 #include <algorithm>
 #include <csignal>

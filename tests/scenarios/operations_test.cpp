@@ -8,10 +8,9 @@
 #include "tests/scenarios/workloads/workload_runs.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/scenario_text.hpp"
-
-#include "repro/fingerprint.hpp"
-#include "repro/repro.hpp"
-#include "repro/shrink/shrink.hpp"
+#include "tools/repro/fingerprint.hpp"
+#include "tools/repro/repro.hpp"
+#include "tools/repro/shrink/shrink.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "text/text.hpp"
+#include "support/text/text.hpp"
 
 #include "tests/support/catch.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
-#include "properties/property.hpp"
+#include "properties/facts/property.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
 #include "scenarios/world/recorder.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/node/effects.hpp"
-#include "properties/evidence_sink.hpp"
+#include "properties/facts/evidence_sink.hpp"
 #include "scenarios/services/lockstepd/calls.hpp"
 #include "scenarios/world/recorder.hpp"
 

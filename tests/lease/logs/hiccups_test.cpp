@@ -1,4 +1,4 @@
-#include "lease/logs/hiccups.hpp"
+#include "tools/lease/logs/formats/hiccups.hpp"
 
 #include "tests/support/catch.hpp"
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "tests/support/catch.hpp"
+#include "tools/lease/logs/series/read.hpp"
 
-#include "lease/logs/read.hpp"
 #include <fmt/core.h>
 
 #include <initializer_list>

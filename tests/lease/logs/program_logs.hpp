@@ -1,8 +1,7 @@
 #pragma once
 
 #include "tests/support/catch.hpp"
-
-#include "lease/logs/read.hpp"
+#include "tools/lease/logs/series/read.hpp"
 
 #include <string>
 #include <vector>

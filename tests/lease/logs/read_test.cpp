@@ -1,4 +1,4 @@
-#include "lease/logs/read.hpp"
+#include "tools/lease/logs/series/read.hpp"
 
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"

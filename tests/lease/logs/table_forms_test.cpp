@@ -2,8 +2,8 @@
 #include "core/base/joined.hpp"
 #include "core/base/prng.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/lease/logs/series/read.hpp"
 
-#include "lease/logs/read.hpp"
 #include <fmt/core.h>
 
 #include <algorithm>

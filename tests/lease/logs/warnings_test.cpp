@@ -1,9 +1,8 @@
 // Warnings of servers about pauses and disks, alone and beside the log of a collector.
 #include "core/base/prng.hpp"
+#include "support/input/words.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/lease/logs/meaning.hpp"
-
-#include "input/words.hpp"
 
 #include <algorithm>
 

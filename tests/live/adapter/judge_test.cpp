@@ -1,13 +1,12 @@
 // The verdicts about traces that are written by hand. No process runs here.
-#include "live/situations/judge.hpp"
+#include "tools/live/situations/judge.hpp"
 
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
-
-#include "live/adapter/history_file.hpp"
-#include "live/adapter/report.hpp"
-#include "live/drivers/shell.hpp"
-#include "live/situations/protocol.hpp"
+#include "tools/live/adapter/history_file.hpp"
+#include "tools/live/adapter/report.hpp"
+#include "tools/live/drivers/shell.hpp"
+#include "tools/live/situations/protocol.hpp"
 
 #include <algorithm>
 #include <cstddef>

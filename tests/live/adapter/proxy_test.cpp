@@ -1,8 +1,7 @@
-#include "live/real/proxy.hpp"
+#include "tools/live/real/proxy.hpp"
 
 #include "tests/support/catch.hpp"
-
-#include "live/real/loopback.hpp"
+#include "tools/live/real/loopback.hpp"
 
 #include <array>
 #include <cerrno>

@@ -1,8 +1,7 @@
 // What is drawn from a seed. No process runs here.
 #include "tests/support/catch.hpp"
-
-#include "live/explore/agenda.hpp"
-#include "live/explore/episode.hpp"
+#include "tools/live/explore/agenda.hpp"
+#include "tools/live/explore/episode.hpp"
 
 #include <algorithm>
 #include <cstddef>

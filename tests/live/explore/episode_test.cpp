@@ -1,14 +1,13 @@
 // Whole episodes in the sandbox, with Redis and the locks of tests/live/adapter/redis_locks.py.
-#include "live/explore/episode.hpp"
+#include "tools/live/explore/episode.hpp"
 
+#include "support/posix/child.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-
-#include "live/explore/agenda.hpp"
-#include "live/seeds/shrink_episode.hpp"
-#include "posix/child.hpp"
-#include "sandbox/world.hpp"
+#include "tools/live/explore/agenda.hpp"
+#include "tools/live/seeds/shrink_episode.hpp"
+#include "tools/sandbox/world.hpp"
 
 #include <cstdint>
 #include <filesystem>

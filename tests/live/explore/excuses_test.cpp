@@ -2,10 +2,9 @@
 // each excuse holds near its fault and ends soon after it. No process runs here.
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
-
-#include "live/adapter/history_file.hpp"
-#include "live/explore/disturbances.hpp"
-#include "live/situations/judge.hpp"
+#include "tools/live/adapter/history_file.hpp"
+#include "tools/live/explore/disturbances.hpp"
+#include "tools/live/situations/judge.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,13 +1,12 @@
 // `lockstep live --simulate` with Lockstep's own clients and real servers.
+#include "support/posix/child.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-
-#include "live/cluster.hpp"
-#include "live/explore/own_episode.hpp"
-#include "live/explore/own_verdict.hpp"
-#include "posix/child.hpp"
-#include "sandbox/world.hpp"
+#include "tools/live/explore/own_episode.hpp"
+#include "tools/live/explore/own_verdict.hpp"
+#include "tools/live/own/cluster.hpp"
+#include "tools/sandbox/world.hpp"
 
 #include <cstddef>
 #include <cstdint>

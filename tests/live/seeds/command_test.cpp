@@ -2,8 +2,8 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
+#include "tools/sandbox/world.hpp"
 
-#include "sandbox/world.hpp"
 #include <nlohmann/json.hpp>
 
 #include <filesystem>

@@ -1,10 +1,9 @@
 // How the results of seeds add up. Nothing here needs the sandbox.
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
-
-#include "live/seeds/merge_json.hpp"
-#include "live/seeds/programs.hpp"
-#include "live/seeds/seeds_report.hpp"
+#include "tools/live/seeds/merge_json.hpp"
+#include "tools/live/seeds/programs.hpp"
+#include "tools/live/seeds/seeds_report.hpp"
 
 #include <cstdint>
 #include <cstdlib>

@@ -1,13 +1,13 @@
 // `lockstep live --simulate`, with the servers and clients of tests/live/adapter. The expected
 // results are those that the tests there demand of the real engine.
+#include "support/posix/child.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
+#include "tools/live/simulated/guest_environment.hpp"
+#include "tools/live/simulated/simulated_engine.hpp"
+#include "tools/sandbox/world.hpp"
 
-#include "live/simulated/guest_environment.hpp"
-#include "live/simulated/simulated_engine.hpp"
-#include "posix/child.hpp"
-#include "sandbox/world.hpp"
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

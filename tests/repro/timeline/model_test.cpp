@@ -1,4 +1,4 @@
-#include "repro/timeline/model.hpp"
+#include "tools/repro/timeline/model.hpp"
 
 #include "tests/repro/timeline/timeline_runs.hpp"
 #include "tests/support/catch.hpp"

@@ -4,8 +4,7 @@
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "tests/harness/fixtures.hpp"
-
-#include "repro/timeline/timeline.hpp"
+#include "tools/repro/timeline/timeline.hpp"
 
 #include <string>
 #include <vector>

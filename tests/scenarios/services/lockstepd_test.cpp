@@ -2,7 +2,7 @@
 #include "core/node/node.hpp"
 #include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
-#include "harness/isolated.hpp"
+#include "harness/explore/isolated.hpp"
 #include "harness/judge.hpp"
 #include "harness/marks.hpp"
 #include "harness/run.hpp"

@@ -5,8 +5,7 @@
 #include "scenarios/scenario_fields.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/scenario_text.hpp"
-
-#include "repro/explain/explanation.hpp"
+#include "tools/repro/explain/explanation.hpp"
 
 #include <algorithm>
 #include <sstream>

@@ -1,0 +1,26 @@
+#pragma once
+
+#include "core/base/codec.hpp"
+#include "properties/facts/property.hpp"
+
+#include <cstdint>
+
+namespace lockstep::harness {
+
+/// How the records of a results file are encoded. All layouts can be read; only the last is
+/// written. A change of the encoding needs a new layout, and a new version in the file's first
+/// line.
+enum class ResultsLayout : std::uint8_t {
+    First,   ///< version 2 with plan epoch 2: fewer properties, with other numbers
+    Second,  ///< version 2 with plan epoch 3: adds Demands::not_required
+    Third,   ///< version 3: adds Violation::kind and Outcome::exercise
+    Fourth,  ///< version 4: adds the properties AUDIT-1, HTTP-1 and OWN-1
+};
+inline constexpr ResultsLayout current_layout = ResultsLayout::Fourth;
+
+/// Writes a number for the property that stays the same when PropertyId gets more members.
+void put_property(Writer& out, properties::PropertyId id);
+/// Reads such a number. The reader fails if the layout has no property with this number.
+properties::PropertyId get_property(Reader& in, ResultsLayout layout);
+
+}  // namespace lockstep::harness

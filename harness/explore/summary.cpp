@@ -1,0 +1,198 @@
+#include "harness/explore/summary.hpp"
+
+#include <algorithm>
+#include <span>
+
+namespace lockstep::harness {
+namespace {
+
+using properties::Need;
+using properties::Report;
+using properties::Violation;
+
+constexpr std::size_t process_kinds = 3;
+constexpr std::size_t verdicts = 4;
+constexpr std::size_t ends = 5;
+constexpr std::size_t weaknesses = static_cast<std::size_t>(Weakness::HarmlessRepeats) + 1;
+
+bool was_reached(const MarkCount& mark) {
+    return mark.reached > 0;
+}
+
+template <class E>
+void put_enumerator(Writer& out, E value) {
+    out.u8(static_cast<std::uint8_t>(value));
+}
+
+void put(Writer& out, const Need& need) {
+    put_enumerator(out, need.assumption);
+    put_enumerator(out, need.kind);
+}
+
+Need get_need(Reader& in) {
+    Need need{};
+    need.assumption = in.enumerator<sim::Assumption>(256);
+    need.kind = in.enumerator<sim::ProcessKind>(process_kinds);
+    return need;
+}
+
+void put(Writer& out, const Report& report) {
+    put_property(out, report.id);
+    put_enumerator(out, report.verdict);
+    out.varint(report.violations);
+    out.varint(report.checks);
+    out.boolean(report.excusable);
+    out.varint(report.needs.size());
+    for (const Need& need : report.needs) put(out, need);
+    out.boolean(report.first.has_value());
+    if (!report.first) return;
+    put_property(out, report.first->id);
+    out.i64(report.first->at.ns);
+    out.varint(report.first->ordinal);
+    out.text(report.first->evidence);
+    out.text(report.first->kind);
+    out.boolean(report.first->excused_by.has_value());
+    if (report.first->excused_by) put(out, *report.first->excused_by);
+}
+
+Report get_report(Reader& in, ResultsLayout layout) {
+    Report report{};
+    report.id = get_property(in, layout);
+    report.verdict = in.enumerator<properties::Verdict>(verdicts);
+    report.violations = in.varint();
+    report.checks = in.varint();
+    report.excusable = in.boolean();
+    for (auto n = in.count(); n > 0 && !in.failed(); --n) report.needs.push_back(get_need(in));
+    if (!in.boolean()) return report;
+    Violation violation{};
+    violation.id = get_property(in, layout);
+    violation.at = sim::SimTime{in.i64()};
+    violation.ordinal = in.varint();
+    violation.evidence = in.text();
+    if (layout >= ResultsLayout::Third) violation.kind = in.text();
+    if (in.boolean()) violation.excused_by = get_need(in);
+    report.first = violation;
+    return report;
+}
+
+void put(Writer& out, const Exercise& exercise) {
+    const bool usual = exercise == Exercise{};
+    out.boolean(usual);
+    if (usual) return;
+    out.boolean(exercise.no_grant);
+    out.boolean(exercise.no_work);
+    out.duration(exercise.idle);
+    out.i64(exercise.idle_from.ns);
+    put_enumerator(out, exercise.weakness);
+    out.duration(exercise.found);
+    out.duration(exercise.needed);
+}
+
+Exercise get_exercise(Reader& in) {
+    Exercise exercise;
+    if (in.boolean()) return exercise;
+    exercise.no_grant = in.boolean();
+    exercise.no_work = in.boolean();
+    exercise.idle = in.duration();
+    exercise.idle_from = sim::SimTime{in.i64()};
+    exercise.weakness = in.enumerator<Weakness>(weaknesses);
+    exercise.found = in.duration();
+    exercise.needed = in.duration();
+    return exercise;
+}
+
+/// A run of an earlier release has not exercised the properties that were added later.
+void add_missing_reports(std::vector<Report>& reports) {
+    if (reports.empty()) return;  // the run crashed
+    std::vector<Report> all(properties::property_count);
+    for (const auto id : properties::all_properties()) all[static_cast<std::size_t>(id)].id = id;
+    for (const Report& report : reports) all[static_cast<std::size_t>(report.id)] = report;
+    reports = std::move(all);
+}
+
+}  // namespace
+
+void encode_summary(const Outcome& outcome, Writer& out) {
+    out.u64(outcome.seed);
+    put_enumerator(out, outcome.end);
+    out.text(outcome.end_detail);
+    out.u64(outcome.digest);
+    out.varint(outcome.steps);
+    out.varint(outcome.events);
+    out.varint(outcome.messages);
+    out.duration(outcome.simulated);
+    out.varint(outcome.reports.size());
+    for (const auto& report : outcome.reports) put(out, report);
+    // Omit marks that were not reached. Most runs reach few marks, and an exploration stores a
+    // summary of each run.
+    out.varint(static_cast<std::uint64_t>(
+        std::count_if(outcome.marks.begin(), outcome.marks.end(), was_reached)));
+    for (const auto& mark : outcome.marks) {
+        if (!was_reached(mark)) continue;
+        out.text(mark.mark);
+        out.varint(mark.reached);
+    }
+    out.varint(outcome.faults.size());
+    for (const auto& fault : outcome.faults) {
+        out.text(fault.kind);
+        out.varint(fault.planned);
+        out.varint(fault.started);
+        out.varint(fault.missed);
+    }
+    out.varint(outcome.roles.size());
+    for (const auto& role : outcome.roles) {
+        out.text(role.role);
+        out.varint(role.hits);
+    }
+    out.varint(outcome.triggers.waited);
+    out.varint(outcome.triggers.met);
+    out.varint(outcome.checkpoints.size());
+    for (const std::uint64_t checkpoint : outcome.checkpoints) out.u64(checkpoint);
+    put(out, outcome.exercise);
+    // At the end and only if there are any, so that explorations store no bytes for them.
+    for (const std::int64_t number : outcome.measured) out.i64(number);
+}
+
+bool decode_summary(std::span<const std::byte> bytes, Outcome& outcome, ResultsLayout layout) {
+    Reader in(bytes);
+    outcome = Outcome();
+    outcome.seed = in.u64();
+    outcome.end = in.enumerator<End>(ends);
+    outcome.end_detail = in.text();
+    outcome.digest = in.u64();
+    outcome.steps = in.varint();
+    outcome.events = in.varint();
+    outcome.messages = in.varint();
+    outcome.simulated = in.duration();
+    for (auto n = in.count(); n > 0 && !in.failed(); --n)
+        outcome.reports.push_back(get_report(in, layout));
+    if (layout < current_layout) add_missing_reports(outcome.reports);
+    for (auto n = in.count(); n > 0 && !in.failed(); --n) {
+        MarkCount mark;
+        mark.mark = in.text();
+        mark.reached = in.varint();
+        outcome.marks.push_back(mark);
+    }
+    for (auto n = in.count(); n > 0 && !in.failed(); --n) {
+        FaultCount fault;
+        fault.kind = in.text();
+        fault.planned = in.varint();
+        fault.started = in.varint();
+        fault.missed = in.varint();
+        outcome.faults.push_back(fault);
+    }
+    for (auto n = in.count(); n > 0 && !in.failed(); --n) {
+        RoleCount role;
+        role.role = in.text();
+        role.hits = in.varint();
+        outcome.roles.push_back(role);
+    }
+    outcome.triggers.waited = in.varint();
+    outcome.triggers.met = in.varint();
+    for (auto n = in.count(); n > 0 && !in.failed(); --n) outcome.checkpoints.push_back(in.u64());
+    if (layout >= ResultsLayout::Third) outcome.exercise = get_exercise(in);
+    while (!in.done() && !in.failed()) outcome.measured.push_back(in.i64());
+    return in.done();
+}
+
+}  // namespace lockstep::harness

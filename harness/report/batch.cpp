@@ -1,0 +1,483 @@
+#include "harness/report/batch.hpp"
+
+#include "core/base/joined.hpp"
+#include "harness/report/batch_unchecked.hpp"
+#include "harness/report/kind_list.hpp"
+#include "harness/verdict/exercise.hpp"
+#include "harness/verdict/failure_kinds.hpp"
+#include "harness/verdict/verdict.hpp"
+#include "scenarios/resolve.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <string_view>
+
+namespace lockstep::harness {
+namespace {
+
+using properties::PropertyId;
+using Align = Table::Align;
+using Cell = Table::Cell;
+
+/// The usual number of failures printed for a scenario. The first failure of each kind is always
+/// printed, even beyond this number.
+constexpr std::size_t failures_printed = 5;
+
+Cell heading(std::string_view text) {
+    return {std::string(text), Tone::Faint};
+}
+Cell number(std::uint64_t n, Tone tone_if_any = Tone::Plain) {
+    return {grouped(n), n > 0 ? tone_if_any : Tone::Plain};
+}
+
+/// If there are more scenarios, the table lists all of them only with --verbose.
+constexpr std::size_t scenarios_shown = 10;
+
+/// Returns true if a reader must look at the scenario: it failed, or its result is inconclusive.
+bool stands_out(const Batch& batch, const Tally& tally) {
+    // A single shard is never inconclusive: `merge` judges all shards together.
+    return tally.failed() > 0 || (!batch.shard && !tally.doubts().empty());
+}
+
+/// Returns a line for a property that the scenario violates on purpose: how often it did so.
+Cell intended(const Tally& tally, PropertyId id) {
+    const PropertyTally& property = tally.properties()[static_cast<std::size_t>(id)];
+    if (property.violated == 0)
+        return {fmt::format("{} ({}) NEVER REPRODUCED, although this scenario intends it",
+                            failure_name(id), properties::code_of(id)),
+                Tone::Bad};
+    std::string text = fmt::format("{} ({}) reproduced in {} of {} runs, as this scenario intends",
+                                   failure_name(id), properties::code_of(id),
+                                   grouped(property.violated), grouped(tally.runs()));
+    const auto updates = tally.marks().find("write-accepted");
+    if (id == PropertyId::Fence2 && updates != tally.marks().end())
+        text += fmt::format(": {} of {} updates", grouped(property.violations),
+                            grouped(updates->second.times));
+    return {std::move(text), Tone::Warn};
+}
+
+std::string scenario_table(const Batch& batch, const Printing& how, bool all) {
+    Table table({Align::Left, Align::Right, Align::Right, Align::Right, Align::Right, Align::Right,
+                 Align::Right, Align::Right});
+    table.row({heading("scenario"), heading("runs"), heading("as expected"), heading("failed"),
+               heading("steps"), heading("simulated"), heading("marks"), heading("faults")});
+    all = all || batch.tallies.size() <= scenarios_shown;
+    if (!all && std::none_of(batch.tallies.begin(), batch.tallies.end(),
+                             [&](const Tally& tally) { return stands_out(batch, tally); }))
+        return "";
+    for (const Tally& tally : batch.tallies) {
+        if (!all && !stands_out(batch, tally)) continue;
+        std::uint64_t faults = 0;
+        for (const auto& [kind, fault] : tally.faults()) faults += fault.started;
+        const auto reached = tally.marks_reached();
+        const auto required = tally.marks_required();
+        table.row({{tally.scenario(), Tone::Strong},
+                   number(tally.runs()),
+                   number(tally.as_expected(), Tone::Good),
+                   number(tally.failed(), Tone::Bad),
+                   number(tally.steps()),
+                   {long_span_text(tally.simulated())},
+                   {fmt::format("{}/{}", reached, required),
+                    reached < required ? Tone::Bad : Tone::Plain},
+                   number(faults)});
+        for (const std::string& what : tally.demands().not_required)
+            table.note({what, Tone::Faint});
+        for (const PropertyId id : tally.demands().violated) table.note(intended(tally, id));
+    }
+    return table.text(how.paint, "  ", how.width);
+}
+
+std::string fault_table(const Batch& batch, const Printing& how) {
+    const auto all = fault_rows(batch);
+    if (all.empty()) return "";
+    Table table({Align::Left, Align::Right, Align::Right, Align::Right});
+    table.row({heading("fault"), heading("planned"), heading("fired"), heading("missed")});
+    for (const auto& [kind, fault] : all)
+        table.row({{kind},
+                   number(fault.planned),
+                   {grouped(fault.started),
+                    fault.started == 0 && fault.planned > 0 ? Tone::Bad : Tone::Plain},
+                   number(fault.missed)});
+    std::string out = "\n" + table.text(how.paint, "  ", how.width);
+    std::vector<std::string> roles;
+    for (const auto& [role, hits] : role_rows(batch))
+        roles.push_back(fmt::format("{} {}", role, grouped(hits)));
+    if (!roles.empty())
+        out += "  " + wrapped("faults that hit a role: " + joined(roles), 2, how.width) + "\n";
+    const TriggerCount triggers = trigger_row(batch);
+    if (triggers.waited > 0)
+        out +=
+            fmt::format("  faults that waited for a trigger: {}, trigger met: {}, never met: {}\n",
+                        grouped(triggers.waited), grouped(triggers.met),
+                        grouped(triggers.waited - triggers.met));
+    return out;
+}
+
+std::string mark_table(const Batch& batch, const Printing& how) {
+    const auto rows = mark_rows(batch);
+    if (rows.empty()) return "";
+    Table table({Align::Left, Align::Right, Align::Right, Align::Right, Align::Left});
+    table.row({heading("mark"), heading("times"), heading("in runs"), heading("in scenarios"),
+               heading("")});
+    for (const auto& [mark, row] : rows) {
+        const bool lacking = !row.lacking.empty();
+        table.row(
+            {{mark, lacking ? Tone::Bad : Tone::Plain},
+             number(row.times),
+             number(row.runs),
+             number(row.scenarios),
+             {row.required > 0 ? fmt::format("required by {}", row.required) : "", Tone::Faint}});
+        if (lacking) table.note({"NEVER REACHED by " + joined(row.lacking), Tone::Bad});
+    }
+    return "\n" + table.text(how.paint, "  ", how.width);
+}
+
+std::string property_table(const Batch& batch, const Printing& how) {
+    Table table({Align::Left, Align::Left, Align::Right, Align::Right, Align::Right, Align::Right,
+                 Align::Right, Align::Right});
+    table.row({heading("property"), heading(""), heading("held"), heading("violated"),
+               heading("excused"), heading("not exercised"), heading("judged"), heading("checks")});
+    for (const PropertyId id : properties::all_properties()) {
+        const auto [sum, intended] = property_row(batch, id);
+        const bool never = sum.held + sum.violated == 0;
+        const auto& property = properties::describe(id);
+        table.row({{std::string(property.code), never ? Tone::Warn : Tone::Plain},
+                   {std::string(property.name)},
+                   number(sum.held),
+                   {grouped(sum.violated), sum.violated > intended ? Tone::Bad
+                                           : sum.violated > 0      ? Tone::Warn
+                                                                   : Tone::Plain},
+                   number(sum.excused),
+                   number(sum.not_exercised),
+                   number(sum.judged),
+                   number(sum.checks)});
+        for (const auto& [assumption, runs] : sum.excused_by)
+            table.note({fmt::format("excused by {}: {}", assumption, grouped(runs)), Tone::Faint});
+    }
+    return "\n" + table.text(how.paint, "  ", how.width);
+}
+
+/// Returns the properties that the fewest runs judged: "KEEP-1 in 1 run, LIVE-3 in 4 runs".
+std::string rarest(const Batch& batch) {
+    constexpr std::size_t named = 3;
+    std::vector<std::pair<std::uint64_t, PropertyId>> judged;
+    for (const PropertyId id : properties::all_properties())
+        if (const auto runs = property_row(batch, id).sum.judged; runs > 0)
+            judged.emplace_back(runs, id);
+    std::stable_sort(judged.begin(), judged.end(),
+                     [](const auto& a, const auto& b) { return a.first < b.first; });
+    std::vector<std::string> texts;
+    for (std::size_t i = 0; i < std::min(named, judged.size()); ++i)
+        texts.push_back(fmt::format("{} in {} run{}", properties::code_of(judged[i].second),
+                                    grouped(judged[i].first), judged[i].first == 1 ? "" : "s"));
+    return joined(texts);
+}
+
+std::string scenarios_text(const Batch& batch) {
+    std::size_t failed = 0;
+    std::size_t inconclusive = 0;
+    for (const Tally& tally : batch.tallies) {
+        if (tally.failed() > 0)
+            ++failed;
+        else if (stands_out(batch, tally))
+            ++inconclusive;
+    }
+    const std::size_t all = batch.tallies.size();
+    return fmt::format("{} of {} as expected", all - failed, all) +
+           (inconclusive > 0 ? fmt::format(", {} of them inconclusive", inconclusive) : "");
+}
+
+std::string faults_text(const Batch& batch) {
+    std::uint64_t fired = 0;
+    std::size_t kinds = 0;
+    for (const auto& [kind, fault] : fault_rows(batch)) {
+        fired += fault.started;
+        if (fault.started > 0) ++kinds;
+    }
+    if (fired == 0) return "none";
+    return fmt::format("{} injected, of {} kind{}", grouped(fired), kinds, kinds == 1 ? "" : "s");
+}
+
+/// Returns "" if no scenario requires a mark.
+std::string marks_text(const Batch& batch) {
+    std::size_t required = 0;
+    std::size_t reached = 0;
+    for (const auto& [mark, row] : mark_rows(batch)) {
+        if (row.required == 0) continue;
+        ++required;
+        if (row.lacking.empty()) ++reached;
+    }
+    return required == 0 ? "" : fmt::format("{} of {} required marks reached", reached, required);
+}
+
+std::string properties_text(const Batch& batch) {
+    std::size_t judged = 0;
+    for (const PropertyId id : properties::all_properties())
+        if (property_row(batch, id).sum.judged > 0) ++judged;
+    const std::string least = rarest(batch);
+    return fmt::format("{} of {} judged{}{}", judged, properties::property_count,
+                       least.empty() ? "" : "; least often: ", least);
+}
+
+/// Names the scenarios that reproduced an intended violation. Returns "" if there are none.
+std::string intended_text(const Batch& batch) {
+    std::vector<std::string> intended;
+    for (const Tally& tally : batch.tallies)
+        if (tally.intended_runs() > 0) intended.push_back(tally.scenario());
+    return intended.empty() ? "" : "as intended by " + joined(intended);
+}
+
+/// Summarizes in a few lines what the batch covered. The tables show the same in full.
+std::string overview(const Batch& batch, const Printing& how) {
+    std::string out = "\n";
+    const auto line = [&](const char* label, const std::string& text) {
+        if (text.empty()) return;
+        out += fmt::format("  {}  {}\n", how.paint(Tone::Faint, fmt::format("{:<10}", label)),
+                           wrapped(text, 14, how.width));
+    };
+    // The table of scenarios is shown unless there are many.
+    const bool many = batch.tallies.size() > scenarios_shown;
+    if (many) line("scenarios", scenarios_text(batch));
+    line("faults", faults_text(batch));
+    line("marks", marks_text(batch));
+    line("properties", properties_text(batch));
+    if (many) line("violated", intended_text(batch));
+    return out + "  --verbose shows all tables\n";
+}
+
+std::string failure_text(const Tally& tally, const Failure& failure, const Repeat& repeat,
+                         const Printing& how) {
+    std::string out;
+    const std::string head =
+        how.paint(Tone::Bad, fmt::format("FAIL  {} seed {}", tally.scenario(), failure.seed));
+    if (failure.end != End::Finished)
+        out += fmt::format("{}  {}: {}\n", head, failure.end == End::Stuck ? "stuck" : "crashed",
+                           failure.end_detail);
+    for (const auto& report : failure.violated) {
+        const auto& property = properties::describe(report.id);
+        out += fmt::format("{}  {} {}\n", head, property.code, property.name);
+        if (report.first)
+            out += fmt::format("      {}\n",
+                               wrapped(fmt::format("at {}: {}", seconds_text(report.first->at.ns),
+                                                   report.first->evidence),
+                                       6, how.width));
+    }
+    return out + fmt::format("      reproduce: {}\n", repeat_command(repeat, failure.seed));
+}
+
+std::string failures_text(const Batch& batch, const Printing& how) {
+    if (const auto kinds = kinds_in(batch); are_many(kinds, batch) && !how.verbose)
+        return kinds_text(kinds, batch, how);
+    std::string out;
+    for (std::size_t i = 0; i < batch.tallies.size(); ++i) {
+        const Tally& tally = batch.tallies[i];
+        const auto failures = varied_failures(tally, failures_printed);
+        const std::size_t printed = failures.size();
+        for (const Failure* failure : failures)
+            out += failure_text(tally, *failure, batch.repeats[i], how);
+        if (tally.failed() > printed)
+            out += fmt::format("      further failed runs of {}: {}\n", tally.scenario(),
+                               grouped(tally.failed() - printed));
+    }
+    return out;
+}
+
+/// Counts the kinds of crashes that did not repeat. They make even a single shard inconclusive.
+std::size_t stray_kinds(const Batch& batch) {
+    std::size_t kinds = 0;
+    for (const Tally& tally : batch.tallies) kinds += tally.stray_crashes().size();
+    return kinds;
+}
+
+std::string stray_lines(const Batch& batch, const Printing& how) {
+    std::string out;
+    for (const Tally& tally : batch.tallies)
+        for (const StrayCrash& crash : tally.stray_crashes())
+            out += how.paint(Tone::Bad, fmt::format("INCONCLUSIVE  {}: {}", tally.scenario(),
+                                                    stray_crash_text(crash))) +
+                   "\n";
+    return out;
+}
+
+std::string end_line(const Batch& batch, std::size_t doubts, const Printing& how) {
+    const Exploration& exploration = batch.exploration;
+    const auto [runs, failed, steps, simulated] = totals(batch);
+    const auto ms = std::max<std::int64_t>(exploration.elapsed.count(), 1);
+    std::string how_it_went = how.paint(Tone::Good, "all as expected");
+    if (failed > 0)
+        how_it_went = how.paint(
+            Tone::Bad, fmt::format("{} of {} NOT as expected", grouped(failed), grouped(runs)));
+    else if (runs == 0 || exploration.interrupted || !exploration.given_up.empty())
+        how_it_went = how.paint(Tone::Warn, "unfinished");
+    else if (doubts > 0)
+        how_it_went = how.paint(Tone::Bad, "as expected, but inconclusive (see above)");
+    // Count only new runs: stored results of an earlier exploration took no time in this one.
+    const std::uint64_t new_runs = runs - std::min(runs, exploration.resumed);
+    const std::uint64_t new_steps = steps - std::min(steps, exploration.resumed_steps);
+    std::string out =
+        fmt::format("{} runs: {}; {} simulated in {} ({} runs/s", grouped(runs), how_it_went,
+                    long_span_text(simulated), span_text(milliseconds(ms)),
+                    grouped(new_runs * 1'000 / static_cast<std::uint64_t>(ms)));
+    if (how.verbose)
+        out += fmt::format(", {} steps/s, plan epoch {}",
+                           grouped(new_steps * 1'000 / static_cast<std::uint64_t>(ms)),
+                           scenario::plan_epoch);
+    out += ")\n";
+    if (exploration.interrupted)
+        out += fmt::format("interrupted: {} of {} runs had finished\n", grouped(exploration.done),
+                           grouped(exploration.total));
+    if (exploration.ended_early)
+        out += fmt::format("--fail-fast: ended after {} of {} runs\n", grouped(runs),
+                           grouped(exploration.total));
+    if (exploration.out_of_time)
+        out += fmt::format("the budget is used up: {} of {} runs had finished\n",
+                           grouped(exploration.done), grouped(exploration.total));
+    return out;
+}
+
+}  // namespace
+
+std::string warning_of(const Tally& tally) {
+    const auto failed = tally.marks().find("operation-failed");
+    if (failed != tally.marks().end() && tally.runs() > 0 && failed->second.runs == tally.runs())
+        return "in each run, an operation was refused for good; `lockstep run` tells why";
+    return exercise_warning(tally.exercise(), tally.demands(),
+                            tally.failed() > 0 || tally.intended_runs() > 0);
+}
+
+std::string batch_text(const Batch& batch, const Printing& how) {
+    std::string out = how.verbose ? scenario_table(batch, how, true) + fault_table(batch, how) +
+                                        mark_table(batch, how) + property_table(batch, how) + "\n"
+                                  : scenario_table(batch, how, false) + overview(batch, how) + "\n";
+    out += unchecked_text(batch, how) + failures_text(batch, how);
+    for (const GivenUp& seed : batch.exploration.given_up)
+        out += how.paint(Tone::Warn,
+                         fmt::format("GAVE UP  {} seed {}: no result within the time limit",
+                                     batch.tallies[seed.subject].scenario(), seed.seed)) +
+               "\n      reproduce: " + repeat_command(batch.repeats[seed.subject], seed.seed) +
+               "\n";
+    if (batch.shard)
+        return out + stray_lines(batch, how) + end_line(batch, stray_kinds(batch), how) +
+               fmt::format(
+                   "shard {}: `merge` will check whether marks, faults and expected violations "
+                   "occurred often enough in all shards together\n",
+                   to_string(*batch.shard));
+    std::vector<std::string> doubts;
+    for (const Tally& tally : batch.tallies)
+        for (const auto& doubt : tally.doubts())
+            doubts.push_back(fmt::format("{}: {}", tally.scenario(), doubt));
+    for (const auto& doubt : batch_doubts(batch)) doubts.push_back("all scenarios: " + doubt);
+    for (const auto& doubt : doubts) out += how.paint(Tone::Bad, "INCONCLUSIVE  " + doubt) + "\n";
+    out += end_line(batch, doubts.size(), how);
+    for (const Tally& tally : batch.tallies)
+        if (const std::string warning = warning_of(tally); !warning.empty())
+            out += how.paint(Tone::Warn, "warning  ") +
+                   wrapped(fmt::format("{}: {}", tally.scenario(), warning), 9, how.width) + "\n";
+    return out;
+}
+
+PropertyRow property_row(const Batch& batch, properties::PropertyId id) {
+    PropertyRow row;
+    for (const Tally& tally : batch.tallies) {
+        const auto& one = tally.properties()[static_cast<std::size_t>(id)];
+        row.sum += one;
+        if (tally.demands().expects(id)) row.intended += one.violated;
+    }
+    return row;
+}
+
+std::map<std::string, MarkRow> mark_rows(const Batch& batch) {
+    std::map<std::string, MarkRow> rows;
+    for (const Tally& tally : batch.tallies) {
+        for (const auto& [mark, count] : tally.marks()) {
+            if (!count.required && count.runs == 0) continue;
+            MarkRow& row = rows[mark];
+            row.scenarios += count.runs > 0 ? 1 : 0;
+            row.runs += count.runs;
+            row.times += count.times;
+            row.required += count.required ? 1 : 0;
+            if (count.required && count.runs == 0) row.lacking.push_back(tally.scenario());
+        }
+    }
+    return rows;
+}
+
+std::map<std::string, FaultTally> fault_rows(const Batch& batch) {
+    std::map<std::string, FaultTally> rows;
+    for (const Tally& tally : batch.tallies)
+        for (const auto& [kind, fault] : tally.faults()) rows[kind] += fault;
+    return rows;
+}
+
+std::map<std::string, std::uint64_t> role_rows(const Batch& batch) {
+    std::map<std::string, std::uint64_t> rows;
+    for (const Tally& tally : batch.tallies)
+        for (const auto& [role, hits] : tally.roles()) rows[role] += hits;
+    return rows;
+}
+
+TriggerCount trigger_row(const Batch& batch) {
+    TriggerCount sum;
+    for (const Tally& tally : batch.tallies) {
+        sum.waited += tally.triggers().waited;
+        sum.met += tally.triggers().met;
+    }
+    return sum;
+}
+
+Totals totals(const Batch& batch) {
+    Totals sum;
+    for (const Tally& tally : batch.tallies) {
+        sum.runs += tally.runs();
+        sum.failed += tally.failed();
+        sum.steps += tally.steps();
+        sum.simulated += tally.simulated();
+    }
+    return sum;
+}
+
+std::vector<std::string> batch_doubts(const Batch& batch) {
+    std::vector<std::string> doubts;
+    const auto rows = fault_rows(batch);
+    const auto said_already = [&](const std::string& kind) {
+        return std::any_of(batch.tallies.begin(), batch.tallies.end(), [&](const Tally& tally) {
+            const auto fault = tally.faults().find(kind);
+            return fault != tally.faults().end() && fault->second.planned >= enough_to_see;
+        });
+    };
+    for (const auto& [kind, fault] : rows)
+        if (fault.planned >= enough_to_see && fault.started == 0 && !said_already(kind))
+            doubts.push_back(
+                fmt::format("fault {} was planned {} times in all scenarios together and never "
+                            "fired",
+                            kind, fault.planned));
+    const bool enough = std::all_of(batch.tallies.begin(), batch.tallies.end(),
+                                    [](const Tally& t) { return t.runs() >= enough_to_see; });
+    if (!batch.whole_catalogue || !enough) return doubts;
+    for (std::size_t i = 0; i < sim::fault_kinds; ++i) {
+        const std::string kind(sim::to_string(static_cast<sim::FaultKind>(i)));
+        const auto row = rows.find(kind);
+        if (row == rows.end())
+            doubts.push_back(fmt::format("no scenario of the catalogue planned fault {}", kind));
+        else if (row->second.started == 0 && row->second.planned < enough_to_see)
+            doubts.push_back(fmt::format("fault {} fired in no scenario of the catalogue", kind));
+    }
+    return doubts;
+}
+
+ExitCode exit_code(const Batch& batch) {
+    const Totals sum = totals(batch);
+    if (sum.failed > 0) return ExitCode::Violated;
+    if (sum.runs == 0) return ExitCode::Undecided;
+    if (batch.exploration.interrupted || !batch.exploration.given_up.empty())
+        return ExitCode::Undecided;
+    if (batch.shard) return stray_kinds(batch) > 0 ? ExitCode::Inconclusive : ExitCode::AsExpected;
+    for (const Tally& tally : batch.tallies)
+        if (!tally.doubts().empty()) return ExitCode::Inconclusive;
+    return batch_doubts(batch).empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,89 @@
+#pragma once
+
+#include "harness/explore/explore.hpp"
+#include "harness/explore/explore_shard.hpp"
+#include "harness/judge.hpp"
+#include "harness/verdict/tally.hpp"
+#include "harness/verdict/verdict.hpp"
+#include "support/text/text.hpp"
+
+#include <concepts>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::harness {
+
+/// The results of an exploration.
+struct Batch {
+    std::vector<Tally> tallies;
+    std::vector<Repeat> repeats;  ///< how to reproduce the runs of each tally
+    Exploration exploration;
+    /// True if the batch contains every scenario of the catalogue. Then each kind of fault must
+    /// have fired in at least one scenario.
+    bool whole_catalogue = false;
+    /// Set if only a part of the seeds ran here. Demands on the whole batch are checked when all
+    /// shards are merged. Until then, the batch has no doubts.
+    std::optional<Shard> shard = std::nullopt;
+};
+
+/// The results of one property over all scenarios.
+struct PropertyRow {
+    PropertyTally sum;
+    std::uint64_t intended = 0;  ///< violated runs of scenarios that expect the violation
+};
+PropertyRow property_row(const Batch& batch, properties::PropertyId id);
+
+/// The counts of one mark over all scenarios. Each scenario that requires the mark must reach it in
+/// its own runs.
+struct MarkRow {
+    std::uint64_t scenarios = 0;  ///< scenarios that reached the mark
+    std::uint64_t runs = 0;
+    std::uint64_t times = 0;
+    std::uint64_t required = 0;        ///< scenarios that require the mark
+    std::vector<std::string> lacking;  ///< scenarios that require the mark but never reached it
+};
+/// Returns the marks that were reached or required, by name.
+std::map<std::string, MarkRow> mark_rows(const Batch& batch);
+
+/// Returns the fault counts over all scenarios, by the kind of fault.
+std::map<std::string, FaultTally> fault_rows(const Batch& batch);
+/// Returns how many faults aimed at a role found a process with that role, over all scenarios.
+std::map<std::string, std::uint64_t> role_rows(const Batch& batch);
+TriggerCount trigger_row(const Batch& batch);
+
+struct Totals {
+    std::uint64_t runs = 0;
+    std::uint64_t failed = 0;
+    std::uint64_t steps = 0;
+    Duration simulated;
+};
+Totals totals(const Batch& batch);
+
+/// Returns the reasons why the batch as a whole is inconclusive. The reasons for a single scenario
+/// are in Tally::doubts.
+std::vector<std::string> batch_doubts(const Batch& batch);
+
+/// Returns a warning if the runs of a scenario went as expected but say little about the lock.
+/// Otherwise "". A warning does not make the batch inconclusive; Tally::doubts do that.
+std::string warning_of(const Tally& tally);
+
+/// Returns the program's exit code for the batch. The most serious result decides: a violation
+/// gives `Violated`, even if the exploration was interrupted.
+ExitCode exit_code(const Batch& batch);
+
+/// Describes what the batch covered, then the failures with the commands that reproduce them. If
+/// verbose, adds tables of all scenarios, faults, marks and properties.
+std::string batch_text(const Batch& batch, const Printing& how);
+/// For programs of release d62095c.
+template <std::same_as<Paint> P>
+std::string batch_text(const Batch& batch, const P& paint) {
+    return batch_text(batch, Printing{paint, 0, true});
+}
+inline std::string batch_text(const Batch& batch, const Paint& paint, std::size_t width) {
+    return batch_text(batch, Printing{paint, width, true});
+}
+
+}  // namespace lockstep::harness

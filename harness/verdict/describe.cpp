@@ -1,0 +1,75 @@
+#include "harness/verdict/describe.hpp"
+
+#include "support/text/text.hpp"
+
+#include <fmt/core.h>
+
+#include <string_view>
+#include <type_traits>
+
+namespace lockstep::harness {
+namespace {
+
+template <class Variant>
+std::string describe_any(const Names& names, const Variant& event) {
+    return std::visit(
+        [&](const auto& e) {
+            std::string text = e.name;
+            e.visit([&](std::string_view field, const auto& value) {
+                text += fmt::format(" {}={}", field, field_text(names, field, value));
+            });
+            return text;
+        },
+        event);
+}
+
+}  // namespace
+
+std::string Names::process(sim::ProcessId id) const {
+    if (!id) return "world";
+    if (id.value <= outcome_.process_names.size()) return outcome_.process_names[id.value - 1];
+    return fmt::format("#{}", id.value);
+}
+
+std::string Names::servers(events::ServerSet set) const {
+    std::string text;
+    for (sim::ProcessId id(1); id.value < 64; id = id.next())
+        if ((set.value & events::only(id).value) != 0)
+            text += (text.empty() ? "" : ", ") + process(id);
+    return text;
+}
+
+std::string Names::lock(LockId id) const {
+    if (id && id.value <= outcome_.lock_names.size()) return outcome_.lock_names[id.value - 1];
+    return fmt::format("lock {}", id.value);
+}
+
+std::string Names::point(std::uint32_t point) const {
+    if (point < outcome_.point_names.size()) return outcome_.point_names[point];
+    return fmt::format("point {}", point);
+}
+
+std::string Names::fault(std::uint32_t position) const {
+    if (position < plan_.size()) return plan_[position].label();
+    return fmt::format("fault {}", position);
+}
+
+std::string_view Names::why_missed(std::uint32_t position) const {
+    if (position >= plan_.size()) return "it had no effect";
+    const sim::Fault& fault = plan_[position];
+    if (fault.trigger) return "its trigger was not met, or no process matched its aim";
+    if (fault.kind == sim::FaultKind::DropMessage) return "no such message was sent";
+    if (fault.kind == sim::FaultKind::CrashAtSync) return "there were too few syncs";
+    return fault.aim.by == sim::Aim::By::Role ? "no process had the role"
+                                              : "no process matched its aim";
+}
+
+std::string describe(const Names& names, const events::Event& event) {
+    return describe_any(names, event);
+}
+
+std::string describe(const Names& names, const sim::WorldEvent& event) {
+    return describe_any(names, event);
+}
+
+}  // namespace lockstep::harness

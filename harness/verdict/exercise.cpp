@@ -1,0 +1,158 @@
+#include "harness/verdict/exercise.hpp"
+
+#include "core/base/joined.hpp"
+#include "support/text/text.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <vector>
+
+namespace lockstep::harness {
+namespace {
+
+bool expects_standstill(const Demands& demands) {
+    return std::ranges::any_of(demands.violated, [](properties::PropertyId id) {
+        return properties::code_of(id).starts_with("LIVE-");
+    });
+}
+
+std::string in_runs(std::uint64_t count, const ExerciseTally& tally) {
+    return tally.runs == 1 ? ""
+                           : fmt::format(" in {} of {} runs", grouped(count), grouped(tally.runs));
+}
+
+std::string no_grant_text(const ExerciseTally& tally) {
+    return "no worker ever got the lock" + in_runs(tally.no_grant, tally) +
+           (tally.runs == 1 ? "" : fmt::format(" (first: seed {})", tally.no_grant_seed));
+}
+
+std::string standstill_text(const ExerciseTally& tally) {
+    if (tally.no_work > tally.no_grant && tally.no_work * 2 >= tally.runs)
+        return "no worker ever finished its work" + in_runs(tally.no_work, tally) +
+               ", so no update could be lost. Check that the lock lasts longer than workload.hold";
+    if (tally.idle == 0) return "";
+    return fmt::format("no work was done for {}{} beside a healthy service{} ({}from {})",
+                       tally.idle == 1 ? "" : "up to ", long_span_text(tally.extremes.idle),
+                       in_runs(tally.idle, tally),
+                       tally.runs == 1 ? "" : fmt::format("seed {}, ", tally.idle_seed),
+                       seconds_text(tally.extremes.idle_from.ns));
+}
+
+}  // namespace
+
+void ExerciseTally::add(const Outcome& outcome) {
+    const Exercise& one = outcome.exercise;
+    ++runs;
+    if (one.no_grant && no_grant++ == 0) no_grant_seed = outcome.seed;
+    if (one.no_work) ++no_work;
+    if (one.idle > Duration{}) ++idle;
+    if (one.idle > extremes.idle) {
+        extremes.idle = one.idle;
+        extremes.idle_from = one.idle_from;
+        idle_seed = outcome.seed;
+    }
+    if (one.weakness == Weakness::None) return;
+    if (weak++ == 0 || one.weakness < extremes.weakness) {
+        extremes.weakness = one.weakness;
+        extremes.found = one.found;
+        extremes.needed = one.needed;
+    } else if (one.weakness == extremes.weakness) {
+        extremes.found = std::max(extremes.found, one.found);
+        // One holder that outlasts the shortest outage is enough for a test.
+        extremes.needed = one.weakness == Weakness::IdleOutage
+                              ? std::min(extremes.needed, one.needed)
+                              : std::max(extremes.needed, one.needed);
+    }
+}
+
+ExerciseTally exercise_of(const Outcome& outcome) {
+    ExerciseTally tally;
+    tally.add(outcome);
+    return tally;
+}
+
+std::string progress_doubt(const ExerciseTally& tally, const Demands& demands) {
+    if (tally.no_grant == 0 || tally.no_grant * 2 < tally.runs || expects_standstill(demands))
+        return "";
+    return no_grant_text(tally) +
+           ". Compare the client's timeouts with network.delay, and leave time without faults";
+}
+
+std::string weakness_text(const ExerciseTally& tally) {
+    if (tally.weak < tally.runs) return "";
+    const std::string found = span_text(tally.extremes.found);
+    const std::string needed = span_text(tally.extremes.needed);
+    switch (tally.extremes.weakness) {
+        case Weakness::ShortWork:
+            return fmt::format(
+                "the holder finished its work before another client could get the lock. To test a "
+                "takeover, let it work for more than {} (workload.hold)",
+                needed);
+        case Weakness::IdleOutage:
+            return fmt::format(
+                "no holder kept its lock through the outage of a server. To test whether the lock "
+                "survives, let the holder work for more than {} (workload.hold)",
+                needed);
+        case Weakness::TooShort:
+            if (tally.extremes.found == Duration{})  // only listed faults are measured
+                return fmt::format(
+                    "random faults end too early for a pause or cut to outlast the lease. To test "
+                    "a "
+                    "takeover, set run.faults_for to at least {}",
+                    needed);
+            return fmt::format(
+                "the longest pause or cut ended after {}, before another client could get the "
+                "lock. To test a takeover, let it last at least {}",
+                found, needed);
+        case Weakness::TooSmall:
+            return fmt::format(
+                "the largest clock step was {}, and ended no lease. Make it at least {}", found,
+                needed);
+        case Weakness::SmallDelay:
+            return fmt::format(
+                "the longest delay was {}, and ended no lease. To test a takeover, make it at "
+                "least {}",
+                found, needed);
+        case Weakness::AllSilent:
+            return "all clients were paused or cut off together, so none could take over. Set aim "
+                   "= \"holder\"";
+        case Weakness::NoSilence:
+            return fmt::format(
+                "the holder could always renew its lease. To test a takeover, also cut it off from "
+                "the servers for at least {}",
+                needed);
+        case Weakness::MissedHolder:
+            return fmt::format(
+                "no fault hit a client that held the lock. Set aim = \"holder\", and let the fault "
+                "last at least {}",
+                needed);
+        case Weakness::NeverFired:
+            return "no fault fired. Check the aim and the trigger of each fault";
+        case Weakness::NoRival:
+            return "no two workers wanted the same lock at the same time. Raise cluster.clients or "
+                   "workload.hold";
+        case Weakness::HarmlessRepeats:
+            return "the endpoint ignores repeated calls, so it is safe without any lock. To test "
+                   "whether a job runs twice, set resource.kind = \"mailer\"";
+        case Weakness::None:
+            break;
+    }
+    return "";
+}
+
+std::string exercise_warning(const ExerciseTally& tally, const Demands& demands, bool violated) {
+    if (!progress_doubt(tally, demands).empty()) return "";
+    std::vector<std::string> parts;
+    if (!expects_standstill(demands)) {
+        if (tally.no_grant > 0)
+            parts.push_back(no_grant_text(tally) + ", so only the other runs count");
+        parts.push_back(standstill_text(tally));
+    }
+    // Required marks say themselves what the faults must achieve.
+    if (!violated && demands.required_marks.empty()) parts.push_back(weakness_text(tally));
+    std::erase(parts, "");
+    return joined(parts, "; ");
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,91 @@
+#include "harness/verdict/failure_kinds.hpp"
+
+#include "harness/verdict/crash_kind.hpp"
+#include "support/text/text.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <numeric>
+#include <set>
+#include <string_view>
+
+namespace lockstep::harness {
+namespace {
+
+constexpr std::string_view stray_words = "crashed only after other runs: ";
+
+}  // namespace
+
+std::vector<std::string> kind_names(const Failure& failure) {
+    std::vector<std::string> names;
+    if (failure.end != End::Finished)
+        names.push_back(failure.end == End::Crashed ? "end/" + crash_kind(failure.end_detail)
+                                                    : "end/stuck");
+    for (const properties::Report& report : failure.violated) {
+        std::string kind = report.first ? report.first->kind : "";
+        if (kind.empty() && report.first) kind = dashed(report.first->evidence);
+        names.push_back(fmt::format("{}/{}", properties::code_of(report.id), kind));
+    }
+    return names;
+}
+
+std::vector<const Failure*> varied_failures(const Tally& tally, std::size_t wanted) {
+    const std::vector<Failure>& all = tally.failures();
+    // Turn 0 is that of the runs which show a new name.
+    std::vector<std::size_t> turn(all.size());
+    std::set<std::string> seen;
+    std::map<std::vector<std::string>, std::size_t> of_kind;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        const auto names = kind_names(all[i]);
+        const std::size_t known = seen.size();
+        seen.insert(names.begin(), names.end());
+        const std::size_t number = ++of_kind[names];
+        turn[i] = seen.size() > known ? 0 : number;
+    }
+    std::vector<std::size_t> order(all.size());
+    std::iota(order.begin(), order.end(), 0);
+    std::ranges::stable_sort(order, {}, [&](std::size_t i) { return turn[i]; });
+    const auto needed = static_cast<std::size_t>(std::ranges::count(turn, std::size_t{0}));
+    order.resize(std::min(std::max(wanted, needed), all.size()));
+    std::ranges::sort(order);
+    std::vector<const Failure*> chosen;
+    chosen.reserve(order.size());
+    for (const std::size_t i : order) chosen.push_back(&all[i]);
+    return chosen;
+}
+
+std::vector<FailureKind> kinds_by_name(const Tally& tally) {
+    std::vector<FailureKind> all;
+    for (const FailureKind& kind : tally.kinds())
+        for (const std::string& name : kind.names) {
+            const std::vector<std::string> alone{name};
+            auto same = std::ranges::find(all, alone, &FailureKind::names);
+            if (same == all.end()) same = all.insert(same, {alone, kind.first_seed, 0, 0});
+            same->runs += kind.runs;
+            same->kept += kind.kept;
+        }
+    return all;
+}
+
+void note_stray_crash(Outcome& outcome, const std::string& crash_detail) {
+    outcome.end_detail = std::string(stray_words) + crash_detail;
+}
+
+std::optional<std::string> stray_crash_of(const Outcome& outcome) {
+    if (outcome.end != End::Finished || !outcome.end_detail.starts_with(stray_words))
+        return std::nullopt;
+    return outcome.end_detail.substr(stray_words.size());
+}
+
+std::string stray_crash_text(const StrayCrash& crash) {
+    return fmt::format(
+        "{} crash{} did not repeat in a fresh process, so no seed is to blame: {}. An earlier run "
+        "may have damaged memory or left static state behind; build with -fsanitize=address to "
+        "find "
+        "that run",
+        grouped(crash.times), crash.times == 1 ? "" : "es", printable(crash.end_detail));
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,189 @@
+#include "harness/verdict/tally.hpp"
+
+#include "core/base/hash.hpp"
+#include "harness/verdict/crash_kind.hpp"
+#include "harness/verdict/exercise.hpp"
+#include "harness/verdict/failure_kinds.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace lockstep::harness {
+
+using properties::PropertyId;
+using properties::Verdict;
+
+namespace {
+
+std::size_t index_of(PropertyId id) {
+    return static_cast<std::size_t>(id);
+}
+
+}  // namespace
+
+PropertyTally& PropertyTally::operator+=(const PropertyTally& other) {
+    held += other.held;
+    violated += other.violated;
+    excused += other.excused;
+    not_exercised += other.not_exercised;
+    idle = not_exercised;
+    judged += other.judged;
+    checks += other.checks;
+    violations += other.violations;
+    for (const auto& [assumption, runs] : other.excused_by) excused_by[assumption] += runs;
+    return *this;
+}
+
+FaultTally& FaultTally::operator+=(const FaultTally& other) {
+    planned += other.planned;
+    started += other.started;
+    missed += other.missed;
+    runs += other.runs;
+    return *this;
+}
+
+Tally::Tally(std::string scenario, Demands demands)
+    : scenario_(std::move(scenario)), demands_(std::move(demands)) {
+    for (const auto& mark : demands_.required_marks) marks_[mark].required = true;
+}
+
+void Tally::add(const Outcome& outcome) {
+    ++runs_;
+    exercise_.add(outcome);
+    steps_ += outcome.steps;
+    simulated_ += outcome.simulated;
+    digest_ = fold(digest_, outcome.digest);
+    for (const auto& mark : outcome.marks) {
+        MarkTally& tally = marks_[mark.mark];
+        tally.times += mark.reached;
+        if (mark.reached > 0) ++tally.runs;
+    }
+    for (const auto& fault : outcome.faults)
+        faults_[fault.kind] +=
+            FaultTally{fault.planned, fault.started, fault.missed, fault.started > 0 ? 1U : 0U};
+    for (const auto& role : outcome.roles) roles_[role.role] += role.hits;
+    triggers_.waited += outcome.triggers.waited;
+    triggers_.met += outcome.triggers.met;
+    for (const auto& report : outcome.reports) {
+        PropertyTally one;
+        one.checks = report.checks;
+        one.violations = report.violations;
+        one.judged = report.verdict != Verdict::NotExercised && !report.excusable ? 1 : 0;
+        switch (report.verdict) {
+            case Verdict::Held:
+                one.held = 1;
+                break;
+            case Verdict::Violated:
+                one.violated = 1;
+                break;
+            case Verdict::Excused:
+                one.excused = 1;
+                if (report.first && report.first->excused_by)
+                    one.excused_by[need_text(*report.first->excused_by)] = 1;
+                break;
+            case Verdict::NotExercised:
+                one.not_exercised = 1;
+                break;
+        }
+        properties_[index_of(report.id)] += one;
+    }
+    if (const auto crash = stray_crash_of(outcome)) add_stray_crash(*crash);
+    const Judgement judgement = judge(demands_, outcome);
+    if (!judgement.as_intended.empty()) ++intended_runs_;
+    if (judgement.as_expected()) return;
+    ++failed_;
+    Failure failure{outcome.seed, outcome.digest, outcome.end, outcome.end_detail, {}};
+    for (const auto& report : outcome.reports) {
+        const auto& list = judgement.unexpected;
+        if (std::find(list.begin(), list.end(), report.id) != list.end())
+            failure.violated.push_back(report);
+    }
+    add_failure(std::move(failure));
+}
+
+void Tally::add_failure(Failure failure) {
+    const std::vector<std::string> names = kind_names(failure);
+    auto kind = std::ranges::find(kinds_, names, &FailureKind::names);
+    if (kind == kinds_.end()) kind = kinds_.insert(kind, {names, failure.seed, 0, 0});
+    ++kind->runs;
+    if (kind->kept == kept_of_each_) return;
+    ++kind->kept;
+    failures_.push_back(std::move(failure));
+}
+
+void Tally::add_stray_crash(const std::string& end_detail) {
+    auto same = std::ranges::find(stray_crashes_, crash_kind(end_detail),
+                                  [](const StrayCrash& one) { return crash_kind(one.end_detail); });
+    if (same == stray_crashes_.end()) same = stray_crashes_.insert(same, {end_detail, 0});
+    ++same->times;
+}
+
+std::uint64_t Tally::marks_required() const {
+    return demands_.required_marks.size();
+}
+
+std::uint64_t Tally::marks_reached() const {
+    return static_cast<std::uint64_t>(
+        std::count_if(demands_.required_marks.begin(), demands_.required_marks.end(),
+                      [&](const std::string& mark) { return marks_.at(mark).runs > 0; }));
+}
+
+std::vector<std::string> Tally::doubts() const {
+    std::vector<std::string> doubts;
+    if (runs_ == 0) return doubts;
+    for (const StrayCrash& crash : stray_crashes_) doubts.push_back(stray_crash_text(crash));
+    if (auto doubt = progress_doubt(exercise_, demands_); !doubt.empty())
+        doubts.push_back(std::move(doubt));
+    for (const auto& mark : demands_.required_marks)
+        if (marks_.at(mark).runs == 0)
+            doubts.push_back(fmt::format("required mark '{}' was never reached", mark));
+    for (const PropertyId id : demands_.violated)
+        if (properties_[index_of(id)].violated == 0)
+            doubts.push_back(fmt::format("no run violated {}, although this scenario intends it",
+                                         properties::code_of(id)));
+    for (const auto& [kind, fault] : faults_)
+        if (fault.planned >= enough_to_see && fault.started == 0)
+            doubts.push_back(
+                fmt::format("fault {} was planned {} times and never fired", kind, fault.planned));
+    for (const auto& [id, share] : demands_.minimum_share) {
+        if (runs_ < runs_for_a_share) break;
+        const PropertyTally& tally = properties_[index_of(id)];
+        const std::uint64_t judged = tally.judged;
+        // Tests judged / runs < share with integers.
+        if (static_cast<unsigned __int128>(judged) * 1'000'000 <
+            static_cast<unsigned __int128>(runs_) * static_cast<std::uint64_t>(share.value))
+            doubts.push_back(
+                fmt::format("{} was judged in only {} of {} runs; expected at least {}.{:02}%",
+                            properties::code_of(id), judged, runs_, share.value / 10'000,
+                            share.value % 10'000 / 100));
+    }
+    return doubts;
+}
+
+std::string need_text(const properties::Need& need) {
+    return fmt::format("{}({})", properties::to_string(need.assumption),
+                       properties::to_string(need.kind));
+}
+
+std::string broken_text(const properties::Need& need) {
+    const std::string_view kind = properties::to_string(need.kind);
+    const auto say = [&](const char* what) {
+        return fmt::format("{} ({})", what, need_text(need));
+    };
+    switch (need.assumption) {
+        case sim::Assumption::DiskHonest:
+            return say("a disk lost or changed what it had stored");
+        case sim::Assumption::ClockRate:
+            return say("clocks ran outside the declared bound");
+        case sim::Assumption::ClockRuns:
+            return say("a clock stopped");
+        case sim::Assumption::MajorityLives:
+            return say("no majority of the servers was running");
+        default:
+            return fmt::format("the assumption {} was broken for a {}", need_text(need), kind);
+    }
+}
+
+}  // namespace lockstep::harness

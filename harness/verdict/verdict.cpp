@@ -1,0 +1,192 @@
+#include "harness/verdict/verdict.hpp"
+
+#include "core/base/joined.hpp"
+#include "harness/services.hpp"
+#include "harness/verdict/crash_kind.hpp"
+#include "harness/verdict/exercise.hpp"
+#include "support/text/paths.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string_view>
+
+namespace lockstep::harness {
+namespace {
+
+using properties::PropertyId;
+using properties::Report;
+using properties::Verdict;
+
+/// The column in which the text of a line starts, after its label.
+constexpr std::size_t text_column = 13;
+/// If a run that went as expected misses more required marks, they are only counted.
+constexpr std::size_t marks_named = 2;
+
+std::string_view end_word(End end) {
+    if (end == End::OutOfTime || end == End::Cut) return "stopped";
+    return end == End::Stuck ? "stuck" : "crashed";
+}
+
+/// One line of the result: its label, then its text.
+std::string labelled(std::string_view label, std::string_view text, const Printing& how,
+                     Tone tone = Tone::Plain) {
+    return fmt::format("  {}  {}\n", how.paint(tone, fmt::format("{:<9}", label)),
+                       wrapped(text, text_column, how.width));
+}
+
+std::string violation_text(const Report& report, bool intended, const Printing& how) {
+    const auto& property = properties::describe(report.id);
+    const bool excused = report.verdict == Verdict::Excused;
+    const std::string head =
+        fmt::format("{:<9}  {} {}{}", properties::to_string(report.verdict), property.code,
+                    property.name, intended ? ", as this scenario intends" : "");
+    std::string out = "  " + how.paint(excused || intended ? Tone::Warn : Tone::Bad, head) + "\n";
+    if (report.first) {
+        const std::string text =
+            fmt::format("at {}: {}", seconds_text(report.first->at.ns), report.first->evidence);
+        out += fmt::format("{:{}}{}\n", "", text_column, wrapped(text, text_column, how.width));
+        if (report.first->excused_by)
+            out += fmt::format("{:{}}excused: {}\n", "", text_column,
+                               broken_text(*report.first->excused_by));
+    }
+    if (report.violations > 1)
+        out += fmt::format("{:{}}further violations of this property: {}\n", "", text_column,
+                           grouped(report.violations - 1));
+    return out;
+}
+
+/// Counts the properties that held and those that were not exercised. Lists intended violations
+/// that the run did not show.
+std::string checked_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
+    std::uint64_t held = 0;
+    std::uint64_t checks = 0;
+    std::vector<std::string_view> not_exercised;
+    std::vector<std::string> not_shown;
+    for (const Report& report : outcome.reports) {
+        checks += report.checks;
+        if (report.verdict == Verdict::Held) ++held;
+        if (report.verdict == Verdict::NotExercised)
+            not_exercised.push_back(properties::code_of(report.id));
+        if (demands.expects(report.id) && report.verdict != Verdict::Violated)
+            not_shown.push_back(
+                fmt::format("{} ({})", failure_name(report.id), properties::code_of(report.id)));
+    }
+    std::string text = fmt::format("{} properties in {} checks", held, grouped(checks));
+    if (!not_exercised.empty())
+        text += fmt::format("; {} not exercised{}", not_exercised.size(),
+                            how.verbose ? ": " + joined(not_exercised) : " (--verbose lists them)");
+    std::string out = labelled("held", text, how, Tone::Good);
+    if (!not_shown.empty())
+        out += labelled("missing",
+                        "not reproduced, although this scenario intends it: " + joined(not_shown),
+                        how, Tone::Warn);
+    return out;
+}
+
+std::string counts_text(const Outcome& outcome, const Printing& how) {
+    std::string out;
+    std::vector<std::string> faults;
+    for (const auto& fault : outcome.faults)
+        if (fault.planned > 0)
+            faults.push_back(fmt::format("{} {} of {}", fault.kind, fault.started, fault.planned));
+    if (!faults.empty()) out += labelled("faults", joined(faults), how);
+    std::vector<std::string> roles;
+    for (const auto& role : outcome.roles)
+        roles.push_back(fmt::format("{} x{}", role.role, role.hits));
+    if (!roles.empty()) out += labelled("hit", joined(roles), how);
+    if (outcome.triggers.waited > 0)
+        out += labelled(
+            "triggers",
+            fmt::format("{} of {} were met", outcome.triggers.met, outcome.triggers.waited), how);
+    return out + labelled("counts",
+                          fmt::format("{} steps, {} events, {} messages", grouped(outcome.steps),
+                                      grouped(outcome.events), grouped(outcome.messages)),
+                          how);
+}
+
+bool is_inconclusive(const Outcome& outcome, const Demands& demands) {
+    const Judgement judgement = judge(demands, outcome);
+    return judgement.as_expected() && (judgement.as_intended.size() < demands.violated.size() ||
+                                       !progress_doubt(exercise_of(outcome), demands).empty());
+}
+
+/// Marks that the scenario requires and this run did not reach. One seed need not reach them all.
+std::string not_reached_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
+    std::vector<std::string> missing;
+    for (const std::string& required : demands.required_marks)
+        if (std::none_of(outcome.marks.begin(), outcome.marks.end(), [&](const auto& mark) {
+                return mark.reached > 0 && mark.mark == required;
+            }))
+            missing.push_back(required);
+    if (missing.empty()) return "";
+    if (!how.verbose && !is_inconclusive(outcome, demands)) {
+        if (!judge(demands, outcome).as_expected()) return "";
+        if (missing.size() > marks_named)
+            return labelled("missing",
+                            fmt::format("{} of {} required marks; other seeds may reach them",
+                                        missing.size(), demands.required_marks.size()),
+                            how, Tone::Warn);
+    }
+    const bool no_late_write = std::ranges::find(missing, "stale-write-refused") != missing.end();
+    return labelled("missing",
+                    "this seed did not reach " + joined(missing) +
+                        "; `explore` checks that some seed does" +
+                        (no_late_write ? ". For a late write, let clients hold the lock for longer "
+                                         "(workload.hold), or write without a check "
+                                         "(workload.mistake = \"never-checks\")"
+                                       : ""),
+                    how, Tone::Warn);
+}
+
+}  // namespace
+
+std::string repeat_command(const Repeat& repeat, std::uint64_t seed) {
+    std::string out = fmt::format("{} run {} --seed {}", shell_word(program_name()),
+                                  shell_path(repeat.scenario), seed);
+    for (const auto& set : repeat.sets) out += " --set " + shell_word(set);
+    if (!repeat.until.empty()) out += " --until " + shell_word(repeat.until);
+    if (repeat.without_config) out += " --no-config";
+    return out;
+}
+
+std::string warning_of(const Outcome& outcome, const Demands& demands) {
+    const auto violated = [](const Report& report) { return report.verdict == Verdict::Violated; };
+    for (const MarkCount& mark : outcome.marks)
+        if (mark.reached > 0 && mark.mark == "operation-failed")
+            return "an operation was refused for good, and changed nothing; check its aim";
+    return exercise_warning(exercise_of(outcome), demands,
+                            std::ranges::any_of(outcome.reports, violated));
+}
+
+std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
+    std::string out;
+    if (outcome.end != End::Finished)
+        out += "  " +
+               how.paint(Tone::Bad,
+                         fmt::format("{:<9}  {}", end_word(outcome.end), outcome.end_detail)) +
+               "\n";
+    if (outcome.end == End::Crashed)
+        out += fmt::format("{:{}}fingerprint: end/{}\n", "", text_column,
+                           crash_kind(outcome.end_detail));
+    for (const Report& report : outcome.reports)
+        if (report.verdict == Verdict::Violated || report.verdict == Verdict::Excused)
+            out += violation_text(report, demands.expects(report.id), how);
+    // A process that died early has left no reports.
+    if (!outcome.reports.empty()) out += checked_text(outcome, demands, how);
+    std::vector<std::string> marks;
+    for (const auto& mark : outcome.marks)
+        if (mark.reached > 0) marks.push_back(fmt::format("{} x{}", mark.mark, mark.reached));
+    if (how.verbose && !marks.empty()) out += labelled("reached", joined(marks), how);
+    out += not_reached_text(outcome, demands, how);
+    if (how.verbose) out += counts_text(outcome, how);
+    out += labelled(
+        "run",
+        fmt::format("{} simulated, digest {:016x}", span_text(outcome.simulated), outcome.digest),
+        how);
+    const std::string warning = warning_of(outcome, demands);
+    if (!warning.empty()) out += labelled("warning", warning, how, Tone::Warn);
+    return out;
+}
+
+}  // namespace lockstep::harness

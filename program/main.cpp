@@ -1,5 +1,0 @@
-#include "cli/lockstep.hpp"
-
-int main(int argc, char** argv) {
-    return lockstep::cli_main(argc, argv);
-}

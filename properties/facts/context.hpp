@@ -1,0 +1,133 @@
+#pragma once
+
+#include "core/events/lock_events.hpp"
+#include "properties/facts/leadership.hpp"
+#include "properties/facts/ledger.hpp"
+#include "properties/facts/majority.hpp"
+#include "properties/facts/members.hpp"
+#include "properties/facts/node_map.hpp"
+#include "properties/facts/setup.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+
+namespace lockstep::properties {
+
+/// Which processes are paused, as a whole or in part. A process counts as stalled while any of its
+/// strands is paused, because an observer cannot know which strand must take the next step.
+class Stalls {
+public:
+    void on(const Stamp& stamp, const sim::ProcessStarted&) { of_[stamp.process].resumed = {}; }
+    /// Overlapping pauses of a strand count as one pause. A pause belongs to the process and
+    /// outlasts a restart.
+    void on(const Stamp& stamp, const sim::Paused& e) {
+        of_[stamp.process].strands |= bit(e.strand);
+    }
+    void on(const Stamp& stamp, const sim::Resumed& e) {
+        State& state = of_[stamp.process];
+        state.strands &= ~bit(e.strand);
+        state.resumed = stamp.at;
+    }
+
+    bool stalled(sim::ProcessId process) { return of_[process].strands != 0; }
+    /// When the process was last resumed since its last start. Zero if it was not.
+    sim::SimTime resumed(sim::ProcessId process) { return of_[process].resumed; }
+
+private:
+    /// All strands from number 63 on share the last bit.
+    static std::uint64_t bit(std::uint32_t strand) {
+        return std::uint64_t{1} << std::min<std::uint32_t>(strand, 63);
+    }
+    struct State {
+        std::uint64_t strands = 0;  ///< one bit for each paused strand, by the number in Paused
+        sim::SimTime resumed;
+    };
+    NodeMap<sim::ProcessId, State> of_;
+};
+
+/// The open sessions. While checkers handle the event that ends a session, they still find the
+/// session here.
+class Sessions {
+public:
+    struct Session {
+        NodeId client;
+        Duration ttl;
+    };
+    void begin(const events::SessionOpened& e) {
+        if (e.session <= latest_) reused_ = latest_;
+        open_[e.session] = {e.client, e.ttl};
+        latest_ = std::max(latest_, e.session);
+    }
+    void end(const events::SessionEnded& e) { open_.erase(e.session); }
+
+    const Session* find(SessionId id) const { return open_.find(id); }
+    std::size_t size() const { return open_.size(); }
+    bool open(SessionId id) const { return open_.contains(id); }
+    /// True if the session was opened and has ended, judged by its number alone. Session numbers
+    /// rise, because each is the index of the log entry that opened the session.
+    bool over(SessionId id) const { return id && id <= latest_ && !open(id); }
+    /// True if this number may belong to two sessions. This happens when the service lost its data
+    /// and now uses old session numbers again.
+    bool ambiguous(SessionId id) const { return id <= reused_; }
+    /// The highest session number so far. Zero if no opening was reported.
+    SessionId latest() const { return latest_; }
+    /// Calls f(SessionId, const Session&) for each open session, oldest first.
+    template <class F>
+    void for_each(F&& f) const {
+        for (const auto& [id, session] : open_) f(id, session);
+    }
+
+private:
+    FlatMap<SessionId, Session> open_;
+    SessionId latest_;
+    SessionId reused_;  ///< numbers up to this one may be used twice; zero if there are none
+};
+
+/// State that all checkers share.
+struct Context {
+    explicit Context(const Setup& s) : setup(s), majority(s), members(s) {}
+    Context(const Context&) = delete;
+    Context& operator=(const Context&) = delete;
+
+    std::string name(sim::ProcessId id) const { return setup.name_of(id); }
+    std::string name(LockId lock) const { return setup.name_of(lock); }
+    /// "alice (session 5)", or "session 5" if the session is not open.
+    std::string whose(SessionId session) const {
+        const Sessions::Session* known = sessions.find(session);
+        if (!known) return fmt::format("session {}", session.value);
+        return fmt::format("{} (session {})", name(known->client), session.value);
+    }
+
+    const Setup setup;
+    Ledger ledger;
+    Stalls stalls;
+    Sessions sessions;
+    Leadership leadership;
+    /// Availability updates this after it has judged everything that was due before the change.
+    /// SteadyMajority gets each event earlier, so it still sees the old majority.
+    Majority majority;
+    /// The snapshots of all servers cover the log up to this index, so no disk holds these entries
+    /// any more. Kept up to date by RaftLog.
+    LogIndex log_floor;
+    Members members;
+};
+
+/// Formats a span of simulated time for evidence: "1.250000 s".
+inline std::string say(Duration d) {
+    const std::int64_t us = d.ns / 1'000;
+    const char* sign = us < 0 ? "-" : "";
+    const std::int64_t size = us < 0 ? -us : us;
+    return fmt::format("{}{}.{:06} s", sign, size / 1'000'000, size % 1'000'000);
+}
+inline std::string say(sim::SimTime t) {
+    return say(Duration{t.ns});
+}
+
+/// Adds a duration to a time. Returns SimTime::never() instead of overflowing.
+inline sim::SimTime later(sim::SimTime t, Duration d) {
+    return d.ns > INT64_MAX - t.ns ? sim::SimTime::never() : t + d;
+}
+
+}  // namespace lockstep::properties

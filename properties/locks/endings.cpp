@@ -1,0 +1,19 @@
+#include "properties/locks/endings.hpp"
+
+namespace lockstep::properties {
+
+void Endings::heard(const Stamp& stamp, SessionId session) {
+    // If the service reports no opened sessions, the end of a session cannot be checked.
+    if (!session || !context_.sessions.latest()) return;
+    context_.ledger.checked(PropertyId::Keep1);
+    if (context_.sessions.over(session)) return;
+    context_.ledger.object(PropertyId::Keep1, "false-session-end", stamp, [&] {
+        return fmt::format("client {} was told that its session {} is over; {}",
+                           context_.name(stamp.process), session.value,
+                           context_.sessions.open(session)
+                               ? "no server had applied the end of this session"
+                               : "no server had opened such a session");
+    });
+}
+
+}  // namespace lockstep::properties

@@ -1,0 +1,120 @@
+#pragma once
+
+#include "core/events/client_events.hpp"
+#include "core/events/lock_events.hpp"
+#include "core/events/raft_events.hpp"
+#include "properties/facts/context.hpp"
+
+#include <optional>
+#include <vector>
+
+namespace lockstep::properties {
+
+/// AVAIL-1 MajorityServes: a steady majority serves its clients in time.
+///
+/// A majority is steady if its servers have been up and connected for LIVE-1's bound. From then on,
+/// operations of its clients must finish within `slack`. A client belongs to the majority if it
+/// runs well and has reached each of its servers for the same time.
+///
+/// LIVE-1's bound is added to this time in two cases. A client that has not been served since the
+/// majority became steady may still be looking for the leader. And if the network loses messages
+/// without any fault, each client may have to repeat its request.
+///
+/// Openings, renewals, releases, attempts and cancels are judged. Acquires that wait are not,
+/// because they wait for the holder. If a server outside of the majority is still connected to it,
+/// that server may lead. Then clients are judged while a server of the majority leads, and while
+/// nothing is merely slow: a leader that cannot commit must make way.
+class Availability {
+public:
+    explicit Availability(Context& context) : context_(context), majority_(context.majority) {}
+
+    void on(const Stamp& stamp, const sim::ProcessStarted& e) { change(stamp, e); }
+    void on(const Stamp&, const sim::ProcessStopped&);
+    void on(const Stamp& stamp, const events::StorageRefused& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const events::LogMissing& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const events::TransferBegan& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const Regrouped& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const sim::Paused& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const sim::Resumed& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const sim::DiskTroubled& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const sim::FaultStarted& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const sim::FaultEnded& e) { change(stamp, e); }
+    void on(const Stamp& stamp, const sim::DiskStalled& e) { change(stamp, e); }
+    void on(const Stamp&, const sim::AssumptionBroken& e) {
+        if (e.kind == sim::ProcessKind::Server) servers_sound_ = false;
+    }
+    void on(const Stamp&, const events::LogDurable&) {
+        makes_way_ = context_.setup.leaders_make_way;
+    }
+    void on(const Stamp&, const sim::LinkTroubled&);
+    void on(const Stamp&, const sim::DeadlinePassed&);
+
+    void on(const Stamp&, const events::BecameLeader&);
+    void on(const Stamp&, const events::SteppedDown&);
+    void on(const Stamp&, const events::LimitMet&);
+
+    void on(const Stamp&, const events::OpenSent&);
+    void on(const Stamp&, const events::SessionTold&);
+    void on(const Stamp&, const events::RenewalSent&);
+    void on(const Stamp&, const events::DeadlineMoved&);
+    void on(const Stamp&, const events::AcquireCalled&);
+    void on(const Stamp&, const events::AcquireReturned&);
+    void on(const Stamp&, const events::ReleaseCalled&);
+    void on(const Stamp&, const events::ReleaseReturned&);
+    void on(const Stamp&, const events::CancelSent&);
+    void on(const Stamp&, const events::Cancelled&);
+    void on(const Stamp&, const events::Answered&);
+    void on(const Stamp&, const events::CloseCalled&);
+    void on(const Stamp&, const events::SessionOverTold&);
+    void on(const Stamp&, const events::LossTold&);
+    void finish(const Stamp&);
+
+private:
+    enum class Kind : std::uint8_t { Open, Renewal, Release, Attempt, Cancel };
+    struct Operation {
+        Kind kind;
+        SessionId session;
+        std::uint64_t number = 0;  ///< nonce, seq or token
+        LockId lock;
+        sim::SimTime called;
+        bool late = false;  ///< a violation was reported
+    };
+    struct Client {
+        std::vector<Operation> open;
+        std::optional<sim::SimTime> served;  ///< when an operation last finished
+    };
+
+    template <class E>
+    void change(const Stamp& stamp, const E& event) {
+        before_change(stamp, stamp.process);
+        majority_.on(stamp, event);
+    }
+    /// Call this before the state of a process or of its links changes. It judges the open
+    /// operations under the old state: those that are overdue by now are late.
+    void before_change(const Stamp&, sim::ProcessId changing);
+    void begin(sim::ProcessId client, const Operation& operation);
+    template <class Which>
+    void finished(const Stamp&, sim::ProcessId client, Which&& which);
+    /// The client no longer waits for these operations. Those that are overdue by now are late.
+    template <class Which>
+    void dropped(const Stamp&, sim::ProcessId client, Which&& which);
+    void session_lost(const Stamp&, SessionId session);
+    /// Since when the service must answer the client within the bounds. Returns std::nullopt if the
+    /// service owes the client nothing now.
+    std::optional<sim::SimTime> owed_from(sim::ProcessId client);
+    /// `done`: the operation finishes now. Otherwise it is still open, or the client has given it
+    /// up.
+    void judge(const Stamp&, sim::ProcessId, Client&, Operation&, bool done);
+    void late(const Stamp&, sim::ProcessId, const Operation&, sim::SimTime due);
+
+    Context& context_;
+    Majority& majority_;
+    NodeMap<sim::ProcessId, Client> clients_;
+    Term term_;  ///< the highest term that had a leader
+    sim::ProcessId leader_;
+    sim::SimTime leads_since_;
+    bool servers_sound_ = true;  ///< no clock or disk of a server has broken an assumption
+    bool makes_way_ = false;  ///< the service reports its log, and promises Setup::leaders_make_way
+};
+
+}  // namespace lockstep::properties

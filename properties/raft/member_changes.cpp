@@ -1,0 +1,90 @@
+#include "properties/raft/member_changes.hpp"
+
+#include <algorithm>
+#include <bit>
+
+namespace lockstep::properties {
+
+std::string MemberChanges::names(events::ServerSet servers) const {
+    std::string text;
+    for (const Setup::Process& process : context_.setup.roster)
+        if (process.kind == sim::ProcessKind::Server &&
+            (servers.value & events::only(process.id).value) != 0)
+            text += (text.empty() ? "" : ", ") + process.name;
+    return text.empty() ? "nobody" : text;
+}
+
+void MemberChanges::silent(const Stamp& stamp) {
+    sim::SimTime& since = servers_[stamp.process].silent_since;
+    since = std::min(since, stamp.at);
+}
+
+void MemberChanges::on(const Stamp& stamp, const events::BecameLeader& /*e*/) {
+    if (!context_.members.can_change()) return;
+    servers_[stamp.process].committed = {};
+    follows_log(stamp);
+}
+
+void MemberChanges::on(const Stamp& stamp, const events::MembersChanged& e) {
+    servers_[stamp.process].counts_on = e;
+    if (const auto& before = context_.members.replaced()) judge_change(stamp, *before, e);
+}
+
+void MemberChanges::follows_log(const Stamp& stamp) {
+    const auto in_log = context_.members.in_log_of(stamp.process);
+    if (!in_log) return;
+    context_.ledger.checked(PropertyId::Raft9);
+    const Members::View& used = servers_[stamp.process].counts_on;
+    if (used.voters == in_log->voters && used.learners == in_log->learners) return;
+    context_.ledger.object(PropertyId::Raft9, "members-not-in-log", stamp, [&] {
+        return fmt::format(
+            "server {} counts on the voters {} (learners: {}), but its log says that the voters "
+            "are {} (learners: {})",
+            context_.name(stamp.process), names(used.voters), names(used.learners),
+            names(in_log->voters), names(in_log->learners));
+    });
+}
+
+void MemberChanges::judge_change(const Stamp& stamp, const Members::View& before,
+                                 const Members::View& now) {
+    context_.ledger.checked(PropertyId::Raft9);
+    const auto object = [&](const char* kind, const char* why) {
+        context_.ledger.object(PropertyId::Raft9, kind, stamp, [&] {
+            return fmt::format(
+                "server {} changed the voters from {} to {} (learners: {}) at index {}, {}",
+                context_.name(stamp.process), names(before.voters), names(now.voters),
+                names(now.learners), now.index.value, why);
+        });
+    };
+    const LogIndex committed = servers_[stamp.process].committed;
+    const std::uint64_t new_voters = now.voters.value & ~before.voters.value;
+    if (!committed)
+        object("change-before-own-commit", "before it had committed an entry of its own term");
+    else if (committed < before.index)
+        object("two-changes-at-once", "before the previous change was committed");
+    else if (std::popcount(now.voters.value ^ before.voters.value) > 1 ||
+             (new_voters & ~before.learners.value) != 0)
+        object("voters-jump", "although only one voter may leave, or one learner be promoted");
+    else if (((now.voters.value | now.learners.value) &
+              context_.members.removed_by(committed).value) != 0)
+        object("removed-server-returns", "although one of them had been removed before");
+    else if (leaves_no_majority(stamp, now.voters))
+        object("change-without-majority", "although no majority of them was running");
+}
+
+bool MemberChanges::leaves_no_majority(const Stamp& stamp, events::ServerSet voters) {
+    const Setup& setup = context_.setup;
+    // After a pause, a leader reads old answers as new ones.
+    const Duration known_after = stretch(setup.election_timeout_max, setup.drift_bound) * 2;
+    if (late_answers_ || setup.lossy ||
+        stamp.at < later(context_.stalls.resumed(stamp.process), known_after))
+        return false;
+    events::ServerSet alive;
+    for (const Setup::Process& process : setup.roster)
+        if (process.kind == sim::ProcessKind::Server &&
+            stamp.at < later(servers_[process.id].silent_since, known_after))
+            alive.value |= events::only(process.id).value;
+    return !Members::is_majority(alive, voters);
+}
+
+}  // namespace lockstep::properties

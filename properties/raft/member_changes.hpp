@@ -1,0 +1,49 @@
+#pragma once
+
+#include "properties/facts/context.hpp"
+
+#include <string>
+
+namespace lockstep::properties {
+
+/// RAFT-9 SafeMembership (Ongaro's thesis, §4.1 and §4.2). Any two majorities that can decide must
+/// overlap. So a leader changes one voter at a time, and only after the last change and an entry of
+/// its own term are committed. Each server counts on the newest members in its log.
+class MemberChanges {
+public:
+    explicit MemberChanges(Context& context) : context_(context) {}
+
+    void on(const Stamp& stamp, const events::MembersChanged& e);
+    void on(const Stamp& stamp, const events::BecameLeader& /*e*/);
+    void on(const Stamp& stamp, const events::CommitAdvanced& e) {
+        if (context_.members.can_change() && e.as_leader)
+            servers_[stamp.process].committed = e.index;
+    }
+    void on(const Stamp& stamp, const events::LogDurable& /*e*/) {
+        if (context_.members.can_change()) follows_log(stamp);
+    }
+    void on(const Stamp& stamp, const events::Recovered& /*e*/) { servers_[stamp.process] = {}; }
+    void on(const Stamp& stamp, const sim::ProcessStopped& /*e*/) { silent(stamp); }
+    void on(const Stamp& stamp, const events::LogMissing& /*e*/) { silent(stamp); }
+    void on(const Stamp& /*stamp*/, const sim::LinkTroubled& e) { late_answers_ |= e.on; }
+    void on(const Stamp& /*stamp*/, const sim::AssumptionBroken& /*e*/) { late_answers_ = true; }
+
+private:
+    struct Server {
+        Members::View counts_on{};
+        LogIndex committed;  ///< as the leader of its current term
+        sim::SimTime silent_since = sim::SimTime::never();
+    };
+
+    void silent(const Stamp& stamp);
+    void follows_log(const Stamp& stamp);
+    void judge_change(const Stamp& stamp, const Members::View& before, const Members::View& now);
+    bool leaves_no_majority(const Stamp& stamp, events::ServerSet voters);
+    std::string names(events::ServerSet servers) const;
+
+    Context& context_;
+    NodeMap<sim::ProcessId, Server> servers_;
+    bool late_answers_ = false;  ///< a leader may have good reason to take a dead server for alive
+};
+
+}  // namespace lockstep::properties

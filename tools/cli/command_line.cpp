@@ -1,0 +1,219 @@
+#include "tools/cli/command_line.hpp"
+
+#include "harness/explore/worker.hpp"
+#include "harness/services.hpp"
+#include "scenarios/scenario_fields.hpp"
+#include "support/text/text.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/cli/program.hpp"
+
+#include <CLI/CLI.hpp>
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstring>
+#include <exception>
+#include <fcntl.h>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <unistd.h>
+#include <vector>
+
+namespace {
+
+using lockstep::harness::ExitCode;
+namespace cli = lockstep::cli;
+namespace harness = lockstep::harness;
+
+constexpr const char* about =
+    "Lockstep runs a distributed lock service in a simulated world, breaks that world\n"
+    "on purpose, and checks whether the lock keeps its promises. Scenario and seed\n"
+    "determine every bit of a run.";
+
+constexpr const char* first_steps =
+    "First steps:\n"
+    "  lockstep gate                          may this change be merged?\n"
+    "  lockstep run chaos --seed 4711         the story of one seed\n"
+    "  lockstep lease --pauses gc.log         which lease fits your pauses\n"
+    "  lockstep run fencing-none --html a.html\n"
+    "                                         a lost update, as an HTML page\n"
+    "  lockstep show pause-past-lease         a scenario to copy and change\n"
+    "\n"
+    "Exit codes: 0 as expected (also a violation that the scenario intends), 1 a\n"
+    "property was violated, 2 bad input, 3 undecided (interrupted, out of time),\n"
+    "4 inconclusive (the run did not exercise what it must, or digests differ).";
+
+std::string command_names(const CLI::App& app) {
+    std::string names;
+    for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; }))
+        names += (names.empty() ? "" : ", ") + command->get_name();
+    return names;
+}
+
+/// Prints the reason and returns the exit code for bad input. `command` is the command whose help
+/// is recommended; empty: the general help.
+int refuse(const std::string& why, const std::string& command = "") {
+    fmt::print(stderr, "{0}: {1} ({0} {2}--help says more)\n", harness::program_name(),
+               harness::printable(why), command.empty() ? "" : command + " ");
+    return static_cast<int>(ExitCode::BadInput);
+}
+
+/// Returns the command on the command line, or "" if none was recognised.
+std::string command_in(const CLI::App& app) {
+    const auto parsed = app.get_subcommands();
+    return parsed.empty() ? "" : parsed.front()->get_name();
+}
+
+/// Explains an unexpected argument. Suggests the option that the user may have meant.
+std::string about_extras(const CLI::App& app) {
+    const auto extras = app.remaining(true);
+    const auto option = std::find_if(extras.begin(), extras.end(),
+                                     [](const auto& word) { return word.starts_with('-'); });
+    if (option == extras.end())
+        return fmt::format("'{}' was not expected", extras.empty() ? "" : extras.front());
+    std::vector<std::string> names;
+    std::vector<const CLI::App*> asked{&app};
+    for (const CLI::App* command : app.get_subcommands()) asked.push_back(command);
+    for (const CLI::App* at : asked)
+        for (const CLI::Option* known : at->get_options())
+            for (const auto& name : known->get_lnames()) names.push_back("--" + name);
+    const std::string word = option->substr(0, option->find('='));
+    // The user wrote an option of the command before the command.
+    if (const auto command = command_in(app);
+        !command.empty() && std::find(names.begin(), names.end(), word) != names.end())
+        return fmt::format("write {} after the command: {} {} ...", word, command, word);
+    return fmt::format("no option is called '{}'{}", word,
+                       lockstep::scenario::did_you_mean(word, names));
+}
+
+/// Opens /dev/null for each standard stream that is closed. Otherwise the next opened file would
+/// take its place. Standard output is opened for reading only. Writing to it then still fails, and
+/// the program reports that its output is lost.
+void open_standard_streams() {
+    for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+        if (::fcntl(fd, F_GETFD) >= 0 || errno != EBADF) continue;
+        ::open("/dev/null", fd == STDERR_FILENO ? O_WRONLY : O_RDONLY);
+    }
+}
+
+int dispatch(const cli::Program& program, int argc, char** argv) {
+    cli::CommandLine line(about, first_steps);
+    for (const cli::Heading& heading : program.headings)
+        for (const auto add : heading.commands) {
+            add(line);
+            line.last().options->group(heading.title);
+        }
+    CLI::App& app = line.app();
+    if (argc == 1) {
+        fmt::print("{}", app.help());
+        return static_cast<int>(ExitCode::BadInput);
+    }
+    // `help run` means `run --help`, and `help` alone means `--help`.
+    std::string help = "--help";
+    std::array<char*, 3> about_command{argv[0], argc > 2 ? argv[2] : help.data(), help.data()};
+    if (std::string_view(argv[1]) == "help") {
+        argc = std::min(argc, 3);
+        argv = about_command.data();
+    }
+    if (argv[1][0] != '-' && line.find(argv[1]) == nullptr)
+        return refuse(fmt::format("no command is called '{}'; expected one of {}", argv[1],
+                                  command_names(app)));
+    try {
+        app.parse(argc, argv);
+    } catch (const CLI::ParseError& e) {
+        if (e.get_exit_code() == 0) return app.exit(e);
+        // A required option may be missing because the user wrote it in a settings file, where it
+        // has no effect. Check the file first, because its error explains this better.
+        const bool lacks = dynamic_cast<const CLI::RequiredError*>(&e) != nullptr;
+        if (const cli::Command* command = line.find(command_in(app)); lacks && command != nullptr)
+            if (const auto error = line.apply_settings(*command))
+                return static_cast<int>(cli::bad_input(*error));
+        const bool extras = dynamic_cast<const CLI::ExtrasError*>(&e) != nullptr;
+        return refuse(extras ? about_extras(app) : e.what(), command_in(app));
+    }
+    const cli::Command& command = *line.find(command_in(app));
+    if (command.hand_over != nullptr)
+        if (const auto error = command.hand_over(argv))
+            return static_cast<int>(cli::bad_input(*error));
+    if (const auto error = line.apply_settings(command))
+        return static_cast<int>(cli::bad_input(*error));
+    if (command.prepare) command.prepare();
+    return static_cast<int>(command.run());
+}
+
+}  // namespace
+
+namespace lockstep::cli {
+
+CommandLine::CommandLine(const std::string& about, const std::string& footer)
+    : app_(about, harness::program_name()) {
+    app_.footer(footer);
+    app_.require_subcommand(1);
+    app_.fallthrough();
+    app_.set_version_flag("--version", version_text());
+    app_.add_option("--config", config_, "File with default options (default lockstep.toml)");
+    app_.add_flag("--no-config", no_config_, "Ignores lockstep.toml");
+    app_.get_formatter()->column_width(26);
+}
+
+Command& CommandLine::add(const char* name, const char* about) {
+    return commands_.emplace_back(Command{app_.add_subcommand(name, about)});
+}
+
+Command* CommandLine::find(const std::string& name) {
+    for (Command& command : commands_)
+        if (command.options->get_name() == name) return &command;
+    return nullptr;
+}
+
+bool CommandLine::repeats_need_no_config(const Words* sets) {
+    std::error_code code;
+    const auto there = std::filesystem::symlink_status(harness::settings_file, code).type();
+    if (there == std::filesystem::file_type::not_found) return false;
+    if (no_config_ || app_.count("--config") > 0) return true;
+    const Command* run = find("run");
+    return sets != nullptr && sets->empty() && run != nullptr && run->options->count("--set") > 0;
+}
+
+void add_version(CommandLine& line) {
+    Command& command = line.add("version", "Prints version, plan epoch, compiler and build");
+    command.options->footer("Two programs with the same build hash print the same digests.");
+    command.run = version;
+    command.has_settings = false;
+}
+
+}  // namespace lockstep::cli
+
+int lockstep::cli::run_program(const Program& program, int argc, char** argv) {
+    open_standard_streams();
+    // With this signal ignored, a file that exceeds the size limit causes a write error, like a
+    // full disk.
+    ::signal(SIGXFSZ, SIG_IGN);
+    try {
+        const std::string_view path = argc > 0 ? argv[0] : "";
+        if (program.begin != nullptr)
+            if (const auto code = program.begin(argc, argv)) return *code;
+        harness::begin_program(std::string(path.substr(path.rfind('/') + 1)));
+        const int code = dispatch(program, argc, argv);
+        // If a full disk cuts off a table, report an error. Otherwise the table would look
+        // complete.
+        if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return code;
+        fmt::print(stderr, "lockstep: the output could not be written: {}\n", std::strerror(errno));
+        return static_cast<int>(ExitCode::Undecided);
+    } catch (const harness::NoWorker& e) {
+        fmt::print(stderr, "{}: {}\n", harness::program_name(), e.what());
+        return static_cast<int>(ExitCode::Undecided);
+    } catch (const std::system_error& e) {  // fmt reports a full disk this way
+        fmt::print(stderr, "lockstep: the output could not be written: {}\n", e.what());
+        return static_cast<int>(ExitCode::Undecided);
+    } catch (const std::exception& e) {
+        fmt::print(stderr, "lockstep: internal error: {}\n", e.what());
+        return static_cast<int>(ExitCode::Inconclusive);
+    }
+}

@@ -1,0 +1,170 @@
+#include "tools/cli/input.hpp"
+
+#include "harness/catalogue.hpp"
+#include "harness/services.hpp"
+#include "scenarios/scenario_values.hpp"
+#include "support/input/document.hpp"
+#include "support/text/paths.hpp"
+#include "support/text/text.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstdio>
+#include <cstdlib>
+#include <limits>
+#include <string_view>
+#include <thread>
+#include <utility>
+
+namespace lockstep::cli {
+
+Error error_of(std::string message) {
+    Error error;
+    error.message = std::move(message);
+    return error;
+}
+
+Result<Ppm> parse_drift(const char* option, const std::string& text) {
+    std::int64_t value = 0;
+    const char* end = text.data() + text.size();
+    const auto [rest, failed] = std::from_chars(text.data(), end, value);
+    const std::string unit(rest, end);
+    const std::int64_t scale = unit == "%" ? 10'000 : unit == "ppm" ? 1 : 0;
+    if (failed != std::errc() || scale == 0 || value < 0 || value >= million / scale)
+        return error_of(fmt::format(
+            "{}: '{}' is not a clock drift; expected a percentage or ppm, such as 1% or 200ppm",
+            option, harness::printable(text)));
+    return Ppm{value * scale};
+}
+
+ExitCode bad_input(const Error& error) {
+    std::fflush(stdout);
+    fmt::print(stderr, "{}: {}\n", harness::program_name(),
+               harness::printable(harness::error_text(error)));
+    return ExitCode::BadInput;
+}
+
+std::vector<std::string> or_catalogue(const std::vector<std::string>& names) {
+    std::vector<std::string> all;
+    for (const auto& name : names)
+        if (std::find(all.begin(), all.end(), name) == all.end()) all.push_back(name);
+    if (!names.empty()) return all;
+    for (const auto& file : harness::catalogue_files()) all.emplace_back(file.name);
+    return all;
+}
+
+Result<scenario::Scenario> load_scenario(const std::string& name, const Selection& selection) {
+    auto scenario = harness::load_scenario(name, selection.sets);
+    if (scenario || !scenario.error().file.empty()) return scenario;
+    const bool about_sets = scenario.error().message.starts_with("--set");
+    const Origin& from = about_sets ? selection.sets_from : selection.names_from;
+    if (from.file.empty()) return scenario;
+    // In a settings file, the key is `set` without dashes.
+    std::string message = scenario.error().message;
+    if (about_sets) message.erase(0, std::string_view("--set").size());
+    if (message.starts_with(": ") || message.starts_with(' '))
+        message.erase(0, message.find(' ') + 1);
+    return Error{fmt::format("{}: {}", about_sets ? "set" : "scenarios", message), from.file,
+                 from.line};
+}
+
+Result<std::vector<scenario::Scenario>> load_scenarios(const Selection& selection) {
+    std::vector<scenario::Scenario> scenarios;
+    for (const auto& name : or_catalogue(selection.names)) {
+        auto scenario = load_scenario(name, selection);
+        if (!scenario) return scenario.error();
+        scenarios.push_back(std::move(scenario).value());
+    }
+    return scenarios;
+}
+
+std::uint64_t seed_for(const scenario::Scenario& scenario, std::uint64_t seed, bool given) {
+    return scenario.repro && !given ? scenario.repro->seed : seed;
+}
+
+std::string sets_text(const std::vector<std::string>& sets) {
+    std::string text;
+    for (const std::string& set : sets)
+        text += (text.empty() ? "--set " : " --set ") + harness::shell_word(set);
+    return text;
+}
+
+std::string path_of(const std::string& scenario) {
+    const bool path = scenario.find('/') != std::string::npos || scenario.ends_with(".toml");
+    return path ? scenario : "";
+}
+
+Result<std::chrono::milliseconds> parse_wall_time(const std::string& option,
+                                                  const std::string& text) {
+    std::uint64_t n = 0;
+    const char* end = text.data() + text.size();
+    const auto [rest, failed] = std::from_chars(text.data(), end, n);
+    const std::string unit(rest, end);
+    std::uint64_t ms = 0;
+    if (unit == "ms") ms = 1;
+    if (unit == "s") ms = 1'000;
+    if (unit == "m") ms = 60'000;
+    if (unit == "h") ms = 3'600'000;
+    constexpr std::uint64_t most = 30ULL * 24 * 3'600'000;
+    if (failed != std::errc() || ms == 0 || n == 0 || n > most / ms)
+        return error_of(
+            fmt::format("{}'{}' is not a duration; expected a number and ms, s, m or h, such as "
+                        "5m, at most 720h",
+                        option.empty() ? "" : option + ": ", text));
+    return std::chrono::milliseconds(n * ms);
+}
+
+Result<std::optional<std::int64_t>> parse_span(const char* flag, const std::string& text) {
+    if (text.empty()) return std::optional<std::int64_t>();
+    Duration span;
+    constexpr Duration longest = seconds(1'000'000);
+    if (scenario::parse(text, span) || span < Duration{} || span > longest)
+        return error_of(fmt::format(
+            "{}: '{}' is not a duration; expected a number and ns, us, ms, s, m or h, such as 5ms, "
+            "at most 1000000s",
+            flag, text));
+    return std::optional(span.ns);
+}
+
+Result<std::optional<harness::Shard>> shard_of(const char* command, const std::string& said,
+                                               std::uint64_t seeds) {
+    const auto found = harness::find_shard(
+        said, [](const char* name) -> const char* { return std::getenv(name); });
+    if (!found) return found.error();
+    const auto& [shard, source] = found.value();
+    if (!shard) return shard;
+    if (seeds < shard->count)
+        return error_of(
+            fmt::format("shard {}: {} seeds are too few; give at least one seed for each part",
+                        to_string(*shard), seeds));
+    if (!source.empty())
+        fmt::print(stderr, "{}: running shard {}, from {}\n", command, to_string(*shard), source);
+    return shard;
+}
+
+Result<bool> check_seeds(std::uint64_t first, std::uint64_t count) {
+    if (count == 0) return error_of("--seeds: found 0; expected at least 1");
+    constexpr std::uint64_t most = 1'000'000'000;
+    if (count > most)
+        return error_of(fmt::format("--seeds: found {}; expected at most {}", count, most));
+    if (first > std::numeric_limits<std::uint64_t>::max() - (count - 1))
+        return error_of(fmt::format(
+            "--first-seed: {} seeds from {} on exceed 64 bits; give a smaller first seed", count,
+            first));
+    return true;
+}
+
+Result<std::string> read_file(const std::string& option, const std::string& path) {
+    auto text = data::read_document(path);
+    if (!text) return Error{option + ": " + text.error().message, path, text.error().line};
+    return text;
+}
+
+unsigned jobs_of(std::uint64_t asked) {
+    if (asked > 0) return static_cast<unsigned>(asked);
+    return std::max(1U, std::thread::hardware_concurrency());
+}
+
+}  // namespace lockstep::cli

@@ -1,0 +1,13 @@
+#pragma once
+
+#include "support/text/text.hpp"
+#include "tools/compare/comparison.hpp"
+
+#include <string>
+
+namespace lockstep::compare {
+
+/// Returns the comparison for a terminal. If verbose, explains each bad result.
+std::string table_text(const Comparison& comparison, const harness::Printing& how);
+
+}  // namespace lockstep::compare

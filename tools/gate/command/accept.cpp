@@ -1,0 +1,90 @@
+#include "harness/services.hpp"
+#include "scenarios/scenario_toml.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/gate/command/commands.hpp"
+#include "tools/repro/repro.hpp"
+#include "tools/repro/shrink/shrunk_failure.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+
+namespace lockstep::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using harness::Replay;
+using harness::Repro;
+
+bool is_name(const std::string& name) {
+    const auto good = [](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+               c == '-' || c == '_' || c == '.';
+    };
+    return !name.empty() && name.front() != '.' && std::all_of(name.begin(), name.end(), good);
+}
+
+/// Accepts only a repro whose replay fails again or holds. Otherwise a passing regression could
+/// mean that the bug is fixed, or that a fault misses its target.
+std::optional<Error> refuse(const Replay& replay, const std::string& file) {
+    if (replay.untrustworthy)
+        return Error{
+            "this program wrote the repro, but now computes another digest; run `lockstep replay` "
+            "first",
+            file};
+    if (replay.result == Replay::Result::FailsOtherwise)
+        return Error{
+            fmt::format(
+                "the repro now fails in another way: {}; fix this failure first, or shrink it",
+                to_string(replay.found.front())),
+            file};
+    if (replay.result == Replay::Result::NoLongerExercises)
+        return Error{fmt::format("the repro no longer exercises its failure: {} missed its target; "
+                                 "correct this fault",
+                                 replay.missed.empty() ? "a fault" : replay.missed.front()),
+                     file};
+    return std::nullopt;
+}
+
+}  // namespace
+
+ExitCode accept(const AcceptArguments& arguments) {
+    auto loaded = harness::load_repro(arguments.file);
+    if (!loaded) return bad_input(loaded.error());
+    Repro& repro = loaded.value();
+    std::string name =
+        arguments.name.empty() ? fs::path(arguments.file).filename().string() : arguments.name;
+    if (!name.ends_with(".toml")) name += ".toml";
+    if (!is_name(name))
+        return bad_input(Error{
+            fmt::format("--name: found '{}'; expected letters, digits, dots, - and _", name), {}});
+    const fs::path to = fs::path(arguments.to) / name;
+    // Accepting a regression again writes it for this release.
+    if (fs::exists(to) && !fs::equivalent(to, arguments.file))
+        return bad_input({"exists already; choose another --name", to.string()});
+    const Replay replay = harness::replay_any_seed(repro);
+    if (const auto error = refuse(replay, arguments.file)) return bad_input(*error);
+    if (!arguments.story.empty()) repro.scenario.story = arguments.story;
+    if (repro.scenario.story.empty())
+        return bad_input({"has no story; describe the failure with --story", arguments.file});
+    repro.scenario.name = scenario::name_of_file(name);
+    // The bug may have been fixed since the repro was written. Then the old digest belongs to the
+    // failing run.
+    repro = harness::make_repro(repro.scenario, replay.outcome, repro.fingerprint);
+    const auto path = harness::keep_repro(repro, arguments.to, name);
+    if (!path) return bad_input(path.error());
+    // keep_repro() never overwrites a file, so it may have taken another name.
+    std::error_code failed;
+    fs::rename(path.value(), to, failed);
+    if (failed) return bad_input({"cannot be replaced: " + failed.message(), to.string()});
+    fmt::print("{}: accepted\n", to.string());
+    if (replay.result == Replay::Result::FailsAgain && !harness::is_intended(repro))
+        fmt::print(
+            "  the repro still fails ({}); tests and gates will fail until the bug is fixed\n",
+            to_string(repro.fingerprint));
+    return ExitCode::AsExpected;
+}
+
+}  // namespace lockstep::cli

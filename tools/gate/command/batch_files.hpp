@@ -1,0 +1,30 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "harness/report/batch.hpp"
+#include "scenarios/resolve.hpp"
+#include "tools/cli/output.hpp"
+#include "tools/gate/command/commands.hpp"
+
+#include <string>
+
+namespace lockstep::cli {
+
+/// Writes the results of a batch to the files that --json, --junit and --rates name.
+class BatchFiles {
+public:
+    static Result<BatchFiles> open(const std::string& json, const std::string& junit,
+                                   const std::string& rates);
+    /// Writes these files. Also prints the table, unless one of them goes to standard output.
+    /// `build` identifies the program that ran the batch. Returns the exit code for the batch.
+    ExitCode write(const harness::Batch& batch, const std::string& build, bool verbose,
+                   std::uint32_t plan_epoch = scenario::plan_epoch);
+
+private:
+    BatchFiles(OutputFile json, OutputFile junit, OutputFile rates);
+    OutputFile json_;
+    OutputFile junit_;
+    OutputFile rates_;
+};
+
+}  // namespace lockstep::cli

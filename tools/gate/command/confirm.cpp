@@ -1,0 +1,150 @@
+#include "harness/explore/explore.hpp"
+#include "harness/services.hpp"
+#include "support/text/text.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/cli/progress.hpp"
+#include "tools/gate/command/commands.hpp"
+#include "tools/gate/odds.hpp"
+#include "tools/repro/repro.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+
+namespace lockstep::cli {
+namespace {
+
+using harness::End;
+using harness::Outcome;
+
+constexpr double doubt = 0.05;
+
+/// A worker puts one of these texts into the run's `end_detail`. The parent cannot compare the
+/// reasons itself: this needs names that a worker does not send.
+constexpr const char* same_reason = "fails again";
+constexpr const char* other_reason = "fails otherwise";
+constexpr const char* missed_target = "missed";
+
+struct Confirmed {
+    std::uint64_t runs = 0;
+    std::uint64_t again = 0;      ///< failed for the same reason
+    std::uint64_t otherwise = 0;  ///< failed for another reason
+    /// No failure, but a fault missed its target: such a run proves nothing.
+    std::uint64_t missed = 0;
+    bool unfinished = false;
+};
+
+Outcome judged(harness::Repro repro, std::uint64_t seed) {
+    repro.seed = seed;
+    const harness::Replay replayed = harness::replay(repro);
+    Outcome outcome = replayed.outcome;
+    using Result = harness::Replay::Result;
+    const Result result = replayed.result;
+    outcome.end_detail = result == Result::FailsAgain          ? same_reason
+                         : result == Result::FailsOtherwise    ? other_reason
+                         : result == Result::NoLongerExercises ? missed_target
+                                                               : "";
+    outcome.end = End::Finished;
+    outcome.seed = seed;
+    return outcome;
+}
+
+void count(const harness::Repro& repro, const Outcome& outcome, Confirmed& all) {
+    ++all.runs;
+    // The worker itself judges every run, except when a signal ends the worker.
+    const bool crashed = outcome.end == End::Crashed;
+    const bool same = crashed ? covers(repro.fingerprint, harness::fingerprints(outcome).front())
+                              : outcome.end_detail == same_reason;
+    if (same)
+        ++all.again;
+    else if (crashed || outcome.end_detail == other_reason)
+        ++all.otherwise;
+    else if (outcome.end_detail == missed_target)
+        ++all.missed;
+}
+
+/// Counts the repro's own seed only if `own` is true.
+Confirmed run_seeds(const harness::Repro& repro, std::uint64_t first, std::uint64_t seeds,
+                    unsigned jobs, bool own) {
+    harness::ExplorePlan plan;
+    plan.first_seed = first;
+    plan.seeds = seeds;
+    plan.jobs = jobs;
+    Confirmed all;
+    Progress progress("confirm");
+    const auto exploration = harness::explore(
+        plan, [&](std::size_t, std::uint64_t seed) { return judged(repro, seed); },
+        [&](std::size_t, const Outcome& outcome) {
+            if (own || outcome.seed != repro.seed) count(repro, outcome, all);
+        },
+        [&](const harness::ExploreProgress& p) { progress.show(p); });
+    all.unfinished = exploration.interrupted || !exploration.given_up.empty();
+    return all;
+}
+
+std::string why_not_counted(const harness::Repro& repro) {
+    return repro.needs_grant ? "a fault hit nobody or no client got the lock"
+                             : "a fault hit nobody";
+}
+
+std::string own_text(const harness::Repro& repro, const Confirmed& own) {
+    if (own.runs == 0) return "gave no result";
+    if (own.again > 0) return "fails for this reason";
+    if (own.otherwise > 0) return "fails for another reason";
+    return own.missed > 0 ? "does not fail, but " + why_not_counted(repro) : "does not fail";
+}
+
+void print(const harness::Repro& repro, const Confirmed& own, const Confirmed& others,
+           const ConfirmArguments& arguments) {
+    const std::uint64_t seeds = arguments.seeds;
+    fmt::print("{}\n", to_string(repro.fingerprint));
+    fmt::print("before: failed with seed {}, as the repro says (program {})\n",
+               repro.digest_seed.value_or(repro.seed),
+               repro.build.empty() ? "unknown" : repro.build);
+    if (!arguments.sets.empty()) fmt::print("tried:  {}\n", sets_text(arguments.sets));
+    fmt::print("now:    seed {} {}\n", repro.seed, own_text(repro, own));
+    if (others.runs == 0) return;
+    fmt::print("        {} of {} other seeds fail for this reason\n",
+               harness::grouped(others.again), harness::grouped(others.runs));
+    if (others.otherwise > 0)
+        fmt::print("        {} fail for another reason\n", harness::grouped(others.otherwise));
+    if (others.missed > 0)
+        fmt::print("        {} do not fail, but {}: these runs do not count\n",
+                   harness::grouped(others.missed), why_not_counted(repro));
+    const std::uint64_t telling = others.runs - others.missed;
+    if (telling > 0)
+        fmt::print("        the failure rate is at most {:.3g}%, with 95% confidence\n",
+                   harness::rate_at_most(others.again, telling, doubt) * 100);
+    else
+        fmt::print("        the failure rate is unknown; {}\n",
+                   arguments.sets.empty() ? "edit the repro so that its faults hit somebody"
+                                          : "`replay` with the same --set says what is missing");
+    if (others.runs < seeds)
+        fmt::print("unfinished: {} of {} runs gave a result\n", harness::grouped(others.runs),
+                   harness::grouped(seeds));
+}
+
+}  // namespace
+
+ExitCode confirm(const ConfirmArguments& arguments) {
+    if (const auto fits = check_seeds(1, arguments.seeds); !fits) return bad_input(fits.error());
+    const auto loaded = harness::load_repro(arguments.repro, arguments.sets);
+    if (!loaded) return bad_input(loaded.error());
+    const harness::Repro& repro = loaded.value();
+    const auto jobs = jobs_of(arguments.jobs);
+    // Do not count the repro's own seed: it was chosen because it fails, so it would distort the
+    // rate.
+    const bool among = repro.seed >= 1 && repro.seed <= arguments.seeds;
+    const Confirmed own = run_seeds(repro, repro.seed, 1, 1, true);
+    Confirmed others;
+    if (!own.unfinished)
+        others = run_seeds(repro, 1, arguments.seeds + (among ? 1 : 0), jobs, false);
+    print(repro, own, others, arguments);
+    if (own.again + own.otherwise + others.again + others.otherwise > 0) return ExitCode::Violated;
+    const bool telling = others.runs > others.missed;
+    return own.unfinished || others.unfinished || !telling ? ExitCode::Undecided
+                                                           : ExitCode::AsExpected;
+}
+
+}  // namespace lockstep::cli

@@ -1,0 +1,193 @@
+#include "harness/explore/explore.hpp"
+
+#include "harness/explore/explore_store.hpp"
+#include "harness/report/batch.hpp"
+#include "harness/report/explore_about.hpp"
+#include "harness/run.hpp"
+#include "harness/services.hpp"
+#include "scenarios/resolve.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/cli/output.hpp"
+#include "tools/cli/progress.hpp"
+#include "tools/gate/command/batch_files.hpp"
+#include "tools/gate/command/commands.hpp"
+#include "tools/gate/command/explore_failures.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <unistd.h>
+#include <utility>
+
+namespace lockstep::cli {
+namespace {
+
+using harness::ExploreStore;
+
+/// Only for Lockstep's own tests. LOCKSTEP_TEST_RUN="crash SCENARIO SEED" ends the process of that
+/// run with a signal. With "hang", the run never ends.
+void crash_or_hang_for_test(const std::string& scenario, std::uint64_t seed) {
+    const char* order = std::getenv("LOCKSTEP_TEST_RUN");
+    if (order == nullptr) return;
+    if (order == fmt::format("crash {} {}", scenario, seed)) ::raise(SIGSEGV);
+    while (order == fmt::format("hang {} {}", scenario, seed)) ::pause();
+}
+
+using MaybeShard = std::optional<harness::Shard>;
+
+/// Returns the directory for results. Each shard has its own folder.
+std::string directory_of(const ExploreArguments& arguments, const MaybeShard& shard) {
+    return shard ? (std::filesystem::path(arguments.out) / folder_of(*shard)).string()
+                 : arguments.out;
+}
+
+Result<harness::ExplorePlan> plan_of(const ExploreArguments& arguments, std::size_t scenarios,
+                                     const MaybeShard& shard) {
+    harness::ExplorePlan plan;
+    plan.subjects = scenarios;
+    const auto part =
+        harness::part_of(shard.value_or(harness::Shard{}), {arguments.first_seed, arguments.seeds});
+    plan.first_seed = part.first;
+    plan.seeds = part.count;
+    plan.repeat_crashes = true;
+    plan.jobs = jobs_of(arguments.jobs);
+    if (!arguments.budget.empty()) {
+        const auto budget = parse_wall_time("--budget", arguments.budget);
+        if (!budget) return budget.error();
+        plan.budget = budget.value();
+    }
+    const auto watchdog = parse_wall_time("--watchdog", arguments.watchdog);
+    if (!watchdog) return watchdog.error();
+    plan.watchdog = watchdog.value();
+    return plan;
+}
+
+harness::ExplorationIdentity identity_of(const ExploreArguments& arguments,
+                                         const std::vector<scenario::Scenario>& scenarios,
+                                         const MaybeShard& shard) {
+    harness::ExplorationIdentity identity;
+    identity.build = harness::build_id();
+    identity.plan_epoch = scenario::plan_epoch;
+    identity.first_seed = arguments.first_seed;
+    identity.seeds = arguments.seeds;
+    identity.shard = shard;
+    for (const auto& scenario : scenarios)
+        identity.scenarios.emplace_back(scenario.name, harness::content_hash(scenario));
+    return identity;
+}
+
+Result<ExploreStore::Opened> open_store(const ExploreArguments& arguments,
+                                        const std::vector<scenario::Scenario>& scenarios,
+                                        const harness::Batch& batch) {
+    if (arguments.no_out) return ExploreStore::Opened{};
+    harness::ExplorationAbout about;
+    about.repeats = batch.repeats;
+    for (const auto& tally : batch.tallies) about.demands.push_back(tally.demands());
+    about.whole_catalogue = batch.whole_catalogue;
+    const std::string directory = directory_of(arguments, batch.shard);
+    auto opened = ExploreStore::open(directory, identity_of(arguments, scenarios, batch.shard),
+                                     encode(about));
+    if (opened && !opened.value().note.empty())
+        fmt::print(stderr, "explore: {} ({})\n", opened.value().note,
+                   harness::printable(directory));
+    return opened;
+}
+
+Result<harness::Batch> empty_batch(const ExploreArguments& arguments,
+                                   const std::vector<scenario::Scenario>& scenarios) {
+    harness::Batch batch;
+    const auto names = or_catalogue(arguments.scenarios);
+    for (std::size_t i = 0; i < scenarios.size(); ++i) {
+        auto demands = harness::demands_of(scenarios[i], arguments.first_seed);
+        if (!demands) return demands.error();
+        batch.tallies.emplace_back(scenarios[i].name, std::move(demands).value());
+        batch.repeats.push_back({names[i], arguments.sets, arguments.reproduce_without_config});
+    }
+    batch.whole_catalogue = arguments.scenarios.empty() && harness::default_service() == "raft" &&
+                            arguments.sets.empty();
+    return batch;
+}
+
+/// Reports once that results are no longer stored.
+void say_trouble(const ExploreStore* store, const ExploreArguments& arguments, bool& said) {
+    if (store == nullptr || store->trouble().empty() || said) return;
+    said = true;
+    fmt::print(stderr,
+               "explore: {}: {}. The exploration continues, but stores no more results. To use\n"
+               "those stored so far, free some space and run the same command again.\n",
+               harness::printable(arguments.out), store->trouble());
+}
+
+}  // namespace
+
+ExitCode explore(const ExploreArguments& arguments) {
+    if (const auto fits = check_seeds(arguments.first_seed, arguments.seeds); !fits)
+        return bad_input(fits.error());
+    const auto loaded = load_scenarios(
+        {arguments.scenarios, arguments.sets, arguments.scenarios_from, arguments.sets_from});
+    if (!loaded) return bad_input(loaded.error());
+    const auto& scenarios = loaded.value();
+    const auto shard = shard_of("explore", arguments.shard, arguments.seeds);
+    if (!shard) return bad_input(shard.error());
+    auto planned = plan_of(arguments, scenarios.size(), shard.value());
+    if (!planned) return bad_input(planned.error());
+    harness::ExplorePlan plan = planned.value();
+    auto begun = empty_batch(arguments, scenarios);
+    if (!begun) return bad_input(begun.error());
+    harness::Batch& batch = begun.value();
+    batch.shard = shard.value();
+    for (const auto& name : arguments.scenarios)
+        for (const std::string& file : {arguments.json, arguments.junit})
+            if (same_file(path_of(name), file))
+                return bad_input(
+                    {fmt::format("{}: this file is also a scenario; write to another one",
+                                 file == arguments.json ? "--json" : "--junit"),
+                     file});
+    auto files = BatchFiles::open(arguments.json, arguments.junit, arguments.rates);
+    if (!files) return bad_input(files.error());
+    auto opened = open_store(arguments, scenarios, batch);
+    if (!opened) return bad_input(opened.error());
+    plan.store = opened.value().store.get();
+
+    Progress progress;
+    bool said = false;
+    bool failed = false;
+    if (arguments.fail_fast) plan.enough = [&] { return failed; };
+    batch.exploration = harness::explore(
+        plan,
+        [&](std::size_t subject, std::uint64_t seed) {
+            crash_or_hang_for_test(scenarios[subject].name, seed);
+            return harness::run(scenarios[subject], seed);
+        },
+        [&](std::size_t subject, const harness::Outcome& outcome) {
+            const auto before = batch.tallies[subject].failed();
+            batch.tallies[subject].add(outcome);
+            failed = failed || !batch.tallies[subject].stray_crashes().empty();
+            if (batch.tallies[subject].failed() == before) return;
+            failed = true;
+            progress.count_failure();
+        },
+        [&](const harness::ExploreProgress& p) {
+            progress.show(p);
+            if (!said && plan.store != nullptr && !plan.store->trouble().empty()) progress.finish();
+            say_trouble(plan.store, arguments, said);
+        });
+    progress.finish();
+    say_trouble(plan.store, arguments, said);
+
+    const ExitCode code = files.value().write(batch, harness::build_id(), arguments.verbose);
+    const bool quiet = arguments.json == "-" || arguments.junit == "-";
+    if (!quiet && !arguments.no_shrink && !batch.exploration.interrupted) {
+        std::fflush(stdout);
+        tell_failures(arguments, batch, scenarios);
+    }
+    return code;
+}
+
+}  // namespace lockstep::cli

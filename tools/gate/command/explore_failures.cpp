@@ -1,0 +1,235 @@
+#include "tools/gate/command/explore_failures.hpp"
+
+#include "harness/explore/stop_signals.hpp"
+#include "harness/report/kind_list.hpp"
+#include "harness/services.hpp"
+#include "harness/verdict/failure_kinds.hpp"
+#include "support/text/text.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/cli/progress.hpp"
+#include "tools/repro/command/shrink_progress.hpp"
+#include "tools/repro/examine.hpp"
+#include "tools/repro/shrink/shrunk_failure.hpp"
+#include "tools/repro/worth_explaining.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+#include <numeric>
+#include <string>
+#include <unistd.h>
+#include <utility>
+#include <vector>
+
+namespace lockstep::cli {
+namespace {
+
+using harness::Failure;
+using harness::Fingerprint;
+using harness::Tally;
+
+/// Shrinks at most this many kinds of failures. The others get a repro that is not shrunk, because
+/// a broken build can fail in very many ways.
+constexpr std::size_t kinds_told = 5;
+/// Runs at most this many failures again to find out their causes, the same number of each
+/// scenario. The first failure of each kind is always among them.
+constexpr std::size_t most_examined = 1'000;
+
+/// One kind of failure of one scenario.
+struct Kind {
+    std::size_t subject = 0;
+    std::uint64_t seed = 0;  ///< the first in which this failure leads, or else the first of all
+    Fingerprint why;
+    /// How many runs failed in this way. A violation counts only the runs that were examined. Zero
+    /// if they were not counted.
+    std::uint64_t failed = 0;
+    bool leads = false;  ///< it is the harness::leading_name() of that seed's run
+};
+
+std::string name_without_cause(const Fingerprint& why) {
+    return to_string(Fingerprint{why.property, why.kind});
+}
+
+/// Returns how many failures of each scenario to examine.
+std::size_t examined_of_each(const harness::Batch& batch) {
+    const auto failing = std::count_if(batch.tallies.begin(), batch.tallies.end(),
+                                       [](const Tally& tally) { return tally.failed() > 0; });
+    return std::min(Tally::failures_kept,
+                    most_examined / std::clamp<std::size_t>(static_cast<std::size_t>(failing), 1,
+                                                            most_examined));
+}
+
+struct Kinds {
+    std::vector<Kind> all;     ///< scenario by scenario, the most frequent ones first
+    std::size_t examined = 0;  ///< failed runs
+};
+
+/// Runs failed seeds again to find out why they failed.
+Kinds kinds_of(const harness::Batch& batch, const std::vector<scenario::Scenario>& scenarios,
+               unsigned jobs) {
+    const std::size_t of_each = examined_of_each(batch);
+    std::vector<harness::FailedRun> runs;
+    std::vector<std::size_t> subjects;
+    for (std::size_t i = 0; i < scenarios.size(); ++i) {
+        for (const Failure* failure : harness::varied_failures(batch.tallies[i], of_each)) {
+            runs.push_back({&scenarios[i], failure});
+            subjects.push_back(i);
+        }
+    }
+    Progress progress("causes");
+    const auto found =
+        harness::examine(runs, jobs, [&](const harness::ExploreProgress& p) { progress.show(p); });
+    progress.finish();
+    std::vector<Kind> kinds;
+    for (std::size_t i = 0; i < runs.size(); ++i)
+        for (const Fingerprint& why : found[i]) {
+            const auto same = std::find_if(kinds.begin(), kinds.end(), [&](const Kind& kind) {
+                return kind.subject == subjects[i] && kind.why == why;
+            });
+            const Kind one{subjects[i], runs[i].failure->seed, why, 1,
+                           harness::leading_name(*runs[i].failure) == name_without_cause(why)};
+            if (same == kinds.end()) {
+                kinds.push_back(one);
+                continue;
+            }
+            ++same->failed;
+            if (one.leads && !std::exchange(same->leads, true)) same->seed = one.seed;
+        }
+    // A crash needs no second run to tell its kind, so the tally has counted all of them.
+    std::size_t examined = runs.size();
+    for (Kind& kind : kinds)
+        for (const harness::FailureKind& counted : kinds_by_name(batch.tallies[kind.subject]))
+            if (!kind.why.property && counted.names == std::vector{to_string(kind.why)})
+                examined += counted.runs - std::exchange(kind.failed, counted.runs);
+    std::stable_sort(kinds.begin(), kinds.end(), [](const Kind& a, const Kind& b) {
+        return a.subject != b.subject ? a.subject < b.subject : a.failed > b.failed;
+    });
+    return {std::move(kinds), examined};
+}
+
+/// Runs only one example of each kind again, if possible one in which the kind leads. Leaves out
+/// violations that came only after other failures, and led no run.
+Kinds examples_of(std::vector<harness::BatchKind> all, const harness::Batch& batch,
+                  const std::vector<scenario::Scenario>& scenarios, unsigned jobs) {
+    const auto leads = [](const harness::BatchKind& kind) {
+        return harness::leading_name(*kind.example) == kind.name;
+    };
+    for (std::size_t subject = 0; subject < batch.tallies.size(); ++subject)
+        for (const Failure& failure : batch.tallies[subject].failures()) {
+            const auto kind =
+                std::ranges::find(all, harness::leading_name(failure), &harness::BatchKind::name);
+            if (kind == all.end() || leads(*kind)) continue;
+            kind->subject = subject;
+            kind->example = &failure;
+        }
+    std::erase_if(all, [&](const harness::BatchKind& kind) {
+        return !kind.comes_first && !leads(kind) && !kind.name.starts_with("end/");
+    });
+    std::vector<harness::FailedRun> runs;
+    for (const harness::BatchKind& kind : all)
+        runs.push_back({&scenarios[kind.subject], kind.example});
+    const auto found = harness::examine(runs, jobs);
+    Kinds kinds{{}, runs.size()};
+    for (std::size_t i = 0; i < runs.size(); ++i)
+        for (const Fingerprint& why : found[i])
+            if (name_without_cause(why) == all[i].name)
+                kinds.all.push_back({all[i].subject, all[i].example->seed, why, 0, leads(all[i])});
+    return kinds;
+}
+
+/// Lists the kinds of failures with their causes.
+std::string list_of(const Kinds& kinds, const harness::Batch& batch) {
+    using Align = harness::Table::Align;
+    harness::Table table({Align::Left, Align::Right, Align::Right, Align::Left, Align::Left});
+    table.row({{"scenario"}, {"runs"}, {"seed"}, {"failure"}, {"cause"}});
+    for (const Kind& kind : kinds.all) {
+        const auto& [property, name, cause] = kind.why;
+        table.row({{batch.tallies[kind.subject].scenario()},
+                   {harness::grouped(kind.failed)},
+                   {fmt::format("{}", kind.seed)},
+                   {property ? std::string(properties::code_of(*property)) : name},
+                   {cause ? fmt::format("{}: {}", to_string(*cause), meaning(*cause)) : ""}});
+    }
+    std::string text =
+        table.text(harness::paint_for(STDOUT_FILENO), "  ", harness::width_for(STDOUT_FILENO));
+    const auto failed =
+        std::accumulate(batch.tallies.begin(), batch.tallies.end(), std::uint64_t{0},
+                        [](std::uint64_t sum, const Tally& tally) { return sum + tally.failed(); });
+    if (kinds.examined < failed)
+        text += fmt::format("  only {} of {} failed runs were examined\n",
+                            harness::grouped(kinds.examined), harness::grouped(failed));
+    return text;
+}
+
+std::string folder_of(const ExploreArguments& arguments) {
+    return (std::filesystem::path(arguments.out) / "repros").string();
+}
+
+void tell(const ExploreArguments& arguments, const harness::Batch& batch,
+          const scenario::Scenario& scenario, const Kind& kind, bool shrinks) {
+    const auto shrink_for = parse_wall_time("--shrink-for", arguments.shrink_for);
+    ShrinkProgress progress;
+    harness::ShrinkOptions options;
+    // A repro needs fixed values even without shrinking, so the shrinker runs in any case.
+    options.budget = shrinks && shrink_for ? shrink_for.value() : std::chrono::milliseconds(1);
+    options.stop = harness::StopSignals::caught;
+    options.on_progress = [&](const harness::ShrinkProgress& p) { progress.show(p); };
+    const Tally& tally = batch.tallies[kind.subject];
+    const bool all_examined =
+        kind.failed > 0 && (!kind.why.property || tally.failed() <= examined_of_each(batch));
+    const harness::FailureToTell failure{&scenario, batch.repeats[kind.subject],     kind.seed,
+                                         kind.why,  all_examined ? tally.runs() : 0, kind.failed};
+    auto told = harness::shrink_and_explain(failure, options);
+    progress.finish();
+    if (!arguments.no_out) {
+        const auto path =
+            harness::keep_repro(told.repro, folder_of(arguments),
+                                harness::repro_name(scenario.name, kind.why, kind.seed));
+        if (path && !shrinks)
+            fmt::print("not shrunk: {} in {}\n", to_string(kind.why),
+                       harness::printable(path.value()));
+        else if (path)
+            harness::tell_where(told.facts, path.value(), told.repro.seed);
+        else
+            fmt::print(stderr, "explore: {}: {}\n", path.error().file, path.error().message);
+    }
+    if (!shrinks) return;
+    if (told.facts.story_again.empty()) harness::tell_without_repro(failure, told);
+    fmt::print("\n{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
+                                               harness::width_for(STDOUT_FILENO)));
+}
+
+/// Returns each fingerprint once. Those to explain come first.
+std::vector<const Kind*> distinct_kinds(const std::vector<Kind>& kinds) {
+    std::vector<harness::Explainable> candidates;
+    for (const Kind& kind : kinds) candidates.push_back({kind.why, kind.leads});
+    std::vector<const Kind*> all;
+    for (const std::size_t i : harness::order_of_explaining(candidates, kinds_told))
+        all.push_back(&kinds[i]);
+    return all;
+}
+
+}  // namespace
+
+void tell_failures(const ExploreArguments& arguments, const harness::Batch& batch,
+                   const std::vector<scenario::Scenario>& scenarios) {
+    const harness::StopSignals signals;
+    const auto by_name = harness::kinds_in(batch);
+    const bool many = harness::are_many(by_name, batch);  // then they have been listed
+    const Kinds found = many ? examples_of(by_name, batch, scenarios, jobs_of(arguments.jobs))
+                             : kinds_of(batch, scenarios, jobs_of(arguments.jobs));
+    if (!many && found.all.size() > 1) fmt::print("\n{}", list_of(found, batch));
+    const std::vector<const Kind*> kinds = distinct_kinds(found.all);
+    for (std::size_t i = 0; i < kinds.size(); ++i) {
+        if (harness::StopSignals::caught()) return;
+        if (i == kinds_told)
+            fmt::print("\n{} more kinds of failures were not shrunk; use `{} shrink` for them\n",
+                       kinds.size() - kinds_told, harness::program_name());
+        if (i < kinds_told || !arguments.no_out)
+            tell(arguments, batch, scenarios[kinds[i]->subject], *kinds[i], i < kinds_told);
+    }
+}
+
+}  // namespace lockstep::cli

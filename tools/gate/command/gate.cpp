@@ -1,0 +1,326 @@
+#include "tools/gate/gate.hpp"
+
+#include "harness/catalogue.hpp"
+#include "harness/explore/stop_signals.hpp"
+#include "harness/services.hpp"
+#include "support/text/text.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/cli/progress.hpp"
+#include "tools/gate/baseline.hpp"
+#include "tools/gate/command/commands.hpp"
+#include "tools/gate/command/gate_files.hpp"
+#include "tools/gate/failure_files.hpp"
+#include "tools/gate/gate_runs.hpp"
+#include "tools/gate/gate_totals.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <ctime>
+#include <filesystem>
+#include <unistd.h>
+
+namespace lockstep::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using GateTime = std::chrono::steady_clock::time_point;
+
+/// Shrinks at most this many failures, because a broken build can have hundreds. The baseline runs
+/// up to twice as many.
+constexpr std::size_t looked_into = 8;
+/// Most scenarios of the catalogue list their faults, so each seed shows nearly the same.
+constexpr std::uint64_t catalogue_corpus = 2;
+constexpr std::uint64_t catalogue_seeds = 10;
+constexpr std::uint64_t usual_adversary_seeds = 10'000;
+constexpr const char* default_regressions = "scenarios/regressions";
+constexpr const char* default_known = "known.toml";
+
+std::string variable(const char* name) {
+    const char* value = std::getenv(name);
+    return value == nullptr ? "" : value;
+}
+
+/// Returns the current date (UTC). Nothing else in the program reads the date.
+harness::Day today() {
+    const std::time_t now = std::time(nullptr);
+    std::tm date{};
+    ::gmtime_r(&now, &date);
+    return (date.tm_year + 1900) * 10'000 + (date.tm_mon + 1) * 100 + date.tm_mday;
+}
+
+std::string base_of(const GateArguments& arguments) {
+    if (!arguments.base.empty()) return arguments.base;
+    for (const char* commit : {"GITHUB_SHA", "CI_COMMIT_SHA"})
+        if (auto value = variable(commit); !value.empty()) return value;
+    return "lockstep";
+}
+
+/// Parses "2%", "0.5%" or "0". Returns millionths.
+Result<std::uint64_t> share_of(const std::string& text) {
+    char* end = nullptr;
+    const double percent = std::strtod(text.c_str(), &end);
+    const std::string rest = end;
+    if (end == text.c_str() || (rest != "%" && text != "0") || !(percent >= 0) || percent > 100)
+        return Error{fmt::format("--twice: found '{}'; expected a share from 0% to 100%", text),
+                     {}};
+    return static_cast<std::uint64_t>(percent * 10'000 + 0.5);
+}
+
+Result<std::vector<harness::Rate>> rates_of(const GateArguments& arguments) {
+    if (arguments.rates.empty()) {
+        // The catalogue's rates are valid only for the service `raft` and for unchanged scenarios
+        // of the catalogue. They name the scenarios as the catalogue does.
+        const auto is_path = [](const std::string& name) { return !path_of(name).empty(); };
+        if (harness::default_service() != "raft" || !arguments.sets.empty() ||
+            std::any_of(arguments.scenarios.begin(), arguments.scenarios.end(), is_path))
+            return std::vector<harness::Rate>();
+        return harness::parse_rates(harness::catalogue_rates(), "the rates of the catalogue");
+    }
+    const auto text = read_file("--rates", arguments.rates);
+    if (!text) return text.error();
+    return harness::parse_rates(text.value(), arguments.rates);
+}
+
+std::uint64_t number_or(const std::string& given, std::uint64_t otherwise) {
+    return given.empty() ? otherwise : std::strtoull(given.c_str(), nullptr, 10);
+}
+
+/// False if the user has chosen the number of seeds. The gate then adds no random search by itself.
+bool has_usual_seeds(const GateArguments& arguments) {
+    return !arguments.seeds_given && arguments.seeds == GateArguments().seeds;
+}
+
+std::vector<std::string> names_of(const GateArguments& arguments, bool whole_catalogue) {
+    std::vector<std::string> names = or_catalogue(arguments.scenarios);
+    if (whole_catalogue &&
+        number_or(arguments.adversary_seeds, has_usual_seeds(arguments) ? 1 : 0) > 0)
+        for (const harness::CatalogueFile& file : harness::embedded_files("adversaries"))
+            names.emplace_back(file.name);
+    return names;
+}
+
+void choose_seeds(const GateArguments& arguments, harness::GatePlan& plan) {
+    const bool usual = has_usual_seeds(arguments);
+    const bool few = usual && arguments.scenarios.empty();
+    const bool usual_corpus = !arguments.corpus_given && arguments.corpus == GateArguments().corpus;
+    plan.corpus = few && usual_corpus ? catalogue_corpus : arguments.corpus;
+    plan.seeds =
+        few ? std::clamp(number_or(arguments.min_seeds, 0), catalogue_seeds, arguments.seeds)
+            : arguments.seeds;
+    plan.min_seeds = number_or(arguments.min_seeds, (plan.seeds + 9) / 10);
+    plan.swarm_seeds = number_or(arguments.swarm_seeds, usual ? usual_swarm_seeds(plan) : 0);
+    plan.adversary_seeds = number_or(arguments.adversary_seeds, usual ? usual_adversary_seeds : 0);
+    plan.min_random_runs =
+        number_or(arguments.min_random_runs, usual ? usual_random_runs(plan) : 0);
+}
+
+Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
+    harness::GatePlan plan;
+    plan.whole_catalogue = arguments.scenarios.empty() && arguments.sets.empty() &&
+                           harness::default_service() == "raft";
+    const std::vector<std::string> names = names_of(arguments, plan.whole_catalogue);
+    auto scenarios =
+        load_scenarios({plan.whole_catalogue ? names : arguments.scenarios, arguments.sets,
+                        arguments.scenarios_from, arguments.sets_from});
+    if (!scenarios) return scenarios.error();
+    plan.scenarios = std::move(scenarios).value();
+    for (const auto& name : names)
+        plan.repeats.push_back({name, arguments.sets, arguments.reproduce_without_config});
+    plan.base = base_of(arguments);
+    choose_seeds(arguments, plan);
+    if (plan.min_seeds > plan.seeds)
+        return Error{fmt::format("--min-seeds: found {}; expected at most {}, as --seeds",
+                                 plan.min_seeds, plan.seeds),
+                     {}};
+    for (const std::uint64_t seeds :
+         {plan.corpus, plan.seeds, plan.swarm_seeds, plan.adversary_seeds})
+        if (seeds > 0)
+            if (const auto fits = check_seeds(1, seeds); !fits) return fits.error();
+    if (plan.corpus + plan.seeds == 0)
+        return Error{"--seeds, --corpus: both are 0; expected at least one seed", {}};
+    const auto budget = parse_wall_time("--budget", arguments.budget);
+    if (!budget) return budget.error();
+    plan.budget = budget.value();
+    const auto share = share_of(arguments.twice);
+    if (!share) return share.error();
+    plan.twice_ppm = share.value();
+    plan.jobs = jobs_of(arguments.jobs);
+    plan.pr = arguments.pr;
+    return plan;
+}
+
+/// Everything that is read before the first run starts.
+struct Inputs {
+    harness::GatePlan plan;
+    std::vector<harness::Rate> rates;
+    std::vector<harness::KnownFailure> known;
+    std::vector<harness::RegressionFile> regressions;
+    std::string regressions_note;
+    std::chrono::milliseconds shrink_for{0};
+};
+
+Result<Inputs> read_inputs(const GateArguments& arguments) {
+    Inputs in;
+    auto plan = plan_of(arguments);
+    if (!plan) return plan.error();
+    in.plan = std::move(plan).value();
+    auto rates = rates_of(arguments);
+    if (!rates) return rates.error();
+    in.rates = std::move(rates).value();
+    std::error_code code;
+    const std::string known_file = arguments.known.empty() && fs::exists(default_known, code)
+                                       ? default_known
+                                       : arguments.known;
+    if (!known_file.empty()) {
+        auto known = harness::load_known(known_file);
+        if (!known) return known.error();
+        in.known = std::move(known).value();
+    }
+    in.plan.every_failure_blocks =
+        in.known.empty() && (!arguments.pr || arguments.baseline.empty());
+    in.plan.causes_decide = std::ranges::any_of(in.known, [](const harness::KnownFailure& known) {
+        return known.fingerprint.cause.has_value();
+    });
+    const bool there = fs::is_directory(default_regressions, code);
+    const std::string folder =
+        arguments.regressions.empty() && there ? default_regressions : arguments.regressions;
+    in.regressions_note = folder.empty() ? fmt::format("none: there is no {}", default_regressions)
+                                         : fmt::format("none in {}", folder);
+    if (!folder.empty()) {
+        auto files = harness::load_regressions(folder);
+        if (!files) return files.error();
+        in.regressions = std::move(files).value();
+    }
+    const auto shrink_for = parse_wall_time("--shrink-for", arguments.shrink_for);
+    if (!shrink_for) return shrink_for.error();
+    in.shrink_for = shrink_for.value();
+    if (!arguments.baseline.empty() && (::access(arguments.baseline.c_str(), X_OK) != 0 ||
+                                        fs::is_directory(arguments.baseline, code)))
+        return Error{"--baseline: expected a program that can be executed", arguments.baseline};
+    return in;
+}
+
+/// Prints what the gate does with a failure after all runs have finished.
+void say(const std::string& what, const std::string& scenario,
+         const harness::GateFailure& failure) {
+    fmt::print(stderr, "gate: {} {} seed {} ({})\n", what, harness::printable(scenario),
+               failure.seed, to_string(failure.why));
+}
+
+bool out_of_budget(const harness::GatePlan& plan, GateTime begin) {
+    return plan.budget.count() > 0 && std::chrono::steady_clock::now() >= begin + plan.budget;
+}
+
+/// Shortens a time limit to what is left of the budget. Zero means "no limit".
+std::chrono::milliseconds within_budget(std::chrono::milliseconds limit,
+                                        const harness::GatePlan& plan, GateTime begin) {
+    const auto left = harness::time_left(plan, begin);
+    return left.count() == 0 || limit.count() == 0 ? limit + left : std::min(limit, left);
+}
+
+void ask_baseline(const GateArguments& arguments, const harness::GatePlan& plan, GateTime begin,
+                  harness::GateReport& report) {
+    if (arguments.baseline.empty()) return;
+    // Ask about each distinct failure first, so that a frequent one cannot use up the questions.
+    std::vector<std::pair<std::size_t, harness::GateFailure*>> turns;
+    for (auto& failure : report.failures) {
+        const auto same = [&](const auto& turn) { return turn.second->why == failure.why; };
+        turns.emplace_back(static_cast<std::size_t>(std::ranges::count_if(turns, same)), &failure);
+    }
+    std::ranges::stable_sort(turns, {}, [](const auto& turn) { return turn.first; });
+    std::size_t asked = 0;
+    for (const auto& turn : turns) {
+        harness::GateFailure& failure = *turn.second;
+        if (asked++ == 2 * looked_into || harness::StopSignals::caught()) break;
+        if (out_of_budget(plan, begin)) {
+            failure.baseline = {harness::BaselineAnswer::Verdict::CouldNotTell,
+                                "no time was left; increase --budget"};
+            continue;
+        }
+        const auto& scenario = plan.scenarios[failure.subject];
+        harness::BaselineQuestion question;
+        question.program = arguments.baseline;
+        question.name = plan.repeats[failure.subject].scenario;
+        question.file = harness::write_scenario(scenario, arguments.out);
+        question.seed = failure.seed;
+        question.why = failure.why;
+        question.also = failure.also;
+        question.patience = within_budget(question.patience, plan, begin);
+        say("running the baseline with", question.name, failure);
+        failure.baseline = harness::ask_baseline(question);
+    }
+}
+
+void write_repros(const GateArguments& arguments, const Inputs& in, GateTime begin,
+                  harness::GateReport& report) {
+    harness::ReproOptions options;
+    options.directory = arguments.out;
+    options.stop = harness::StopSignals::caught;
+    options.version = version_number();
+    std::size_t written = 0;
+    for (const harness::DistinctFailure& distinct : harness::distinct_failures(report)) {
+        harness::GateFailure& failure = report.failures[distinct.shown];
+        if (!blocks(failure.standing) || harness::StopSignals::caught()) continue;
+        // Each failure gets a repro, if need be without shrinking.
+        options.shrink =
+            !arguments.no_shrink && written++ < looked_into && !out_of_budget(in.plan, begin);
+        options.shrink_for = within_budget(in.shrink_for, in.plan, begin);
+        const auto& name = in.plan.repeats[failure.subject].scenario;
+        say(options.shrink ? "shrinking" : "explaining", name, failure);
+        harness::write_failure(in.plan.scenarios[failure.subject], name, options, failure);
+        for (harness::GateFailure& other : report.failures)
+            if (other.why == failure.why && blocks(other.standing)) other.repro = failure.repro;
+    }
+}
+
+}  // namespace
+
+ExitCode gate(const GateArguments& arguments) {
+    const auto begin = std::chrono::steady_clock::now();
+    auto read = read_inputs(arguments);
+    if (!read) return bad_input(read.error());
+    const Inputs& in = read.value();
+    auto files = GateFiles::open(arguments);
+    if (!files) return bad_input(files.error());
+    const harness::StopSignals signals;
+    fmt::print(stderr, "gate: base '{}', fresh seeds from {}\n", harness::printable(in.plan.base),
+               harness::seed_of(in.plan.base));
+    if (!in.regressions.empty())
+        fmt::print(stderr, "gate: replaying the regressions ({})\n", in.regressions.size());
+    auto regressions = harness::replay_regressions(in.regressions);
+
+    Progress progress("gate");
+    const auto show = [&](const std::string& stage, const harness::ExploreProgress& p) {
+        // The stages that run new seeds share one count.
+        const bool has_own_count = stage == "second runs" || stage == "causes";
+        progress.enter(has_own_count ? stage : "running " + stage + "; in total");
+        progress.show(p);
+    };
+    auto ran = harness::run_corpus_and_fresh(in.plan, begin, show);
+    progress.finish();
+    if (!ran) return bad_input(ran.error());
+    harness::GateReport& report = ran.value();
+    report.regressions = std::move(regressions);
+    report.regressions_note = in.regressions_note;
+    report.interrupted = report.interrupted || harness::StopSignals::caught();
+    // Remove expired entries. Otherwise an expired failure could be hidden behind a known one in
+    // the same run.
+    auto known_still = in.known;
+    std::erase_if(known_still,
+                  [](const harness::KnownFailure& known) { return known.expires < today(); });
+    harness::find_reasons(in.plan, known_still, report, show);
+    progress.finish();
+    ask_baseline(arguments, in.plan, begin, report);
+    harness::set_standings(report, in.known, today());
+    report.minimums = harness::minimums(report.all, in.rates);
+    write_repros(arguments, in, begin, report);
+    report.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(
+        std::chrono::steady_clock::now() - begin);
+    return files.value().write(report);
+}
+
+}  // namespace lockstep::cli

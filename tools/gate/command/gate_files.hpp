@@ -1,0 +1,31 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "tools/cli/output.hpp"
+#include "tools/gate/command/commands.hpp"
+#include "tools/gate/gate.hpp"
+
+#include <string>
+#include <vector>
+
+namespace lockstep::cli {
+
+/// Writes the gate's results to standard output and to the files that options name. In GitHub
+/// Actions, also writes annotations and the summary of the job.
+class GateFiles {
+public:
+    static Result<GateFiles> open(const GateArguments& arguments);
+    /// Returns the exit code for the report. If a file could not be written, success becomes
+    /// `Undecided`.
+    ExitCode write(const harness::GateReport& report);
+
+private:
+    GateFiles() = default;
+    bool says_on_stdout() const;
+
+    OutputFile json_;
+    OutputFile junit_;
+    OutputFile summary_;
+};
+
+}  // namespace lockstep::cli

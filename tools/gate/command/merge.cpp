@@ -1,0 +1,30 @@
+#include "tools/gate/merge.hpp"
+
+#include "support/text/text.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/gate/command/batch_files.hpp"
+#include "tools/gate/command/commands.hpp"
+
+#include <fmt/core.h>
+
+#include <cstdio>
+
+namespace lockstep::cli {
+
+ExitCode merge(const MergeArguments& arguments) {
+    const auto merged = harness::merge(arguments.directories, {arguments.partial, arguments.out});
+    if (!merged) return bad_input(merged.error());
+    // Open the output files only after a successful merge. A failed merge then changes no existing
+    // files.
+    auto files = BatchFiles::open(arguments.json, arguments.junit, arguments.rates);
+    if (!files) return bad_input(files.error());
+    const harness::Batch& batch = merged.value().batch;
+    if (merged.value().missing > 0)
+        fmt::print(stderr, "merge: {} of {} runs are missing, so their results are unknown\n",
+                   harness::grouped(merged.value().missing),
+                   harness::grouped(batch.exploration.total));
+    return files.value().write(batch, merged.value().identity.build, arguments.verbose,
+                               merged.value().identity.plan_epoch);
+}
+
+}  // namespace lockstep::cli

@@ -1,0 +1,242 @@
+#include "tools/cli/command_line.hpp"
+#include "tools/cli/option_checks.hpp"
+#include "tools/gate/command/commands.hpp"
+
+#include <string>
+
+namespace lockstep::cli {
+namespace {
+
+void add_gate_files(CLI::App* command, GateArguments& arguments) {
+    const auto file = [&](const char* name, std::string& value, const char* help) {
+        command->add_option(name, value, help)->type_name("FILE");
+    };
+    file("--known", arguments.known, "Known failures to let pass (default known.toml)");
+    file("--baseline", arguments.baseline, "Another build, to see whether it fails, too");
+    file("--rates", arguments.rates, "Rates of a healthy build (default: the catalogue's)");
+    file("--junit", arguments.junit, "Writes a JUnit report; - for stdout");
+    file("--json", arguments.json, "Writes the results as JSON; - for stdout");
+    file("--summary", arguments.summary, "Writes a summary in Markdown; - for stdout");
+    command
+        ->add_option("--regressions", arguments.regressions,
+                     "Folder of repros (default scenarios/regressions)")
+        ->type_name("DIR");
+    command
+        ->add_option("--out", arguments.out,
+                     "Folder for repros of failures (default .lockstep/gate)")
+        ->type_name("DIR")
+        ->check(directory());
+}
+
+}  // namespace
+
+void add_explore(CommandLine& line) {
+    auto& arguments = line.add("explore", "Runs many seeds and explains what failed", explore);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.origins = {{"--set", &arguments.sets_from}, {"scenarios", &arguments.scenarios_from}};
+    added.completions = {.scenarios = true, .files = "!*.toml"};
+    // The settings file cannot change an option that counts as given. So --out on the command line
+    // wins over `no-out` in that file.
+    command->final_callback([command] {
+        if (command->count("--out") > 0) command->get_option("--no-out")->add_result("false");
+    });
+    added.prepare = [&line, &arguments] {
+        arguments.reproduce_without_config = line.repeats_need_no_config(&arguments.sets);
+    };
+    command->add_option("scenarios", arguments.scenarios,
+                        "Names or paths of .toml files (default: the catalogue)");
+    command
+        ->add_option("--seeds", arguments.seeds, "Number of seeds of each scenario (default 1000)")
+        ->type_name("N")
+        ->check(whole_number());
+    command->add_option("--first-seed", arguments.first_seed, "First seed (default 1)")
+        ->type_name("N")
+        ->check(whole_number());
+    add_jobs(command, arguments.jobs);
+    command->add_flag("--fail-fast", arguments.fail_fast, "Ends at the first failure");
+    command
+        ->add_option("--budget", arguments.budget,
+                     "Starts no new runs after this time: 90s, 5m, 2h")
+        ->type_name("SPAN")
+        ->check(wall_time());
+    command
+        ->add_option("--watchdog", arguments.watchdog,
+                     "Stops a run that takes longer (default 10m)")
+        ->type_name("SPAN")
+        ->check(wall_time());
+    command->add_option("--out", arguments.out, "Folder for results (default .lockstep)")
+        ->type_name("DIR")
+        ->check(directory());
+    command->add_flag("--no-out", arguments.no_out, "Stores no results");
+    command->add_flag("-v,--verbose", arguments.verbose,
+                      "Tables of all scenarios, faults, marks and properties");
+    command->add_flag("--no-shrink", arguments.no_shrink, "Does not shrink or explain failures");
+    command
+        ->add_option("--shrink-for", arguments.shrink_for,
+                     "Time to shrink each kind of failure (default 30s)")
+        ->type_name("SPAN")
+        ->check(wall_time());
+    command->add_option("--shard", arguments.shard, "Runs only one part of the seeds: 2/4")
+        ->type_name("i/n");
+    command->add_option("--json", arguments.json, "Writes the results as JSON; - for stdout")
+        ->type_name("FILE");
+    command->add_option("--junit", arguments.junit, "Writes a JUnit report; - for stdout")
+        ->type_name("FILE");
+    command
+        ->add_option("--rates", arguments.rates,
+                     "Writes how often marks and faults occur, for `gate`")
+        ->type_name("FILE");
+    add_sets(command, arguments.sets);
+    command->footer(
+        "Prints each failing seed with its evidence and the command that reproduces it.\n"
+        "Then shrinks one failure of each kind and explains it. After Ctrl-C or kill -9,\n"
+        "the same command continues where it stopped. In array jobs of Slurm, Kubernetes\n"
+        "or GitLab, each task runs its part of the seeds, and `lockstep merge` combines\n"
+        "the results.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep explore\n"
+        "  lockstep explore chaos --seeds 50000 --budget 10m\n"
+        "  lockstep explore chaos storm --seeds 50000 --fail-fast\n"
+        "  lockstep explore chaos torn-log --first-seed 100001 --seeds 2000 --jobs 2\n"
+        "  lockstep explore --seeds 50000 --shard 2/4 --out results");
+}
+
+void add_merge(CommandLine& line) {
+    auto& arguments = line.add("merge", "Combines the results of several machines", merge);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.has_settings = false;
+    added.completions = {.files = "*"};
+    command
+        ->add_option("directories", arguments.directories,
+                     "Results of shards, or folders that contain them")
+        ->type_name("DIR")
+        ->required();
+    command->add_option("--out", arguments.out, "Folder for the merged results")
+        ->type_name("DIR")
+        ->check(directory());
+    command->add_option("--json", arguments.json, "Writes the results as JSON; - for stdout")
+        ->type_name("FILE");
+    command->add_option("--junit", arguments.junit, "Writes a JUnit report; - for stdout")
+        ->type_name("FILE");
+    command
+        ->add_option("--rates", arguments.rates,
+                     "Writes how often marks and faults occur, for `gate`")
+        ->type_name("FILE");
+    command->add_flag("--partial", arguments.partial, "Accepts missing runs");
+    command->add_flag("-v,--verbose", arguments.verbose,
+                      "Prints all tables, like `explore --verbose`");
+    command->footer(
+        "Prints the same results as one machine that runs all seeds. Refuses parts of\n"
+        "different explorations, parts that are given twice, and missing or unfinished\n"
+        "parts.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep merge results\n"
+        "  lockstep merge live-1.json live-2.json   # shards of `live --seeds`\n"
+        "  lockstep merge results/shard-*-of-4 --json merged.json --out merged");
+}
+
+void add_gate(CommandLine& line) {
+    auto& arguments = line.add("gate", "Decides in CI whether a change may pass", gate);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.origins = {{"--set", &arguments.sets_from}, {"scenarios", &arguments.scenarios_from}};
+    added.completions = {.scenarios = true, .files = "!*.toml"};
+    added.prepare = [&line, &arguments] {
+        arguments.reproduce_without_config = line.repeats_need_no_config(&arguments.sets);
+    };
+    command->add_option("scenarios", arguments.scenarios,
+                        "Names or paths of .toml files (default: the catalogue)");
+    command->add_flag("--pr", arguments.pr, "Lets failures pass if the baseline has them, too");
+    command->add_option("--base", arguments.base, "Determines the new seeds (default: the commit)")
+        ->type_name("TEXT");
+    const auto number = [&](const char* name, auto& value, const char* help) {
+        return command->add_option(name, value, help)->type_name("N")->check(whole_number());
+    };
+    number("--seeds", arguments.seeds, "New seeds of each scenario (default 50; catalogue: 10)")
+        ->each([&arguments](const std::string&) { arguments.seeds_given = true; });
+    number("--swarm-seeds", arguments.swarm_seeds,
+           "More for random faults (up to 5000; with --seeds, 0)");
+    number("--adversary-seeds", arguments.adversary_seeds,
+           "More for the adversary (default 10000; with --seeds, 0)");
+    number("--corpus", arguments.corpus, "Fixed seeds of each scenario (default 20; catalogue: 2)")
+        ->each([&arguments](const std::string&) { arguments.corpus_given = true; });
+    number("--min-seeds", arguments.min_seeds,
+           "New seeds that must finish in time (default: a tenth)");
+    number("--min-random-runs", arguments.min_random_runs,
+           "Random runs that must finish (up to 1000; with --seeds, 0)");
+    add_jobs(command, arguments.jobs);
+    const auto span = [&](const char* name, std::string& value, const char* help) {
+        command->add_option(name, value, help)->type_name("SPAN")->check(wall_time());
+    };
+    span("--budget", arguments.budget, "Time for all runs (default 5m)");
+    span("--shrink-for", arguments.shrink_for, "Time to shrink a failure (default 30s)");
+    command->add_flag("--no-shrink", arguments.no_shrink, "Writes repros without shrinking them");
+    command
+        ->add_option("--twice", arguments.twice, "Share of runs to repeat and compare (default 2%)")
+        ->type_name("SHARE");
+    add_sets(command, arguments.sets);
+    add_gate_files(command, arguments);
+    command->footer(
+        "docs/ci.md has workflows. Exit codes: 0 passed, 1 a failure blocks the change,\n"
+        "2 bad input, 3 undecided because too few runs finished, 4 inconclusive.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep gate\n"
+        "  lockstep gate --base \"$(git rev-parse HEAD)\" --junit gate.xml\n"
+        "  lockstep gate --pr --baseline main/lockstep --budget 10m");
+}
+
+void add_confirm(CommandLine& line) {
+    auto& arguments =
+        line.add("confirm", "Counts how often a repro fails with other seeds", confirm);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.own_keys = {"set"};  // a repro has the settings with which it was found
+    added.completions = {.files = "!*.toml"};
+    command->add_option("repro", arguments.repro, "A repro, as `gate` and `shrink` write it")
+        ->type_name("FILE")
+        ->required();
+    command->add_option("--seeds", arguments.seeds, "Number of seeds (default 1000)")
+        ->type_name("N")
+        ->check(whole_number());
+    add_jobs(command, arguments.jobs);
+    add_sets(command, arguments.sets);
+    command->footer(
+        "Prints whether the repro still fails, how many other seeds fail, and an upper\n"
+        "limit for the failure rate (95% confidence). Use it after a fix: no failure in n\n"
+        "runs means a rate below 3/n. Runs in which a fault hit nobody do not count.\n"
+        "Exit codes: 0 no failure, 1 a failure, 3 undecided.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep confirm scenarios/regressions/lost-update.toml --seeds 10000\n"
+        "  lockstep confirm mine.toml --set resource.fencing=fenced");
+}
+
+void add_accept(CommandLine& line) {
+    auto& arguments = line.add("accept", "Keeps a repro as a regression", accept);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.completions = {.files = "!*.toml"};
+    command->add_option("repro", arguments.file, "A file that `shrink` or `explore` wrote")
+        ->required();
+    command->add_option("--to", arguments.to, "Folder (default scenarios/regressions)")
+        ->type_name("DIR");
+    command->add_option("--name", arguments.name, "Name of the new file (default: the same)")
+        ->type_name("NAME");
+    command
+        ->add_option("--story", arguments.story,
+                     "What the regression is about (default: the explanation)")
+        ->type_name("TEXT");
+    command->footer(
+        "Runs the repro first, and refuses it if a fault no longer hits anybody. Does not\n"
+        "overwrite files.\n"
+        "\n"
+        "Example:\n"
+        "  lockstep accept .lockstep/repros/chaos-LOCK-3-4711.toml --name early-expiry");
+}
+
+}  // namespace lockstep::cli

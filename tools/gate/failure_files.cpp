@@ -1,0 +1,208 @@
+#include "tools/gate/failure_files.hpp"
+
+#include "core/base/codec.hpp"
+#include "harness/explore/determinism.hpp"
+#include "harness/explore/explore.hpp"
+#include "harness/explore/isolated.hpp"
+#include "harness/explore/stop_signals.hpp"
+#include "harness/services.hpp"
+#include "scenarios/scenario_toml.hpp"
+#include "support/text/paths.hpp"
+#include "tools/repro/shrink/shrunk_failure.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <span>
+#include <system_error>
+
+namespace lockstep::harness {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool write_file(const fs::path& path, const std::string& text) {
+    std::error_code code;
+    fs::create_directories(path.parent_path(), code);
+    std::ofstream out(path, std::ios::binary);
+    out << text;
+    out.flush();
+    return out.good();
+}
+
+GateRegression regression_of(const RegressionFile& file) {
+    GateRegression one;
+    one.file = file.path;
+    one.scenario = file.repro.scenario.name;
+    one.was = file.repro.fingerprint;
+    one.again = fmt::format("{} replay {}", shell_word(program_name()), shell_path(file.path));
+    return one;
+}
+
+void record_replay(const Repro& repro, const Replay& replayed, GateRegression& one) {
+    using Result = GateRegression::Result;
+    const bool intended = is_intended(repro);
+    one.found = replayed.found;
+    one.missed = replayed.missed;
+    switch (replayed.result) {
+        case Replay::Result::FailsAgain:
+            one.result = intended ? Result::Held : Result::Fails;
+            break;
+        case Replay::Result::FailsOtherwise:
+            one.result = Result::FailsOtherwise;
+            break;
+        case Replay::Result::Held:
+            one.result = intended ? Result::NoLongerExercises : Result::Held;
+            if (intended)
+                one.missed.push_back(fmt::format("the expected failure {}", to_string(one.was)));
+            break;
+        case Replay::Result::NoLongerExercises:
+            one.result = Result::NoLongerExercises;
+            break;
+    }
+    // A failure that came back is more important than a different digest.
+    if (replayed.untrustworthy && !failed(one)) one.result = Result::Untrustworthy;
+    for (const auto& why : replayed.found)
+        if (const auto* violation = violation_of(replayed.outcome, why); one.evidence.empty())
+            one.evidence = violation != nullptr ? violation->evidence : replayed.outcome.end_detail;
+}
+
+/// A worker returns its findings as bytes in the outcome's `end_detail`.
+std::string encode_findings(const GateRegression& one) {
+    Writer out;
+    out.u8(static_cast<std::uint8_t>(one.result));
+    out.text(one.evidence);
+    out.varint(one.found.size());
+    for (const Fingerprint& why : one.found) out.text(to_string(why));
+    for (const std::string& label : one.missed) out.text(label);
+    return {reinterpret_cast<const char*>(out.bytes().data()), out.size()};
+}
+
+void decode_findings(const std::string& bytes, GateRegression& one) {
+    Reader in(std::as_bytes(std::span(bytes)));
+    one.result = static_cast<GateRegression::Result>(in.u8());
+    one.evidence = in.text();
+    for (auto n = in.count(); n > 0; --n) {
+        const std::string text = in.text();
+        one.found.push_back(parse_fingerprint(text).value_or(Fingerprint{std::nullopt, text}));
+    }
+    while (in.left() > 0 && !in.failed()) one.missed.push_back(in.text());
+}
+
+/// Returns std::nullopt if the job hung or was interrupted.
+std::optional<Outcome> in_fresh_process(const std::function<Outcome()>& job) {
+    std::optional<Outcome> result;
+    if (StopSignals::caught()) return result;
+    ExplorePlan plan;
+    plan.seeds = 1;
+    explore(
+        plan, [&](std::size_t, std::uint64_t) { return job(); },
+        [&](std::size_t, const Outcome& outcome) { result = outcome; }, {});
+    return result;
+}
+
+/// Tested code never runs in this process. It could damage the memory that all workers inherit.
+GateRegression replay_regression(const RegressionFile& file) {
+    GateRegression one = regression_of(file);
+    const auto first = in_fresh_process([&] {
+        const Replay replayed = replay_any_seed(file.repro);
+        GateRegression findings = one;
+        record_replay(file.repro, replayed, findings);
+        Outcome outcome;
+        outcome.digest = replayed.outcome.digest;
+        outcome.measured = {replayed.outcome.seed == file.repro.seed ? 0 : 1};
+        outcome.end_detail = encode_findings(findings);
+        return outcome;
+    });
+    if (first && first->end == End::Crashed) {
+        one.found = fingerprints(*first);
+        one.evidence = first->end_detail;
+        one.result = covers(one.was, one.found.front()) ? GateRegression::Result::Fails
+                                                        : GateRegression::Result::FailsOtherwise;
+        return one;
+    }
+    if (first) decode_findings(first->end_detail, one);
+    if (failed(one)) return one;
+    const auto second = !first ? std::nullopt : in_fresh_process([&] {
+        const HeapNoise noise(file.repro.seed);
+        // Search a second time only if the first result came from another seed.
+        return (first->measured.front() != 0 ? replay_any_seed(file.repro) : replay(file.repro))
+            .outcome;
+    });
+    if (!second) {
+        one.result = GateRegression::Result::NoLongerExercises;
+        one.missed = {StopSignals::caught() ? "a result (interrupted)" : "a result (timed out)"};
+    } else if (second->digest != first->digest) {
+        one.result = GateRegression::Result::Untrustworthy;
+    }
+    return one;
+}
+
+}  // namespace
+
+Result<std::vector<RegressionFile>> load_regressions(const std::string& directory) {
+    std::error_code code;
+    std::vector<std::string> paths;
+    for (const auto& entry : fs::directory_iterator(directory, code))
+        if (entry.path().extension() == ".toml") paths.push_back(entry.path().string());
+    if (code)
+        return Error{fmt::format("cannot read this folder of regressions: {}", code.message()),
+                     directory};
+    std::sort(paths.begin(), paths.end());
+    std::vector<RegressionFile> files;
+    for (const auto& path : paths) {
+        auto repro = load_repro(path);
+        if (!repro) return repro.error();
+        files.push_back({path, std::move(repro).value()});
+    }
+    return files;
+}
+
+std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files) {
+    std::vector<GateRegression> all;
+    all.reserve(files.size());
+    const StopSignals signals;
+    for (const auto& file : files) all.push_back(replay_regression(file));
+    return all;
+}
+
+void write_failure(const scenario::Scenario& scenario, const std::string& name,
+                   const ReproOptions& options, GateFailure& failure) {
+    ShrinkOptions shrinking;
+    // A repro needs fixed values even without shrinking. So run the shrinker with the smallest
+    // budget.
+    shrinking.budget = options.shrink ? options.shrink_for : std::chrono::milliseconds(1);
+    shrinking.stop = options.stop;
+    const FailureToTell original{&scenario,   {name, {}},      failure.seed,
+                                 failure.why, failure.of_runs, failure.runs};
+    auto told = shrink_and_explain(original, shrinking);
+    told.facts.scenario = name;
+    if (!options.shrink) {
+        told.facts.reduction.clear();
+        told.facts.story_of =
+            fmt::format("of the repro's run (seed {}), not of the original", told.repro.seed);
+    }
+    if (!failure.again.empty()) told.facts.again = failure.again;
+    const auto kept =
+        keep_repro(told.repro, options.directory, repro_name(name, failure.why, failure.seed));
+    if (kept) {
+        failure.repro = kept.value();
+        tell_where(told.facts, kept.value(), told.repro.seed);
+    } else {
+        failure.trouble = fmt::format("{}: {}", kept.error().file, kept.error().message);
+        told.shrunk.minimal = false;  // `original` lacks the settings that `shrink` would need
+        tell_without_repro(original, told);
+    }
+    failure.report = failure_report(told.facts);
+}
+
+std::string write_scenario(const scenario::Scenario& scenario, const std::string& directory) {
+    const fs::path path =
+        fs::path(directory) / "baseline" / (fs::path(scenario.name).stem().string() + ".toml");
+    return write_file(path, scenario::to_toml(scenario)) ? path.string() : "";
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "scenarios/scenario.hpp"
+#include "tools/gate/gate.hpp"
+#include "tools/repro/repro.hpp"
+
+#include <chrono>
+#include <functional>
+#include <string>
+#include <vector>
+
+/// Replays and writes the files that describe failures (repros).
+namespace lockstep::harness {
+
+struct RegressionFile {
+    std::string path;
+    Repro repro;
+};
+/// Loads the repros in a folder, ordered by name. Fails at the first file that is not a repro.
+Result<std::vector<RegressionFile>> load_regressions(const std::string& directory);
+/// Replays the repros. Each one runs in a process of its own, so that a crash affects no other run.
+std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files);
+
+struct ReproOptions {
+    std::string directory;
+    bool shrink = true;
+    std::chrono::milliseconds shrink_for{30'000};
+    std::function<bool()> stop = nullptr;
+    std::string version;  ///< the version of this program
+};
+/// Shrinks and explains the failure, and writes its repro. Stores the path or the error in
+/// `failure`.
+void write_failure(const scenario::Scenario& scenario, const std::string& name,
+                   const ReproOptions& options, GateFailure& failure);
+
+/// Writes the unchanged scenario to a file in the folder, so that another program can read it.
+/// Returns the file's name, or "" if the file could not be written.
+std::string write_scenario(const scenario::Scenario& scenario, const std::string& directory);
+
+}  // namespace lockstep::harness

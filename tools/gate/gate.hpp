@@ -1,0 +1,182 @@
+#pragma once
+
+#include "harness/report/batch.hpp"
+#include "tools/gate/known.hpp"
+#include "tools/gate/minimums.hpp"
+#include "tools/repro/fingerprint.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+/// The results of the CI gate, and what they mean for a change. gate_runs.hpp makes the runs.
+namespace lockstep::harness {
+
+/// Where a failure was found. The seeds of the corpus are the same for every change. Fresh seeds
+/// are new for each change.
+enum class GateStage : std::uint8_t { Corpus, Fresh };
+std::string_view to_string(GateStage stage);
+
+enum class Standing : std::uint8_t {
+    Blocks,
+    PreExisting,  ///< the baseline fails, too
+    Known,        ///< known.toml permits the failure
+    Expired,      ///< the permission in known.toml has expired: the failure blocks
+};
+/// "blocks", "pre-existing", "known", "known, but expired"
+std::string_view to_string(Standing standing);
+inline bool blocks(Standing standing) {
+    return standing == Standing::Blocks || standing == Standing::Expired;
+}
+
+/// The result of running a failing seed with another build of the program.
+struct BaselineAnswer {
+    enum class Verdict : std::uint8_t { NotAsked, Held, FailsToo, FailsOtherwise, CouldNotTell };
+    Verdict verdict = Verdict::NotAsked;
+    std::string detail;  ///< what else the baseline violates, or why there is no answer
+};
+std::string baseline_words(const BaselineAnswer& answer);
+struct GateFailure;
+/// "LIN-1, LOCK-2"
+std::string also_text(const GateFailure& failure);
+
+/// Runs that failed for the same reason.
+struct GateFailure {
+    GateStage stage = GateStage::Corpus;
+    std::size_t subject = 0;
+    std::uint64_t seed = 0;  ///< the first failing seed
+    std::uint64_t runs = 1;
+    std::uint64_t of_runs = 0;  ///< all runs of that scenario in that stage
+    Fingerprint why;
+    /// Other properties that these runs violated. Leaves out expected and known violations.
+    /// The listed violations have no GateFailure of their own.
+    std::vector<properties::PropertyId> also;
+    std::int64_t at_ns = 0;
+    std::string evidence;
+    Standing standing = Standing::Blocks;
+    std::string known;  ///< link, owner and expiry date from known.toml, if it lists the failure
+    BaselineAnswer baseline;
+    std::string again;    ///< the command that reproduces the failure
+    std::string repro;    ///< the path of the repro, if one was written
+    std::string report;   ///< the failure report, if there is one
+    std::string trouble;  ///< why no repro was written
+    /// An entry of known.toml for the same property that matches no failure: perhaps a mistyped
+    /// one.
+    std::string unmatched_known = {};
+};
+
+/// The result of replaying a repro from the regressions folder.
+struct GateRegression {
+    enum class Result : std::uint8_t {
+        Held,
+        Fails,
+        FailsOtherwise,
+        NoLongerExercises,
+        Untrustworthy
+    };
+    std::string file;
+    std::string scenario;
+    Result result = Result::Held;
+    Fingerprint was;
+    std::vector<Fingerprint> found;
+    std::vector<std::string> missed;  ///< faults that missed their targets
+    std::string evidence;
+    Standing standing = Standing::Blocks;
+    std::string known;
+    std::string again;
+};
+std::string_view to_string(GateRegression::Result result);
+bool failed(const GateRegression& regression);
+
+/// A run whose second execution had a different digest.
+struct Differing {
+    std::size_t subject = 0;
+    std::uint64_t seed = 0;
+    std::uint64_t first = 0;
+    std::uint64_t second = 0;
+};
+
+/// The processor time that the runs of one service took.
+struct ServiceTime {
+    std::string service;
+    std::chrono::microseconds time{0};
+};
+
+/// The runs with new random faults: those of all swarms, or of one scenario of the adversary.
+struct RandomSearch {
+    std::string name;
+    std::uint64_t runs = 0;
+    std::uint64_t least = 0;            ///< with fewer runs, the gate is undecided
+    std::chrono::microseconds time{0};  ///< processor time
+};
+
+struct GateReport {
+    std::string base;  ///< the text from which the fresh seeds are computed
+    std::uint64_t fresh_from = 0;
+    std::uint64_t corpus_seeds = 0;
+    std::uint64_t fresh_seeds = 0;
+    std::uint64_t min_seeds = 0;  ///< minimum number of fresh seeds for each scenario
+    bool pr = false;
+    std::vector<GateRegression> regressions;
+    std::string regressions_note;  ///< why there are no regressions
+    Batch corpus;
+    Batch fresh;
+    Batch all;  ///< the runs of corpus and fresh seeds together
+    std::vector<GateFailure> failures;
+    /// The number of failing runs whose reason was not examined, because there were too many or the
+    /// gate was interrupted. If there were too many, they are counted with the first failure of
+    /// their kind, scenario and stage.
+    std::uint64_t not_looked_at = 0;
+    std::vector<Minimum> minimums;
+    std::uint64_t sampled = 0;    ///< runs selected for a second execution
+    std::uint64_t ran_twice = 0;  ///< runs that were executed a second time
+    std::vector<Differing> differing;
+    bool interrupted = false;
+    std::chrono::milliseconds elapsed{0};
+    std::chrono::milliseconds budget{0};
+    /// More fresh seeds for each scenario with a swarm. Their runs are a part of `fresh`.
+    std::uint64_t swarm_seeds = 0;
+    std::vector<std::string> swarm_scenarios = {};
+    Exploration swarm = {};
+    /// Failing runs that are known failures only if they have a certain cause, which was not found.
+    std::uint64_t without_cause = 0;
+    std::uint64_t swarm_failed = 0;  ///< runs of `swarm` that were not as expected
+    /// Crashes among the second runs that did not repeat. The tallies have those of the first.
+    std::vector<StrayCrash> stray_crashes = {};
+    std::vector<ServiceTime> service_times = {};  ///< the longest first
+    Exploration adversary = {};  ///< like `swarm`, for the scenarios of the adversary
+    std::uint64_t adversary_failed = 0;
+    std::vector<RandomSearch> searches = {};
+    bool stopped_at_failure = false;  ///< the verdict was certain, so no more seeds were started
+};
+
+/// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are
+/// none.
+std::vector<std::string> too_little(const GateReport& report);
+/// Returns the reasons why the gate's results are inconclusive, such as differing digests or missed
+/// minimums. Empty if there are none.
+std::vector<std::string> gate_doubts(const GateReport& report);
+/// Returns the minimums that are not checked, because the event is too rare in so few runs.
+std::vector<const Minimum*> not_demanded(const GateReport& report);
+ExitCode exit_code(const GateReport& report);
+
+/// Returns the first fresh seed: 48 bits of the XXH3 hash of the text. 48 bits are short enough to
+/// type, and every JSON reader can store them exactly.
+std::uint64_t seed_of(std::string_view base);
+
+/// Decides which failures block. A known failure passes until it expires. A failure that the
+/// baseline has, too, passes if a fresh seed found it and the gate checks a pull request (`pr`).
+void set_standings(GateReport& report, const std::vector<KnownFailure>& known, Day today);
+
+/// Returns the report for a terminal.
+std::string gate_text(const GateReport& report, const Paint& paint, std::size_t width = 0);
+/// Returns the report as Markdown, for $GITHUB_STEP_SUMMARY and similar.
+std::string gate_markdown(const GateReport& report);
+/// Returns lines that GitHub Actions shows as annotations: "::error title=...::...".
+std::string gate_annotations(const GateReport& report);
+std::string gate_junit(const GateReport& report);
+struct Provenance;
+std::string gate_json(const GateReport& report, const Provenance& provenance);
+
+}  // namespace lockstep::harness

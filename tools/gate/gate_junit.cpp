@@ -1,0 +1,124 @@
+#include "tools/gate/gate.hpp"
+#include "tools/gate/gate_totals.hpp"
+#include "tools/gate/junit.hpp"
+#include "tools/gate/unchecked.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace lockstep::harness {
+namespace {
+
+using CaseResult = JunitCase::Result;
+
+std::string text_of(const GateFailure& failure, std::uint64_t runs, std::uint64_t of_runs) {
+    std::string out = fmt::format("{}, {} of {} runs, {}\n{}\n", to_string(failure.why), runs,
+                                  of_runs, to_string(failure.standing), failure.evidence);
+    if (!failure.also.empty()) out += "also violated: " + also_text(failure) + "\n";
+    if (!failure.known.empty()) out += failure.known + "\n";
+    const std::string baseline = baseline_words(failure.baseline);
+    if (!baseline.empty()) out += baseline + "\n";
+    out += "  reproduce: " + failure.again + "\n";
+    if (!failure.repro.empty()) out += "  repro: " + failure.repro + "\n";
+    // The report tells another run, and has the command for that.
+    return failure.report.empty() ? out : out + "\n" + failure.report;
+}
+
+/// Replaces the plain list of seeds in a failed case with the reasons that the gate found.
+void refine(const GateReport& report, std::size_t subject, JunitCase& one) {
+    if (one.result != CaseResult::Failed) return;
+    std::string body;
+    bool any_blocks = false;
+    const GateFailure* first = nullptr;
+    for (const DistinctFailure& distinct : distinct_failures(report, subject)) {
+        const GateFailure& failure = report.failures[distinct.shown];
+        if (junit_case_of(failure.why.property) != one.name) continue;
+        body += text_of(failure, distinct.runs, report.all.tallies[subject].runs());
+        if (first == nullptr) first = &failure;
+        any_blocks = any_blocks || blocks(failure.standing);
+    }
+    if (first == nullptr) {
+        // A run that violates several properties is reported with only one of them. This test case
+        // stays failed if a failure of the scenario blocks.
+        const auto of_subject = [&](const GateFailure& other) { return other.subject == subject; };
+        const auto told = std::find_if(report.failures.begin(), report.failures.end(), of_subject);
+        const bool any = std::any_of(
+            report.failures.begin(), report.failures.end(),
+            [&](const GateFailure& other) { return of_subject(other) && blocks(other.standing); });
+        if (told == report.failures.end() || any) return;
+        one.result = CaseResult::Skipped;
+        one.message = fmt::format("{}: reported with {}, seed {}", to_string(told->standing),
+                                  to_string(told->why), told->seed);
+        return;
+    }
+    one.kind = to_string(first->why);
+    one.message =
+        fmt::format("{}, seed {}: {}", to_string(first->why), first->seed, first->evidence);
+    one.body = body;
+    if (any_blocks) return;
+    one.result = CaseResult::Skipped;
+    one.message = fmt::format("{}: {}", to_string(first->standing), one.message);
+}
+
+JunitSuite regressions(const GateReport& report) {
+    JunitSuite suite{"regressions", {}};
+    for (const GateRegression& regression : report.regressions) {
+        JunitCase one;
+        one.name = regression.file;
+        one.kind = to_string(regression.was);
+        one.message = std::string(to_string(regression.result));
+        for (const auto& why : regression.found) one.message += ", " + to_string(why);
+        if (regression.result != GateRegression::Result::Held)
+            one.body = regression.evidence + "\n  reproduce: " + regression.again + "\n";
+        if (failed(regression))
+            one.result = blocks(regression.standing) ? CaseResult::Failed : CaseResult::Skipped;
+        else if (regression.result != GateRegression::Result::Held)
+            one.result = CaseResult::Error;
+        suite.cases.push_back(std::move(one));
+    }
+    return suite;
+}
+
+JunitCase lines_case(std::string name, const std::vector<std::string>& lines, const char* kind) {
+    JunitCase one;
+    one.name = std::move(name);
+    if (lines.empty()) return one;
+    one.result = CaseResult::Error;
+    one.kind = kind;
+    one.message = lines.front();
+    for (const auto& line : lines) one.body += line + "\n";
+    return one;
+}
+
+/// Has no times, like the whole report.
+JunitCase summary_case(const GateReport& report) {
+    const StageCount all = all_stages(report);
+    JunitCase one;
+    one.name = "summary";
+    one.body = fmt::format("{} of {} planned runs; {}\n", grouped(all.runs), grouped(all.planned),
+                           why_it_ended(report));
+    for (const std::string& line : failure_sentences(report)) one.body += line + "\n";
+    for (const std::string& demand : unchecked_demands(report))
+        one.body += "not checked: " + demand + "\n";
+    return one;
+}
+
+}  // namespace
+
+std::string gate_junit(const GateReport& report) {
+    // Suppress the usual demands on a batch. The gate checks its own minimums instead.
+    Batch runs = report.all;
+    runs.shard.emplace();
+    auto suites = junit_suites(runs);
+    for (std::size_t subject = 0; subject < suites.size(); ++subject)
+        for (JunitCase& one : suites[subject].cases) refine(report, subject, one);
+    suites.insert(suites.begin(), regressions(report));
+    suites.push_back({"gate",
+                      {lines_case("the gate reached a decision", too_little(report), "gave-up"),
+                       lines_case("the result is conclusive", gate_doubts(report), "untrustworthy"),
+                       summary_case(report)}});
+    return junit_text("lockstep gate", suites);
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,467 @@
+#include "tools/gate/gate_runs.hpp"
+
+#include "core/base/hash.hpp"
+#include "harness/built_in.hpp"
+#include "harness/explore/determinism.hpp"
+#include "harness/services.hpp"
+#include "harness/verdict/failure_kinds.hpp"
+#include "tools/gate/seed_order.hpp"
+#include "tools/gate/turns.hpp"
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+#include <deque>
+#include <functional>
+#include <iterator>
+#include <numeric>
+#include <optional>
+#include <utility>
+
+namespace lockstep::harness {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr std::chrono::milliseconds watchdog{600'000};
+/// A run is never given up sooner, however little is left of the budget.
+constexpr std::chrono::milliseconds least_watchdog{10'000};
+/// Percentages of the budget after which no new seed starts. A failure needs time for its cause,
+/// the baseline and its repro.
+constexpr int seeds_until = 92;
+constexpr int seeds_until_after_failure = 60;
+/// A turn takes about this part of the budget, within these limits.
+constexpr int turns_in_budget = 60;
+constexpr std::chrono::milliseconds shortest_turn{100};
+constexpr std::chrono::milliseconds longest_turn{5'000};
+/// Finding the cause of a failure takes at most about as long as this many runs.
+constexpr std::uint64_t runs_for_a_cause = 20;
+
+constexpr std::uint64_t most_swarm_seeds = 5'000;
+constexpr std::uint64_t catalogue_swarm_runs = 16'000;
+constexpr std::uint64_t least_random_runs = 1'000;
+constexpr std::uint64_t least_runs_of_one = 100;
+
+/// A user's program tests the service that it adds. Lockstep tests all but its models.
+bool is_own(const std::string& service) {
+    if (default_service() != "raft") return service == default_service();
+    return std::ranges::count(models(), service, &ServiceEntry::name) == 0;
+}
+
+/// Puts the microseconds of processor time that the run took into Outcome::measured.
+Outcome timed_run(const scenario::Scenario& scenario, std::uint64_t seed) {
+    const std::clock_t before = std::clock();
+    Outcome outcome = run(scenario, seed);
+    outcome.measured = {std::int64_t{std::clock() - before} * 1'000'000 / CLOCKS_PER_SEC};
+    return outcome;
+}
+
+/// Returns the scenarios with a swarm. If some of them test this program's own service, returns
+/// only those.
+std::vector<std::size_t> swarm_subjects(const GatePlan& plan) {
+    std::vector<std::size_t> own;
+    std::vector<std::size_t> others;
+    for (std::size_t i = 0; i < plan.scenarios.size(); ++i)
+        if (plan.scenarios[i].swarm)
+            (is_own(plan.scenarios[i].service) ? own : others).push_back(i);
+    return own.empty() ? others : own;
+}
+
+/// Swarms with patterns reach more than the others, so they get most of the seeds.
+SeedOrder swarm_order(const GatePlan& plan, std::uint64_t first_seed) {
+    SeedOrder order{{}, first_seed, plan.swarm_seeds};
+    for (const std::size_t i : swarm_subjects(plan))
+        (plan.scenarios[i].swarm->patterns ? order.major : order.minor).push_back(i);
+    if (order.major.empty()) std::swap(order.major, order.minor);
+    return order;
+}
+
+struct SampledRun {
+    std::size_t subject = 0;
+    std::uint64_t seed = 0;
+    std::uint64_t digest = 0;
+    std::uint64_t draw = 0;
+};
+
+/// Selects a share of the runs by a hash, and at least one run of each scenario.
+class Sampler {
+public:
+    Sampler(std::size_t subjects, std::uint64_t share_ppm) : share_(share_ppm), lowest_(subjects) {}
+
+    void offer(std::size_t subject, const Outcome& outcome) {
+        if (share_ == 0 || outcome.end == End::Crashed) return;
+        const std::uint64_t draw = hash_words(outcome.seed, subject) % 1'000'000;
+        const SampledRun run{subject, outcome.seed, outcome.digest, draw};
+        if (draw < share_) picked_.push_back(run);
+        auto& lowest = lowest_[subject];
+        if (!lowest || draw < lowest->draw) lowest = run;
+    }
+    std::vector<SampledRun> picked() const {
+        auto all = picked_;
+        for (const auto& lowest : lowest_)
+            if (lowest && lowest->draw >= share_) all.push_back(*lowest);
+        return all;
+    }
+
+private:
+    std::uint64_t share_;
+    std::vector<SampledRun> picked_;
+    std::vector<std::optional<SampledRun>> lowest_;
+};
+
+class GateRunner {
+public:
+    GateRunner(const GatePlan& plan, Clock::time_point begin, const GateProgress& on_progress)
+        : plan_(plan),
+          begin_(begin),
+          on_progress_(on_progress),
+          sampler_(plan.scenarios.size(), plan.twice_ppm),
+          fresh_times_(plan.scenarios.size()) {}
+
+    Result<GateReport> go() {
+        report_.base = plan_.base;
+        report_.fresh_from = seed_of(plan_.base);
+        report_.corpus_seeds = plan_.corpus;
+        report_.fresh_seeds = plan_.seeds;
+        report_.min_seeds = plan_.min_seeds;
+        report_.pr = plan_.pr;
+        report_.budget = plan_.budget;
+        for (Batch* batch : {&report_.corpus, &report_.fresh, &report_.all})
+            if (const auto error = begin_batch(*batch)) return *error;
+        plan_stages();
+        take_turns();
+        count_searches();
+        if (!report_.interrupted) run_twice();
+        std::ranges::stable_sort(report_.service_times, std::greater(), &ServiceTime::time);
+        report_.elapsed = elapsed();
+        return std::move(report_);
+    }
+
+private:
+    std::chrono::milliseconds elapsed() const {
+        return std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - begin_);
+    }
+    ExplorePlan plan_until(int percent) const {
+        ExplorePlan plan;
+        plan.jobs = plan_.jobs;
+        plan.repeat_crashes = true;
+        plan.budget = time_left(plan_, begin_, percent);
+        plan.watchdog = plan_.budget.count() == 0
+                            ? watchdog
+                            : std::clamp(time_left(plan_, begin_), least_watchdog, watchdog);
+        return plan;
+    }
+
+    std::optional<Error> begin_batch(Batch& batch) const {
+        for (const auto& scenario : plan_.scenarios) {
+            auto demands = demands_of(scenario, 1);
+            if (!demands) return demands.error();
+            batch.tallies.emplace_back(scenario.name, std::move(demands).value());
+            if (plan_.causes_decide) batch.tallies.back().keep_all_failures();
+        }
+        batch.repeats = plan_.repeats;
+        batch.whole_catalogue = plan_.whole_catalogue;
+        return std::nullopt;
+    }
+
+    struct Stage {
+        std::string name;
+        SeedOrder order;
+        Batch* batch;
+        bool needed = false;  ///< the gate is undecided without it
+        /// For the seeds beyond GatePlan::seeds, which the report counts apart.
+        Exploration* extra = nullptr;
+        std::uint64_t* extra_failed = nullptr;
+        std::uint64_t done = 0;
+    };
+    struct Queue {
+        std::deque<Stage> stages;
+        std::uint64_t runs = 0;  ///< so far, like the next
+        Clock::duration time{};
+    };
+    Queue& queue(Lane lane) { return queues_.at(static_cast<std::size_t>(lane)); }
+
+    void add_stage(Lane lane, Stage stage) {
+        const std::uint64_t size = stage.order.size();
+        stage.batch->exploration.total += size;
+        report_.all.exploration.total += size;
+        if (stage.extra != nullptr) stage.extra->total = size;
+        if (size > 0) queue(lane).stages.push_back(std::move(stage));
+    }
+
+    /// Each scenario has all its fresh seeds in one lane, so it runs them in ascending order.
+    void plan_stages() {
+        swarms_ = swarm_subjects(plan_);
+        report_.swarm_seeds = plan_.swarm_seeds;
+        for (const std::size_t i : swarms_)
+            report_.swarm_scenarios.push_back(plan_.scenarios[i].name);
+        std::vector<std::size_t> all(plan_.scenarios.size());
+        std::iota(all.begin(), all.end(), 0);
+        add_stage(Lane::Fixed, {"corpus", {all, 1, plan_.corpus}, &report_.corpus, true});
+        std::array<std::vector<std::size_t>, lane_count> subjects;
+        for (const std::size_t i : all)
+            subjects.at(static_cast<std::size_t>(lane_of(i))).push_back(i);
+        const std::uint64_t from = report_.fresh_from;
+        const std::uint64_t needed = std::min(plan_.min_seeds, plan_.seeds);
+        for (const Lane lane : {Lane::Adversary, Lane::Swarms, Lane::Fixed}) {
+            const auto& own = subjects.at(static_cast<std::size_t>(lane));
+            add_stage(lane, {"fresh seeds", {own, from, needed}, &report_.fresh, true});
+            add_stage(lane,
+                      {"fresh seeds", {own, from + needed, plan_.seeds - needed}, &report_.fresh});
+        }
+        add_stage(Lane::Adversary, {"adversary",
+                                    {subjects.front(), from + plan_.seeds, plan_.adversary_seeds},
+                                    &report_.fresh,
+                                    false,
+                                    &report_.adversary,
+                                    &report_.adversary_failed});
+        add_stage(Lane::Swarms, {"swarm seeds", swarm_order(plan_, from + plan_.seeds),
+                                 &report_.fresh, false, &report_.swarm, &report_.swarm_failed});
+    }
+
+    Lane lane_of(std::size_t subject) const {
+        if (plan_.adversary_seeds > 0 && is_adversary(plan_.scenarios[subject].service))
+            return Lane::Adversary;
+        const bool draws = plan_.swarm_seeds > 0 && std::ranges::binary_search(swarms_, subject);
+        return draws ? Lane::Swarms : Lane::Fixed;
+    }
+
+    /// Drops the stages that are over, and returns what each lane has left.
+    Turns::Open open_work() {
+        using Work = Turns::Work;
+        const bool late = plan_.budget.count() > 0 && elapsed() >= plan_.budget * seeds_until / 100;
+        Turns::Open open{};
+        for (std::size_t lane = 0; lane < lane_count; ++lane) {
+            std::deque<Stage>& stages = queues_[lane].stages;
+            for (; !stages.empty(); stages.pop_front()) {
+                const Stage& stage = stages.front();
+                if (stage.done == stage.order.size() || report_.interrupted) continue;
+                if (!late && !yields_to_failures(stage)) break;
+                if (!is_decided()) note_out_of_time(stage);
+            }
+            if (!stages.empty()) open[lane] = stages.front().needed ? Work::Needed : Work::Optional;
+        }
+        if (plan_.min_random_runs == 0 && std::ranges::count(open, Work::Needed) > 0)
+            std::ranges::replace(open, Work::Optional, Work::None);
+        return open;
+    }
+
+    void note_out_of_time(const Stage& stage) {
+        if (stage.extra != nullptr)
+            stage.extra->out_of_time = true;
+        else
+            stage.batch->exploration.out_of_time = report_.all.exploration.out_of_time = true;
+    }
+
+    void take_turns() {
+        const auto length = plan_.budget.count() == 0 ? longest_turn
+                                                      : std::clamp(plan_.budget / turns_in_budget,
+                                                                   shortest_turn, longest_turn);
+        Turns turns(length * 2);
+        for (Turns::Open open = open_work(); const auto lane = turns.next(open);
+             open = open_work()) {
+            Queue& own = queue(*lane);
+            Stage& stage = own.stages.front();
+            // A turn has a number of runs, not a time: so each run that has begun counts.
+            std::uint64_t runs = 2 * std::uint64_t{plan_.jobs};
+            if (own.runs > 0)
+                runs = std::clamp(own.runs *
+                                      static_cast<std::uint64_t>(Clock::duration(length).count()) /
+                                      static_cast<std::uint64_t>(own.time.count() + 1),
+                                  runs, std::max(runs, 4 * own.runs));
+            if (std::ranges::count(open, Turns::Work::None) == lane_count - 1) runs = UINT64_MAX;
+            const auto began = Clock::now();
+            const std::uint64_t before = stage.done;
+            const bool whole = take_turn(stage, std::min(runs, stage.order.size() - stage.done));
+            const auto time = Clock::now() - began;
+            own.runs += stage.done - before;
+            own.time += time;
+            turns.took(*lane, open, std::chrono::duration_cast<std::chrono::microseconds>(time));
+            if (!whole) own.stages.pop_front();
+        }
+        report_.stopped_at_failure = is_decided() && plan_.min_random_runs > 0;
+    }
+
+    void count_searches() {
+        RandomSearch swarms{"the swarms"};
+        for (std::size_t i = 0; i < plan_.scenarios.size(); ++i) {
+            const std::uint64_t runs = report_.fresh.tallies[i].runs();
+            if (is_adversary(plan_.scenarios[i].service)) {
+                report_.searches.push_back(
+                    {plan_.scenarios[i].name, runs,
+                     std::min(plan_.min_random_runs, plan_.seeds + plan_.adversary_seeds),
+                     fresh_times_[i]});
+            } else if (std::ranges::binary_search(swarms_, i)) {
+                swarms.runs += runs;
+                swarms.time += fresh_times_[i];
+            }
+        }
+        swarms.least =
+            std::min(plan_.min_random_runs, swarms_.size() * plan_.seeds + report_.swarm.total);
+        if (!swarms_.empty()) report_.searches.push_back(std::move(swarms));
+    }
+
+    void count_time(std::size_t subject, const Outcome& outcome) {
+        if (outcome.measured.empty()) return;  // the worker died
+        const std::string& service = plan_.scenarios[subject].service;
+        std::vector<ServiceTime>& times = report_.service_times;
+        auto own = std::ranges::find(times, service, &ServiceTime::service);
+        if (own == times.end()) own = times.insert(own, {service});
+        own->time += std::chrono::microseconds(outcome.measured.front());
+    }
+
+    bool is_decided() const {
+        return failed_ && plan_.every_failure_blocks &&
+               report_.swarm.total + report_.adversary.total > 0;
+    }
+
+    bool yields_to_failures(const Stage& stage) const {
+        if (is_decided()) return !stage.needed || plan_.min_random_runs > 0;
+        if (!failed_ || stage.needed || plan_.budget.count() == 0) return false;
+        return elapsed() >= plan_.budget * seeds_until_after_failure / 100 ||
+               (plan_.causes_decide &&
+                elapsed() + time_for_causes() >= plan_.budget * seeds_until / 100);
+    }
+
+    std::chrono::milliseconds time_for_causes() const {
+        const Totals sum = totals(report_.all);
+        if (sum.failed < Tally::failures_kept) return {};
+        return elapsed() * static_cast<std::int64_t>(runs_for_a_cause * sum.failed) /
+               static_cast<std::int64_t>(sum.runs);
+    }
+
+    /// Counts the runs of all stages together, so that the count never starts again.
+    void tell_progress(const std::string& stage) const {
+        if (!on_progress_) return;
+        on_progress_(stage, {totals(report_.all).runs, report_.all.exploration.total, 0, elapsed(),
+                             plan_.budget});
+    }
+
+    void count_run(Stage& stage, std::size_t subject, const Outcome& outcome) {
+        Tally& tally = stage.batch->tallies[subject];
+        const std::uint64_t failed_before = tally.failed();
+        tally.add(outcome);
+        report_.all.tallies[subject].add(outcome);
+        sampler_.offer(subject, outcome);
+        count_time(subject, outcome);
+        if (stage.batch == &report_.fresh && !outcome.measured.empty())
+            fresh_times_[subject] += std::chrono::microseconds(outcome.measured.front());
+        if (stage.extra != nullptr) *stage.extra_failed += tally.failed() - failed_before;
+        failed_ = failed_ || tally.failed() > 0;
+        ++stage.done;
+    }
+
+    /// Runs the next seeds of the stage. Returns false if something ended the stage meanwhile.
+    bool take_turn(Stage& stage, std::uint64_t runs) {
+        const SeedOrder& order = stage.order;
+        const std::uint64_t first = stage.done;
+        // The "seeds" of this exploration are the places in the order.
+        ExplorePlan plan = plan_until(seeds_until);
+        plan.first_seed = first;
+        plan.seeds = runs;
+        if (!stage.needed || plan_.min_random_runs > 0)
+            plan.enough = [&] { return yields_to_failures(stage); };
+        Exploration ran = explore(
+            plan,
+            [&](std::size_t, std::uint64_t place) {
+                Outcome outcome =
+                    timed_run(plan_.scenarios[order[place].subject], order[place].seed);
+                outcome.seed = place;
+                return outcome;
+            },
+            [&](std::size_t, Outcome outcome) {
+                const auto [subject, seed] = order[outcome.seed];
+                outcome.seed = seed;
+                count_run(stage, subject, outcome);
+            },
+            [&](const ExploreProgress&) { tell_progress(stage.name); });
+        const std::uint64_t done = stage.done - first;  // without the runs that came too late
+        report_.interrupted = stage.batch->exploration.interrupted = ran.interrupted;
+        for (GivenUp& one : ran.given_up) one = {order[one.seed].subject, order[one.seed].seed};
+        for (Exploration* sum :
+             {&stage.batch->exploration, &report_.all.exploration, stage.extra}) {
+            if (sum == nullptr) continue;
+            sum->done += done;
+            sum->given_up.insert(sum->given_up.end(), ran.given_up.begin(), ran.given_up.end());
+            sum->elapsed += ran.elapsed;
+        }
+        if (done < runs && !is_decided() &&
+            (ran.out_of_time || (ran.ended_early && ran.given_up.empty())))
+            note_out_of_time(stage);
+        return done == runs;
+    }
+
+    /// Runs the sample again with other workers, in a different order, and with heap noise.
+    void run_twice() {
+        auto sample = sampler_.picked();
+        report_.sampled = sample.size();
+        if (sample.empty()) return;
+        std::reverse(sample.begin(), sample.end());
+        ExplorePlan plan = plan_until(100);
+        plan.subjects = sample.size();
+        plan.seeds = 1;
+        explore(
+            plan,
+            [&](std::size_t subject, std::uint64_t seed) {
+                const SampledRun& again = sample[subject];
+                const HeapNoise noise(hash_words(again.seed, subject));
+                Outcome outcome = timed_run(plan_.scenarios[again.subject], again.seed);
+                outcome.seed = seed;
+                return outcome;
+            },
+            [&](std::size_t subject, const Outcome& outcome) {
+                const SampledRun& first = sample[subject];
+                ++report_.ran_twice;
+                count_time(first.subject, outcome);
+                if (const auto crash = stray_crash_of(outcome))
+                    report_.stray_crashes.push_back({*crash, 1});
+                if (outcome.digest != first.digest)
+                    report_.differing.push_back(
+                        {first.subject, first.seed, first.digest, outcome.digest});
+            },
+            [&](const ExploreProgress& progress) {
+                if (on_progress_) on_progress_("second runs", progress);
+            });
+    }
+
+    const GatePlan& plan_;
+    const Clock::time_point begin_;
+    const GateProgress& on_progress_;
+    Sampler sampler_;
+    GateReport report_;
+    bool failed_ = false;
+    std::vector<std::size_t> swarms_;  ///< in ascending order
+    std::array<Queue, lane_count> queues_;
+    std::vector<std::chrono::microseconds> fresh_times_;  ///< by scenario
+};
+
+}  // namespace
+
+std::uint64_t usual_swarm_seeds(const GatePlan& plan) {
+    if (!plan.whole_catalogue) return most_swarm_seeds;
+    SeedOrder round = swarm_order(plan, 0);
+    round.seeds = SeedOrder::major_weight;
+    const std::uint64_t rounds = catalogue_swarm_runs / std::max<std::uint64_t>(round.size(), 1);
+    return std::min(most_swarm_seeds, rounds * round.seeds);
+}
+
+std::uint64_t usual_random_runs(const GatePlan& plan) {
+    const auto adversaries = std::ranges::count_if(
+        plan.scenarios, [](const auto& scenario) { return is_adversary(scenario.service); });
+    return std::min(least_random_runs, least_runs_of_one * (swarm_subjects(plan).size() +
+                                                            static_cast<std::size_t>(adversaries)));
+}
+
+std::chrono::milliseconds time_left(const GatePlan& plan, Clock::time_point begin, int percent) {
+    if (plan.budget.count() == 0) return plan.budget;
+    const auto elapsed =
+        std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - begin);
+    return std::max(plan.budget * percent / 100 - elapsed, std::chrono::milliseconds(1));
+}
+
+Result<GateReport> run_corpus_and_fresh(const GatePlan& plan, Clock::time_point begin,
+                                        const GateProgress& on_progress) {
+    return GateRunner(plan, begin, on_progress).go();
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,163 @@
+#include "core/base/joined.hpp"
+#include "harness/services.hpp"
+#include "support/text/html.hpp"
+#include "support/text/markdown.hpp"
+#include "support/text/paths.hpp"
+#include "tools/gate/gate_totals.hpp"
+#include "tools/gate/unchecked.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+
+namespace lockstep::harness {
+namespace {
+
+const char* headline(ExitCode code) {
+    switch (code) {
+        case ExitCode::AsExpected:
+            return "passed";
+        case ExitCode::Violated:
+            return "**failed**: a promise is broken";
+        case ExitCode::Undecided:
+            return "**undecided**";
+        default:
+            return "**inconclusive**: the reasons are at the end";
+    }
+}
+
+/// Escapes a value for a GitHub workflow command, as GitHub's documentation requires.
+std::string workflow_value(std::string_view text, bool property) {
+    std::string out;
+    for (const char c : text) {
+        if (c == '%')
+            out += "%25";
+        else if (c == '\r')
+            out += "%0D";
+        else if (c == '\n')
+            out += "%0A";
+        else if (property && c == ':')
+            out += "%3A";
+        else if (property && c == ',')
+            out += "%2C";
+        else
+            out += c;
+    }
+    return out;
+}
+
+std::string annotation(bool error, const std::string& title, const std::string& text,
+                       const std::string& file = "") {
+    return fmt::format("::{} {}title={}::{}\n", error ? "error" : "warning",
+                       file.empty() ? "" : "file=" + workflow_value(file, true) + ",",
+                       workflow_value(title, true), workflow_value(text, false));
+}
+
+std::string failures_table(const GateReport& report) {
+    if (report.failures.empty()) return "";
+    std::string out =
+        "\n### Failures\n\n| | scenario | seed | runs | why | evidence | |\n"
+        "|---|---|---|---|---|---|---|\n";
+    for (const DistinctFailure& distinct : distinct_failures(report)) {
+        const GateFailure& one = report.failures[distinct.shown];
+        std::string note = one.known.empty() ? "" : markdown_escaped(one.known);
+        if (!one.also.empty())
+            note += (note.empty() ? "" : "; ") + markdown_escaped("also " + also_text(one));
+        if (const auto words = baseline_words(one.baseline); !words.empty())
+            note += (note.empty() ? "" : "; ") + markdown_escaped(words);
+        out += markdown_row(
+            {std::string(to_string(one.standing)), markdown_escaped(joined(distinct.scenarios)),
+             fmt::format("{} ({})", one.seed, to_string(one.stage)), grouped(distinct.runs),
+             markdown_code(to_string(one.why)), markdown_escaped(one.evidence), note});
+    }
+    for (const DistinctFailure& distinct : distinct_failures(report)) {
+        const GateFailure& one = report.failures[distinct.shown];
+        out += fmt::format("\n    # the original run\n    {}\n", printable(one.again));
+        if (!one.repro.empty())
+            out += fmt::format("    # its repro\n    {} replay {}\n", shell_word(program_name()),
+                               shell_path(one.repro));
+        if (one.report.empty()) continue;
+        out += fmt::format("\n<details><summary>{}</summary>\n\n{}\n</details>\n",
+                           escaped(to_string(one.why)), markdown_block(one.report));
+    }
+    return out;
+}
+
+std::string regressions_table(const GateReport& report) {
+    std::string rows;
+    for (const GateRegression& one : report.regressions) {
+        if (one.result == GateRegression::Result::Held) continue;
+        rows += markdown_row({markdown_code(one.file), std::string(to_string(one.result)),
+                              markdown_code(to_string(one.was))});
+    }
+    return rows.empty() ? "" : "\n### Regressions\n\n| file | now | was |\n|---|---|---|\n" + rows;
+}
+
+std::string list(const char* title, const std::vector<std::string>& lines) {
+    if (lines.empty()) return "";
+    std::string out = fmt::format("\n### {}\n\n", title);
+    for (const auto& line : lines) out += "- " + markdown_escaped(line) + "\n";
+    return out;
+}
+
+std::string unchecked_list(const GateReport& report) {
+    const std::vector<std::string> all = unchecked_demands(report);
+    if (all.empty()) return "";
+    std::string out = fmt::format(
+        "\n<details><summary>Demands that were not checked: {}</summary>\n\n", all.size());
+    for (const auto& line : all) out += "- " + markdown_escaped(line) + "\n";
+    return out + "\n</details>\n";
+}
+
+}  // namespace
+
+std::string gate_markdown(const GateReport& report) {
+    const auto held = std::count_if(
+        report.regressions.begin(), report.regressions.end(),
+        [](const GateRegression& one) { return one.result == GateRegression::Result::Held; });
+    std::string out = fmt::format("## Lockstep gate: {}\n\n{}.\n\n", headline(exit_code(report)),
+                                  runs_sentence(report));
+    out += "| stage | runs | planned | not as expected |\n|---|---|---|---|\n";
+    out += fmt::format("| regressions | {0} | {0} | {1} |\n", report.regressions.size(),
+                       static_cast<std::ptrdiff_t>(report.regressions.size()) - held);
+    for (const StageCount& stage : stage_counts(report))
+        out += fmt::format("| {} | {} | {} | {} |\n", stage.name, grouped(stage.runs),
+                           grouped(stage.planned), grouped(stage.failed));
+    out += fmt::format(
+        "\nBase {}, fresh seeds from {}. Repeated {} of {} sampled runs; {} had another result.\n",
+        markdown_code(report.base), report.fresh_from, grouped(report.ran_twice),
+        grouped(report.sampled), report.differing.size());
+    out += fmt::format("Random search: {}.\n", markdown_escaped(search_sentence(report)));
+    if (const std::string shares = shares_sentence(report); !shares.empty())
+        out += fmt::format("Services: {}.\n", shares);
+    out += failures_table(report) + regressions_table(report) + unchecked_list(report);
+    out += list("Undecided", too_little(report));
+    return out + list("Inconclusive", gate_doubts(report));
+}
+
+std::string gate_annotations(const GateReport& report) {
+    std::string out;
+    for (const DistinctFailure& distinct : distinct_failures(report)) {
+        const GateFailure& one = report.failures[distinct.shown];
+        out += annotation(
+            blocks(one.standing),
+            fmt::format("{} in {} ({})", to_string(one.why),
+                        report.all.tallies[one.subject].scenario(), to_string(one.standing)),
+            fmt::format("{}\n{}", one.evidence, one.again));
+    }
+    for (const GateRegression& one : report.regressions)
+        if (one.result != GateRegression::Result::Held)
+            out += annotation(!failed(one) || blocks(one.standing),
+                              fmt::format("{}: {}", one.scenario, to_string(one.result)),
+                              one.evidence.empty() ? one.again : one.evidence + "\n" + one.again,
+                              one.file);
+    for (const auto& line : too_little(report)) out += annotation(true, "undecided", line);
+    const auto doubts = gate_doubts(report);
+    constexpr std::size_t shown = 10;  // GitHub shows at most ten annotations for each step
+    for (std::size_t i = 0; i < std::min(doubts.size(), shown); ++i)
+        out += annotation(true, "inconclusive", doubts[i]);
+    return out;
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,159 @@
+#include "tools/gate/gate_totals.hpp"
+#include "tools/gate/unchecked.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace lockstep::harness {
+namespace {
+
+/// Prints at most this many lines of each list. Counts the others.
+constexpr std::size_t lines_printed = 12;
+
+Tone tone_of(Standing standing) {
+    return blocks(standing) ? Tone::Bad : Tone::Warn;
+}
+
+std::string regression_lines(const GateReport& report, const Paint& paint, std::size_t width) {
+    std::string out;
+    for (const GateRegression& one : report.regressions) {
+        if (one.result == GateRegression::Result::Held) continue;
+        out += paint(tone_of(one.standing),
+                     fmt::format("FAIL  {}  {}", one.file, to_string(one.result))) +
+               "\n";
+        out += fmt::format("      was {}\n", to_string(one.was));
+        for (const auto& why : one.found) out += fmt::format("      is  {}\n", to_string(why));
+        if (!one.evidence.empty())
+            out += fmt::format("      {}\n", wrapped(one.evidence, 6, width));
+        if (failed(one))
+            out += fmt::format("      {}{}\n", to_string(one.standing),
+                               one.known.empty() ? "" : ": " + one.known);
+        out += fmt::format("      reproduce: {}\n", one.again);
+    }
+    return out;
+}
+
+std::string summary_line(std::string_view label, const std::string& text, std::size_t width) {
+    constexpr std::size_t column = 16;
+    return fmt::format("  {:<13} {}\n", label, wrapped(printable(text), column, width));
+}
+
+std::string stage_lines(const GateReport& report, std::size_t width) {
+    const auto held = std::ranges::count(report.regressions, GateRegression::Result::Held,
+                                         &GateRegression::result);
+    std::string out = summary_line(
+        "regressions",
+        report.regressions.empty() ? report.regressions_note
+                                   : fmt::format("{} of {} held", held, report.regressions.size()),
+        width);
+    for (const StageCount& stage : stage_counts(report)) {
+        std::string text =
+            fmt::format("{} of {} runs", grouped(stage.runs), grouped(stage.planned));
+        if (stage.failed > 0) text += fmt::format(", {} not as expected", grouped(stage.failed));
+        out +=
+            summary_line(stage.name, stage.out_of_time ? text + ": the budget ended" : text, width);
+    }
+    if (report.sampled > 0)
+        out += summary_line("second runs",
+                            fmt::format("{} of {} sampled runs repeated, {} had another result",
+                                        grouped(report.ran_twice), grouped(report.sampled),
+                                        grouped(report.differing.size())),
+                            width);
+    out += summary_line("random search", search_sentence(report), width);
+    if (const std::string shares = shares_sentence(report); !shares.empty())
+        out += summary_line("services", shares, width);
+    const auto met = std::ranges::count_if(report.minimums,
+                                           [](const Minimum& m) { return m.least > 0 && m.met(); });
+    const auto demanded = report.minimums.size() - not_demanded(report).size();
+    return out + summary_line("minimums", fmt::format("{} of {} met", met, demanded), width);
+}
+
+/// Says whether the failure blocks, and what known.toml and the baseline say about it.
+std::string standing_line(const GateFailure& failure) {
+    std::string line(to_string(failure.standing));
+    if (!failure.known.empty()) line += ": " + failure.known;
+    const std::string baseline = baseline_words(failure.baseline);
+    if (failure.standing == Standing::PreExisting) return baseline;
+    if (!baseline.empty()) line += "; " + baseline;
+    if (failure.standing == Standing::Blocks && failure.stage == GateStage::Corpus &&
+        failure.baseline.verdict == BaselineAnswer::Verdict::FailsToo)
+        line += "; a failure in the corpus still blocks, unless known.toml lists it";
+    return line;
+}
+
+std::string failure_lines(const GateReport& report, const GateFailure& failure, const Paint& paint,
+                          std::size_t width) {
+    std::string out;
+    if (failure.report.empty()) {
+        out = paint(tone_of(failure.standing),
+                    fmt::format("FAIL  {} seed {}", report.all.tallies[failure.subject].scenario(),
+                                failure.seed)) +
+              fmt::format("  {} of {} runs\n", grouped(failure.runs), grouped(failure.of_runs));
+        if (!failure.evidence.empty())
+            out += fmt::format(
+                "      {}\n",
+                wrapped((failure.why.property ? fmt::format("at {}: ", seconds_text(failure.at_ns))
+                                              : std::string()) +
+                            failure.evidence,
+                        6, width));
+        out += fmt::format("      reproduce: {}\n", failure.again);
+    } else {
+        out = failure.report;
+    }
+    const std::string also = failure.also.empty() ? "" : "; also " + also_text(failure);
+    out += fmt::format("      {}{}\n      found in the {}: {}\n", to_string(failure.why), also,
+                       failure.stage == GateStage::Corpus ? "corpus" : "fresh seeds",
+                       standing_line(failure));
+    if (!failure.unmatched_known.empty())
+        out += fmt::format("      a known failure has another kind or cause: {}\n",
+                           failure.unmatched_known);
+    if (!failure.repro.empty()) out += fmt::format("      repro: {}\n", failure.repro);
+    if (!failure.trouble.empty()) out += fmt::format("      no repro: {}\n", failure.trouble);
+    return out;
+}
+
+std::string verdict_line(const GateReport& report, const Paint& paint) {
+    switch (exit_code(report)) {
+        case ExitCode::AsExpected:
+            return paint(Tone::Good, "passed");
+        case ExitCode::Violated:
+            return paint(Tone::Bad, "FAILED");
+        case ExitCode::Undecided:
+            return paint(Tone::Warn, "undecided");
+        default:
+            return paint(Tone::Bad, "INCONCLUSIVE");
+    }
+}
+
+}  // namespace
+
+std::string gate_text(const GateReport& report, const Paint& paint, std::size_t width) {
+    std::string out = unchecked_text(report, width);
+    for (const Tally& tally : report.all.tallies)
+        if (const std::string warning = warning_of(tally); !warning.empty())
+            out += paint(Tone::Warn, "warning  ") +
+                   wrapped(tally.scenario() + ": " + warning, 9, width) + "\n";
+    out += regression_lines(report, paint, width);
+    for (const DistinctFailure& distinct : distinct_failures(report))
+        out += failure_lines(report, report.failures[distinct.shown], paint, width);
+
+    out += "\n" + stage_lines(report, width);
+    for (const std::string& line : failure_sentences(report))
+        out += summary_line("failure", line, width);
+    if (report.not_looked_at > 0)
+        out += summary_line(
+            "not examined",
+            fmt::format("the causes of {} failing runs", grouped(report.not_looked_at)), width);
+    for (const auto& what : too_little(report))
+        out += wrapped("UNDECIDED  " + what, 0, width, paint, Tone::Warn) + "\n";
+    const auto doubts = gate_doubts(report);
+    for (std::size_t i = 0; i < std::min(doubts.size(), lines_printed); ++i)
+        out += wrapped("INCONCLUSIVE  " + doubts[i], 0, width, paint, Tone::Bad) + "\n";
+    if (doubts.size() > lines_printed)
+        out += fmt::format("      and {} more reasons\n", doubts.size() - lines_printed);
+    return out +
+           fmt::format("gate: {} after {}\n", verdict_line(report, paint), runs_sentence(report));
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,141 @@
+#include "tools/gate/gate_totals.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace lockstep::harness {
+namespace {
+
+std::string wall_text(std::chrono::milliseconds time) {
+    return time < std::chrono::minutes(1) ? span_text(milliseconds(time.count()))
+                                          : long_span_text(milliseconds(time.count()));
+}
+
+}  // namespace
+
+std::string why_it_ended(const GateReport& report) {
+    const StageCount all = all_stages(report);
+    if (report.interrupted) return "it was interrupted";
+    const std::string budget = "the budget of " + wall_text(report.budget);
+    if (all.out_of_time) return budget + " cut it short";
+    if (!report.all.exploration.given_up.empty()) return "a run had no result in time";
+    if (all.runs < all.planned) return "it stopped early, because a failure blocks the change";
+    return report.budget.count() > 0 ? budget + " was enough" : "it had no time limit";
+}
+
+std::vector<StageCount> stage_counts(const GateReport& report) {
+    const Totals corpus = totals(report.corpus);
+    const Totals fresh = totals(report.fresh);
+    const std::uint64_t scenarios = report.all.tallies.size();
+    std::vector<StageCount> stages{
+        {"corpus", corpus.runs, report.corpus_seeds * scenarios, corpus.failed,
+         report.corpus.exploration.out_of_time},
+        {"fresh seeds", fresh.runs - report.swarm.done - report.adversary.done,
+         report.fresh_seeds * scenarios,
+         fresh.failed - report.swarm_failed - report.adversary_failed,
+         report.fresh.exploration.out_of_time}};
+    if (report.adversary.total > 0)
+        stages.insert(stages.begin(), {"adversary", report.adversary.done, report.adversary.total,
+                                       report.adversary_failed, report.adversary.out_of_time});
+    if (report.swarm.total > 0)
+        stages.push_back({"swarm seeds", report.swarm.done, report.swarm.total, report.swarm_failed,
+                          report.swarm.out_of_time});
+    return stages;
+}
+
+StageCount all_stages(const GateReport& report) {
+    StageCount all;
+    all.out_of_time = report.ran_twice < report.sampled && !report.interrupted;
+    for (const StageCount& stage : stage_counts(report)) {
+        all.runs += stage.runs;
+        all.planned += stage.planned;
+        all.failed += stage.failed;
+        all.out_of_time = all.out_of_time || stage.out_of_time;
+    }
+    return all;
+}
+
+std::string runs_sentence(const GateReport& report) {
+    const StageCount all = all_stages(report);
+    return fmt::format("{} of {} planned runs in {}; {}", grouped(all.runs), grouped(all.planned),
+                       wall_text(report.elapsed), why_it_ended(report));
+}
+
+std::string search_sentence(const GateReport& report) {
+    std::chrono::microseconds all{1};
+    for (const ServiceTime& one : report.service_times) all += one.time;
+    std::chrono::microseconds random{0};
+    std::string runs;
+    for (const RandomSearch& search : report.searches) {
+        random += search.time;
+        runs +=
+            fmt::format("{}{} {}of {}{}", runs.empty() ? "" : ", ", grouped(search.runs),
+                        runs.empty() ? "new runs " : "", search.name,
+                        search.least > 0 ? fmt::format(" ({} needed)", grouped(search.least)) : "");
+    }
+    if (runs.empty()) return "none: no scenario draws random faults";
+    return fmt::format("{}% of the processor time: {}", random * 100 / all, runs);
+}
+
+std::string shares_sentence(const GateReport& report) {
+    constexpr std::size_t named = 2;
+    std::vector<ServiceTime> shown;
+    std::chrono::microseconds all{0};
+    for (const ServiceTime& one : report.service_times) {
+        all += one.time;
+        if (shown.size() <= named)
+            shown.push_back(one);
+        else
+            shown.back() = {"others", shown.back().time + one.time};
+    }
+    if (shown.size() < 2 || all.count() == 0) return "";
+    std::string shares;
+    for (const ServiceTime& one : shown)
+        shares += fmt::format("{}{} {}%", shares.empty() ? "" : ", ", one.service,
+                              (one.time * 100 + all / 2) / all);
+    return fmt::format("{} of {} of processor time", shares,
+                       wall_text(std::chrono::duration_cast<std::chrono::milliseconds>(all)));
+}
+
+std::vector<DistinctFailure> distinct_failures(const GateReport& report,
+                                               std::optional<std::size_t> subject) {
+    std::vector<DistinctFailure> all;
+    for (const bool blocking : {true, false})
+        for (std::size_t i = 0; i < report.failures.size(); ++i) {
+            const GateFailure& one = report.failures[i];
+            if (blocks(one.standing) != blocking || (subject && one.subject != subject)) continue;
+            auto same = std::ranges::find(all, one.why, [&](const DistinctFailure& other) {
+                return report.failures[other.shown].why;
+            });
+            if (same == all.end()) same = all.insert(same, {i, 0, {}});
+            same->runs += one.runs;
+            const std::string& scenario = report.all.tallies[one.subject].scenario();
+            if (std::ranges::find(same->scenarios, scenario) == same->scenarios.end())
+                same->scenarios.push_back(scenario);
+        }
+    return all;
+}
+
+std::vector<std::string> failure_sentences(const GateReport& report) {
+    std::vector<std::string> lines;
+    for (const DistinctFailure& distinct : distinct_failures(report)) {
+        const GateFailure& one = report.failures[distinct.shown];
+        const std::size_t others = distinct.scenarios.size() - 1;
+        const std::string elsewhere = others == 0 ? ""
+                                      : others == 1
+                                          ? " and " + distinct.scenarios.back()
+                                          : fmt::format(" and {} other scenarios", others);
+        lines.push_back(fmt::format("{}: {} in {} run{} of {} (seed {}){}", to_string(one.standing),
+                                    to_string(one.why), grouped(distinct.runs),
+                                    distinct.runs == 1 ? "" : "s", distinct.scenarios.front(),
+                                    one.seed, elsewhere));
+    }
+    for (const GateRegression& one : report.regressions)
+        if (failed(one))
+            lines.push_back(fmt::format("{}: the regression {} {}", to_string(one.standing),
+                                        one.file, to_string(one.result)));
+    return lines;
+}
+
+}  // namespace lockstep::harness

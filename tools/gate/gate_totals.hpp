@@ -1,0 +1,52 @@
+#pragma once
+
+#include "tools/gate/gate.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+/// The summary of a gate. Text, Markdown, JUnit and JSON all take their figures from here.
+namespace lockstep::harness {
+
+struct StageCount {
+    std::string name;
+    std::uint64_t runs = 0;
+    std::uint64_t planned = 0;
+    std::uint64_t failed = 0;
+    bool out_of_time = false;  ///< the budget ended the stage before its last run
+};
+/// Returns the corpus, the fresh seeds and, if any were planned, the further seeds of the adversary
+/// and of the swarms. No run counts twice.
+std::vector<StageCount> stage_counts(const GateReport& report);
+/// Returns the sum of these stages. `out_of_time` is also true if second runs are missing.
+StageCount all_stages(const GateReport& report);
+
+/// Says whether the budget, or anything else, ended the gate before its last run.
+std::string why_it_ended(const GateReport& report);
+/// Returns "70 of 90 planned runs in 5 min; the budget of 5 min cut it short".
+std::string runs_sentence(const GateReport& report);
+
+/// Returns "71% of the processor time: 1,630 new runs of the swarms (1,000 needed)".
+std::string search_sentence(const GateReport& report);
+
+/// Returns "lockstepd 71%, raft 25%, others 4% of 9 min of processor time". Returns "" unless the
+/// gate ran several services.
+std::string shares_sentence(const GateReport& report);
+
+/// All failures with one fingerprint, from any scenario and stage.
+struct DistinctFailure {
+    /// The place in GateReport::failures of the one to show. It blocks if any of them does.
+    std::size_t shown = 0;
+    std::uint64_t runs = 0;
+    std::vector<std::string> scenarios;  ///< that of `shown` first
+};
+/// Returns those that block first. With `subject`, looks only at the failures of that scenario.
+std::vector<DistinctFailure> distinct_failures(const GateReport& report,
+                                               std::optional<std::size_t> subject = std::nullopt);
+
+/// Returns one line for each distinct failure, and for each regression that failed.
+std::vector<std::string> failure_sentences(const GateReport& report);
+
+}  // namespace lockstep::harness

@@ -1,0 +1,174 @@
+#include "tools/gate/junit.hpp"
+
+#include "harness/report/batch_unchecked.hpp"
+#include "harness/verdict/failure_kinds.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+
+namespace lockstep::harness {
+namespace {
+
+using properties::PropertyId;
+using CaseResult = JunitCase::Result;
+
+/// A case lists this many failing seeds, and then only those of another kind.
+constexpr std::size_t seeds_listed = 20;
+
+constexpr const char* endings_name = "every run ends";
+
+std::string group_of(PropertyId id) {
+    const std::string code(properties::code_of(id));
+    return code.substr(0, code.find('-'));
+}
+
+/// Returns the groups in the order of the properties.
+std::vector<std::string> groups() {
+    std::vector<std::string> all;
+    for (const PropertyId id : properties::all_properties())
+        if (std::find(all.begin(), all.end(), group_of(id)) == all.end())
+            all.push_back(group_of(id));
+    return all;
+}
+
+std::string again(const Repeat& repeat, std::uint64_t seed) {
+    return fmt::format("  reproduce: {}\n", repeat_command(repeat, seed));
+}
+
+/// Decides which failures a case lists.
+class ListedSeeds {
+public:
+    explicit ListedSeeds(const Tally& tally) : first_of_kinds_(varied_failures(tally, 0)) {}
+
+    bool admit(const Failure& failure) {
+        const bool listed = listed_ < seeds_listed ||
+                            std::ranges::find(first_of_kinds_, &failure) != first_of_kinds_.end();
+        ++(listed ? listed_ : left_out_);
+        return listed;
+    }
+    std::string rest() const {
+        return left_out_ == 0 ? "" : fmt::format("and {} more seeds\n", left_out_);
+    }
+
+private:
+    std::vector<const Failure*> first_of_kinds_;
+    std::size_t listed_ = 0;
+    std::size_t left_out_ = 0;
+};
+
+JunitCase endings(const Batch& batch, std::size_t subject) {
+    const Tally& tally = batch.tallies[subject];
+    JunitCase one;
+    one.name = endings_name;
+    ListedSeeds seeds(tally);
+    for (const Failure& failure : tally.failures()) {
+        if (failure.end == End::Finished) continue;
+        const std::string how = failure.end == End::Stuck ? "stuck" : "crashed";
+        if (!seeds.admit(failure)) continue;
+        const std::string line =
+            fmt::format("seed {} {}: {}", failure.seed, how, failure.end_detail);
+        if (one.message.empty()) one.message = line;
+        one.body += line + "\n" + again(batch.repeats[subject], failure.seed);
+        one.kind = how;
+        one.result = CaseResult::Failed;
+    }
+    one.body += seeds.rest();
+    for (const GivenUp& seed : batch.exploration.given_up) {
+        if (seed.subject != subject) continue;
+        const std::string line =
+            fmt::format("seed {} had no result within the time limit", seed.seed);
+        if (one.message.empty()) one.message = line;
+        one.body += line + "\n" + again(batch.repeats[subject], seed.seed);
+        if (one.result == CaseResult::Passed) one.result = CaseResult::Error;
+        if (one.kind.empty()) one.kind = "gave-up";
+    }
+    for (const StrayCrash& crash : tally.stray_crashes()) {
+        const std::string line = stray_crash_text(crash);
+        if (one.message.empty()) one.message = line;
+        one.body += line + "\n";
+        if (one.result == CaseResult::Passed) one.result = CaseResult::Error;
+        if (one.kind.empty()) one.kind = "untrustworthy";
+    }
+    return one;
+}
+
+JunitCase group_case(const Batch& batch, std::size_t subject, const std::string& group) {
+    const Tally& tally = batch.tallies[subject];
+    JunitCase one;
+    one.name = group;
+    std::uint64_t exercised = 0;
+    for (const PropertyId id : properties::all_properties()) {
+        if (group_of(id) != group) continue;
+        const auto& property = tally.properties()[static_cast<std::size_t>(id)];
+        exercised += property.held + property.violated + property.excused;
+    }
+    ListedSeeds seeds(tally);
+    for (const Failure& failure : tally.failures())
+        for (const auto& report : failure.violated) {
+            if (group_of(report.id) != group) continue;
+            const auto& property = properties::describe(report.id);
+            one.result = CaseResult::Failed;
+            if (!seeds.admit(failure)) continue;
+            std::string line =
+                fmt::format("{} {}, seed {}", property.code, property.name, failure.seed);
+            if (report.first)
+                line += fmt::format(", at {}: {}", seconds_text(report.first->at.ns),
+                                    report.first->evidence);
+            if (one.message.empty()) one.message = line;
+            if (one.kind.empty()) one.kind = property.code;
+            one.body += line + "\n" + again(batch.repeats[subject], failure.seed);
+        }
+    one.body += seeds.rest();
+    if (exercised == 0 && one.result == CaseResult::Passed) {
+        one.result = CaseResult::Skipped;
+        one.message = "not exercised in any run";
+    }
+    return one;
+}
+
+JunitCase demands_case(std::string name, const std::vector<std::string>& doubts,
+                       const std::vector<std::string>& unchecked) {
+    JunitCase one;
+    one.name = std::move(name);
+    for (const auto& demand : unchecked) one.body += "not checked: " + demand + "\n";
+    if (doubts.empty()) return one;
+    one.result = CaseResult::Error;
+    one.kind = "untrustworthy";
+    one.message = doubts.front();
+    for (const auto& doubt : doubts) one.body += doubt + "\n";
+    return one;
+}
+
+}  // namespace
+
+std::string junit_case_of(const std::optional<PropertyId>& property) {
+    return property ? group_of(*property) : endings_name;
+}
+
+std::vector<JunitSuite> junit_suites(const Batch& batch) {
+    std::vector<JunitSuite> suites;
+    for (std::size_t i = 0; i < batch.tallies.size(); ++i) {
+        JunitSuite suite{batch.tallies[i].scenario(), {}};
+        suite.cases.push_back(endings(batch, i));
+        for (const auto& group : groups()) suite.cases.push_back(group_case(batch, i, group));
+        if (!batch.shard)
+            suite.cases.push_back(demands_case("marks, faults and expectations",
+                                               batch.tallies[i].doubts(),
+                                               unchecked_demands(batch.tallies[i])));
+        suites.push_back(std::move(suite));
+    }
+    return suites;
+}
+
+std::string batch_junit(const Batch& batch) {
+    auto suites = junit_suites(batch);
+    if (!batch.shard)
+        suites.push_back({"all scenarios",
+                          {demands_case("marks, faults and expectations", batch_doubts(batch),
+                                        unchecked_together(batch))}});
+    return junit_text("lockstep", suites);
+}
+
+}  // namespace lockstep::harness

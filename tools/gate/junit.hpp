@@ -1,0 +1,24 @@
+#pragma once
+
+#include "harness/report/batch.hpp"
+#include "support/text/junit.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace lockstep::harness {
+
+/// Returns the name of the test case that reports violations of the property. If there is no
+/// property, returns the name of the test case for how the runs ended.
+std::string junit_case_of(const std::optional<properties::PropertyId>& property);
+
+/// Returns one suite for each scenario. Each suite has a case for how the runs ended, a case for
+/// each group of properties ("LOCK"), and a case for the demands on the batch. Failures contain
+/// their evidence and the commands that reproduce them. Doubts are errors. A group that no run
+/// exercised is skipped.
+std::vector<JunitSuite> junit_suites(const Batch& batch);
+std::string batch_junit(const Batch& batch);
+
+}  // namespace lockstep::harness

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "tools/repro/fingerprint.hpp"
+
+#include <string>
+#include <vector>
+
+namespace lockstep::harness {
+
+/// A calendar date, as year x 10,000 + month x 100 + day: 20261231.
+using Day = int;
+/// Parses "2026-12-31". Returns zero if the text is not a date.
+Day parse_day(std::string_view text);
+std::string day_text(Day day);
+
+/// A known failure, which passes until its expiry date.
+struct KnownFailure {
+    Fingerprint fingerprint;
+    std::string link;   ///< where the failure is being worked on
+    std::string owner;  ///< who works on the failure
+    Day expires = 0;    ///< the last day on which the failure passes
+    int line = 0;
+};
+
+/// Reads a file of known failures (docs/ci.md):
+///
+///     ["FENCE-2/lost-update"]
+///     link = "https://..."
+///     owner = "somebody"
+///     expires = 2026-12-31
+///
+/// An error gives the line. Errors are: a fingerprint or property that does not exist, an unknown
+/// or missing key, and an invalid date.
+Result<std::vector<KnownFailure>> load_known(const std::string& path);
+/// Returns the known failure with this fingerprint, or null. An entry without a cause stands for
+/// failures with any cause. An entry with the same cause comes before it.
+const KnownFailure* find_known(const std::vector<KnownFailure>& known,
+                               const Fingerprint& fingerprint);
+
+}  // namespace lockstep::harness

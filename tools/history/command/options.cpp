@@ -1,0 +1,65 @@
+#include "tools/cli/command_line.hpp"
+#include "tools/cli/option_checks.hpp"
+#include "tools/history/command/commands.hpp"
+
+namespace lockstep::cli {
+
+void add_check(CommandLine& line) {
+    auto& arguments = line.add("check", "Judges a recorded history of a real service", check);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.completions = {.files = "!*"};
+    command
+        ->add_option("history", arguments.files,
+                     "JSON lines or Jepsen's EDN, also gzip; - for stdin")
+        ->type_name("FILE")
+        ->required();
+    command
+        ->add_option("--clock-error", arguments.clock_error,
+                     "Largest error of each clock, if there are several: 5ms")
+        ->type_name("SPAN");
+    command->add_option("--ttl", arguments.ttl, "TTL of leases, if the history gives none: 10s")
+        ->type_name("SPAN");
+    command
+        ->add_option("--drift-bound", arguments.drift_bound,
+                     "How much faster one clock may run: 1%, 200ppm")
+        ->type_name("SHARE");
+    command
+        ->add_option("--time-unit", arguments.time_unit,
+                     "Unit of the times: ns (default), us, ms or s")
+        ->type_name("UNIT");
+    command
+        ->add_option("--ttl-unit", arguments.ttl_unit,
+                     "Unit of the TTLs, if it differs from the times")
+        ->type_name("UNIT");
+    command->add_flag("--reentrant", arguments.reentrant,
+                      "A holder may acquire again; counts nested holds");
+    command->add_option("--permits", arguments.permits, "Each lock is a semaphore for N holders")
+        ->type_name("N")
+        ->check(whole_number());
+    command->add_flag("--self-renewing", arguments.self_renewing,
+                      "The library renews leases in the background");
+    command
+        ->add_option("--served-within", arguments.served_within,
+                     "A lock that is stuck for longer is a violation: 30s")
+        ->type_name("SPAN");
+    command->add_flag("--json", arguments.json, "Prints the verdict as JSON");
+    command
+        ->add_option("--html", arguments.html, "Writes the timeline as an HTML page; - for stdout")
+        ->type_name("FILE");
+    command->footer(
+        "docs/history-format.md describes the format. docs/record.md has recorders. A\n"
+        "property is undecidable if the history does not show enough to judge it.\n"
+        "Several files are merged by time. Files of `lockstepd run --events` work, too.\n"
+        "Exit codes: 0 held, 1 violated, 2 bad input, 3 undecidable, or nothing to judge,\n"
+        "4 inconclusive: nobody got the lock, or a unit is doubtful.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep run chaos --history chaos.jsonl\n"
+        "  lockstep check chaos.jsonl\n"
+        "  lockstep check history.jsonl --clock-error 5ms --ttl 10s\n"
+        "  lockstep check worker-*.jsonl --html timeline.html\n"
+        "  zcat history.edn.gz | lockstep check - --json");
+}
+
+}  // namespace lockstep::cli

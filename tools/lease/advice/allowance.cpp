@@ -1,0 +1,61 @@
+#include "tools/lease/advice/allowance.hpp"
+
+#include "tools/lease/model/disk_stalls.hpp"
+#include "tools/lease/model/statistics.hpp"
+#include "tools/lease/model/tolerance.hpp"
+
+#include <algorithm>
+
+namespace lockstep::lease {
+namespace {
+
+/// Without a log, one stop a month is longer than this, and a tenth of them ten times as long.
+constexpr double monthly_stop_s = 1.2;
+/// A log of this length halves the rate of those stops.
+constexpr Duration halving_log = seconds(std::int64_t{15} * 86'400);
+/// However short a log is, a new longest pause is expected at most once in this time. Outages are
+/// rarer, and so are the stops of an incident. For them, the time is telling_log.
+constexpr Duration fastest_record = seconds(std::int64_t{7} * 86'400);
+
+/// The chance that a stop of at least `least_s` costs the lease. The share of stops that are x
+/// times as long is 1 / x^power.
+double chance_of_longer(const Tolerance& tolerance, double least_s, int power) {
+    const std::vector<double> fatal = tolerance.fatal_lengths();
+    double sum = 0;
+    for (const double length : fatal) {
+        double share = 1;
+        for (int i = 0; i < power; ++i) share *= std::min(least_s / length, 1.0);
+        sum += share;
+    }
+    return sum / static_cast<double>(fatal.size());
+}
+
+}  // namespace
+
+bool may_be_one_incident(const Input& input) {
+    // The log of one day seldom has a line in its first and last minute.
+    constexpr Duration about_a_day = seconds(std::int64_t{23} * 3'600);
+    if (!input.measured || input.observed.ns <= 0 || input.observed >= about_a_day) return false;
+    if (input.name == "crashes" || input.name == "deploys") return input.count > 0;
+    return costs_leases(input) && input.name != "round trips" && input.longest > harmless_stop;
+}
+
+double unseen_losses(const Setting& setting, const Sweep& sweep, Duration at_least) {
+    const Tolerance of_pauses(setting, Harm::Kind::Pause, sweep.drift);
+    const Tolerance of_outages(setting, Harm::Kind::Outage, sweep.drift);
+    double losses = chance_of_longer(of_pauses, monthly_stop_s, 1) * in_months(halving_log) /
+                    in_months(std::max(sweep.observed, at_least) + halving_log);
+    for (const Input& input : sweep.inputs) {
+        if (!input.measured || !costs_leases(input) || input.name == "round trips") continue;
+        const Duration observed = input.observed.ns > 0 ? input.observed : assumed_disk_log;
+        const bool recurs = input.name == "pauses" && !may_be_one_incident(input);
+        const Duration record = recurs ? fastest_record : telling_log;
+        const double a_month = 1 / in_months(std::max({observed, at_least, record})) +
+                               static_cast<double>(open_ended(input)) / in_months(observed);
+        losses += a_month * chance_of_longer(input.name == "pauses" ? of_pauses : of_outages,
+                                             in_seconds(input.longest), 3);
+    }
+    return losses;
+}
+
+}  // namespace lockstep::lease

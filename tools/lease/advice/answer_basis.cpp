@@ -1,0 +1,171 @@
+// The part of the answer that says what it rests on.
+#include "core/base/joined.hpp"
+#include "tools/lease/advice/answer_parts.hpp"
+#include "tools/lease/advice/choice.hpp"
+#include "tools/lease/advice/plot_text.hpp"
+#include "tools/lease/model/account.hpp"
+#include "tools/lease/model/rate.hpp"
+#include "tools/lease/model/statistics.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cmath>
+
+namespace lockstep::lease {
+namespace {
+
+AnswerLine basis_line(std::string label, std::string text, AnswerLine::Rank rank) {
+    return {AnswerLine::Kind::Basis, std::move(text), {}, false, rank, std::move(label)};
+}
+
+/// These inputs seldom change the choice, so their lines give way to others on a full screen.
+bool is_minor_input(const std::string& name) {
+    return name == "disk" || name == "round trips" || name == "lost leases";
+}
+
+AnswerLine reader_line(const AccountLine& said) {
+    const bool unreadable = said.kind == "unreadable";
+    // A note on round trips may say that unanswered pings count as outages.
+    const bool minor = !unreadable && is_minor_input(said.source) &&
+                       !(said.kind == "note" && said.source == "round trips");
+    return {AnswerLine::Kind::Warning,
+            said.source + ": " + said.text,
+            unreadable ? harness::Tone::Bad : harness::Tone::Plain,
+            false,
+            minor ? AnswerLine::Rank::Detail : AnswerLine::Rank::Warning,
+            said.kind};
+}
+
+std::string prices_text(const Conclusions& conclusions) {
+    const Prices& prices = conclusions.answer.prices;
+    const auto rate = [](double a_month) { return std::round(a_month * 100) / 100; };
+    const std::string loss =
+        fmt::format("a loss costs {} ({}--loss-cost)", cost_text(prices.loss_cost_s),
+                    prices.loss_cost_stated ? "" : "default of ");
+    if (conclusions.wants.empty() && !prices.deploys_stated)
+        return fmt::format("{}; {:.6g} crashes a month; no --deploys", loss,
+                           rate(prices.crashes_a_month));
+    if (conclusions.wants.empty())
+        return fmt::format("{}; {:.6g} crashes and {:.6g} deploys a month", loss,
+                           rate(prices.crashes_a_month), rate(prices.deploys_a_month));
+    return fmt::format("{:.6g} crashes a month; with targets, {}", rate(prices.crashes_a_month),
+                       prices.loss_cost_s > 0 ? "deploys cost nothing; " + loss
+                                              : "deploys and losses (--loss-cost) cost nothing");
+}
+
+/// Names the losses that weigh more in the choice than in the lost time.
+std::string weights_text(const Sweep& sweep, const Conclusions& conclusions) {
+    const Prices& prices = conclusions.answer.prices;
+    if (prices.loss_cost_s == 0) return "";
+    std::vector<std::string> parts;
+    if (!prices.loss_cost_stated) parts.emplace_back("each loss");
+    if (Chooser(sweep, conclusions.wants, prices).has_little_data())
+        parts.emplace_back("unseen stops if the lease is below 10 s");
+    return parts.empty() ? "" : "to be safe, these count ten times: " + joined(parts, "; ");
+}
+
+/// Lists the inputs that do not come from files. The line with the prices has the other two.
+std::string assumed_inputs_text(const Sweep& sweep, bool priced) {
+    std::vector<std::string> parts;
+    for (const Input& input : sweep.inputs) {
+        const bool has_price = input.name == "crashes" || input.name == "deploys";
+        if (!input.measured && input.name != "lost leases" && !(priced && has_price))
+            parts.push_back(input.name + " " + harness::printable(input.said));
+    }
+    if (sweep.drift.value != 0) parts.push_back(fmt::format("drift {}ppm", sweep.drift.value));
+    return joined(parts, "; ");
+}
+
+/// True if the answer rests on events as the simulation happened to count them.
+bool rests_on_counts(const Sweep& sweep, const std::vector<Want>& wants) {
+    const auto is_counted = [](const Want& want) {
+        return want.metric->figure == &Figures::without_holder;
+    };
+    return std::ranges::any_of(wants, is_counted) ||
+           std::ranges::any_of(sweep.results,
+                               [](const SettingResult& one) { return !one.counted_losses; });
+}
+
+/// Warns if the simulated time contains too little of this input.
+std::string why_span_is_short(const Input& input, Duration span) {
+    if (input.measured)
+        return input.observed <= span
+                   ? ""
+                   : fmt::format(
+                         "The simulated {} cover only a part of the {} of {}. The longest "
+                         "may be missing: leave out --span.",
+                         rough_span(span), rough_span(input.observed), input.name);
+    const auto source = assumed_source(input);
+    if (!source || source->per_day <= 0) return "";
+    const double expected = source->per_day * in_seconds(span) / 86'400;
+    constexpr double too_few = 5;
+    constexpr double enough = 20;
+    constexpr double longest_span_days = 4'000;
+    if (expected >= too_few) return "";
+    return fmt::format(
+        "Only about {:.2g} {} fall into the simulated {}, so chance decides. Add --span {:.0f}d.",
+        expected, input.name, rough_span(span),
+        std::min(std::ceil(enough / source->per_day - 1e-9), longest_span_days));
+}
+
+}  // namespace
+
+std::string rough_span(Duration span) {
+    const double days = in_seconds(span) / 86'400;
+    if (span < seconds(120)) return seconds_text(in_seconds(span));
+    if (span < seconds(3'600)) return fmt::format("{:.0f} min", in_seconds(span) / 60);
+    return days < 2 ? long_span(span) : fmt::format("{:.0f} days", days);
+}
+
+AnswerLine warning_line(std::string text, AnswerLine::Rank rank) {
+    return {
+        AnswerLine::Kind::Warning, std::move(text), harness::Tone::Warn, false, rank, "warning"};
+}
+
+std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& conclusions,
+                                    bool priced) {
+    using Rank = AnswerLine::Rank;
+    std::vector<AnswerLine> lines;
+    if (priced) {
+        lines.push_back(basis_line("assumed", prices_text(conclusions), Rank::Essential));
+        lines.back().kind = AnswerLine::Kind::Prices;
+    }
+    if (std::string text = assumed_inputs_text(sweep, priced); !text.empty())
+        lines.push_back(basis_line("assumed", std::move(text), Rank::Basis));
+    if (priced && conclusions.answer.prices.allowance && conclusions.answer.prices.loss_cost_s > 0)
+        lines.push_back(basis_line(
+            "assumed", "unseen stops, fewer as the logs grow (--without-allowance leaves them out)",
+            Rank::Detail));
+    if (std::string text = priced ? weights_text(sweep, conclusions) : ""; !text.empty())
+        lines.push_back(basis_line("assumed", std::move(text), Rank::Detail));
+    for (const Input& input : sweep.inputs)
+        if (input.measured)
+            lines.push_back(basis_line("read", fmt::format("{}: {}", input.name, input.about),
+                                       is_minor_input(input.name) ? Rank::Detail : Rank::Basis));
+    // A full screen loses its last warnings, so the order is by importance.
+    const std::vector<AccountLine> account = account_lines(sweep);
+    for (const std::string_view kind : {"unreadable", "note", "skipped"})
+        for (const AccountLine& said : account)
+            if (said.kind == kind) lines.push_back(reader_line(said));
+    return lines;
+}
+
+std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>& wants) {
+    std::vector<AnswerLine> lines;
+    if (!sweep.whole)
+        lines.push_back(warning_line(
+            "--budget ended the simulation of some settings early. Their intervals are wider."));
+    for (const Input& input : sweep.inputs) {
+        if (!costs_leases(input) || input.name == "round trips") continue;
+        if (std::string why = why_span_is_short(input, sweep.span);
+            !why.empty() && rests_on_counts(sweep, wants))
+            lines.push_back(warning_line(std::move(why)));
+    }
+    if (!knows_outages(sweep) && outage_to_survive(wants).ns == 0)
+        lines.push_back(warning_line(
+            "No outages are given. They cost leases, too: add --outages or --partitions."));
+    return lines;
+}
+
+}  // namespace lockstep::lease

@@ -1,0 +1,60 @@
+#pragma once
+
+#include "tools/lease/advice/report.hpp"
+#include "tools/lease/advice/support.hpp"
+
+#include <string>
+#include <vector>
+
+/// The parts that answer_lines() puts together, and the layout of the first screen.
+namespace lockstep::lease {
+
+/// Formats lost time, or the cost of a loss: "7.5 s", "3.6 min", "4.5 h".
+std::string cost_text(double seconds);
+/// "21.7 losses a month"
+std::string monthly_losses_text(const Figures& figures);
+/// "Expect 0 losses a month (at most 0.75, from 120 days of data), and allow 0.02 more for ..."
+std::string expected_losses_text(const SettingResult& result, const Sweep& sweep, double unseen);
+/// "a lease of 15 s, a deadline of 14.9 s and a renewal every 5 s". Rounds computed times down.
+std::string setting_words(const Setting& setting);
+/// "10 min", "25.8 h", "90 days"
+std::string rough_span(Duration span);
+/// Like setting_text(), with the lock delay if the settings of the sweep differ in it.
+std::string setting_label(const Setting& setting, const Sweep& sweep);
+
+AnswerLine warning_line(std::string text, AnswerLine::Rank rank = AnswerLine::Rank::Warning);
+
+/// The answer for a log that may be one incident: what to use until more is known.
+std::vector<AnswerLine> incident_lines(const Input& input, const Sweep& sweep);
+/// Says why the inputs do not fully support the advice.
+std::vector<AnswerLine> support_lines(const Support& support, const Sweep& sweep,
+                                      const Conclusions& conclusions);
+/// Says what keeps the lease from being shorter, or the deploys from being quicker.
+std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Support& support,
+                                     const Sweep& sweep, const Conclusions& conclusions);
+
+/// Names a lease outside the user's list, if one is clearly better.
+std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& conclusions);
+/// Returns a table of the recommended setting, its alternatives and today's setting.
+/// A sentence follows that says at which cost of a lost lease another setting would win.
+std::vector<AnswerLine> comparison_lines(const SettingResult& recommended, const Support& support,
+                                         const Sweep& sweep, const Conclusions& conclusions);
+/// Says how much time the setting loses in a month, and by what.
+std::string lost_time_text(const SettingResult& result, const Prices& prices);
+/// Says what was assumed, what was read, and what was not read. `priced`: costs chose a setting.
+std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& conclusions,
+                                    bool priced);
+/// Warns of events that the inputs or the simulated time may lack.
+std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>& wants);
+
+/// Prints all lines. A `width` of 0 does not wrap them.
+std::string lines_text(const std::vector<AnswerLine>& lines, const harness::Paint& paint,
+                       std::size_t width);
+
+inline constexpr std::size_t screen_columns = 100;
+inline constexpr std::size_t screen_rows = 24;
+/// Prints the most important lines that fit into `rows`, and says what --verbose adds.
+std::string screen_text(std::vector<AnswerLine> lines, const harness::Printing& how,
+                        std::size_t rows = screen_rows);
+
+}  // namespace lockstep::lease

@@ -1,0 +1,408 @@
+#include "tools/lease/advice/answer_parts.hpp"
+#include "tools/lease/advice/choice.hpp"
+#include "tools/lease/advice/costs.hpp"
+#include "tools/lease/advice/report.hpp"
+#include "tools/lease/advice/system_notes.hpp"
+#include "tools/lease/model/account.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cmath>
+#include <iterator>
+
+namespace lockstep::lease {
+namespace {
+
+using harness::Paint;
+using harness::Tone;
+
+std::string days_text(double days) {
+    if (days < 2) return fmt::format("{:.1f} h", days * 24);
+    return days < 10 ? fmt::format("{:.1f} days", days) : fmt::format("{:.0f} days", days);
+}
+
+class Teller {
+public:
+    Teller(const Sweep& sweep, const Conclusions& conclusions)
+        : sweep_(sweep), conclusions_(conclusions) {}
+
+    /// Describes only this setting.
+    void tell_one(std::size_t i) {
+        const Figures& f = result(i).figures;
+        line(fmt::format("{}: {}; crash takeover p99 {}, graceful {}.",
+                         setting_text(result(i).setting), losses_text(f), seconds_text(f.crash_p99),
+                         seconds_text(f.release_p99)),
+             Kind::Headline);
+        for (std::size_t w = 0; w < conclusions_.wants.size(); ++w)
+            line(verdict(conclusions_.wants[w], conclusions_.answer.judged[i][w]), Kind::Want);
+    }
+    std::vector<AnswerLine> take() { return std::move(out_); }
+
+    std::vector<AnswerLine> tell() {
+        const SettingResult* recommended = recommended_setting(sweep_, conclusions_);
+        const bool advises = tell_verdict(recommended);
+        if (conclusions_.checked && conclusions_.checked->consistent)
+            line(observed_text() + ": consistent.", Kind::Checked, Tone::Good);
+        space();
+        if (advises) tell_warnings(recommended);
+        add(basis_lines(sweep_, conclusions_, recommended != nullptr));
+        if (advises) add(doubt_lines(sweep_, conclusions_.wants));
+        return std::move(out_);
+    }
+
+private:
+    using Kind = AnswerLine::Kind;
+    using Rank = AnswerLine::Rank;
+    void line(std::string text, Kind kind = Kind::Plain, Tone tone = Tone::Plain) {
+        // Targets and items come in any number, so they cannot all be essential.
+        const bool listed = kind == Kind::Want || kind == Kind::Item;
+        out_.push_back(
+            {kind, std::move(text), tone, listed, listed ? Rank::Warning : Rank::Essential});
+    }
+    void ranked(Rank rank, std::string text, Kind kind = Kind::Plain) {
+        line(std::move(text), kind);
+        out_.back().rank = rank;
+    }
+    void space() { ranked(Rank::Spacing, "", Kind::Verbatim); }
+    void harm_line(std::string text, bool indented) {
+        out_.push_back({Kind::Harm, std::move(text), Tone::Plain, indented, Rank::Verbose});
+    }
+    void add(std::vector<AnswerLine> lines) { std::ranges::move(lines, std::back_inserter(out_)); }
+    std::string label(const SettingResult& of) const { return setting_label(of.setting, sweep_); }
+
+    /// Returns false if the figures allow no advice at all.
+    bool tell_verdict(const SettingResult* recommended) {
+        const auto refuse = [this](std::string why) {
+            line(std::move(why), Kind::Headline, Tone::Bad);
+            return false;
+        };
+        if (sweep_.shards > 1)
+            return refuse(fmt::format("Part {}/{}: the recommendation needs all parts.",
+                                      sweep_.shard + 1, sweep_.shards));
+        if (withholds_advice(sweep_)) return refuse(unreadable_text(sweep_));
+        if (conclusions_.checked && !conclusions_.checked->consistent) {
+            tell_disagreement();
+            return false;
+        }
+        if (recommended == nullptr &&
+            std::ranges::none_of(sweep_.results, works, &SettingResult::figures)) {
+            refuse(
+                "With these settings, the holder could never renew its lease, because answers take "
+                "longer than the lease lasts.");
+            add(unlisted_lines(sweep_, conclusions_));
+            return false;
+        }
+        if (!has_trouble(sweep_, conclusions_.wants))
+            return refuse(
+                "No pauses or outages are known, so there is nothing to compare. Add --pauses, "
+                "--outages, --partitions or --failovers.");
+        if (const Prices& prices = conclusions_.answer.prices;
+            lacks_rate(sweep_, conclusions_.wants, prices)) {
+            add(incident_lines(*input_without_rate(sweep_, conclusions_.wants, prices), sweep_));
+            return false;
+        }
+        if (conclusions_.answer.ended_too_early)
+            return refuse(
+                "No recommendation: --budget ended the simulation before it could show how often "
+                "the cheapest setting loses its lease. Raise --budget, or try fewer settings.");
+        if (recommended != nullptr)
+            tell_recommended(*recommended);
+        else
+            tell_none();
+        return true;
+    }
+
+    void tell_warnings(const SettingResult* recommended) {
+        if (unreadable_lines(sweep_) > 0)
+            out_.push_back(warning_line(unreadable_text(sweep_), Rank::Essential));
+        add(system_notes(sweep_, conclusions_.command));
+        if (recommended != nullptr && !happened(recommended->figures.crash_mean))
+            out_.push_back(warning_line(
+                "No takeover after a crash was simulated, so its wait is missing. Raise --span."));
+    }
+
+    const SettingResult& result(std::size_t i) const { return sweep_.results[i]; }
+    double observed_days() const { return static_cast<double>(sweep_.observed.ns) / 86'400e9; }
+    /// Returns ", from 25.8 h of data", or an empty text if everything is assumed.
+    std::string from_data() const {
+        return sweep_.observed.ns > 0 ? fmt::format(", from {} of data", days_text(observed_days()))
+                                      : "";
+    }
+    /// "0 losses a month (at most 0.75, from 120 days of data)"
+    std::string losses_text(const Figures& f) const {
+        const double most = std::max(f.losses.data.high, f.losses.simulation.high);
+        return fmt::format(
+            "{} ({}{})", monthly_losses_text(f),
+            std::isinf(most) ? "no upper limit is known" : "at most " + number_text(most),
+            from_data());
+    }
+    static std::string borne_text(const Figures& f) {
+        return seconds_text(static_cast<double>(f.outage_borne.ns) / 1e9);
+    }
+    /// "; the longest in the data took 24.1 s"
+    std::string longest_outage() const {
+        for (const Input& input : sweep_.inputs)
+            if (input.name == "outages" && input.count > 0)
+                return fmt::format("; the longest in the data took {}",
+                                   seconds_text(static_cast<double>(input.longest.ns) / 1e9));
+        return "";
+    }
+
+    std::string observed_text() const {
+        const Checked& checked = *conclusions_.checked;
+        const double days = static_cast<double>(conclusions_.observed->in.ns) / 86'400e9;
+        return fmt::format(
+            "Now {}: the model says {} losses in {:.3g} d ({:.0f} to {:.0f}), you saw {}",
+            setting_text(sweep_.now->setting), number_text(checked.expected), days, checked.least,
+            checked.most, conclusions_.observed->losses);
+    }
+
+    void tell_disagreement() {
+        const Checked& checked = *conclusions_.checked;
+        line("The model disagrees with the losses that you saw, so there is no recommendation.",
+             Kind::Headline, Tone::Bad);
+        line(observed_text() + ".");
+        if (static_cast<double>(conclusions_.observed->losses) > checked.most)
+            tell_missing();
+        else
+            line(
+                "The logs contain more pauses or outages than the holder had. They may come from "
+                "another machine, from a worse time, or from another process.");
+        if (static_cast<double>(conclusions_.observed->losses) < checked.least &&
+            sweep_.now->setting.deadline_grace.ns > 0)
+            line(
+                "This library also survives a pause beyond its deadline, until the lease ends. The "
+                "model counts a loss.");
+        tell_harms(*sweep_.now, "cost the lease, according to your logs");
+    }
+
+    /// Lists what is probably missing from the data, if more losses were observed than the data
+    /// explain.
+    void tell_missing() {
+        const auto given = [this](const char* name) {
+            return std::ranges::any_of(sweep_.inputs,
+                                       [name](const Input& input) { return input.name == name; });
+        };
+        line("Something that costs leases is missing from your logs, probably one of these:");
+        if (!given("outages"))
+            line("outages of the lock service or its API server, upgrades included (--outages)",
+                 Kind::Item);
+        if (!given("partitions"))
+            line("outages of the network between the holder and the service (--partitions)",
+                 Kind::Item);
+        if (!given("failovers"))
+            line("failovers of the lock service (--failovers 1/week)", Kind::Item);
+        if (!given("round trips")) line("slow answers under load (--rtt)", Kind::Item);
+        line(fmt::format("pauses of the whole machine or of a throttled container, which {} not "
+                         "show (`lockstep probe` measures them)",
+                         given("pauses") ? "this log does" : "your data do"),
+             Kind::Item);
+        if (sweep_.now->setting.deadline.ns > 0)
+            line("a holder that released the lock for other reasons, and was counted as a loss",
+                 Kind::Item);
+    }
+
+    std::string headline(const SettingResult& of) const {
+        const char* verb = conclusions_.answer.keep_now ? "Keep "
+                           : sweep_.now                 ? "Change to "
+                                                        : "Use ";
+        // One setting without targets is described, not chosen.
+        if (is_only_described(sweep_) && conclusions_.wants.empty()) verb = "You asked about ";
+        return verb + setting_words(of.setting) + ".";
+    }
+
+    void tell_recommended(const SettingResult& of) {
+        const Figures& f = of.figures;
+        const Prices& prices = conclusions_.answer.prices;
+        const Support support = support_of(of, sweep_, conclusions_);
+        const double unseen = Chooser(sweep_, conclusions_.wants, prices).candidate(of).unseen;
+        line(headline(of), Kind::Headline, support.is_full() ? Tone::Good : Tone::Warn);
+        add(support_lines(support, sweep_, conclusions_));
+        line(expected_losses_text(of, sweep_, unseen));
+        if (conclusions_.wants.empty() && support.open_ended == nullptr)
+            line(lost_time_text(of, counted_prices(prices)));
+        add(unlisted_lines(sweep_, conclusions_));
+        for (const Want& want : conclusions_.wants)
+            line(verdict(want, judge(want, f, sweep_.observed)), Kind::Want);
+        ranked(
+            Rank::Detail,
+            fmt::format(
+                "Takeover (p99): {} after a crash, {} after a release. Survives outages of {}{}.",
+                seconds_text(f.crash_p99), seconds_text(f.release_p99), borne_text(f),
+                longest_outage()));
+        if (auto comparison = comparison_lines(of, support, sweep_, conclusions_);
+            !comparison.empty()) {
+            space();
+            add(std::move(comparison));
+        }
+        add(remedy_lines(of, support, sweep_, conclusions_));
+        if (conclusions_.answer.binds && !conclusions_.answer.keep_now)
+            tell_what_binds();
+        else
+            tell_harms(of, "would cost the lease");
+    }
+
+    void tell_what_binds() {
+        const std::size_t w = *conclusions_.answer.binds;
+        const std::size_t i = *conclusions_.answer.cheaper;
+        const Want& want = conclusions_.wants[w];
+        const Judged& judged = conclusions_.answer.judged[i][w];
+        const std::string why = want.metric->rare ? causes_text(result(i)) : "";
+        ranked(
+            Rank::Basis,
+            fmt::format("The deciding target is {}: the next cheaper setting, {}, {} it{}.",
+                        want.text, label(result(i)), judged.met == Met::No ? "misses" : "may miss",
+                        why.empty() ? "" : " because of " + why));
+        ranked(Rank::Detail, verdict(want, judged), Kind::Item);
+        if (want.metric->rare) tell_harms(result(i), "would cost the lease");
+    }
+
+    /// Names the causes of losses: "outages over 8 s, not stops".
+    std::string causes_text(const SettingResult& of) const {
+        std::uint64_t all = 0;
+        for (const Cause& cause : of.causes) all += cause.losses;
+        std::string text;
+        for (const Cause& cause : of.causes)
+            if (cause.losses * 10 >= all)
+                text += fmt::format("{}{}s over {}", text.empty() ? "" : " and ",
+                                    to_string(cause.kind), seconds_text(floor_of(cause.shortest)));
+        for (const auto& [kind, name] :
+             {std::pair{Harm::Kind::Pause, "pauses"}, {Harm::Kind::Outage, "outages"}}) {
+            const bool given = std::ranges::any_of(
+                sweep_.inputs, [name](const Input& input) { return input.name == name; });
+            const auto it = std::ranges::find(of.causes, kind, &Cause::kind);
+            if (given && !text.empty() && it == of.causes.end())
+                text += fmt::format(", not {}s", to_string(kind));
+        }
+        return text;
+    }
+    /// Rounds down to whole seconds, or to tenths below 3 s.
+    static double floor_of(Duration d) {
+        const double s = static_cast<double>(d.ns) / 1e9;
+        return s >= 3 ? std::floor(s) : std::floor(s * 10) / 10;
+    }
+
+    void tell_none() {
+        const std::size_t i = conclusions_.answer.nearest;
+        line("No setting meets all targets.", Kind::Headline, Tone::Bad);
+        add(unlisted_lines(sweep_, conclusions_));
+        line(fmt::format("The closest is {}:", label(result(i))));
+        for (std::size_t w = 0; w < conclusions_.wants.size(); ++w)
+            line(verdict(conclusions_.wants[w], conclusions_.answer.judged[i][w]), Kind::Want);
+        tell_apart();
+        tell_now_misses();
+        tell_harms(result(i), "would cost the lease");
+    }
+
+    void tell_now_misses() {
+        if (!sweep_.now) return;
+        for (const Want& want : conclusions_.wants) {
+            const Judged judged = judge(want, sweep_.now->figures, sweep_.observed);
+            if (judged.met == Met::Yes) continue;
+            ranked(Rank::Basis, fmt::format("Your current setting, {}: {}", label(*sweep_.now),
+                                            verdict(want, judged)));
+            return;
+        }
+    }
+
+    /// Judges each target alone, to show which targets exclude each other.
+    void tell_apart() {
+        if (conclusions_.wants.size() < 2) return;
+        for (std::size_t w = 0; w < conclusions_.wants.size(); ++w) {
+            const auto rank = [&](std::size_t i) {
+                const Judged& judged = conclusions_.answer.judged[i][w];
+                if (!works(result(i).figures)) return std::pair{2, 0.0};
+                // The cheapest setting that meets the target. If none does, the one that comes
+                // closest.
+                const bool more_is_better = conclusions_.wants[w].at_least > 0;
+                return judged.met == Met::Yes
+                           ? std::pair{0, conclusions_.answer.costs[i]}
+                           : std::pair{1, more_is_better ? -judged.most : judged.most};
+            };
+            std::size_t best = 0;
+            for (std::size_t i = 1; i < sweep_.results.size(); ++i)
+                if (rank(i) < rank(best)) best = i;
+            const Judged& judged = conclusions_.answer.judged[best][w];
+            const std::string setting = label(result(best));
+            line(judged.met == Met::Yes
+                     ? fmt::format("{} alone: {} meets it", conclusions_.wants[w].text, setting)
+                     : fmt::format("{} alone: no setting meets it; the closest is {}: {}",
+                                   conclusions_.wants[w].text, setting,
+                                   outcome(conclusions_.wants[w], judged)),
+                 Kind::Item);
+        }
+    }
+
+    std::string verdict(const Want& want, const Judged& judged) const {
+        return want.text + ": " + outcome(want, judged);
+    }
+
+    std::string outcome(const Want& want, const Judged& judged) const {
+        const std::string value = amount_text(want, judged.value);
+        switch (judged.met) {
+            case Met::Yes:
+                if (want.at_least > 0) return "yes, " + value;
+                return fmt::format("yes, {} (at most {})", value, amount_text(want, judged.most));
+            case Met::No:
+                return fmt::format("no, {}", value);
+            case Met::NotSeen:
+                return fmt::format(
+                    "{} in the simulation, but {} is possible; simulate a longer --span", value,
+                    std::isinf(judged.most) ? "more" : "up to " + amount_text(want, judged.most));
+            case Met::NotInTheData:
+                break;
+        }
+        std::string text =
+            fmt::format("{}, but this is not certain{}: up to {} is possible", value,
+                        sweep_.observed.ns > 0 ? " from " + days_text(observed_days()) : "",
+                        amount_text(want, judged.most));
+        if (judged.days > 0)
+            text += fmt::format("; a log of about {} without a further loss would be enough",
+                                days_text(judged.days));
+        return text;
+    }
+
+    void tell_harms(const SettingResult& of, std::string_view what) {
+        if (of.harms.empty()) return;
+        harm_line(
+            fmt::format("With {}, these {}, the worst first:", setting_text(of.setting), what),
+            false);
+        for (const Harm& harm : of.harms) {
+            // An assumed source has no place in a log, and no single length.
+            harm_line(harm.where.empty()
+                          ? fmt::format("{}s: {}{} cost the lease; the shortest of them took {}",
+                                        to_string(harm.kind), harm.losses,
+                                        harm.times > 0 ? fmt::format(" of {}", harm.times) : "",
+                                        seconds_text(static_cast<double>(harm.length.ns) / 1e9))
+                          : fmt::format("{} of {}: {} of {} cost the lease  {}",
+                                        to_string(harm.kind), harness::span_text(harm.length),
+                                        harm.losses, harm.times, harm.where),
+                      true);
+        }
+    }
+
+    const Sweep& sweep_;
+    const Conclusions& conclusions_;
+    std::vector<AnswerLine> out_;
+};
+
+}  // namespace
+
+std::vector<AnswerLine> answer_lines(const Sweep& sweep, const Conclusions& conclusions) {
+    return sweep.results.empty() ? std::vector<AnswerLine>{} : Teller(sweep, conclusions).tell();
+}
+
+std::string answer_text(const Sweep& sweep, const Conclusions& conclusions, const Paint& paint,
+                        std::size_t width) {
+    return lines_text(answer_lines(sweep, conclusions), paint, width);
+}
+
+std::string setting_answer_text(const Sweep& sweep, const Conclusions& conclusions,
+                                std::size_t setting, const Paint& paint, std::size_t width) {
+    Teller teller(sweep, conclusions);
+    teller.tell_one(setting);
+    return lines_text(teller.take(), paint, width);
+}
+
+}  // namespace lockstep::lease

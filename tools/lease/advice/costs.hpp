@@ -1,0 +1,64 @@
+#pragma once
+
+#include "tools/lease/advice/report.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+/// Compares settings by the time that they lose in a month. choice.hpp has the rule that chooses.
+namespace lockstep::lease {
+
+/// What a lost lease costs if the user does not say, and no target limits the losses.
+inline constexpr double default_loss_cost_s = 600;
+/// Costs that differ by less, in seconds a month, count as equal. Then the shorter lease wins.
+inline constexpr double equal_within_s = 0.1;
+
+/// Returns the prices for a choice. With targets, deploys do not count.
+Prices prices_for(const Sweep& sweep, const std::vector<Want>& wants,
+                  std::optional<double> loss_cost_s);
+
+/// Returns the prices without the deploys that are only a default. The choice ignores those.
+Prices counted_prices(Prices prices);
+
+/// Returns the seconds from a deploy until the next client holds the lock.
+double deploy_wait(const SettingResult& result);
+/// Returns the seconds that the setting loses in a month, by lost leases and by waits.
+double lost_time(const SettingResult& result, const Prices& prices);
+
+/// True if the setting works, and provably meets all targets.
+bool qualifies(const SettingResult& result, const Sweep& sweep, const std::vector<Want>& wants);
+/// Returns the reason why today's setting is never recommended, or an empty text.
+std::string why_now_is_unsafe(const Sweep& sweep);
+/// Returns the settings that may be recommended: those of the user's list, and then today's.
+std::vector<const SettingResult*> contenders(const Sweep& sweep, const std::vector<Want>& wants);
+
+/// True if the user has given one setting, so that there is nothing to choose.
+bool is_only_described(const Sweep& sweep);
+/// True if an input or a target names something that the lease has to survive.
+bool has_trouble(const Sweep& sweep, const std::vector<Want>& wants);
+/// True if the data or the observed losses rule out any advice, whatever the costs are.
+bool advice_is_barred(const Sweep& sweep, const Conclusions& conclusions);
+/// Returns the recommended setting, which may be today's, or nullptr.
+const SettingResult* recommended_setting(const Sweep& sweep, const Conclusions& conclusions);
+
+/// A cost of a lost lease at which another setting wins.
+struct BreakEven {
+    double loss_cost_s = 0;
+    const SettingResult* rival = nullptr;
+};
+/// The range of --loss-cost in which a setting is the best. An empty end means no limit.
+struct WinningRange {
+    std::optional<BreakEven> from = {};
+    std::optional<BreakEven> to = {};
+    bool exists = true;  ///< false: the setting wins only while the cost is not stated
+};
+WinningRange winning_range(const SettingResult& winner, const Sweep& sweep,
+                           const Conclusions& conclusions);
+
+/// Returns the cheapest of Sweep::unlisted that is clearly better than the recommended setting, or
+/// nullptr. It saves at least a fifth, and at least 15 s a month. If no listed setting meets the
+/// targets, it only has to meet them.
+const SettingResult* better_unlisted(const Sweep& sweep, const Conclusions& conclusions);
+
+}  // namespace lockstep::lease

@@ -1,0 +1,97 @@
+#include "tools/lease/advice/system_notes.hpp"
+
+#include "support/text/text.hpp"
+#include "tools/lease/advice/answer_parts.hpp"
+#include "tools/lease/advice/costs.hpp"
+#include "tools/lease/advice/report.hpp"
+#include "tools/lease/model/system_rules.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace lockstep::lease {
+namespace {
+
+std::string fencing_advice(const systems::System& system) {
+    if (system.token.empty()) return "The lock has no token that can fence.";
+    if (system.false_token.empty()) return fmt::format("Fence writes with {}.", system.token);
+    return fmt::format("Fence writes with {}, not with {}, which can start again.", system.token,
+                       system.false_token);
+}
+
+/// Allows for rounding, as in 13.3 s for a third of 40 s.
+bool has_own_renewal(const Setting& setting) {
+    const systems::System* system = system_named(setting.system);
+    if (system == nullptr || system->renewal_is_setting) return false;
+    const Duration usual = system->renew_every.of(setting.lease);
+    return std::abs((setting.renew_every - usual).ns) > usual.ns / 100;
+}
+
+std::string release_text(const Setting& setting) {
+    return fmt::format(
+        "With ReleaseOnCancel, a cut-off leader tries to release for a second renewDeadline, and "
+        "can free the next leader's lease. {}",
+        needs_room_for_release(setting)
+            ? "So the preset's deadline is cut to fit into the lease twice."
+            : "OpenShift's times accept this risk.");
+}
+
+}  // namespace
+
+std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command) {
+    using Rank = AnswerLine::Rank;
+    if (sweep.results.empty()) return {};
+    const systems::System* system = system_named(sweep.results.front().setting.system);
+    if (system == nullptr) {
+        if (command.find(" --preset ") == command.npos && command.find(" --emit ") == command.npos)
+            return {};
+        return {warning_line(
+            "An earlier version made this report, without the limits and deadlines of the real "
+            "system. Simulate again before you rely on its figures.",
+            Rank::Essential)};
+    }
+    const auto any = [&sweep](bool (*has)(const Setting&)) {
+        return std::ranges::any_of(sweep.results, has, &SettingResult::setting) ||
+               (sweep.now && has(sweep.now->setting));
+    };
+    std::vector<AnswerLine> notes;
+    if (const std::string why = why_now_is_unsafe(sweep); sweep.now && !why.empty())
+        notes.push_back(warning_line(
+            fmt::format("Your current setting, {}, is not safe{}: {}.",
+                        setting_text(sweep.now->setting),
+                        sweep.now->setting.release_on_cancel ? " with ReleaseOnCancel" : "", why),
+            Rank::Essential));
+    const std::string library = system == &patroni
+                                    ? std::string(system->version)
+                                    : fmt::format("({} {})", system->client, system->version);
+    notes.push_back(warning_line(fmt::format("{} {}: {} {}", system->title, library,
+                                             system->warning, fencing_advice(*system)),
+                                 Rank::Essential));
+    if (const Setting& first = sweep.results.front().setting; first.release_on_cancel)
+        notes.push_back(warning_line(release_text(first), Rank::Essential));
+    if (system == &systems::kubernetes)
+        notes.push_back(
+            warning_line("If requests hang in an outage instead of failing, a shorter outage can "
+                         "cost the lease.",
+                         Rank::Basis));
+    if (system->longest_lease != Duration::max())
+        notes.push_back(
+            warning_line(fmt::format("By default, {} grants only leases from {} to {}.",
+                                     system->title, harness::span_text(system->shortest_lease),
+                                     harness::span_text(system->longest_lease)),
+                         Rank::Basis));
+    if (any(has_own_deadline))
+        notes.push_back(warning_line(
+            "The library does not stop the holder at the deadline that you gave. The figures for "
+            "this deadline hold only if your program stops by its own timer."));
+    if (any(has_own_renewal))
+        notes.push_back(warning_line(fmt::format(
+            "The library always renews after {}/{} of the lease. The figures for other intervals "
+            "hold only if your program renews by itself.",
+            system->renew_every.times, system->renew_every.over)));
+    return notes;
+}
+
+}  // namespace lockstep::lease

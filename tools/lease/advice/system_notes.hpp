@@ -1,0 +1,16 @@
+#pragma once
+
+#include "tools/lease/advice/report.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace lockstep::lease {
+
+/// Returns what a reader must know before using the settings of a sweep with a known system: its
+/// limits, what no lease prevents, and how to fence. `command` is Conclusions::command. The result
+/// is empty for a sweep that was made without --preset and --emit.
+std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command);
+
+}  // namespace lockstep::lease

@@ -1,0 +1,103 @@
+#pragma once
+
+#include "tools/cli/commands.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// `lease`, and the commands that prepare its input.
+namespace lockstep::cli {
+
+void add_lease(CommandLine& line);
+void add_data(CommandLine& line);
+void add_probe(CommandLine& line);
+
+struct LeaseArguments {
+    // Files, or rates with lengths: "2/month x 5s..90s". Empty: none. Here and in `observed`,
+    // list_separator stands between the words of a list.
+    static constexpr char list_separator = '\0';
+    std::string pauses;
+    std::string rtt;
+    std::string disk;
+    std::string outages;
+    std::string partitions;
+    std::string failovers;
+    std::string crashes = "1/week";
+    std::string deploys;  ///< empty: 2/day
+    // "15s", "2s..120s" or "lease/3". Empty: the value of the preset, or the default.
+    std::string lease;
+    std::string renew;
+    std::string deadline;
+    std::string lock_delay;
+    std::string preset;
+    std::uint64_t points = 20;   ///< number of settings to try in a range
+    std::string drift = "0ppm";  ///< how slow the holder's clock is: "200ppm", "1%"
+    std::string span;            ///< simulated time for each setting; empty: lease::default_span
+    std::string budget;          ///< maximum wall time; empty: no limit
+    std::uint64_t seed = 1;
+    std::uint64_t jobs = 0;          ///< 0: one for each core
+    std::vector<std::string> wants;  ///< targets: "losses < 1/month"
+    /// Cost of one loss as a duration, besides the time without a holder: "2h".
+    std::string loss_cost;
+    std::string now;       ///< the current setting as lease/deadline/renewal: "15s/10s/2s"
+    std::string observed;  ///< what happened under the current setting: "3 losses in 90d"
+    std::string shard;     ///< "2/4"; empty: read the environment, or simulate all settings
+    std::vector<std::string> from;  ///< files that --json wrote, to read instead of simulating
+    bool without_defaults = false;  ///< do not show the default settings of known systems
+    std::string emit;   ///< "kubernetes", "etcd": print the recommended setting for that system
+    std::string csv;    ///< file; "-": standard output, without the tables
+    std::string json;   ///< like `csv`
+    std::string html;   ///< like `csv`
+    std::string plots;  ///< folder for the page's plots
+    // Options of an earlier release, which the help does not show.
+    std::string fidelity = "lease";  ///< or "full"
+    bool compare = false;            ///< compares the model with known results instead
+    // How to read the files: see data::ReadOptions.
+    std::string format;
+    std::string column;
+    std::string unit;
+    std::string decimal;
+    std::string dates;
+    bool every_renewal = false;    ///< see lease::SweepPlan
+    bool skip_unreadable = false;  ///< recommend a lease although some lines cannot be read
+    bool verbose = false;          ///< print the details and the tables after the answer
+    /// The names of the options on the command line, to report those that have no effect.
+    std::vector<std::string> given;
+    std::vector<std::string> given_for_reading;  ///< those of `given` that say how to read files
+    std::string pattern = {};                    ///< this and the next two: see data::ReadOptions
+    std::vector<std::string> where = {};
+    std::string cumulative = {};
+    bool release_on_cancel = false;  ///< a Kubernetes leader releases its lease before it exits
+    bool without_allowance = false;  ///< take the inputs for the whole truth
+};
+ExitCode lease(const LeaseArguments& arguments);
+
+struct DataArguments {
+    std::vector<std::string> files;  ///< "-": standard input
+    std::string format;              ///< empty: detect the format
+    std::string column;
+    std::string unit;
+    std::string as;  ///< what the data measures: "pause", "rtt", ...; empty: as the format implies
+    bool json = false;
+    std::string decimal;  ///< see data::ReadOptions
+    std::string dates;
+    std::string pattern = {};
+    std::vector<std::string> where = {};
+    std::string cumulative = {};
+};
+ExitCode data(const DataArguments& arguments);
+/// True if a reader of one of the formats uses the option: --column, --unit, --decimal or --dates.
+/// `formats` has their names, with any separator.
+bool any_reader_uses(std::string_view formats, std::string_view option);
+
+struct ProbeArguments {
+    std::string span = "10m";  ///< wall time
+    std::string every = "1ms";
+    std::string ping;               ///< HOST:PORT; empty: do not measure connections
+    std::string out = "probe.txt";  ///< "-": standard output
+};
+ExitCode probe(const ProbeArguments& arguments);
+
+}  // namespace lockstep::cli

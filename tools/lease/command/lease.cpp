@@ -1,0 +1,382 @@
+#include "harness/explore/stop_signals.hpp"
+#include "harness/services.hpp"
+#include "support/text/text.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/cli/output.hpp"
+#include "tools/cli/status_line.hpp"
+#include "tools/lease/advice/answer_parts.hpp"
+#include "tools/lease/advice/costs.hpp"
+#include "tools/lease/advice/report.hpp"
+#include "tools/lease/command/commands.hpp"
+#include "tools/lease/command/lease_emit.hpp"
+#include "tools/lease/command/lease_input.hpp"
+#include "tools/lease/command/lease_notes.hpp"
+#include "tools/lease/command/lease_tables.hpp"
+#include "tools/lease/known/comparison.hpp"
+#include "tools/lease/model/account.hpp"
+#include "tools/lease/model/sweep.hpp"
+#include "tools/lease/page/page.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cmath>
+#include <cstdio>
+#include <cstring>
+#include <filesystem>
+#include <string>
+#include <system_error>
+#include <unistd.h>
+#include <vector>
+
+namespace lockstep::cli {
+namespace {
+
+using harness::Table;
+using harness::Tone;
+
+void show_share(StatusLine& line, double done) {
+    if (!line.due()) return;
+    constexpr int width = 24;
+    const int filled = static_cast<int>(std::clamp(done, 0.0, 1.0) * width);
+    if (line.on_terminal())
+        line.show(fmt::format("[{}{}] {:.0f}%", std::string(filled, '#'),
+                              std::string(width - filled, '.'), done * 100));
+    else
+        line.show(fmt::format("lease: {:.0f}%", done * 100));
+}
+
+/// Writes the plot as an SVG file. Returns the error, or "".
+std::string write_plot(const std::string& folder, const lease::Plot& plot) {
+    auto file = OutputFile::open("--plots", folder + "/" + plot.name + ".svg");
+    if (!file) return file.error().file + ": " + file.error().message;
+    file.value().write(plot.svg);
+    return file.value().close();
+}
+
+ExitCode compare_with_known(const lease::SweepPlan& plan, const std::string& plots) {
+    const auto all = lease::all_comparisons(plan.world.pauses.series, plan.seed);
+    for (const lease::Comparison& one : all) {
+        fmt::print("{}", lease::comparison_text(one));
+        if (plots.empty() || one.name.empty()) continue;
+        const std::string why =
+            write_plot(plots, {one.name, one.title, lease::comparison_svg(one)});
+        if (!why.empty()) return bad_input({why, {}});
+    }
+    return std::ranges::all_of(all, &lease::Comparison::agrees) ? ExitCode::AsExpected
+                                                                : ExitCode::Inconclusive;
+}
+
+/// The questions that the user asks about a sweep. They are read before the simulation starts.
+struct Asked {
+    lease::Conclusions conclusions;
+    std::optional<double> loss_cost_s;
+    bool allowance = true;
+    lease::Input observed_log;  ///< what was read for --observed
+};
+
+/// Returns the options with these questions. The report prints them in the command that reproduces
+/// it.
+std::string asked_text(const LeaseArguments& arguments) {
+    std::string text;
+    for (const std::string& want : arguments.wants) text += " --want " + harness::shell_word(want);
+    if (!arguments.loss_cost.empty())
+        text += " --loss-cost " + harness::shell_word(arguments.loss_cost);
+    if (!arguments.observed.empty()) text += " --observed" + shell_words(arguments.observed);
+    if (arguments.without_allowance) text += " --without-allowance";
+    if (arguments.skip_unreadable) text += " --skip-unreadable";
+    return text;
+}
+
+Result<Asked> asked_of(const LeaseArguments& arguments) {
+    Asked asked;
+    asked.conclusions.asked = asked_text(arguments);
+    asked.allowance = !arguments.without_allowance;
+    for (const std::string& text : arguments.wants) {
+        auto want = lease::parse_want(text);
+        if (!want) return want.error();
+        asked.conclusions.wants.push_back(std::move(want).value());
+    }
+    if (!arguments.loss_cost.empty()) {
+        const auto cost = lease::parse_length("--loss-cost", arguments.loss_cost);
+        if (!cost) return cost.error();
+        asked.loss_cost_s = static_cast<double>(cost.value().ns) / 1e9;
+    }
+    if (!arguments.observed.empty()) {
+        const auto observed = lease_observed(arguments.observed, asked.observed_log);
+        if (!observed) return observed.error();
+        asked.conclusions.observed = observed.value();
+    }
+    return asked;
+}
+
+/// Simulates the sweep, or reads it from files.
+Result<lease::Sweep> swept(const LeaseArguments& arguments, const lease::SweepPlan& plan,
+                           lease::Conclusions& conclusions, bool& interrupted) {
+    if (!arguments.from.empty()) return lease_from(arguments.from, conclusions.command);
+    conclusions.command = lease_command(arguments);
+    StatusLine line;
+    lease::SweepPlan shown = plan;
+    // The first screen does not show the defaults of known systems.
+    const std::string outputs = arguments.csv + arguments.json + arguments.html + arguments.plots;
+    if (!arguments.verbose && outputs.empty() && plan.shards == 1) shown.marked.clear();
+    shown.progress = [&line](double done) { show_share(line, done); };
+    const harness::StopSignals signals;
+    shown.stop = harness::StopSignals::caught;
+    auto made = lease::sweep(shown);
+    line.finish();
+    interrupted = harness::StopSignals::caught();
+    return made;
+}
+
+ExitCode code_of(const lease::Conclusions& conclusions) {
+    if (conclusions.checked && !conclusions.checked->consistent) return ExitCode::Undecided;
+    if (conclusions.answer.ended_too_early) return ExitCode::Undecided;
+    return conclusions.wants.empty() || conclusions.answer.chosen || conclusions.answer.keep_now
+               ? ExitCode::AsExpected
+               : ExitCode::Undecided;
+}
+
+std::vector<std::string> files_read(const LeaseArguments& arguments, const lease::SweepPlan& plan) {
+    std::vector<std::string> files = arguments.from;
+    for (const std::string& file : words_of_list(arguments.observed)) files.push_back(file);
+    const lease::Conditions& world = plan.world;
+    for (const lease::Source* source :
+         {&world.pauses, &world.round_trip, &world.disk, &world.outages, &world.partitions,
+          &world.failovers, &world.crashes, &world.deploys})
+        files.insert(files.end(), source->series.files.begin(), source->series.files.end());
+    return files;
+}
+
+/// The output files of a report.
+struct Files {
+    OutputFile csv;
+    OutputFile json;
+    OutputFile html;
+    std::string plots;  ///< a folder
+
+    /// The options that name an output file, with the paths.
+    using Named = std::array<std::pair<const char*, const std::string*>, 3>;
+    static Named named_by(const LeaseArguments& arguments) {
+        return {
+            {{"--csv", &arguments.csv}, {"--json", &arguments.json}, {"--html", &arguments.html}}};
+    }
+
+    /// Checks the output paths before the simulation starts. `inputs` are files that are read and
+    /// must not be overwritten. Existing files keep their contents.
+    static std::optional<Error> check(const LeaseArguments& arguments,
+                                      const std::vector<std::string>& inputs) {
+        const Named named = named_by(arguments);
+        for (const auto& [option, path] : named)
+            for (const std::string& input : inputs)
+                if (same_file(*path, input))
+                    return Error{
+                        fmt::format("{}: this file is also an input; write to another one", option),
+                        *path, 0, 0};
+        for (const auto& [option, path] : named)
+            for (const auto& [other, taken] : named)
+                if (option != other && !path->empty() &&
+                    (same_file(*path, *taken) || (*path == "-" && *taken == "-")))
+                    return Error{
+                        fmt::format("{}: this file is also given to {}; write to another one",
+                                    option, other),
+                        *path, 0, 0};
+        for (const auto& [option, path] : named) {
+            if (path->empty() || *path == "-") continue;
+            std::FILE* file = std::fopen(path->c_str(), "ab");
+            if (file == nullptr)
+                return Error{fmt::format("{}: cannot be written: {}", option, std::strerror(errno)),
+                             *path, 0, 0};
+            std::fclose(file);
+        }
+        if (!arguments.plots.empty()) {
+            std::error_code error;
+            std::filesystem::create_directories(arguments.plots, error);
+            if (error)
+                return Error{"--plots: cannot create this folder: " + error.message(),
+                             arguments.plots, 0, 0};
+        }
+        return std::nullopt;
+    }
+
+    static Result<Files> open(const LeaseArguments& arguments) {
+        std::vector<OutputFile> opened;
+        for (const auto& [option, path] : named_by(arguments)) {
+            auto file = OutputFile::open(option, *path);
+            if (!file) return file.error();
+            opened.push_back(std::move(file).value());
+        }
+        return Files{std::move(opened[0]), std::move(opened[1]), std::move(opened[2]),
+                     arguments.plots};
+    }
+
+    /// Writes all files. Returns the first error, or "".
+    std::string write(const lease::Sweep& sweep, const lease::Conclusions& conclusions) {
+        if (csv) csv.write(lease::sweep_csv(sweep));
+        if (json) json.write(lease::sweep_json(sweep, conclusions));
+        if (html) html.write(lease::sweep_page(sweep, conclusions));
+        for (OutputFile* file : {&csv, &json, &html})
+            if (std::string why = file->close(); !why.empty()) return why;
+        if (plots.empty()) return "";
+        for (const lease::Plot& plot : lease::plots(sweep, conclusions)) {
+            if (std::string why = write_plot(plots, plot); !why.empty()) return why;
+        }
+        return "";
+    }
+};
+
+bool to_standard_output(const LeaseArguments& arguments) {
+    return arguments.csv == "-" || arguments.json == "-" || arguments.html == "-";
+}
+
+std::vector<lease::AnswerLine> shard_lines(const lease::Sweep& sweep,
+                                           const lease::Conclusions& conclusions) {
+    using Kind = lease::AnswerLine::Kind;
+    std::vector<lease::AnswerLine> lines{
+        {Kind::Headline,
+         fmt::format(
+             "Part {}/{}: {} of {} settings. The recommendation needs all parts. Write each "
+             "with --json, then:",
+             sweep.shard + 1, sweep.shards,
+             sweep.results.size() + sweep.marked.size() + (sweep.now ? 1 : 0), sweep.total)},
+        {Kind::Verbatim, fmt::format("  {} lease --from PART.json...", harness::program_name())}};
+    for (const auto& more :
+         {lease::basis_lines(sweep, conclusions, false), lease::doubt_lines(sweep, {})})
+        lines.insert(lines.end(), more.begin(), more.end());
+    return lines;
+}
+
+/// Returns the answer for a terminal. `rows_taken` is the room that other output needs.
+std::string report_text(const lease::Sweep& sweep, const lease::Conclusions& conclusions,
+                        const LeaseSettings& settings, const harness::Printing& how,
+                        std::size_t rows_taken) {
+    using lease::AnswerLine;
+    auto lines = sweep.shards > 1 ? shard_lines(sweep, conclusions)
+                                  : lease::answer_lines(sweep, conclusions);
+    const bool whole_text = how.verbose && !settings.text.empty();
+    if (!whole_text && !settings.brief.empty()) {
+        lines.push_back({AnswerLine::Kind::Verbatim, "", {}, false, AnswerLine::Rank::Spacing});
+        lines.insert(lines.end(), settings.brief.begin(), settings.brief.end());
+    }
+    if (!how.verbose)
+        return lease::screen_text(
+            lines, how, lease::screen_rows - std::min(rows_taken, lease::screen_rows / 2));
+    return lease::lines_text(lines, how.paint, how.width) + (whole_text ? "\n" : "") +
+           settings.text + "\n" + lease_tables(sweep, conclusions, how.paint);
+}
+
+std::string notes_text(const std::vector<std::string>& notes) {
+    std::string text;
+    for (const std::string& note : notes)
+        text += "lease: " + harness::wrapped(note, 7, lease::screen_columns) + "\n";
+    return text;
+}
+
+/// Prints the answer, and then the options that had no effect.
+void print(const LeaseArguments& arguments, const lease::SweepPlan& plan, const lease::Sweep& sweep,
+           const lease::Conclusions& conclusions, const LeaseSettings& settings) {
+    const std::string notes = notes_text(unused_options(arguments, plan, sweep, conclusions));
+    const auto rows = static_cast<std::size_t>(std::ranges::count(notes, '\n'));
+    // CSV has no place for the answer, so a question about it is answered on standard error.
+    const bool asked = !conclusions.asked.empty() || !arguments.emit.empty() || arguments.verbose;
+    const bool on_error = arguments.csv == "-" && asked;
+    if (!to_standard_output(arguments) || on_error) {
+        const auto how =
+            harness::printing_for(on_error ? STDERR_FILENO : STDOUT_FILENO, arguments.verbose);
+        fmt::print(on_error ? stderr : stdout, "{}",
+                   report_text(sweep, conclusions, settings, how, rows));
+    }
+    std::fflush(stdout);
+    fmt::print(stderr, "{}", notes);
+    if ((sweep.shards > 1 || (arguments.csv == "-" && !asked)) && lease::withholds_advice(sweep))
+        fmt::print(stderr, "lease: {}\n", lease::unreadable_text(sweep));
+}
+
+/// Adds the parts of the account that come from the questions, not from the simulation.
+void complete_account(lease::Sweep& sweep, const LeaseArguments& arguments, Asked& asked) {
+    if (sweep.skip_unreadable && !arguments.skip_unreadable)
+        asked.conclusions.asked += " --skip-unreadable";
+    sweep.skip_unreadable = sweep.skip_unreadable || arguments.skip_unreadable;
+    lease::Input& log = asked.observed_log;
+    log.name = "lost leases";
+    std::erase_if(sweep.inputs, [&](const lease::Input& input) { return input.name == log.name; });
+    if (!log.skipped.empty() || !log.notes.empty()) sweep.inputs.push_back(log);
+}
+
+/// Computes the answers to the user's questions from the sweep.
+std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
+    lease::Conclusions& conclusions = asked.conclusions;
+    if (conclusions.observed && !sweep.now)
+        return Error{"--observed: add --now with the setting under which you counted these losses",
+                     "", 0, 0};
+    if (conclusions.observed)
+        conclusions.checked = lease::check_observed(*conclusions.observed, sweep.now->figures);
+    lease::Prices prices = lease::prices_for(sweep, conclusions.wants, asked.loss_cost_s);
+    prices.allowance = asked.allowance;
+    conclusions.answer = lease::answer(sweep, conclusions.wants, prices);
+    if (!lease::has_trouble(sweep, conclusions.wants) || lease::withholds_advice(sweep)) {
+        conclusions.answer.chosen.reset();
+        conclusions.answer.keep_now = false;
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+ExitCode lease(const LeaseArguments& arguments) {
+    if (arguments.compare && !(arguments.csv + arguments.json + arguments.html).empty())
+        return bad_input({"--compare excludes --csv, --json and --html; use --plots", {}});
+    auto read = asked_of(arguments);
+    if (!read) return bad_input(read.error());
+    Asked& asked = read.value();
+    lease::Conclusions& conclusions = asked.conclusions;
+    lease::SweepPlan plan;
+    if (arguments.from.empty()) {
+        auto made = lease_plan(arguments, lease::outage_to_survive(conclusions.wants));
+        if (!made) return bad_input(made.error());
+        plan = std::move(made).value();
+        if (conclusions.observed && !plan.now)
+            return bad_input(
+                {"--observed: add --now with the setting under which you counted these losses", "",
+                 0, 0});
+    }
+    if (const auto error = Files::check(arguments, files_read(arguments, plan)))
+        return bad_input(*error);
+    if (arguments.compare) {
+        fmt::print(stderr, "{}", notes_text(unused_by_compare(arguments)));
+        return compare_with_known(plan, arguments.plots);
+    }
+    bool interrupted = false;
+    auto made = swept(arguments, plan, conclusions, interrupted);
+    if (!made) return bad_input(made.error());
+    if (interrupted) {
+        fmt::print(stderr, "lease: interrupted; nothing was written\n");
+        return ExitCode::Undecided;
+    }
+    lease::Sweep& sweep = made.value();
+    complete_account(sweep, arguments, asked);
+    const bool part = sweep.shards > 1;
+    LeaseSettings settings{"", true};
+    if (!part) {
+        if (const auto error = answer(sweep, asked)) return bad_input(*error);
+        settings.brief = plain_settings(sweep, conclusions);
+    }
+    if (!part && !arguments.emit.empty()) {
+        auto emitted = lease_emit(arguments.emit, sweep, conclusions);
+        if (!emitted) return bad_input(emitted.error());
+        settings = std::move(emitted).value();
+        conclusions.emitted = settings.text;
+    }
+    auto files = Files::open(arguments);
+    if (!files) return bad_input(files.error());
+    if (const std::string why = files.value().write(sweep, conclusions); !why.empty())
+        return bad_input({why, {}});
+    print(arguments, plan, sweep, conclusions, settings);
+    if (part) return ExitCode::AsExpected;
+    if (lease::withholds_advice(sweep)) return ExitCode::Undecided;
+    return settings.found ? code_of(conclusions) : ExitCode::Undecided;
+}
+
+}  // namespace lockstep::cli

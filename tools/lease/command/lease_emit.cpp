@@ -1,0 +1,143 @@
+#include "tools/lease/command/lease_emit.hpp"
+
+#include "tools/lease/advice/answer_parts.hpp"
+#include "tools/lease/advice/choice.hpp"
+#include "tools/lease/advice/costs.hpp"
+#include "tools/lease/advice/plot_text.hpp"
+#include "tools/lease/advice/support.hpp"
+#include "tools/lease/model/emit.hpp"
+#include "tools/lease/model/system_rules.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace lockstep::cli {
+namespace {
+
+using lease::AnswerLine;
+
+LeaseSettings only_a_sentence(const std::string& sentence, bool found) {
+    return {sentence + "\n", found, {{AnswerLine::Kind::Plain, sentence}}};
+}
+
+/// True if a lease outside a list of several would save more than half, without more losses.
+bool is_far_from_best(const lease::SettingResult& recommended, const lease::Sweep& sweep,
+                      const lease::Conclusions& conclusions) {
+    const lease::SettingResult* better = lease::better_unlisted(sweep, conclusions);
+    if (better == nullptr || sweep.results.size() == 1 ||
+        better->figures.losses.value > recommended.figures.losses.value)
+        return false;
+    const lease::Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
+    return 2 * chooser.cost(chooser.candidate(*better)) <
+           chooser.cost(chooser.candidate(recommended));
+}
+
+/// The first form of the settings is essential. Other forms and the notes follow if there is room.
+std::vector<AnswerLine> brief_settings(const std::string& system, const lease::Emitted& emitted) {
+    using Kind = AnswerLine::Kind;
+    using Rank = AnswerLine::Rank;
+    std::vector<AnswerLine> lines{{Kind::Plain, fmt::format("Settings for {}:", system)}};
+    const std::string& text = emitted.text;
+    const std::size_t first_end = std::min(text.find("\n\n"), text.size() - 1);
+    lines.push_back({Kind::Verbatim, text.substr(0, first_end)});
+    if (first_end + 2 < text.size()) {
+        const std::string flags = text.substr(first_end + 2, text.size() - first_end - 3);
+        const bool fits = flags.size() <= lease::screen_columns;
+        lines.push_back({Kind::Verbatim, flags, {}, false, fits ? Rank::Detail : Rank::Verbose});
+    }
+    for (const std::string& note : emitted.notes) {
+        // The settings are safe only with the first sentence of this note.
+        if (note.find("ReleaseOnCancel") != std::string::npos)
+            lines.front().text =
+                fmt::format("Settings for {}. {}", system, note.substr(0, note.find('.') + 1));
+        else
+            lines.push_back({Kind::Plain,
+                             note,
+                             {},
+                             false,
+                             note.starts_with("In Go") ? Rank::Detail : Rank::Warning});
+    }
+    return lines;
+}
+
+/// True if the sweep has simulated the emitted times. Reports of earlier versions name no system.
+bool was_simulated(const lease::Setting& emitted, const lease::Setting& swept) {
+    return (swept.system.empty() || swept.system == emitted.system) &&
+           swept.lease == emitted.lease && swept.deadline == emitted.deadline &&
+           swept.renew_every == emitted.renew_every && swept.lock_delay == emitted.lock_delay &&
+           swept.poll_every == emitted.poll_every && swept.expires_late == emitted.expires_late &&
+           swept.failover_extends == emitted.failover_extends;
+}
+
+}  // namespace
+
+Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& sweep,
+                                 const lease::Conclusions& conclusions) {
+    const lease::SettingResult* recommended = lease::recommended_setting(sweep, conclusions);
+    if (recommended == nullptr)
+        return only_a_sentence(
+            fmt::format("Nothing is recommended, so there are no settings for {}.", system), false);
+    const lease::Setting& setting = recommended->setting;
+    const auto emitted = lease::emit(system, setting);
+    if (conclusions.answer.keep_now && setting.system == system &&
+        !(emitted && was_simulated(emitted.value().setting, setting) &&
+          lease::support_of(*recommended, sweep, conclusions).is_full()))
+        return only_a_sentence(fmt::format("Keep your current settings for {}.", system), true);
+    if (const std::string why = lease::why_not_emitted(*recommended, sweep, conclusions);
+        !why.empty())
+        return only_a_sentence(
+            fmt::format("No settings for {}, because {}. To insist, give --lease {}s{}.", system,
+                        why, lease::length_text(setting.lease), sweep.now ? " without --now" : ""),
+            false);
+    if (is_far_from_best(*recommended, sweep, conclusions))
+        return only_a_sentence(
+            fmt::format("No settings for {}, because a lease outside your list is much better. "
+                        "Leave out --lease, or insist with --lease {}s.",
+                        system, lease::length_text(setting.lease)),
+            false);
+    if (!emitted) return emitted.error();
+    if (!was_simulated(emitted.value().setting, setting))
+        return Error{
+            fmt::format(
+                "--emit {}: {} would be rounded to {}, which was not simulated; simulate again "
+                "with --emit {}",
+                system, lease::setting_text(setting), lease::setting_text(emitted.value().setting),
+                system),
+            "", 0, 0};
+    LeaseSettings out{fmt::format("Settings for {}:\n\n{}", system, emitted.value().text)};
+    for (const std::string& note : emitted.value().notes) out.text += "# " + note + "\n";
+    out.found = true;
+    out.brief = brief_settings(system, emitted.value());
+    if (!setting.system.empty()) return out;
+    const std::string warning = fmt::format(
+        "The figures are not those of this system's client. Simulate again with --emit {}.",
+        system);
+    out.text += "# " + warning + "\n";
+    out.brief.push_back({AnswerLine::Kind::Plain, warning, harness::Tone::Warn});
+    return out;
+}
+
+std::vector<AnswerLine> plain_settings(const lease::Sweep& sweep,
+                                       const lease::Conclusions& conclusions) {
+    const lease::SettingResult* recommended = lease::recommended_setting(sweep, conclusions);
+    if (recommended == nullptr || conclusions.answer.keep_now ||
+        !lease::why_not_emitted(*recommended, sweep, conclusions).empty())
+        return {};
+    const lease::Setting& s = recommended->setting;
+    std::string text;
+    if (s.system.empty())
+        text = "for the settings of Kubernetes or etcd, add --emit";
+    else if (std::ranges::count(lease::emit_names(), s.system) > 0)
+        text = fmt::format("--emit {} prints the settings to paste", s.system);
+    else if (s.system == lease::patroni.name)
+        text = fmt::format("ttl: {}, retry_timeout: {}, loop_wait: {}", lease::length_text(s.lease),
+                           lease::length_text(s.deadline), lease::length_text(s.renew_every));
+    else
+        return {};
+    const auto rank =
+        s.system == lease::patroni.name ? AnswerLine::Rank::Essential : AnswerLine::Rank::Detail;
+    return {{AnswerLine::Kind::Plain, text, {}, false, rank, "set"}};
+}
+
+}  // namespace lockstep::cli

@@ -1,0 +1,341 @@
+#include "tools/lease/command/lease_input.hpp"
+
+#include "harness/explore/explore_shard.hpp"
+#include "harness/services.hpp"
+#include "support/text/text.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/lease/advice/report.hpp"
+#include "tools/lease/advice/unlisted.hpp"
+#include "tools/lease/logs/series/read.hpp"
+#include "tools/lease/model/failovers.hpp"
+#include "tools/lease/model/rate.hpp"
+#include "tools/lease/model/system_rules.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+#include <utility>
+#include <vector>
+
+namespace lockstep::cli {
+namespace {
+
+/// Parses "15s/10s/2s": lease, deadline, renewal. Other values come from `base`.
+Result<lease::Setting> parse_now(const std::string& text, const lease::Setting& base) {
+    const Error no{fmt::format("--now '{}': write lease/deadline/renewal, such as 15s/10s/2s",
+                               harness::printable(text)),
+                   "", 0, 0};
+    std::vector<Duration> lengths;
+    std::string rest = text + "/";
+    for (std::size_t at; (at = rest.find('/')) != std::string::npos; rest.erase(0, at + 1)) {
+        const auto length = lease::parse_length("--now", rest.substr(0, at));
+        if (!length) return no;
+        lengths.push_back(length.value());
+    }
+    if (lengths.size() != 3) return no;
+    lease::Setting setting = lease::with_times(base, lengths[0], lengths[1], lengths[2]);
+    setting.name.clear();
+    std::string why = lease::why_not(setting);
+    if (why.empty()) return setting;
+    if (base.system.empty() && lease::why_refused(lease::patroni, setting).empty())
+        why += "; for Patroni's ttl/retry_timeout/loop_wait, add --preset patroni";
+    return Error{fmt::format("--now '{}': {}", harness::printable(text), why), "", 0, 0};
+}
+
+/// Refuses an assumption of which the simulation would use only one half, or nothing.
+std::optional<Error> refuse_half_used(const std::string& option, const lease::Source& source) {
+    if (source.said.empty() || !lease::looks_like_rate(source.said)) return std::nullopt;
+    const auto refused = [&](const char* why, const char* example) {
+        return Error{fmt::format("{}: '{}' {}; write it like '{}'", option,
+                                 harness::printable(source.said), why, example),
+                     "", 0, 0};
+    };
+    const bool has_rate = source.said.find('/') != std::string::npos;
+    if (option == "--rtt" || option == "--disk")
+        return has_rate ? std::optional(refused(
+                              "has a rate, but the lengths apply to every request", "1ms..5ms"))
+                        : std::nullopt;
+    // The length of a failover alone gives the figure "failover adds".
+    if (!has_rate && option != "--failovers")
+        return refused("does not say how often this happens", "2/month x 5s..90s");
+    if (option == "--pauses" && source.per_day > 0 && source.said.find('x') == std::string::npos)
+        return refused("does not say how long a pause takes", "1/day x 2s..20s");
+    return std::nullopt;
+}
+
+std::optional<Error> read_sources(const LeaseArguments& arguments, lease::Conditions& world) {
+    using data::Measure;
+    struct Wanted {
+        const char* option;
+        const std::string& text;
+        Measure measure;
+        Duration otherwise;
+        lease::Source& source;
+    };
+    const std::string deploys =
+        arguments.deploys.empty() && arguments.fidelity == "lease" ? "2/day" : arguments.deploys;
+    const Wanted all[] = {
+        {"--pauses", arguments.pauses, Measure::Pause, {}, world.pauses},
+        {"--rtt", arguments.rtt, Measure::RoundTrip, {}, world.round_trip},
+        {"--disk", arguments.disk, Measure::DiskSync, {}, world.disk},
+        {"--outages", arguments.outages, Measure::Outage, lease::usual_outage, world.outages},
+        {"--partitions", arguments.partitions, Measure::Outage, lease::usual_outage,
+         world.partitions},
+        {"--failovers", arguments.failovers, Measure::Outage, lease::usual_failover,
+         world.failovers},
+        {"--crashes", arguments.crashes, Measure::Outage, lease::usual_outage, world.crashes},
+        {"--deploys", deploys, Measure::Outage, lease::usual_outage, world.deploys},
+    };
+    lease::Source unanswered;
+    for (const Wanted& wanted : all) {
+        auto source =
+            lease_source(wanted.option, wanted.text, wanted.measure, wanted.otherwise, arguments);
+        if (!source) return source.error();
+        wanted.source = std::move(source.value().source);
+        if (auto error = refuse_half_used(wanted.option, wanted.source)) return error;
+        if (wanted.measure == Measure::RoundTrip) unanswered = std::move(source.value().unanswered);
+    }
+    if (auto error = add_unanswered(world, std::move(unanswered))) return error;
+    // Measure the length of failovers in a simulated cluster.
+    lease::Source& failovers = world.failovers;
+    if (failovers.per_day > 0 && arguments.failovers.find('x') == std::string::npos) {
+        failovers.series = lease::measure_failovers(arguments.seed, 100);
+        failovers.series.observed = {std::llround(
+            static_cast<double>(failovers.series.points.size()) / failovers.per_day * 86'400e9)};
+        failovers.rate_assumed = true;
+    }
+    return std::nullopt;
+}
+
+/// Without --preset, starts from the settings of the system that --emit names.
+Result<lease::Setting> base_setting(const LeaseArguments& arguments) {
+    const std::string& name = arguments.preset.empty() ? arguments.emit : arguments.preset;
+    const lease::Preset* known = lease::preset(name);
+    if (known == nullptr && !name.empty())
+        return Error{fmt::format("--preset: no preset is called '{}'", name), "", 0, 0};
+    lease::Setting base = known == nullptr ? lease::Setting() : known->setting;
+    if (!arguments.release_on_cancel) return base;
+    if (base.system != "kubernetes" || (!arguments.emit.empty() && arguments.emit != base.system))
+        return Error{"--release-on-cancel is a setting of Kubernetes; add --preset kubernetes", "",
+                     0, 0};
+    if (!base.release_on_cancel) base.name.clear();
+    base.release_on_cancel = true;
+    return base;
+}
+
+bool searches_leases(const LeaseArguments& arguments) {
+    return arguments.lease.empty() && arguments.fidelity == "lease";
+}
+
+/// Sets the renewal and the deadline, as far as the user has not.
+void complete_choices(const LeaseArguments& arguments, lease::Choices& choices) {
+    using Kind = lease::Choice::Kind;
+    const lease::Setting& base = choices.base;
+    const bool searches = searches_leases(arguments);
+    choices.round_lease = searches && choices.lease.is_range();
+    if (choices.renew.kind == Kind::Unset) {
+        // For a lease that differs from that of the preset, scale the other values in proportion.
+        choices.renew = base.system.empty() ? lease::parse_choice("--renew", "lease/3").value()
+                                            : scaled(base.renew_every, base);
+        choices.round_renew = searches;
+    }
+    if (choices.deadline.kind == Kind::Unset) {
+        if (base.deadline.ns > 0) choices.deadline = scaled(base.deadline, base);
+        choices.round_deadline = searches;
+    }
+    if (choices.lease.kind != Kind::Unset) choices.base.name.clear();
+    choices.points = arguments.points;
+    choices.emit = arguments.emit;
+}
+
+std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choices& choices,
+                                   lease::SweepPlan& plan) {
+    auto base = base_setting(arguments);
+    if (!base) return base.error();
+    choices.base = std::move(base).value();
+    if (!arguments.now.empty()) {
+        auto now = parse_now(arguments.now, choices.base);
+        if (!now) return now.error();
+        plan.now = now.value();
+    }
+    const std::pair<const std::string*, lease::Choice*> parsed[] = {
+        {&arguments.renew, &choices.renew},
+        {&arguments.deadline, &choices.deadline},
+        {&arguments.lock_delay, &choices.lock_delay}};
+    const std::string lease =
+        arguments.lease.empty() && arguments.preset.empty() ? "2s..120s" : arguments.lease;
+    for (const auto& [text, choice] : parsed) {
+        const char* option = text == &arguments.renew      ? "--renew"
+                             : text == &arguments.deadline ? "--deadline"
+                                                           : "--lock-delay";
+        auto read = lease::parse_choice(option, *text);
+        if (!read) return read.error();
+        *choice = read.value();
+        if (choice->is_range()) plan.axes.emplace_back(option + 2);
+    }
+    auto read = lease::parse_choice("--lease", lease);
+    if (!read) return read.error();
+    choices.lease = read.value();
+    using Kind = lease::Choice::Kind;
+    if (choices.lease.kind != Kind::Fixed && !choices.lease.is_range() &&
+        choices.lease.kind != Kind::Unset)
+        return Error{fmt::format("--lease: '{}' refers to itself; write 15s or 2s..120s",
+                                 harness::printable(lease)),
+                     "", 0, 0};
+    if (choices.lease.is_range()) plan.axes.insert(plan.axes.begin(), "lease");
+    complete_choices(arguments, choices);
+    auto settings = lease::settings_of(choices);
+    if (!settings) return settings.error();
+    plan.settings = std::move(settings).value();
+    if (!arguments.without_defaults && arguments.fidelity == "lease")
+        for (const lease::Preset& known : lease::presets())
+            if (known.is_default) plan.marked.push_back(known.setting);
+    return std::nullopt;
+}
+
+/// Adds the leases that the inputs and the targets call for. They may be chosen only if the user
+/// has given no leases.
+void add_more_leases(const LeaseArguments& arguments, const lease::Choices& choices,
+                     Duration outage_wanted, lease::SweepPlan& plan) {
+    const bool has_axis = choices.lease.is_range();
+    if (!searches_leases(arguments) || (!has_axis && plan.axes.size() == 2)) {
+        plan.unlisted = lease::unlisted_settings(choices, plan, outage_wanted);
+        return;
+    }
+    plan.settings = lease::searched_settings(choices, plan, outage_wanted);
+    if (!has_axis) plan.axes.insert(plan.axes.begin(), "lease");
+}
+
+bool states_crashes(const LeaseArguments& arguments) {
+    return arguments.crashes != LeaseArguments().crashes ||
+           std::ranges::count(arguments.given, "--crashes") > 0;
+}
+
+/// Removes the settings in which only the slow clock makes a cut-off leader work beside the next.
+std::optional<Error> remove_unsafe_with_drift(lease::SweepPlan& plan) {
+    for (auto* settings : {&plan.settings, &plan.unlisted})
+        std::erase_if(*settings, [&plan](const lease::Setting& setting) {
+            return lease::unsafe_with_drift(setting, plan.world.drift);
+        });
+    if (!plan.settings.empty()) return std::nullopt;
+    return Error{
+        "no setting is possible: with this --drift, a cut-off leader works beside the next one; "
+        "expected a longer lease or a shorter deadline",
+        "", 0, 0};
+}
+
+/// Finds out which part of the sweep to simulate. Works like --shard of `explore`.
+std::optional<Error> read_shard(const LeaseArguments& arguments, lease::SweepPlan& plan) {
+    const auto found = harness::find_shard(
+        arguments.shard, [](const char* name) -> const char* { return std::getenv(name); });
+    if (!found) return found.error();
+    const auto& [shard, source] = found.value();
+    if (!shard) return std::nullopt;
+    if (!source.empty())
+        fmt::print(stderr, "lease: simulating part {}, from {}\n", to_string(*shard), source);
+    plan.shard = shard->index - 1;
+    plan.shards = shard->count;
+    const std::uint64_t all = plan.settings.size() + plan.marked.size() + (plan.now ? 1 : 0);
+    if (plan.shards > all)
+        return Error{
+            fmt::format("shard {}: there are only {} settings; use at most that many parts",
+                        to_string(*shard), all),
+            "", 0, 0};
+    return std::nullopt;
+}
+
+}  // namespace
+
+Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments, Duration outage_wanted) {
+    lease::SweepPlan plan;
+    if (const auto error = read_sources(arguments, plan.world)) return *error;
+    lease::Choices choices;
+    if (const auto error = read_settings(arguments, choices, plan)) return *error;
+    plan.span = lease::default_span(plan.world);
+    if (!arguments.span.empty()) {
+        const auto span = lease::parse_length("--span", arguments.span);
+        if (!span) return span.error();
+        plan.span = span.value();
+    }
+    if (!arguments.budget.empty()) {
+        const auto budget = parse_wall_time("--budget", arguments.budget);
+        if (!budget) return budget.error();
+        plan.budget = budget.value();
+    }
+    const auto drift = parse_drift("--drift", arguments.drift);
+    if (!drift) return drift.error();
+    plan.world.drift = drift.value();
+    plan.seed = arguments.seed;
+    plan.every_renewal = arguments.every_renewal;
+    if (arguments.fidelity == "full") plan.fidelity = lease::Fidelity::Full;
+    if (plan.fidelity == lease::Fidelity::Lease)
+        add_more_leases(arguments, choices, outage_wanted, plan);
+    plan.crashes_by_default = !states_crashes(arguments);
+    plan.deploys_by_default = arguments.deploys.empty();
+    if (const auto error = remove_unsafe_with_drift(plan)) return *error;
+    if (const auto error = read_shard(arguments, plan)) return *error;
+    plan.jobs = jobs_of(arguments.jobs);
+    return plan;
+}
+
+std::string lease_command(const LeaseArguments& arguments) {
+    static const LeaseArguments otherwise;
+    const std::pair<const char*, std::string LeaseArguments::*> texts[] = {
+        {"--pauses", &LeaseArguments::pauses},
+        {"--rtt", &LeaseArguments::rtt},
+        {"--disk", &LeaseArguments::disk},
+        {"--outages", &LeaseArguments::outages},
+        {"--partitions", &LeaseArguments::partitions},
+        {"--failovers", &LeaseArguments::failovers},
+        {"--crashes", &LeaseArguments::crashes},
+        {"--deploys", &LeaseArguments::deploys},
+        {"--format", &LeaseArguments::format},
+        {"--column", &LeaseArguments::column},
+        {"--unit", &LeaseArguments::unit},
+        {"--decimal", &LeaseArguments::decimal},
+        {"--dates", &LeaseArguments::dates},
+        {"--cumulative", &LeaseArguments::cumulative},
+        {"--pattern", &LeaseArguments::pattern},
+        {"--preset", &LeaseArguments::preset},
+        {"--emit", &LeaseArguments::emit},
+        {"--lease", &LeaseArguments::lease},
+        {"--renew", &LeaseArguments::renew},
+        {"--deadline", &LeaseArguments::deadline},
+        {"--lock-delay", &LeaseArguments::lock_delay},
+        {"--drift", &LeaseArguments::drift},
+        {"--span", &LeaseArguments::span},
+        {"--budget", &LeaseArguments::budget},
+        {"--fidelity", &LeaseArguments::fidelity},
+        {"--now", &LeaseArguments::now},
+    };
+    std::string text = harness::program_name() + " lease";
+    for (const auto& [option, member] : texts)
+        if (arguments.*member != otherwise.*member ||
+            (member == &LeaseArguments::crashes && states_crashes(arguments)))
+            text += fmt::format(" {}{}", option, shell_words(arguments.*member));
+    for (const std::string& condition : arguments.where)
+        text += " --where" + shell_words(condition);
+    if (arguments.points != otherwise.points) text += fmt::format(" --points {}", arguments.points);
+    if (arguments.release_on_cancel) text += " --release-on-cancel";
+    if (arguments.without_defaults) text += " --without-defaults";
+    if (arguments.every_renewal) text += " --every-renewal";
+    return text + fmt::format(" --seed {}", arguments.seed);
+}
+
+Result<lease::Sweep> lease_from(const std::vector<std::string>& files, std::string& command) {
+    std::vector<lease::Sweep> parts;
+    for (const std::string& file : files) {
+        const auto text = read_file("--from", file);
+        if (!text) return text.error();
+        auto sweep = lease::read_sweep(file, text.value(), command);
+        if (!sweep) return sweep.error();
+        parts.push_back(std::move(sweep).value());
+    }
+    auto whole = lease::merge(std::move(parts));
+    if (!whole) return Error{"--from: " + whole.error().message, "", 0, 0};
+    return whole;
+}
+
+}  // namespace lockstep::cli

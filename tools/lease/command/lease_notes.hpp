@@ -1,0 +1,19 @@
+#pragma once
+
+#include "tools/lease/advice/report.hpp"
+#include "tools/lease/command/commands.hpp"
+
+#include <string>
+#include <vector>
+
+/// Finds the options of `lease` that were accepted, but did not do all that they say.
+namespace lockstep::cli {
+
+/// Returns one sentence for each such option. `plan` is empty if the sweep was read from files.
+std::vector<std::string> unused_options(const LeaseArguments& arguments,
+                                        const lease::SweepPlan& plan, const lease::Sweep& sweep,
+                                        const lease::Conclusions& conclusions);
+/// The same for --compare, which runs its own sweeps.
+std::vector<std::string> unused_by_compare(const LeaseArguments& arguments);
+
+}  // namespace lockstep::cli

@@ -1,0 +1,318 @@
+#include "core/base/joined.hpp"
+#include "tools/cli/command_line.hpp"
+#include "tools/cli/option_checks.hpp"
+#include "tools/lease/command/commands.hpp"
+#include "tools/lease/logs/series/read.hpp"
+#include "tools/lease/model/emit.hpp"
+#include "tools/lease/model/setting.hpp"
+
+#include <fmt/core.h>
+
+#include <string>
+#include <vector>
+
+namespace lockstep::cli {
+namespace {
+
+/// Adds the options that `data` and `lease` share.
+template <class Arguments>
+std::vector<CLI::Option*> add_reading_options(CLI::App& command, Arguments& arguments) {
+    return {
+        command.add_option("--format", arguments.format, "Format, if it is not recognised")
+            ->type_name("NAME"),
+        command.add_option("--column", arguments.column, "Column of a table: name, number or all")
+            ->type_name("NAME"),
+        command.add_option("--unit", arguments.unit, "Unit of numbers without one: ns us ms s m h")
+            ->type_name("UNIT")
+            ->check(CLI::IsMember({"ns", "us", "ms", "s", "m", "h"}).description("")),
+        command.add_option("--decimal", arguments.decimal, "Decimal mark of a table: point comma")
+            ->type_name("MARK")
+            ->check(CLI::IsMember({"point", "comma"}).description("")),
+        command
+            .add_option("--dates", arguments.dates, "Order in dates such as 01/02/2026: dmy mdy")
+            ->type_name("ORDER")
+            ->check(CLI::IsMember({"dmy", "mdy"}).description("")),
+        command.add_option("--where", arguments.where, "Rows of a table: Event=Down, or all")
+            ->type_name("COLUMN=VALUE")
+            ->allow_extra_args(false),
+        command
+            .add_option("--cumulative", arguments.cumulative, "Values are running totals: yes no")
+            ->type_name("ANSWER")
+            ->check(CLI::IsMember({"yes", "no"}).description("")),
+        command
+            .add_option("--pattern", arguments.pattern, "Finds the length in the lines of any log")
+            ->type_name("REGEX")};
+}
+
+}  // namespace
+
+void add_data(CommandLine& line) {
+    auto& arguments = line.add("data", "Summarises logs of pauses, latencies and disks", data);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.completions = {.files = "!*"};
+    command->add_option("files", arguments.files, "Log files, also as gzip; - for stdin")
+        ->type_name("FILE")
+        ->required();
+    add_reading_options(*command, arguments);
+    command->add_option("--as", arguments.as, "What was measured: pause rtt disk outage lost")
+        ->type_name("WHAT")
+        ->check(CLI::IsMember({"pause", "rtt", "disk", "outage", "lost"}).description(""));
+    command->add_flag("--json", arguments.json, "Prints JSON");
+    std::string names;
+    for (const auto& format : data::formats())
+        names += fmt::format("  {:<18} {}\n", format.name, format.about);
+    command->footer("Formats, recognised by the first lines:\n" + names +
+                    "\n"
+                    "Exit codes: 0 done, 2 a file cannot be read, 3 journalctl left out messages.\n"
+                    "\n"
+                    "Examples:\n"
+                    "  lockstep data gc.log\n"
+                    "  lockstep data gc.log.0.gz gc.log.1 gc.log.2\n"
+                    "  lockstep data stalls.csv --column pause --unit ms --as pause");
+}
+
+void add_probe(CommandLine& line) {
+    auto& arguments = line.add("probe", "Measures pauses of this machine, and connections", probe);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.own_keys = {"out"};  // a file; for other commands, the folder for results
+    command->add_option("--for", arguments.span, "Length of the measurement (default 10m)")
+        ->type_name("SPAN")
+        ->check(wall_time());
+    command->add_option("--every", arguments.every, "Length of each sleep (default 1ms)")
+        ->type_name("SPAN")
+        ->check(wall_time());
+    command->add_option("--ping", arguments.ping, "Also connects to this address, 5 times a second")
+        ->type_name("HOST:PORT");
+    command
+        ->add_option("--out", arguments.out, "Writes this file (default probe.txt); - for stdout")
+        ->type_name("FILE");
+    command->footer(
+        "Sleeps for a short time, again and again, and records how late it wakes up. The\n"
+        "result goes to `lockstep lease --pauses`. Ctrl-C ends the measurement and keeps\n"
+        "what was recorded. Sends nothing except to the --ping address.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep probe --for 10m --out probe.txt\n"
+        "  lockstep probe --for 24h --ping etcd-0:2379\n"
+        "  lockstep data probe.txt");
+}
+
+namespace {
+
+/// Adds the options of `lease`, in groups. Remembers which options cannot be combined with a sweep
+/// that is read from a file.
+class LeaseOptions {
+public:
+    LeaseOptions(CLI::App& command, LeaseArguments& arguments)
+        : command_(command), arguments_(arguments) {}
+
+    void add() {
+        add_world();
+        add_reading();
+        reading_group_ = group_;
+        add_former_options();
+        add_settings();
+        add_simulation();
+        add_questions();
+        add_results();
+        remember_given();
+    }
+
+private:
+    CLI::Option* text(const char* name, std::string& to, const char* help, const char* type) {
+        return grouped(command_.add_option(name, to, help)->type_name(type)->check(not_empty()));
+    }
+    /// Adds an option that takes several words, such as the files of a shell pattern.
+    void list(const char* name, std::string& to, const char* help, const char* type) {
+        const auto store = [&to](const CLI::results_t& words) {
+            to = joined(words, std::string(1, LeaseArguments::list_separator));
+            return true;
+        };
+        grouped(command_.add_option(name, CLI::callback_t(store), help)
+                    ->type_name(type)
+                    ->expected(1, -1)
+                    ->allow_extra_args()
+                    ->check(not_empty()));
+    }
+    /// Refuses an empty value. It usually comes from an unset shell variable, not from a user who
+    /// wanted to leave out the option.
+    static CLI::Validator not_empty() {
+        return {[](std::string& said) {
+                    return said.empty() ? "found nothing; expected a value" : std::string();
+                },
+                ""};
+    }
+    CLI::Option* number(const char* name, std::uint64_t& to, const char* help) {
+        return grouped(command_.add_option(name, to, help)->type_name("N")->check(whole_number()));
+    }
+    CLI::Option* grouped(CLI::Option* option) {
+        option->group(group_);
+        if (of_the_sweep_) sweep_.push_back(option);
+        return option;
+    }
+
+    void add_world() {
+        group_ = "Inputs (DATA: log files, or a rate and lengths)";
+        list("--pauses", arguments_.pauses, "Pauses of the lock holder: gc.log, or 1/day x 2s..20s",
+             "DATA");
+        list("--rtt", arguments_.rtt, "Round trips to the lock service: ping.txt, or 1ms..5ms",
+             "DATA");
+        list("--disk", arguments_.disk, "Sync times of the lock service's disks", "DATA");
+        list("--outages", arguments_.outages,
+             "Times when nobody reaches the service: 2/month x 5s..90s", "DATA");
+        list("--partitions", arguments_.partitions,
+             "Times when only the holder cannot reach the service", "DATA");
+        list("--failovers", arguments_.failovers, "Changes of the service's leader: 1/week",
+             "DATA");
+        list("--crashes", arguments_.crashes, "Crashes of lock holders (default 1/week)", "RATE");
+        list("--deploys", arguments_.deploys, "Orderly restarts of the holder (default 2/day)",
+             "RATE");
+        text("--drift", arguments_.drift, "How slow the holder's clock may run: 200ppm, 1%",
+             "SHARE");
+    }
+
+    void add_reading() {
+        group_ = "Reading the inputs (`lockstep data --help` lists the formats)";
+        for (CLI::Option* option : add_reading_options(command_, arguments_)) grouped(option);
+        command_
+            .add_flag("--skip-unreadable", arguments_.skip_unreadable,
+                      "Recommends although some values cannot be read")
+            ->group(group_);
+    }
+
+    void add_settings() {
+        group_ = "Settings to try (at most two ranges)";
+        text("--lease", arguments_.lease, "Length of the lease: 15s, 15s,20s,26s or 2s..120s",
+             "SPAN");
+        text("--renew", arguments_.renew, "Renewal interval: 5s, a range, or lease/3 (default)",
+             "SPAN");
+        text("--deadline", arguments_.deadline, "When the holder stops working: 10s, lease-30s",
+             "SPAN");
+        text("--lock-delay", arguments_.lock_delay,
+             "How long nobody gets a lock after its lease expired", "SPAN");
+        std::vector<std::string> names;
+        for (const lease::Preset& known : lease::presets()) names.emplace_back(known.name);
+        text("--preset", arguments_.preset, "Settings of a known system, scaled to --lease", "NAME")
+            ->check(CLI::IsMember(names).description(""));
+        grouped(command_.add_flag("--release-on-cancel", arguments_.release_on_cancel,
+                                  "The Kubernetes leader releases its lease at a deploy"));
+        number("--points", arguments_.points, "Number of settings in a range (default 20)")
+            ->check(CLI::Range(2, 1'000).description(""));
+        grouped(command_.add_flag("--without-defaults", arguments_.without_defaults,
+                                  "Leaves out the defaults of known systems"));
+    }
+
+    void add_former_options() {
+        group_ = "";  // the help does not show this group
+        text("--fidelity", arguments_.fidelity, "", "lease|full")
+            ->check(CLI::IsMember({"lease", "full"}).description(""));
+        grouped(command_.add_flag("--compare", arguments_.compare));
+    }
+
+    void add_simulation() {
+        group_ = "Simulation";
+        text("--span", arguments_.span, "Simulated time (default 90d, or 3 x the longest log)",
+             "SPAN");
+        number("--seed", arguments_.seed, "Random seed (default 1)");
+        text("--budget", arguments_.budget, "Stops after this time, with wider intervals", "SPAN")
+            ->check(wall_time());
+        grouped(command_.add_flag("--every-renewal", arguments_.every_renewal,
+                                  "Also simulates renewals that cannot fail; slow"));
+        text("--shard", arguments_.shard,
+             "Simulates only this part of the settings: 2/4; see --from", "I/N");
+        of_the_sweep_ = false;
+        add_jobs(&command_, arguments_.jobs, "Threads (default: one for each core)");
+        command_.get_option("--jobs")->group(group_);
+    }
+
+    void add_questions() {
+        group_ = "Costs and targets";
+        grouped(command_
+                    .add_option("--want", arguments_.wants,
+                                "Targets: 'losses < 1/month', 'outage survived > 60s'")
+                    ->type_name("WANT")
+                    ->allow_extra_args(false));
+        text("--loss-cost", arguments_.loss_cost,
+             "Time that a lost lease costs (default 10m, unless --want limits them)", "SPAN");
+        grouped(command_.add_flag("--without-allowance", arguments_.without_allowance,
+                                  "Expects no stops beyond those of the inputs"));
+        of_the_sweep_ = true;
+        text("--now", arguments_.now, "Your current lease/deadline/renewal: 15s/10s/2s", "SETTING");
+        of_the_sweep_ = false;
+        text("--emit", arguments_.emit, "Prints the recommendation as settings of that system",
+             "kubernetes|etcd")
+            ->check(CLI::IsMember(lease::emit_names()).description(""));
+        list("--observed", arguments_.observed, "Losses that you saw: '3 losses in 90d', or a log",
+             "COUNT");
+    }
+
+    void add_results() {
+        group_ = "Results";
+        const auto file = [this](const char* name, std::string& to, const char* help) {
+            text(name, to, help, "FILE");
+        };
+        grouped(command_.add_flag("-v,--verbose", arguments_.verbose,
+                                  "Adds details, tables and the defaults of known systems"));
+        file("--html", arguments_.html, "Writes a page with plots; - for stdout");
+        text("--plots", arguments_.plots, "Writes the plots as SVG files into this folder", "DIR");
+        file("--csv", arguments_.csv, "Writes all figures as CSV; - for stdout");
+        file("--json", arguments_.json, "Writes all figures as JSON; - for stdout");
+        grouped(command_
+                    .add_option("--from", arguments_.from,
+                                "Reads files that --json wrote instead of simulating")
+                    ->type_name("FILE"));
+    }
+
+    void remember_given() {
+        command_.parse_complete_callback([&command = command_, &arguments = arguments_,
+                                          sweep = sweep_, reading = reading_group_] {
+            for (const CLI::Option* option : command.get_options()) {
+                if (option->count() == 0) continue;
+                arguments.given.push_back(option->get_name());
+                if (option->get_group() == reading)
+                    arguments.given_for_reading.push_back(option->get_name());
+            }
+            for (CLI::Option* other : sweep)
+                if (command.count("--from") > 0 && other->count() > 0)
+                    throw CLI::ExcludesError("--from", other->get_name());
+        });
+    }
+
+    CLI::App& command_;
+    LeaseArguments& arguments_;
+    std::string group_;
+    std::string reading_group_;
+    std::vector<CLI::Option*> sweep_;  ///< the options that determine the results of a sweep
+    bool of_the_sweep_ = true;
+};
+
+}  // namespace
+
+void add_lease(CommandLine& line) {
+    auto& arguments = line.add("lease", "Recommends a lease, from your own logs", lease);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.completions = {
+        .file_options = {"--pauses", "--rtt", "--disk", "--outages", "--partitions", "--observed"}};
+    LeaseOptions(*command, arguments).add();
+    command->footer(
+        "Simulates months of one lock for each setting, with the same pauses and outages.\n"
+        "Recommends the setting that loses the least time: lost leases, and waits after\n"
+        "crashes and deploys. It allows for stops that a short log lacks, and leaves --now\n"
+        "only with evidence. Each --want must be met. If a log does not say its column,\n"
+        "unit or length: 'stops.csv column pause unit ms in 7d'.\n"
+        "Exit codes: 0 done, 2 bad input, 3 no setting meets the targets, a value cannot\n"
+        "be read, or --observed contradicts the model.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep lease --pauses gc.log --loss-cost 30m --html lease.html\n"
+        "  lockstep lease --pauses gc.log --outages '2/month x 5s..90s' --preset kubernetes\n"
+        "  lockstep lease --pauses gc.log --want 'losses < 1/month' --want \\\n"
+        "    'crash takeover p99 < 20s' --emit kubernetes\n"
+        "  lockstep lease --pauses gc.log --now 15s/10s/2s --observed '3 losses in 90d'\n"
+        "  lockstep lease --pauses gc.log --lease 10s..60s --deadline 5s..40s --html map.html");
+}
+
+}  // namespace lockstep::cli

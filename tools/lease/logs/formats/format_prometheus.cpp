@@ -1,0 +1,181 @@
+// One scrape of Prometheus histograms in the text format of /metrics.
+#include "support/text/text.hpp"
+#include "tools/lease/logs/series/format.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+
+namespace lockstep::data {
+namespace {
+
+struct Metric {
+    std::string_view name;
+    Measure measure;
+};
+/// The known metrics. If a file has several of the same measure, the first of them in this list is
+/// used.
+constexpr std::array<Metric, 6> metrics{{
+    {"etcd_disk_wal_fsync_duration_seconds", Measure::DiskSync},
+    {"etcd_disk_backend_commit_duration_seconds", Measure::DiskSync},
+    {"etcd_request_duration_seconds", Measure::RoundTrip},
+    {"apiserver_request_duration_seconds", Measure::RoundTrip},
+    {"rest_client_request_duration_seconds", Measure::RoundTrip},
+    {"grpc_server_handling_seconds", Measure::RoundTrip},
+}};
+
+/// For each upper bound, how many values do not exceed it, summed over all label sets.
+struct Cumulated {
+    std::map<std::int64_t, std::uint64_t> up_to;
+    std::uint64_t first_line = 0;
+};
+
+/// The last bucket that was read of one label set.
+struct Child {
+    std::int64_t last_bound = -1;
+    std::uint64_t last_count = 0;
+};
+
+class Prometheus final : public Format {
+public:
+    explicit Prometheus(const ReadOptions& options) : options_(options) {}
+
+    Line line(std::string_view text, Sink& sink) override {
+        text = trimmed(text);
+        if (text.empty() || text.starts_with('#')) return Line::Ours;
+        const std::size_t open = text.find('{');
+        std::string_view name = text.substr(0, std::min(open, text.find(' ')));
+        if (!name.ends_with("_bucket") || open == std::string_view::npos) {
+            if (name.empty() || text.find(' ') == std::string_view::npos) return Line::Foreign;
+            sink.skip("values that are not buckets of a histogram");
+            return Line::Ours;
+        }
+        name.remove_suffix(std::string_view("_bucket").size());
+        const std::size_t close = text.rfind('}');
+        if (close == std::string_view::npos || close < open) {
+            sink.refuse("the labels do not end; expected '}'");
+            return Line::Ours;
+        }
+        const auto labels = text.substr(open + 1, close - open - 1);
+        if (!wanted(name)) {
+            sink.skip("buckets of other histograms (--column selects one)");
+        } else if (labels.find("verb=\"WATCH\"") != std::string_view::npos ||
+                   labels.find("verb=\"CONNECT\"") != std::string_view::npos) {
+            sink.skip("buckets of WATCH and CONNECT requests, which are long by design");
+        } else {
+            bucket(name, labels, trimmed(text.substr(close + 1)), sink);
+        }
+        return Line::Ours;
+    }
+
+    void finish(Sink& sink) override {
+        for (const auto& [name, cumulated] : found_) {
+            const Measure measure = measure_of(name);
+            if (!is_preferred(name, measure)) {
+                sink.skip(
+                    fmt::format("buckets of {}, because a more suitable histogram is in the file",
+                                harness::printable(name)),
+                    cumulated.up_to.size());
+                continue;
+            }
+            Duration above;
+            std::uint64_t before = 0;
+            for (const auto& [bound, count] : cumulated.up_to) {
+                if (count < before)
+                    return sink.refuse_at(
+                        "the buckets cannot be added up, because the label sets have different "
+                        "bounds",
+                        cumulated.first_line);
+                sink.bucket(measure, above, Duration{bound}, count - before);
+                above = Duration{bound};
+                before = count;
+            }
+        }
+        if (!sink.empty())
+            sink.note(
+                "a bucket shows only between which bounds a length lies, and the last bucket has "
+                "no upper bound. The counts began when the process started, and the file does not "
+                "say when that was");
+    }
+
+private:
+    bool wanted(std::string_view name) const {
+        if (!options_.column.empty()) return name == options_.column;
+        return std::ranges::find(metrics, name, &Metric::name) != metrics.end();
+    }
+    Measure measure_of(std::string_view name) const {
+        if (options_.as) return *options_.as;
+        const auto it = std::ranges::find(metrics, name, &Metric::name);
+        return it == metrics.end() ? Measure::RoundTrip : it->measure;
+    }
+    bool is_preferred(std::string_view name, Measure measure) const {
+        if (!options_.column.empty()) return true;
+        for (const Metric& metric : metrics) {
+            if (metric.name == name) return true;
+            const bool same = options_.as || metric.measure == measure;
+            if (same && found_.contains(std::string(metric.name))) return false;
+        }
+        return true;
+    }
+
+    void bucket(std::string_view name, std::string_view labels, std::string_view value,
+                Sink& sink) {
+        auto rest = after(labels, "le=\"");
+        if (!rest) return sink.refuse("this bucket has no bound; expected the label 'le'");
+        std::int64_t bound = INT64_MAX;
+        const std::string_view le = rest->substr(0, rest->find('"'));
+        if (le != "+Inf") {
+            std::string_view digits = le;
+            const auto number = take_decimal(digits, false);
+            const Duration length = number ? scaled(*number, ns_per_s) : Duration{-1};
+            if (!digits.empty() || length.ns < 0 || length > Sink::longest_length)
+                return sink.refuse(fmt::format("found le=\"{}\"; expected seconds, or +Inf",
+                                               harness::printable(le)));
+            bound = length.ns;
+        }
+        const auto number = take_decimal(value, false);
+        const auto count = number ? whole(*number) : std::nullopt;
+        if (!count) return sink.refuse("expected a count after the labels");
+        std::string key(name);
+        key += '\n';
+        key += labels.substr(0, static_cast<std::size_t>(rest->data() - labels.data()));
+        key += labels.substr(static_cast<std::size_t>(rest->data() - labels.data()) + le.size());
+        Child& child = children_[key];
+        if (bound <= child.last_bound)
+            return sink.refuse(
+                "this bucket appears twice or out of order; expected a file with one scrape");
+        if (*count < child.last_count)
+            return sink.refuse(
+                "this count is lower than that of the bucket above; expected counts that do not "
+                "decrease");
+        child = {bound, *count};
+        Cumulated& cumulated = found_[std::string(name)];
+        if (cumulated.first_line == 0) cumulated.first_line = sink.line();
+        std::uint64_t& sum = cumulated.up_to[bound];
+        sum = sum > UINT64_MAX - *count ? UINT64_MAX : sum + *count;
+    }
+
+    const ReadOptions& options_;
+    std::map<std::string, Child> children_;
+    std::map<std::string, Cumulated> found_;
+};
+
+bool is_prometheus_line(std::string_view line) {
+    if (line.starts_with("# TYPE ") || line.starts_with("# HELP ")) return true;
+    return line.find("_bucket{") != std::string_view::npos &&
+           line.find("le=\"") != std::string_view::npos;
+}
+
+}  // namespace
+
+const FormatEntry prometheus_format{
+    {"prometheus", "histograms of etcd and the API server, one scrape", Measure::RoundTrip},
+    is_prometheus_line,
+    nullptr,
+    [](const ReadOptions& options, Measure) -> std::unique_ptr<Format> {
+        return std::make_unique<Prometheus>(options);
+    },
+    "there is no histogram that Lockstep knows; choose one with --column"};
+
+}  // namespace lockstep::data

@@ -1,0 +1,27 @@
+#pragma once
+
+#include "tools/lease/logs/series/sink.hpp"
+
+#include <string>
+#include <vector>
+
+namespace lockstep::data {
+
+struct RangeSample {
+    WallTime at;
+    std::string value;
+};
+
+/// The samples of one label set in the answer to a range query.
+struct RangeSeries {
+    std::string name;  ///< empty after a function such as max_over_time()
+    std::string job;
+    std::vector<RangeSample> samples;  ///< in the order of their times
+};
+
+/// Adds the outages that a metric such as `up` shows. The series of one job are the servers of one
+/// service, which is down while most of them are. API servers need no majority, so all must be
+/// down.
+void add_range_outages(const std::vector<RangeSeries>& all, Sink& sink);
+
+}  // namespace lockstep::data

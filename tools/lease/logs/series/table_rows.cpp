@@ -1,0 +1,141 @@
+#include "tools/lease/logs/series/table_rows.hpp"
+
+#include "support/input/words.hpp"
+#include "tools/lease/logs/series/table_lengths.hpp"
+#include "tools/lease/logs/series/table_times.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+// This header needs <limits>, but does not include it.
+#define CSV_IO_NO_THREAD
+#include <libfccp/csv.h>
+
+namespace lockstep::data::table {
+namespace {
+
+/// Uses the library's quoting rules directly, because its CSVReader needs the number of columns at
+/// compile time. Throws io::error::escaped_string_not_closed.
+template <char Separator>
+std::vector<std::string> split_at(const std::string& text) {
+    using Quoted = io::double_quote_escape<Separator, '"'>;
+    std::vector<std::string> fields;
+    fields.reserve(static_cast<std::size_t>(std::ranges::count(text, Separator)) + 1);
+    for (const char* from = text.c_str();; ++from) {
+        while (*from == ' ') ++from;
+        // As in spreadsheets, a quote in the middle of a field is plain text.
+        const char* const to = *from == '"'
+                                   ? Quoted::find_next_column_end(from)
+                                   : io::no_quote_escape<Separator>::find_next_column_end(from);
+        std::string field(trimmed({from, to}));
+        char* begin = field.data();
+        char* end = begin + field.size();
+        Quoted::unescape(begin, end);
+        fields.emplace_back(trimmed({begin, end}));
+        if (*to == '\0') return fields;
+        from = to;
+    }
+}
+
+std::vector<std::string> split_at(char separator, const std::string& text) {
+    if (separator == ',') return split_at<','>(text);
+    if (separator == ';') return split_at<';'>(text);
+    if (separator == '\t') return split_at<'\t'>(text);
+    if (separator == '|') return split_at<'|'>(text);
+    return split_at<no_separator>(text);
+}
+
+std::string_view take_while(std::string_view& text, bool (*wanted)(char)) {
+    const std::string_view front(text.begin(), std::ranges::find_if_not(text, wanted));
+    text.remove_prefix(front.size());
+    return front;
+}
+
+}  // namespace
+
+std::optional<Row> RowSplitter::take(std::string_view text, std::uint64_t line) {
+    if (open_since_ == 0) {
+        open_since_ = line;
+        text_ = text;
+    } else {
+        text_.append("\n").append(text);
+        if (text.find('"') == std::string_view::npos) return std::nullopt;
+    }
+    std::ranges::replace(text_, '\0', '?');  // the library would stop at a zero
+    try {
+        auto fields = split_at(separator_, text_);
+        return Row{std::exchange(open_since_, 0), std::move(fields)};
+    } catch (const io::error::escaped_string_not_closed&) {
+        return std::nullopt;
+    }
+}
+
+bool is_comment(std::string_view line) {
+    line = trimmed(line);
+    if (line.starts_with("```")) return true;
+    if (!take(line, "#")) return false;
+    const std::string_view field = line.substr(0, line.find_first_of(",;\t|"));
+    if (is_one_of(field, "VALUE! N/A REF! DIV/0! NUM! NAME? WERT! NV BEZUG!")) return false;
+    // "#ops,90s" is a row whose label begins with the mark.
+    if (!field.empty() && field.size() < line.size() && field.find(' ') == std::string_view::npos &&
+        !is_time(field)) {
+        const auto row = RowSplitter(line[field.size()]).take(line, 1);
+        const auto is_value = [](const std::string& one) {
+            return is_time(one) || any_length(one);
+        };
+        if (row && std::any_of(row->fields.begin() + 1, row->fields.end(), is_value)) return false;
+    }
+    constexpr std::size_t longest_id = 7;  // a longer number is the time of a disabled row
+    return field.size() == line.size() || field.size() > longest_id ||
+           !std::ranges::all_of(field, is_digit);
+}
+
+std::string folded(std::string_view text) {
+    std::string out;
+    while (!text.empty()) {
+        const char c = text.front();
+        const bool ascii = static_cast<unsigned char>(c) < 0x80;
+        if (!ascii && (take(text, "\u00a0") || take(text, "\u202f") || take(text, "\u2009") ||
+                       take(text, "\xa0"))) {
+            out += ' ';
+        } else if (!ascii && take(text, "\u2019")) {
+            out += '\'';
+        } else if (!ascii && (take(text, "\u00b5") || take(text, "\u03bc") || take(text, "\xb5"))) {
+            out += 'u';  // micro
+        } else if (!ascii && text.substr(0, 3) >= "\uff0c" && text.substr(0, 3) <= "\uff1a") {
+            out += static_cast<char>(text[2] - '\x90' + '0');  // full-width digits and marks
+            text.remove_prefix(3);
+        } else {
+            out += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+            text.remove_prefix(1);
+        }
+    }
+    return std::string(trimmed(out));
+}
+
+bool is_one_of(std::string_view word, std::string_view list) {
+    if (word.empty() || word.find(' ') != std::string_view::npos) return false;
+    for (auto at = list.find(word); at != std::string_view::npos; at = list.find(word, at + 1)) {
+        const std::size_t end = at + word.size();
+        if ((at == 0 || list[at - 1] == ' ') && (end == list.size() || list[end] == ' '))
+            return true;
+    }
+    return false;
+}
+
+std::string_view take_letters(std::string_view& text) {
+    return take_while(text, [](char c) {
+        return (c >= 'a' && c <= 'z') || static_cast<unsigned char>(c) >= 0x80;
+    });
+}
+
+std::string_view take_digit_run(std::string_view& text) {
+    return take_while(text, is_digit);
+}
+
+void drop_any(std::string_view& text, std::string_view characters) {
+    text.remove_prefix(std::min(text.find_first_not_of(characters), text.size()));
+}
+
+}  // namespace lockstep::data::table

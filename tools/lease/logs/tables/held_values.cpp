@@ -1,0 +1,58 @@
+#include "tools/lease/logs/tables/held_values.hpp"
+
+#include "tools/lease/logs/series/table_rows.hpp"
+#include "tools/lease/logs/tables/table_names.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace lockstep::data {
+namespace {
+
+bool names_gauge(const std::string& name) {
+    return std::ranges::any_of(table::words_of_name(name), [](const std::string& word) {
+        return table::is_one_of(word, "max maximum longest peak last gauge quantile p95 p99 p999");
+    });
+}
+
+}  // namespace
+
+HeldValues::HeldValues(Measure measure, const std::string& name, bool sampled)
+    : measure_(measure), is_gauge_(sampled || names_gauge(name)) {}
+
+bool HeldValues::is_event(const std::string& series, Duration value, Sink& sink) {
+    // Equal maximums of whole hours or days are more likely different events.
+    constexpr Duration widest_step = seconds(300);
+    constexpr std::size_t most_series = 10'000;
+    constexpr std::uint64_t telling_run = 3;
+    // A round trip holds until the next one, so its repeats are no further events.
+    if (measure_ == Measure::RoundTrip || !sink.has_now()) return true;
+    if (last_.size() > most_series) last_.clear();
+    Last& last = last_[series];
+    const Duration step{std::abs((sink.now() - last.at).ns)};
+    const bool follows = last.run > 0 && step.ns > 0 && step <= widest_step;
+    const bool even = last.run == 1 || std::abs((step - last.step).ns) <= step.ns / 8;
+    const bool repeats = follows && value == last.value;
+    last = {sink.now(), value, step, repeats && even ? last.run + 1 : 1};
+    if (last.run >= telling_run && value.ns == 0) is_gauge_ = true;
+    if (!is_gauge_ && last.run >= telling_run && value >= seconds(1) && doubtful_line_ == 0)
+        doubtful_line_ = sink.line();
+    if (!is_gauge_ || (value.ns != 0 && !repeats)) return true;
+    sink.skip(value.ns == 0 ? "samples of 0"
+                            : "samples that repeat the value before, as a gauge does");
+    skipped_any_ = true;
+    return false;
+}
+
+void HeldValues::finish(Sink& sink) const {
+    if (skipped_any_) sink.saw_all(measure_);
+    if (doubtful_line_ > 0)
+        sink.note(fmt::format(
+            "equal values in a row, as in line {}, count as several events; if a gauge holds its "
+            "maximum, put 'max' into the name of the column",
+            doubtful_line_));
+}
+
+}  // namespace lockstep::data

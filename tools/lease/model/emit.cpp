@@ -1,0 +1,147 @@
+#include "tools/lease/model/emit.hpp"
+
+#include "support/text/text.hpp"
+#include "tools/lease/model/system_rules.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace lockstep::lease {
+namespace {
+
+constexpr Duration second = seconds(1);
+
+/// Rounds down to whole seconds, or to tenths below 3 s.
+Duration down(Duration d) {
+    const Duration step = d >= seconds(3) ? second : milliseconds(100);
+    return {d.ns / step.ns * step.ns};
+}
+
+/// Formats a duration as Go reads it: "40s", "1500ms".
+std::string go_text(Duration d) {
+    if (d.ns % second.ns == 0) return fmt::format("{}s", d.ns / second.ns);
+    return fmt::format("{}ms", d.ns / 1'000'000);
+}
+
+/// client-go tries to release for up to renewDeadline before it cancels the leader's context.
+std::string release_advice(const Setting& s) {
+    const std::string works = harness::span_text(s.believes_for() + s.deadline);
+    if (s.accepts_slow_release)
+        return fmt::format(
+            "ReleaseOnCancel is on, as always in library-go. If its requests hang, a cut-off "
+            "leader works for up to {}.",
+            works);
+    if (s.release_on_cancel)
+        return fmt::format(
+            "Turn ReleaseOnCancel on, and end your work before you cancel the context. A cut-off "
+            "leader works for up to {}, which is within the lease. This needs client-go 0.31 or "
+            "later.",
+            works);
+    if (s.deadline * 2 <= longest_safe_deadline(s))
+        return fmt::format(
+            "ReleaseOnCancel is off in these figures. You may turn it on for faster deploys, if "
+            "your work ends before you cancel the context. A cut-off leader then works for up to "
+            "{}, which is within the lease. But a late release, such as after a pause, can free "
+            "the next leader's lease (client-go 0.36.3).",
+            works);
+    return fmt::format(
+        "Leave ReleaseOnCancel off (the default). With it, a cut-off leader works for up to {}, "
+        "beside the next leader. Without it, a takeover after a deploy is as slow as after a "
+        "crash.",
+        works);
+}
+
+Result<Emitted> kubernetes(const Setting& setting) {
+    const Duration lease = systems::kubernetes.granted(setting.lease);
+    const Duration asked = down(setting.stops_working_after());
+    const auto renewing = [&](Duration every) {
+        Setting safe =
+            with_times(defaults_of(systems::kubernetes, lease), lease, asked, down(every));
+        safe.release_on_cancel = setting.release_on_cancel;
+        safe.accepts_slow_release = setting.accepts_slow_release;
+        safe.deadline = std::min(asked, down(longest_safe_deadline(safe)));
+        return safe;
+    };
+    Emitted made;
+    Setting& s = made.setting;
+    s = renewing(setting.renew_every);
+    if (s.renew_every.ns > 0 && !why_refused(systems::kubernetes, s).empty()) {
+        s = renewing(std::min(asked / 2, lease / 3));
+        made.notes.push_back(fmt::format(
+            "retryPeriod is {} instead of {}, because Kubernetes "
+            "needs renewDeadline > 1.2 x retryPeriod.",
+            harness::span_text(s.renew_every), harness::span_text(setting.renew_every)));
+    }
+    if (s.deadline < asked)
+        made.notes.push_back(fmt::format(
+            "renewDeadline is {} instead of {}, because client-go starts it one retryPeriod after "
+            "the last renewal{}.",
+            harness::span_text(s.deadline), harness::span_text(asked),
+            needs_room_for_release(s) ? ", and then tries to release for as long" : ""));
+    if (s.deadline.ns <= 0 || s.renew_every.ns <= 0)
+        return Error{
+            fmt::format("--emit kubernetes: a lease of {} is too short; expected leaseDuration > "
+                        "renewDeadline > 1.2 x retryPeriod, with leaseDuration in whole seconds",
+                        harness::span_text(setting.lease)),
+            "", 0, 0};
+    if (setting.lock_delay.ns > 0)
+        made.notes.emplace_back("Leader election has no lock delay, so yours is left out.");
+    made.text = fmt::format(
+        "leaderElection:\n"
+        "  leaderElect: true\n"
+        "  leaseDuration: {0}\n"
+        "  renewDeadline: {1}\n"
+        "  retryPeriod: {2}\n"
+        "\n"
+        "--leader-elect-lease-duration={0} --leader-elect-renew-deadline={1} "
+        "--leader-elect-retry-period={2}\n",
+        go_text(s.lease), go_text(s.deadline), go_text(s.renew_every));
+    made.notes.emplace_back(
+        "In Go (client-go, controller-runtime), set LeaseDuration, RenewDeadline and RetryPeriod.");
+    made.notes.push_back(release_advice(s));
+    return made;
+}
+
+Result<Emitted> etcd(const Setting& setting) {
+    Emitted made;
+    made.setting = defaults_of(systems::etcd, systems::etcd.granted(setting.lease));
+    const Setting& s = made.setting;
+    if (s.lease - setting.lease >= second)
+        made.notes.emplace_back(
+            "The TTL is 2 s, because etcd does not grant less than 1.5 election timeouts (2 s by "
+            "default).");
+    if (setting.renew_every * 3 < setting.lease - milliseconds(10))
+        made.notes.push_back(
+            fmt::format("etcd's client always renews after a third of the TTL, not every {}.",
+                        harness::span_text(setting.renew_every)));
+    if (setting.deadline.ns > 0)
+        made.notes.emplace_back("etcd's client has no deadline that you can set.");
+    if (setting.lock_delay.ns > 0)
+        made.notes.emplace_back("etcd has no lock delay, so yours is left out.");
+    made.text =
+        fmt::format("session, err := concurrency.NewSession(client, concurrency.WithTTL({}))\n",
+                    s.lease.ns / second.ns);
+    made.notes.emplace_back(
+        "Stop your work when session.Done() is closed. The library does not stop it for you.");
+    made.notes.emplace_back(
+        "Do not rely on `etcdctl lock`: it does not stop its command when the lock is lost.");
+    return made;
+}
+
+}  // namespace
+
+const std::vector<std::string>& emit_names() {
+    static const std::vector<std::string> names{"kubernetes", "etcd"};
+    return names;
+}
+
+Result<Emitted> emit(std::string_view system, const Setting& setting) {
+    auto made = system == "kubernetes" ? kubernetes(setting) : etcd(setting);
+    if (!made) return made;
+    if (const std::string why = why_not(made.value().setting); !why.empty())
+        return Error{fmt::format("--emit {}: after rounding, {}", system, why), "", 0, 0};
+    return made;
+}
+
+}  // namespace lockstep::lease

@@ -1,0 +1,21 @@
+#pragma once
+
+#include "tools/lease/model/raw_result.hpp"
+#include "tools/lease/model/sweep.hpp"
+
+namespace lockstep::lease {
+
+/// Replaces the losses that the simulation counted by their expected number, so that the seed does
+/// not decide. Each event counts at its rate, and at every phase of the renewals (tolerance.hpp).
+/// Takeovers, refused writes and double belief follow from these losses (loss_effects.hpp).
+/// Losses by slow answers stay as counted. Call it after fill_in().
+///
+/// Changes nothing if the simulation lost far more leases than single events explain, as it does
+/// when many short outages hit one attempt after the other.
+void expect_losses(SettingResult& result, const RawResult& raw, const Conditions& conditions);
+
+/// Replaces the expected number of losses by the number that the simulation counted. The figures
+/// for their effects stay as they are.
+void use_counted_losses(SettingResult& result);
+
+}  // namespace lockstep::lease

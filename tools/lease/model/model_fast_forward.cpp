@@ -1,0 +1,39 @@
+// The part of the model that decides when renewals are computed instead of simulated.
+#include "tools/lease/model/model.hpp"
+
+#include <algorithm>
+
+namespace lockstep::lease {
+
+void Model::use_fast_forward() {
+    if (!fast_forward_.emplace(setting_, conditions_, seed_, raw_.bin).possible())
+        fast_forward_.reset();
+}
+
+/// Call it when something begins that may make the client send other requests than renewals.
+void Model::unsettle(Duration length) {
+    const Duration aftermath = told_ttl(setting_) + setting_.believes_for();
+    settled_at_ = std::max(settled_at_, world_.now() + length + aftermath);
+}
+
+void Model::on_idle(Duration wait) {
+    const sim::SimTime now = world_.now();
+    if (!fast_forward_ || now < settled_at_ || !holder_lives() || losing_) return;
+    // The one message is the answer that the holder is handling.
+    if (!service_->has_lock(held_by_) || world_.network().in_flight() != 1) return;
+    const sim::SimTime until =
+        std::min(next_probe_, *std::min_element(next_at_.begin() + Outages, next_at_.end()));
+    while (coming_pauses_.back().at < until) draw_pause(until);
+    const auto leap =
+        fast_forward_->leap(now + fast_forward_->simulated(wait), until, coming_pauses_);
+    holder_->postpone(fast_forward_->on_clock(leap.by));
+    service_->postpone(leap.by);
+    if (leap.pauses == 0) return;
+    for (std::size_t i = 0; i < leap.pauses; ++i) {
+        count(coming_pauses_.front(), Harm::Kind::Pause);
+        coming_pauses_.pop_front();
+    }
+    arm_pause();
+}
+
+}  // namespace lockstep::lease

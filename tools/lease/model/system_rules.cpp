@@ -1,0 +1,198 @@
+#include "tools/lease/model/system_rules.hpp"
+
+#include "support/text/text.hpp"
+#include "tools/lease/model/statistics.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace lockstep::lease {
+namespace {
+
+using harness::span_text;
+using systems::Deadline;
+using systems::System;
+
+/// Returns the shortest time from a renewal until another client may take the lock.
+Duration protected_for(const Setting& setting) {
+    const Duration kept = setting.lease + setting.expires_late;
+    const System* system = system_named(setting.system);
+    if (system == nullptr || system->renewal_resolution.ns == 0 || setting.renew_every.ns <= 0)
+        return kept;
+    const std::int64_t unseen = (system->renewal_resolution.ns - 1) / setting.renew_every.ns;
+    return kept - setting.renew_every * unseen;
+}
+
+std::string why_lease_refused(const System& system, Duration lease) {
+    if (system.granted(lease) == lease) return "";
+    const std::string found =
+        fmt::format("{} does not grant a lease of {}", system.title, span_text(lease));
+    if (lease >= system.shortest_lease && lease <= system.longest_lease)
+        return found + "; expected whole seconds";
+    return fmt::format("{}{}{}; expected at {} {}", found,
+                       system.server_defaults.empty() ? "" : " with ", system.server_defaults,
+                       lease < system.shortest_lease ? "least" : "most",
+                       span_text(system.granted(lease)));
+}
+
+std::string why_patroni_refuses(const Setting& setting) {
+    const std::int64_t second = seconds(1).ns;
+    if (setting.deadline.ns % second == 0 && setting.renew_every.ns % second == 0 &&
+        setting.deadline >= seconds(3) &&
+        setting.renew_every + setting.deadline * 2 <= setting.lease)
+        return "";
+    return fmt::format(
+        "Patroni does not keep a ttl of {} with a retry_timeout of {} and a loop_wait of {}; "
+        "expected whole seconds, retry_timeout >= 3 and loop_wait + 2 x retry_timeout <= ttl",
+        span_text(setting.lease), span_text(setting.deadline), span_text(setting.renew_every));
+}
+
+}  // namespace
+
+const System* system_named(std::string_view name) {
+    return name == patroni.name ? &patroni : systems::find(name);
+}
+
+bool releases_at_exit(const Setting& setting) {
+    const System* system = system_named(setting.system);
+    return system == nullptr || system->releases_at_exit || setting.release_on_cancel;
+}
+
+bool needs_room_for_release(const Setting& setting) {
+    return setting.release_on_cancel && !setting.accepts_slow_release;
+}
+
+Setting defaults_of(const System& system, Duration lease) {
+    Setting setting;
+    setting.system = system.name;
+    setting.renew_every = system.renew_every.of(lease);
+    setting.retry_every = system.retry_every;
+    setting.lock_delay = system.lock_delay;
+    setting.drift_bound = {};
+    setting.margin = {};
+    // Real timers drift apart. Without a little jitter, renewals would stay in step with the ticks
+    // of the servers and with the polls of the waiters.
+    setting.jitter_percent = system.expiry_tick.ns > 0 ? 1 : 0;
+    if (system.waiters_count_lease)
+        setting.poll_jitter_percent = std::max<std::int64_t>(system.poll_jitter_percent, 1);
+    setting.poll_every = system.poll_every;
+    setting.waiters_count_lease = system.waiters_count_lease;
+    setting.renewals_write = system.renewals_write;
+    setting.failover_extends = system.failover_extends;
+    return with_times(setting, lease, system.renew_deadline.of(lease), setting.renew_every);
+}
+
+Setting with_times(const Setting& base, Duration lease, Duration deadline, Duration renew_every) {
+    Setting setting = base;
+    setting.lease = lease;
+    setting.deadline = deadline;
+    setting.renew_every = renew_every;
+    const System* system = system_named(base.system);
+    if (system == nullptr) {
+        if (base.retry_every == base.renew_every) setting.retry_every = renew_every;
+        if (base.poll_every == base.renew_every) setting.poll_every = renew_every;
+        return setting;
+    }
+    if (system->retry_every.ns == 0) setting.retry_every = renew_every;
+    if (system->waiters_count_lease && system->poll_every.ns == 0) setting.poll_every = renew_every;
+    setting.expires_late = lease * (system->keeps_leases - 1);
+    if (system->deadline == Deadline::FromNextRenewal)
+        setting.deadline_grace = renew_every;
+    else if (deadline == lease)  // how --now says that the program has no deadline of its own
+        setting.deadline = {};
+    return setting;
+}
+
+std::string why_refused(const System& system, const Setting& setting) {
+    if (std::string why = why_lease_refused(system, setting.lease); !why.empty()) return why;
+    if (setting.lock_delay > system.longest_lock_delay)
+        return system.longest_lock_delay.ns == 0
+                   ? fmt::format("{} has no lock delay; leave out --lock-delay", system.title)
+                   : fmt::format("{} does not keep a lock delay of {}; expected at most {}",
+                                 system.title, span_text(setting.lock_delay),
+                                 span_text(system.longest_lock_delay));
+    const Duration rarest = system.rarest_renewal.of(setting.lease);
+    if (setting.renew_every.ns <= 0 || setting.renew_every > rarest)
+        return fmt::format("{} cannot renew a lease of {} every {}; expected above 0, up to {}",
+                           system.client, span_text(setting.lease), span_text(setting.renew_every),
+                           span_text(rarest));
+    if (&system == &patroni) return why_patroni_refuses(setting);
+    if (system.deadline != Deadline::FromNextRenewal) return "";
+    // Divides first, because the product of a long time could overflow.
+    const Duration jittered = setting.renew_every / 100 * system.poll_jitter_percent;
+    if (setting.deadline < setting.lease && setting.deadline > jittered) return "";
+    return fmt::format(
+        "{} refuses a deadline of {} with a lease of {} and renewals every {}; expected "
+        "leaseDuration > renewDeadline > 1.2 x retryPeriod",
+        system.client, span_text(setting.deadline), span_text(setting.lease),
+        span_text(setting.renew_every));
+}
+
+/// Leaves as much room for clocks and answers as Lockstep's own client does.
+Duration longest_safe_deadline(const Setting& setting) {
+    const Setting own;
+    const Duration safe = std::max(protected_for(setting), Duration{});
+    // client-go tries to release for another renewDeadline, before it stops the leader's work.
+    return (shrink(safe, own.drift_bound) - own.margin - setting.deadline_grace) /
+           (needs_room_for_release(setting) ? 2 : 1);
+}
+
+std::string why_unsafe(const Setting& setting) {
+    const System* system = system_named(setting.system);
+    if (system == nullptr || system->deadline != Deadline::FromNextRenewal) return "";
+    const Duration longest = longest_safe_deadline(setting);
+    if (setting.deadline <= longest) return "";
+    const Duration tenths = milliseconds(longest.ns / milliseconds(100).ns * 100);
+    const bool releases = needs_room_for_release(setting);
+    return fmt::format(
+        "{} starts the deadline one retry period after the last renewal{}, so a cut-off leader "
+        "works for {}, and a second leader can start after {}; expected {}",
+        system->client, releases ? ", and then tries to release for as long" : "",
+        span_text(setting.believes_for() + (releases ? setting.deadline : Duration{})),
+        span_text(std::max(protected_for(setting), Duration{})),
+        tenths > setting.renew_every / 100 * system->poll_jitter_percent
+            ? "a longer lease, or a deadline of at most " + span_text(tenths)
+            : "a longer lease");
+}
+
+bool unsafe_with_drift(const Setting& setting, Ppm drift) {
+    const System* system = system_named(setting.system);
+    const double rate = 1 - static_cast<double>(drift.value) / 1e6;
+    Setting judged = setting;
+    judged.release_on_cancel = needs_room_for_release(setting);
+    return system != nullptr && system->deadline == Deadline::FromNextRenewal &&
+           skew_survived(judged).ratio * rate < 1;
+}
+
+bool has_own_deadline(const Setting& setting) {
+    const System* system = system_named(setting.system);
+    return system != nullptr && system->renew_deadline.times == 0 && setting.deadline.ns > 0;
+}
+
+std::optional<Duration> notices_late(const Setting& setting, Duration round_trip) {
+    const System* system = system_named(setting.system);
+    if (system == nullptr || has_own_deadline(setting) || system->deadline == Deadline::FromSending)
+        return Duration{};
+    if (system->deadline == Deadline::None) return std::nullopt;
+    return round_trip + system->checks_deadline_every +
+           (setting.release_on_cancel ? setting.deadline : Duration{});
+}
+
+Duration wait_after_expiry(const Setting& setting) {
+    const System* system = system_named(setting.system);
+    if (system == nullptr || system->lock_delay_retry.ns == 0) return setting.lock_delay;
+    const Duration retry = system->lock_delay_retry;
+    return retry * ((setting.lock_delay.ns + retry.ns - 1) / retry.ns);
+}
+
+Skew skew_survived(const Setting& setting) {
+    const auto late = notices_late(setting, {});
+    if (!late) return {};
+    const bool plain = setting.system.empty();
+    const Duration safe = plain ? setting.lease : protected_for(setting);
+    const Duration works = plain ? setting.stops_working_after() : setting.believes_for() + *late;
+    return {in_seconds(safe) / in_seconds(works), std::max(safe - works, Duration{})};
+}
+
+}  // namespace lockstep::lease

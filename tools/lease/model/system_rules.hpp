@@ -1,0 +1,73 @@
+#pragma once
+
+#include "scenarios/known_systems.hpp"
+#include "tools/lease/model/setting.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+/// Applies the facts about a known system to a setting (Setting::system).
+namespace lockstep::lease {
+
+/// Patroni 4.1.4: patroni/config.py (limits), __main__.py (the loop), ha.py (it demotes after one
+/// call has failed for retry_timeout, and deletes its key at a shutdown) and dcs/etcd.py (retries).
+/// The lease is ttl, the deadline is retry_timeout, and the renewal interval is loop_wait. It has
+/// no model in `compare`, so systems::all() lacks it.
+inline constexpr systems::System patroni{
+    .name = "patroni",
+    .title = "Patroni",
+    .client = "Patroni",
+    .version = "4.1.4",
+    .lease = seconds(30),
+    .renew_every = {1, 3},
+    .renew_deadline = {1, 3},
+    .shortest_lease = seconds(20),
+    .whole_seconds = true,
+    .renewal_is_setting = true,
+    .deadline = systems::Deadline::FromNextRenewal,
+    .retry_every = seconds(1),
+    .renewals_write = true,
+    .warning =
+        "PostgreSQL goes on as a primary while Patroni is paused, unless a watchdog stops it. The "
+        "figures are without failsafe_mode.",
+};
+
+/// Returns the system with this name, or null.
+const systems::System* system_named(std::string_view name);
+/// False if the next holder has to wait for the lease after a deploy.
+bool releases_at_exit(const Setting& setting);
+/// True if the lease must also cover the time for which a cut-off leader tries to release.
+bool needs_room_for_release(const Setting& setting);
+
+/// Returns what a user of the system gets who chooses nothing but the lease.
+Setting defaults_of(const systems::System& system, Duration lease);
+/// Returns `base` with these three times, and with all values that follow from them.
+Setting with_times(const Setting& base, Duration lease, Duration deadline, Duration renew_every);
+
+/// Returns the reason why the system does not accept the setting, or an empty text.
+std::string why_refused(const systems::System& system, const Setting& setting);
+/// Returns a reason if the chosen deadline lets a cut-off holder work beyond its lease, or else an
+/// empty text. Such a setting can be simulated, but is never recommended.
+std::string why_unsafe(const Setting& setting);
+/// True if only the slow clock makes a cut-off leader work beside the next one.
+bool unsafe_with_drift(const Setting& setting, Ppm drift);
+/// Returns the longest deadline to which why_unsafe() does not object. May be negative.
+Duration longest_safe_deadline(const Setting& setting);
+
+/// True if the setting has a deadline that the library lacks, so that the program has to keep it.
+bool has_own_deadline(const Setting& setting);
+/// Returns how long a cut-off holder may work after Setting::believes_for(), or std::nullopt if it
+/// works until the service answers again.
+std::optional<Duration> notices_late(const Setting& setting, Duration round_trip);
+/// Returns the time from an expiry to the first attempt of a waiter after the lock delay.
+Duration wait_after_expiry(const Setting& setting);
+
+/// How much slower the holder's clock may run before two clients work at the same time.
+struct Skew {
+    double ratio = 0;  ///< below 1: they do so even with perfect clocks. 0: there is no deadline
+    Duration time;     ///< within one lease; never negative
+};
+Skew skew_survived(const Setting& setting);
+
+}  // namespace lockstep::lease

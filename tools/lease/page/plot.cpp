@@ -1,0 +1,51 @@
+#include "tools/lease/page/plot.hpp"
+
+#include "tools/lease/page/page.hpp"
+#include "tools/lease/page/plot_spots.hpp"
+
+#include <algorithm>
+
+namespace lockstep::lease {
+namespace {
+
+/// True if a plot of losses against takeovers has more than one setting to compare.
+bool worth_comparing(const Sweep& sweep) {
+    if (!sweep.axes.empty()) return true;
+    if (sweep.marked.empty() && !sweep.now) return false;
+    const auto loses = [](const SettingResult& r) { return r.figures.losses.value > 0; };
+    return std::ranges::any_of(sweep.results, loses) || std::ranges::any_of(sweep.marked, loses);
+}
+
+}  // namespace
+
+std::vector<Drawing> drawings(const Sweep& sweep, const Conclusions& conclusions) {
+    std::vector<Drawing> all;
+    if (sweep.results.empty()) return all;
+    if (sweep.axes.size() == 2) {
+        all.push_back(map_drawing(sweep, conclusions, "losses"));
+        all.push_back(map_drawing(sweep, conclusions, "crash takeover p99"));
+    }
+    if (!sweep.axes.empty()) {
+        all.push_back(losses_drawing(sweep, conclusions));
+        all.push_back(takeover_drawing(sweep, conclusions));
+    }
+    const bool compares = worth_comparing(sweep);
+    if (compares && (!sweep.axes.empty() || sweep.now))
+        all.push_back(front_drawing(sweep, conclusions));
+    for (const char* input : {"pauses", "outages"})
+        if (auto drawing = lengths_drawing(sweep, conclusions, input))
+            all.push_back(std::move(*drawing));
+    if (compares && !known_defaults(sweep).empty())
+        all.push_back(defaults_drawing(sweep, conclusions));
+    return all;
+}
+
+std::vector<Plot> plots(const Sweep& sweep, const Conclusions& conclusions) {
+    std::vector<Plot> all;
+    for (const Drawing& drawing : drawings(sweep, conclusions))
+        all.push_back({drawing.name, drawing.title,
+                       svg_of(drawing.canvas, drawing.width, drawing.height, drawing.title, true)});
+    return all;
+}
+
+}  // namespace lockstep::lease

@@ -1,0 +1,171 @@
+// Sums up the trials of each situation.
+#include "core/base/joined.hpp"
+#include "tools/live/adapter/advice.hpp"
+#include "tools/live/adapter/report.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <utility>
+
+namespace lockstep::adapter {
+namespace {
+
+bool is_expected(const std::vector<Expectation>& expectations, const FinishedTrial& one) {
+    return std::ranges::any_of(expectations, [&](const Expectation& expectation) {
+        return expectation.situation == one.trial.play.situation &&
+               (expectation.outcome ? one.verdict.outcome == expectation.outcome
+                                    : is_failure(one.verdict.outcome));
+    });
+}
+
+/// Adds to the text of a situation with a trap which messages it is about.
+void name_messages(Row& row, const FinishedTrial& worst) {
+    std::set<std::string> hit;
+    std::set<std::string> failed;
+    for (const FinishedTrial& one : row.trials) {
+        if (!one.trial.play.target || one.verdict.outcome == Outcome::NoSuchMessage) continue;
+        hit.insert(name_of(*one.trial.play.target));
+        if (is_failure(one.verdict.outcome)) failed.insert(name_of(*one.trial.play.target));
+    }
+    const std::string all = fmt::format("{} message{}", hit.size(), hit.size() == 1 ? "" : "s");
+    if (hit.empty())
+        row.verdict = {Outcome::DidNotHit, "no such message went through the proxy"};
+    else if (row.verdict.outcome == Outcome::Passed && !worst.repeats.has_value())
+        row.verdict.text = all;
+    else if (worst.trial.play.target)
+        row.verdict.text =
+            fmt::format("{}: {}", name_of(*worst.trial.play.target), row.verdict.text);
+    if (!failed.empty()) row.verdict.text += fmt::format(" ({} of {} failed)", failed.size(), all);
+}
+
+/// Names the messages that came in no run.
+std::vector<std::string> missed_messages(const Row& row, const Setup& setup) {
+    std::vector<std::string> names;
+    for (const FinishedTrial& one : row.trials) {
+        const Play& play = one.trial.play;
+        const auto hits = [&](const FinishedTrial& other) {
+            return other.trial.play.target == play.target &&
+                   other.trial.play.reader == play.reader &&
+                   other.verdict.outcome != Outcome::NoSuchMessage;
+        };
+        if (!play.target || !misses_message(play, one.verdict, setup) ||
+            std::ranges::any_of(row.trials, hits))
+            continue;
+        if (std::string name = name_of(*play.target); std::ranges::find(names, name) == names.end())
+            names.push_back(std::move(name));
+    }
+    return names;
+}
+
+void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expectations,
+            const std::string& command) {
+    // An expected failure must hide neither another failure nor a fault that did not hit.
+    const auto rank = [&](const FinishedTrial& one) {
+        const Outcome outcome = one.verdict.outcome;
+        return std::tuple(outcome >= Outcome::DidNotHit && !is_expected(expectations, one), outcome,
+                          one.repeats);
+    };
+    const FinishedTrial& worst = *std::ranges::max_element(row.trials, {}, rank);
+    const Situation& situation = *worst.trial.play.situation;
+    row.name = situation.name;
+    row.title = title_of(situation, setup.is_wrapper);
+    row.verdict = worst.verdict;
+    row.stem = worst.trial.stem;
+    row.is_expected = is_expected(expectations, worst);
+    if (situation.trap) name_messages(row, worst);
+    if (const auto reader = worst.trial.play.reader;
+        reader && worst.verdict.outcome > Outcome::Passed)
+        row.verdict.text += fmt::format(" ({} reads)", client_name(*reader));
+    row.repeats = worst.repeats;
+    row.misses_expected =
+        row.verdict.outcome < Outcome::DidNotHit &&
+        std::ranges::find(expectations, &situation, &Expectation::situation) != expectations.end();
+    row.advice = advice_for(situation, row.verdict.outcome, setup, worst.trial.seed.has_value());
+    const bool one_message = worst.trial.play.target && worst.verdict.outcome > Outcome::Passed;
+    row.again = fmt::format("{} --situation {}{}", command, row.name,
+                            one_message ? ":" + name_of(*worst.trial.play.target) : "");
+    if (worst.trial.seed) row.again += fmt::format(" --seed {}", *worst.trial.seed);
+    row.difference = worst.difference;
+    std::set<std::size_t> runs;
+    std::set<std::size_t> alike;
+    for (const FinishedTrial& one : row.trials) {
+        runs.insert(one.run);
+        if (one.verdict.outcome == worst.verdict.outcome) alike.insert(one.run);
+    }
+    row.runs = runs.size();
+    row.runs_alike = alike.size();
+}
+
+}  // namespace
+
+std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& results,
+                         const std::vector<Expectation>& expectations, const std::string& command) {
+    std::vector<Row> rows;
+    for (std::size_t choice = 0; choice < plan.choices.size(); ++choice) {
+        Row row;
+        for (const FinishedTrial& one : results.trials)
+            if (one.choice == choice) row.trials.push_back(one);
+        if (row.trials.empty()) continue;
+        sum_up(row, setup, expectations, command);
+        row.missed = missed_messages(row, setup);
+        if (std::ranges::find(results.cut_short, choice) != results.cut_short.end())
+            row.missed.push_back(fmt::format("those after the first {}", most_messages));
+        // Half a situation can fail, but it cannot pass.
+        if (results.is_complete[choice] || is_failure(row.verdict.outcome))
+            rows.push_back(std::move(row));
+    }
+    return rows;
+}
+
+std::vector<std::string> not_tested(const Report& report, bool has_tokens) {
+    std::vector<std::string> gaps;
+    const auto add = [&](const std::string& gap) {
+        if (std::ranges::find(gaps, gap) == gaps.end()) gaps.push_back(gap);
+    };
+    std::vector<std::string> left_out;
+    for (const Situation& situation : situations()) {
+        const auto row = std::ranges::find(report.rows, situation.name, &Row::name);
+        if (const std::string missing = what_is_missing(situation, report.setup); !missing.empty())
+            add(missing);
+        else if (row == report.rows.end())
+            left_out.emplace_back(situation.name);
+        else if (row->verdict.outcome == Outcome::NotTested)
+            add(fmt::format("{} ({})",
+                            situation.topic == Topic::Clock ? "wrong clocks" : situation.name,
+                            row->verdict.text));
+        else if (row->verdict.outcome == Outcome::DidNotHit)
+            add(row->name + " (the fault did not hit)");
+    }
+    for (const Row& row : report.rows)
+        if (!row.missed.empty() && row.verdict.outcome != Outcome::DidNotHit)
+            add(fmt::format("messages of {} ({})", row.name, joined(row.missed, ", ")));
+    constexpr std::size_t most_named = 5;
+    if (left_out.size() > most_named)
+        gaps.insert(gaps.begin(), fmt::format("{} other situations", left_out.size()));
+    else
+        gaps.insert(gaps.begin(), left_out.begin(), left_out.end());
+    if (!has_tokens) add("fencing tokens (no grant had one)");
+    if (report.setup.teamwork() == Teamwork::Failover) add("a failover that loses writes");
+    if (report.setup.servers() == 0) add("races between two file operations of one call");
+    if (report.setup.servers() > 1) add("cuts between servers");
+    add("clocks that jump or drift");
+    add("two faults at once");
+    return gaps;
+}
+
+harness::ExitCode exit_code_of(const Report& report) {
+    if (!report.error.empty()) return harness::ExitCode::BadInput;
+    bool in_doubt = false;
+    for (const Row& row : report.rows) {
+        if (row.is_expected) continue;
+        if (is_failure(row.verdict.outcome)) return harness::ExitCode::Violated;
+        in_doubt = in_doubt || row.misses_expected || row.verdict.outcome == Outcome::DidNotHit;
+    }
+    if (report.interrupted) return harness::ExitCode::Undecided;
+    return in_doubt ? harness::ExitCode::Inconclusive : harness::ExitCode::AsExpected;
+}
+
+}  // namespace lockstep::adapter

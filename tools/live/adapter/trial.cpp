@@ -1,0 +1,157 @@
+#include "tools/live/adapter/trial.hpp"
+
+#include "tools/live/adapter/history_file.hpp"
+#include "tools/live/real/real_engine.hpp"
+#include "tools/live/simulated/simulated_engine.hpp"
+#include "tools/live/situations/judge.hpp"
+#include "tools/live/situations/stage.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <csignal>
+#include <exception>
+#include <fstream>
+#include <iomanip>
+#include <memory>
+#include <utility>
+
+namespace lockstep::adapter {
+namespace {
+
+/// True if the outcome may be the machine's doing, because it did not let the processes run.
+bool may_come_from_stall(Outcome outcome, Duration stall, Duration ttl) {
+    if (outcome == Outcome::NeverTold || outcome == Outcome::Crashed) return false;
+    // A short stall makes a renewal late. A long one is a pause that nobody has recorded.
+    const bool needs_renewals = outcome == Outcome::DidNotHit || outcome == Outcome::LeftUnused ||
+                                outcome == Outcome::LostWithoutNeed ||
+                                outcome == Outcome::ReleasedAnothers;
+    return stall > (needs_renewals ? ttl / 4 : ttl * 3 / 4);
+}
+
+/// Such errors are no failure, because many libraries report a taken lock by an exception.
+std::string errors_without_fault(const Trace& trace) {
+    const auto errors = std::ranges::count_if(trace.calls, [](const Call& call) {
+        return call.answer == Answer::Unknown && call.answered != never;
+    });
+    if (errors == 0 || !trace.faults.empty()) return "";
+    return fmt::format("; {} error{} without any fault, see the log", errors,
+                       errors == 1 ? "" : "s");
+}
+
+void judge(const Trial& trial, Stage& stage, TrialResult& result) {
+    Verdict& verdict = result.verdict;
+    verdict = perform(stage, trial.play);
+    const bool around = stage.close();
+    const Trace& trace = stage.trace();
+    const Setup& setup = stage.setup();
+    if (around && !is_failure(verdict.outcome))
+        verdict = {Outcome::DidNotHit,
+                   "a client went around the proxy: it must use only LOCK_HOST and LOCK_PORT, or "
+                   "LOCK_SERVERS"};
+    if (verdict.outcome == Outcome::Passed && !has_moved(trace))
+        verdict = {Outcome::DidNotHit, "the lock never moved after the fault"};
+    if (const Verdict loss = judge_comebacks(trace, setup); is_failure(loss.outcome))
+        verdict.add(loss);
+    Verdict overlaps = judge_holds(trace, setup);
+    const Verdict checked = check_history(trace, setup, trial.stem);
+    overlaps = with_history(overlaps, checked);
+    if (overlaps.outcome != Outcome::Passed) verdict.add(overlaps);
+    if (verdict.outcome == Outcome::Passed && !checked.text.empty())
+        verdict.text += "; " + checked.text;
+    if (verdict.outcome == Outcome::Passed) verdict.text += errors_without_fault(trace);
+    result.needs_force = trace.needs_force && !around && !is_failure(verdict.outcome);
+    result.has_tokens =
+        std::ranges::any_of(trace.holds, [](const Hold& hold) { return hold.token.has_value(); });
+    result.may_be_chance = may_come_from_stall(verdict.outcome, trace.stall, setup.ttl) ||
+                           (!is_failure(verdict.outcome) && passes_by_stall(trace, setup));
+    if (result.may_be_chance)
+        verdict = {Outcome::DidNotHit,
+                   fmt::format("the machine stalled for {}, so the result `{}` proves nothing",
+                               rough_text(trace.stall), words_of(verdict.outcome))};
+    // A slow client may have used up its lease before the fault.
+    if (verdict.outcome == Outcome::DidNotHit && trace.faults.empty() && !around)
+        result.may_be_chance = true;
+}
+
+/// A call that the sandbox lacks may be the reason for an error or a crash.
+void add_findings_of(const sandbox::World& world, TrialResult& result) {
+    result.digest = world.digest();
+    result.simulated = {world.now()};
+    result.lacks = world.lacks();
+    if (result.error.empty() && result.verdict.outcome != Outcome::Crashed) return;
+    std::string& text = result.error.empty() ? result.verdict.details : result.error;
+    text += lacks_text(world);
+}
+
+}  // namespace
+
+TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesystem::path& folder) {
+    std::signal(SIGPIPE, SIG_IGN);
+    TrialResult result;
+    std::unique_ptr<Engine> engine;
+    const sandbox::World* world = nullptr;
+    try {
+        if (trial.seed) {
+            std::filesystem::create_directory(folder / "world");
+            auto simulated = make_simulated_engine(
+                setup, {*trial.seed, folder / "world", trial.stem + ".log", trial.trace});
+            world = &simulated->world();
+            engine = std::move(simulated);
+        } else {
+            engine = make_real_engine(setup, folder, trial.stem + ".log");
+        }
+        Stage stage(setup, *engine);
+        begin(stage, trial.play);
+        result.version = engine->version();
+        std::ofstream(folder / "started").flush();
+        if (trial.play.situation == nullptr)
+            result.survey = take_survey(stage);
+        else
+            judge(trial, stage, result);
+    } catch (const Curtain& curtain) {
+        result.error = curtain.verdict.text + " at its first grant\n" + curtain.verdict.details;
+    } catch (const FailedStart& failure) {
+        result.error = failure.what();
+        result.may_be_chance = true;
+    } catch (const std::exception& error) {
+        result.error = error.what();
+    }
+    if (world != nullptr) add_findings_of(*world, result);
+    return result;
+}
+
+bool save_result(const TrialResult& result, const std::filesystem::path& file) {
+    std::ofstream out(file);
+    for (const std::string& text :
+         {result.error, result.verdict.text, result.verdict.details, result.version})
+        out << std::quoted(text) << '\n';
+    out << name_of(result.verdict.outcome) << ' ' << result.may_be_chance << ' '
+        << result.needs_force << ' ' << result.has_tokens << ' ' << result.survey.takeover.ns << ' '
+        << result.survey.hand_over.ns;
+    for (const auto& counts : result.survey.messages) out << ' ' << counts[0] << ' ' << counts[1];
+    out << ' ' << result.digest << ' ' << result.simulated.ns << ' ' << result.lacks.size();
+    for (const std::string& lack : result.lacks) out << ' ' << std::quoted(lack);
+    return static_cast<bool>((out << '\n').flush());
+}
+
+std::optional<TrialResult> load_result(const std::filesystem::path& file) {
+    TrialResult result;
+    std::ifstream in(file);
+    for (std::string* text :
+         {&result.error, &result.verdict.text, &result.verdict.details, &result.version})
+        in >> std::quoted(*text);
+    std::string name;
+    in >> name >> result.may_be_chance >> result.needs_force >> result.has_tokens >>
+        result.survey.takeover.ns >> result.survey.hand_over.ns;
+    for (auto& counts : result.survey.messages) in >> counts[0] >> counts[1];
+    std::size_t lacks = 0;
+    in >> result.digest >> result.simulated.ns >> lacks;
+    while (in && result.lacks.size() < lacks) in >> std::quoted(result.lacks.emplace_back());
+    const std::optional<Outcome> outcome = outcome_named(name);
+    if (!in || !outcome) return std::nullopt;
+    result.verdict.outcome = *outcome;
+    return result;
+}
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,47 @@
+#pragma once
+
+#include "tools/live/situations/setup.hpp"
+#include "tools/live/situations/situations.hpp"
+#include "tools/live/situations/verdict.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::adapter {
+
+/// One run of one situation, with a server and clients of its own.
+struct Trial {
+    Play play;
+    std::string stem = {};  ///< the path of its files, without .jsonl, .html and .log
+    std::optional<std::uint64_t> seed = {};  ///< given: the trial runs in the sandbox
+    std::filesystem::path trace = {};        ///< see sandbox::Options
+};
+
+struct TrialResult {
+    std::string error;  ///< why the test cannot go on. If there is one, the rest means nothing
+    Verdict verdict;
+    /// True if the machine has stalled, or a start has failed, so that another try may differ.
+    bool may_be_chance = false;
+    bool needs_force = false;  ///< see Play::is_forced
+    bool has_tokens = false;
+    std::string version;  ///< of the server
+    Survey survey;
+
+    // Only from the sandbox.
+    std::uint64_t digest = 0;
+    Duration simulated;
+    std::vector<std::string> lacks;  ///< see sandbox::World
+};
+
+/// Runs the trial. Call this below a posix::Child::keeper, which removes what the clients leave.
+/// Creates the file `started` in the temporary folder once the server and the clients are ready.
+TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesystem::path& folder);
+
+/// Carry a result from one process to another.
+bool save_result(const TrialResult& result, const std::filesystem::path& file);
+std::optional<TrialResult> load_result(const std::filesystem::path& file);
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,38 @@
+#include "tools/live/drivers/counting_line.hpp"
+
+namespace lockstep::adapter {
+
+std::optional<Trap> CountingLine::count(const Sent& sent) {
+    constexpr Duration gap_between_messages = milliseconds(30);
+    std::erase_if(last_sent_, [&](const auto& last) {
+        return sent.at - last.second.at > gap_between_messages.ns;
+    });
+    const auto [last, is_after_silence] = last_sent_.try_emplace(sent.connection, sent);
+    const bool has_turned = std::exchange(last->second, sent).direction != sent.direction;
+    const bool is_request = sent.direction == Direction::Request;
+    if (is_request) bytes_sent_.at(sent.server) += sent.size;
+    if (!is_after_silence && !has_turned) return std::nullopt;
+    if (is_request)
+        repeated_requests_ =
+            requests_seen_.emplace(sent.server, sent.size).second ? 0 : repeated_requests_ + 1;
+    const std::size_t number = ++messages_[index(sent.direction)];
+    if (!trap_ || trap_->direction != sent.direction || trap_->number != number)
+        return std::nullopt;
+    caught_at_ = sent.at;
+    return std::exchange(trap_, std::nullopt);
+}
+
+void CountingLine::count_anew() {
+    messages_ = {};
+    requests_seen_.clear();
+    repeated_requests_ = 0;
+    last_sent_.clear();
+}
+
+void CountingLine::set(const Trap& trap) {
+    count_anew();
+    trap_ = trap;
+    caught_at_.reset();
+}
+
+}  // namespace lockstep::adapter

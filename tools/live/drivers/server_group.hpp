@@ -1,0 +1,65 @@
+#pragma once
+
+#include "tools/live/drivers/host.hpp"
+#include "tools/live/drivers/prober.hpp"
+#include "tools/live/drivers/server.hpp"
+#include "tools/live/servers/kinds.hpp"
+#include "tools/live/situations/setup.hpp"
+#include "tools/live/situations/transcript.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::adapter {
+
+/// "server" if it is the only one, or else "n1" or "sentinel-1".
+std::string server_name(const Setup& setup, std::size_t server);
+
+/// All servers of a trial. The functions without a comment are those of Engine.
+class ServerGroup {
+public:
+    /// If `next_port` is given, it chooses the port for each start of a user's server.
+    ServerGroup(const Setup& setup, Transcript& transcript,
+                std::function<std::uint16_t()> next_port = {});
+    /// Call this once for each server, before all other functions. Creates the node's folder.
+    void add(const live::Node& node, Host& host);
+
+    void start_all();
+    /// Kills one server, and begins to start it without a time limit.
+    void restart(std::size_t server);
+    void signal(std::size_t server, Signal signal);
+    /// Goes on with all starts. Call it after each wait. Throws FailedStart.
+    void pump();
+    bool are_ready() const;
+    std::optional<std::size_t> leader();
+    std::string version() const { return servers_.empty() ? "" : servers_.front().version(); }
+
+    const Server& at(std::size_t server) const { return servers_.at(server); }
+    const std::vector<live::Node>& nodes() const { return place_.nodes; }
+    /// At which each server listens now.
+    const std::vector<std::uint16_t>& ports() const { return ports_; }
+
+private:
+    bool is_due(std::size_t server) const;
+    void start_due();
+    void start(std::size_t server);
+
+    const Setup& setup_;
+    Transcript& transcript_;
+    const std::function<std::uint16_t()> next_port_;
+    live::ServerPlace place_;
+    std::vector<std::uint16_t> ports_;
+    std::vector<Host*> hosts_;
+    std::deque<Server> servers_;
+    std::size_t started_ = SIZE_MAX;  ///< the servers from this position on wait for their start
+    bool is_formed_ = false;          ///< all servers have been ready once
+    std::map<std::size_t, Prober> leader_probes_;
+};
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,79 @@
+#pragma once
+
+#include "core/base/time.hpp"
+#include "tools/live/explore/agenda.hpp"
+#include "tools/live/situations/client.hpp"
+#include "tools/live/situations/engine.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace lockstep::adapter {
+
+/// Leads one client through its agenda, and starts it again after it has ended.
+class Actor {
+public:
+    /// What an actor does that others want to know.
+    struct Hooks {
+        std::function<void(std::string_view point)> reach;  ///< see FaultPlayer::reach()
+        std::function<void(const std::string& text)> tell;  ///< a line for the story
+        /// Asked before each release. True: the holder has to stay, because it is being watched.
+        std::function<bool()> must_stay;
+    };
+
+    /// Starts the client.
+    Actor(std::size_t number, std::uint64_t seed, const Setup& setup, Engine& engine, Trace& trace,
+          Hooks hooks);
+
+    Client& client() { return *client_; }
+    const Client& client() const { return *client_; }
+    Time started() const { return started_; }
+
+    /// The agenda begins now.
+    void begin() { began_ = engine_.now(); }
+    /// From now on, the client only takes the lock once more.
+    void wind_up();
+    bool is_done() const;
+
+    void hear(const Message& message);
+    /// Sets the client's goal, and asks it the next question.
+    void act();
+
+    /// A client has fallen silent, for longer than a lease.
+    void notice_silence();
+    void set_paused(bool is_paused);
+    /// The client stays down until restart().
+    void kill();
+    void restart();
+
+private:
+    void follow_agenda();
+    void end_hold();
+    void release();
+
+    const std::size_t number_;
+    const Setup& setup_;
+    Engine& engine_;
+    Trace& trace_;
+    const Hooks hooks_;
+    Agenda agenda_;
+    std::unique_ptr<Client> client_;  ///< never null
+
+    Time started_ = 0;
+    Time began_ = never;
+    Time wound_up_ = never;
+    bool is_served_ = false;  ///< it has got the lock since wind_up()
+    bool is_paused_ = false;
+    bool is_killed_ = false;
+    Time restart_at_ = never;  ///< of a client that has ended by itself
+    Errand errand_;            ///< the latest one for which it has asked
+    Time release_at_ = 0;
+    bool is_releasing_ = false;
+};
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,436 @@
+#include "tools/live/explore/library_run.hpp"
+
+#include "tools/live/adapter/history_file.hpp"
+#include "tools/live/explore/actor.hpp"
+#include "tools/live/explore/disturbances.hpp"
+#include "tools/live/explore/fault_player.hpp"
+#include "tools/live/situations/beliefs.hpp"
+#include "tools/live/situations/judge.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <optional>
+#include <ranges>
+#include <set>
+#include <utility>
+
+namespace lockstep::adapter {
+namespace {
+
+constexpr Duration longest_wait_of_run = milliseconds(20);
+constexpr Duration judge_every = milliseconds(100);
+constexpr Duration longest_start = seconds(20);
+
+class LibraryRun final : public Cast {
+public:
+    LibraryRun(const Subject& subject, const Episode& episode, const EpisodeFiles& files,
+               SimulatedEngine& engine)
+        : setup_(subject.setup),
+          subject_(subject),
+          episode_(episode),
+          files_(files),
+          engine_(engine) {}
+
+    EpisodeResult run() {
+        start();
+        FaultPlayer& player =
+            player_.emplace(engine_, setup_, episode_.faults, episode_.clients, *this);
+        while (!is_over_) {
+            if (healed_ == never && now() >= began_ + episode_.length.ns) heal(player);
+            player.act();
+            for (; faults_seen_ < played().size(); ++faults_seen_) announce(played()[faults_seen_]);
+            turn(player.next_time());
+            if (now() >= judged_ + judge_every.ns) judge();
+        }
+        result_.faults = player.counts();
+        conclude();
+        return result_;
+    }
+
+    std::optional<std::size_t> holder() const override {
+        const Client* latest = nullptr;
+        for (const Actor& actor : actors_)
+            if (const Client& one = actor.client();
+                one.holds() && (latest == nullptr || one.hold().granted > latest->hold().granted))
+                latest = &one;
+        return latest == nullptr ? std::nullopt : std::optional(latest->number());
+    }
+
+    std::optional<std::size_t> next_waiter() const override {
+        const Client* first = nullptr;
+        for (const Actor& actor : actors_)
+            if (const Client& one = actor.client();
+                one.wants() && (first == nullptr || one.wanted_since() < first->wanted_since()))
+                first = &one;
+        return first == nullptr ? std::nullopt : std::optional(first->number());
+    }
+
+    std::string_view call_of(std::size_t client) const override {
+        const Client& one = actors_[client].client();
+        if (const auto& call = one.open_call(); call && call->verb == Verb::Release)
+            return "release";
+        const auto holders = std::ranges::count_if(actors_, [&](const Actor& actor) {
+            const Client& other = actor.client();
+            return other.holds() && !(other.role().is_reader && one.role().is_reader);
+        });
+        return one.wants() && static_cast<std::size_t>(holders) < setup_.permits ? "acquire" : "";
+    }
+
+    void set_paused(std::size_t client, bool is_paused) override {
+        actors_[client].set_paused(is_paused);
+    }
+    void kill(std::size_t client) override { actors_[client].kill(); }
+    void restart(std::size_t client) override { actors_[client].restart(); }
+    void tell(const std::string& text) override {
+        if (began_ != never) result_.story.push_back({{now() - began_}, text});
+        has_news_ = true;
+    }
+
+private:
+    Time now() const { return engine_.now(); }
+    const std::vector<PlayedFault>& played() const {
+        static const std::vector<PlayedFault> none;
+        return player_ ? player_->played() : none;
+    }
+
+    void start() {
+        engine_.start_servers();
+        while (!engine_.are_servers_ready()) turn(never);
+        result_.version = engine_.version();
+        if (setup_.server != nullptr && setup_.servers() > 1)
+            trace_.old_leader_limit = live::old_leader_limit(*setup_.server, result_.version);
+        for (std::size_t i = 0; i < episode_.clients; ++i) {
+            const auto reach = [this, i](std::string_view point) { arrive(i, point); };
+            const auto must_stay = [this] {
+                judge();
+                return suspected_ != never || fallen_.has_value();
+            };
+            actors_.emplace_back(
+                i, episode_.seed, setup_, engine_, trace_,
+                Actor::Hooks{reach, [this](const auto& text) { tell(text); }, must_stay});
+        }
+        const Time limit = now() + std::max(longest_start, setup_.patience).ns;
+        for (const Actor& actor : actors_)
+            for (const Client& one = actor.client(); !one.is_ready(); turn(never))
+                if (one.is_gone() || now() > limit)
+                    throw FailedStart(fmt::format("{} has not printed `lockstep: ready`\n{}",
+                                                  one.name(), one.last_lines()));
+        began_ = now();
+        engine_.transcript().add("run", "begins");
+        for (Actor& actor : actors_) actor.begin();
+    }
+
+    void arrive(std::size_t client, std::string_view point) {
+        if (!player_) return;
+        const std::uint64_t bytes = player_->bytes_sent(client);
+        if (point == "before-acquire") bytes_before_[client] = bytes;
+        if (point == "after-grant" && setup_.servers() > 0 && bytes == bytes_before_[client])
+            went_around_ = true;
+        player_->reach(client, point);
+    }
+
+    /// Tells the clients if this fault silences one of them, so that a holder may stay longer.
+    /// A stall in the middle of a call is left out, because it does most harm if the lock moves.
+    void announce(const PlayedFault& one) {
+        using enum sim::FaultKind;
+        const sim::Fault& fault = one.fault;
+        const bool stalls = (fault.kind == Pause || fault.kind == Cut) && !fault.trigger &&
+                            fault.duration > setup_.lease;
+        if (one.target.is_server || !(stalls || fault.kind == CrashKill)) return;
+        for (Actor& actor : actors_)
+            if (fault.kind == Cut || actor.client().number() != one.target.number)
+                actor.notice_silence();
+    }
+
+    void heal(FaultPlayer& player) {
+        healed_ = now();
+        player.heal();
+        if (!episode_.faults.empty()) tell("all faults are over");
+        for (Actor& actor : actors_) actor.wind_up();
+    }
+
+    void turn(Time latest) {
+        for (Actor& actor : actors_) actor.act();
+        if (is_over_) return;
+        for (const Engine::Heard& heard :
+             engine_.wait_until(std::min(latest, now() + longest_wait_of_run.ns))) {
+            if (std::exchange(has_news_, false)) update_trace();
+            Actor& actor = actors_.at(heard.client);
+            const bool was_gone = actor.client().is_gone();
+            actor.hear(heard.message);
+            if (!was_gone && !actor.client().crash().empty()) judge_crash(actor);
+        }
+    }
+
+    void update_trace() {
+        trace_.faults = disturbances(played(), setup_, !trace_.old_leader_limit.empty());
+        trace_.end = now();
+    }
+
+    bool is_known(const Verdict& verdict) const { return subject_.knows(name_of(verdict.outcome)); }
+
+    /// Ends the run, unless the failure is known.
+    void fail(const Verdict& verdict, Time time) {
+        if (is_over_) return;
+        is_over_ = !is_known(verdict);
+        if (!is_over_ && is_failure(result_.verdict.outcome)) return;
+        result_.verdict = verdict;
+        result_.failed_at = {time - began_};
+    }
+
+    void judge_crash(const Actor& actor) {
+        const Client& one = actor.client();
+        update_trace();
+        // A program may refuse to start without its server. It is started again.
+        if (began_ == never ||
+            (!one.is_ready() && std::ranges::any_of(trace_.faults, [&](const Fault& fault) {
+                return fault.hits(one.number()) && fault.kind != Fault::Kind::Kill &&
+                       fault.to >= actor.started() - setup_.patience.ns;
+            })))
+            return;
+        fail({Outcome::Crashed, fmt::format("{} ended with {}", one.name(), one.crash()),
+              one.last_lines()},
+             now());
+    }
+
+    void judge() {
+        if (is_over_) return;
+        judged_ = now();
+        update_trace();
+        judge_grants();
+        if (suspected_ != never) return;
+        if (const Verdict verdict = judge_losses(trace_, setup_); is_failure(verdict.outcome))
+            fail(verdict, now());
+        judge_tokens();
+        judge_progress();
+    }
+
+    void judge_grants() {
+        bool watches = false;
+        for (std::size_t i = 0; i < trace_.holds.size(); ++i) {
+            const Verdict verdict = judge_grant(trace_, setup_, trace_.holds[i]);
+            if (!is_failure(verdict.outcome) || settled_.contains(i)) continue;
+            suspected_ = std::min(suspected_, now());
+            if (is_worth_watching(trace_.holds[i])) {
+                watches = true;
+                continue;
+            }
+            settled_.insert(i);
+            fail(verdict, suspected_);
+        }
+        if (!watches) suspected_ = never;
+    }
+
+    /// What an overtaken holder does next decides between the verdicts, and whether it was the
+    /// server's fault.
+    bool is_worth_watching(const Hold& next) const {
+        const Beliefs beliefs(trace_, setup_);
+        const Time usual = suspected_ + std::max(setup_.ttl * 4, time_to_notice * 3).ns;
+        const std::optional<Time> end = end_of_server_overlap(trace_, setup_, next.granted);
+        return std::ranges::any_of(beliefs.rivals(next), [&](const Hold* hold) {
+            if (end)
+                return (hold->ended == never || next.ended == never) &&
+                       now() < *end + time_to_notice.ns;
+            return hold->ended == never && now() < usual &&
+                   !beliefs.is_undisturbed(*hold, next.granted);
+        });
+    }
+
+    /// Reads the history only after a token has not risen, because reading is slow. The holder of
+    /// that token stays for over a lease, which tells a new grant from an old one that came late.
+    void judge_tokens() {
+        bool has_fallen = false;
+        for (; tokens_seen_ < trace_.holds.size(); ++tokens_seen_)
+            if (const Hold& hold = trace_.holds[tokens_seen_]; hold.token && !hold.is_shared) {
+                if (hold.token <= last_token_ && setup_.permits == 1) {
+                    has_fallen = true;
+                    fallen_ = tokens_seen_;
+                }
+                last_token_ = hold.token;
+            }
+        if (fallen_ && !is_on_probation(trace_.holds[*fallen_]))
+            fallen_.reset();
+        else if (!has_fallen)
+            return;
+        if (const Verdict verdict = check_tokens(trace_, setup_, files_.stem);
+            verdict.outcome == Outcome::BadToken)
+            fail(verdict, now());
+    }
+
+    bool is_on_probation(const Hold& hold) const {
+        return hold.ended == never &&
+               now() < hold.granted + (setup_.past_lease() + time_to_notice).ns;
+    }
+
+    /// When a client last had the use of the lock.
+    Time last_use() const {
+        Time last = began_;
+        for (const Hold& hold : trace_.holds) {
+            last =
+                std::max(last, hold.ending == Hold::Ending::Released ? hold.ended : hold.granted);
+            if (!hold.confirmations.empty()) last = std::max(last, hold.confirmations.back().asked);
+        }
+        return last;
+    }
+
+    /// True if an application would have reported the errors of its library, and given up.
+    bool has_reported_errors(const Client& one) const {
+        if (one.unknowns() < most_unknowns ||
+            Beliefs(trace_, setup_).fault_of(one.number(), 0, never) == nullptr)
+            return false;
+        // Errors from the time of a fault say nothing about a call that hangs after it.
+        const Time able = able_since(played(), setup_, one.number(), now());
+        for (const Call& call : trace_.calls | std::views::reverse)
+            if (call.client == one.number())
+                return call.asked > able && now() - call.answered < setup_.patience.ns;
+        return false;
+    }
+
+    Duration longest_wait() const { return patience_after(played(), setup_, result_.version); }
+
+    Verdict unless_stuck(const Actor& actor, Time able, bool may_report) const {
+        const Client& one = actor.client();
+        const Duration patience = longest_wait();
+        const auto is_overdue = [&](Time since) {
+            return now() - std::max(since, able) > patience.ns;
+        };
+        const auto stuck = [&](const std::string& what) {
+            return Verdict{Outcome::Stuck,
+                           fmt::format("{} {} within {}", one.name(), what, rough_text(patience)),
+                           one.last_lines()};
+        };
+        if (one.is_gone()) return {};
+        if (!one.is_ready())
+            return is_overdue(actor.started()) ? stuck("was not ready") : Verdict{};
+        if (const std::optional<Call>& call = one.open_call();
+            call && call->verb != Verb::Acquire && is_overdue(call->asked))
+            return stuck(fmt::format("did not answer `{}`", name_of(call->verb)));
+        if (one.wants() && is_overdue(std::max(one.wanted_since(), last_use())) &&
+            !(may_report && has_reported_errors(one)))
+            return stuck("did not get the unused lock");
+        return {};
+    }
+
+    void judge_progress() {
+        // Sentinels may never find a primary again. No library can help that.
+        const bool are_servers_lost =
+            setup_.teamwork() == Teamwork::Failover && !engine_.are_servers_ready();
+        const auto reports = [&](const Actor& actor) {
+            return has_reported_errors(actor.client());
+        };
+        // One client may give up after errors, but somebody has to work again.
+        const bool may_report = !std::ranges::all_of(actors_, reports);
+        bool is_finished = healed_ != never && may_report;
+        for (const Actor& actor : actors_) {
+            is_finished = is_finished && (actor.is_done() || reports(actor));
+            const Time able = able_since(played(), setup_, actor.client().number(), now());
+            if (able == never) continue;
+            if (const Verdict verdict = unless_stuck(actor, able, may_report);
+                is_failure(verdict.outcome)) {
+                if (are_servers_lost) break;
+                fail(verdict, now());
+                is_over_ = is_over_ || healed_ != never;
+                return;
+            }
+        }
+        if (is_finished) is_over_ = true;
+        if (healed_ == never ||
+            now() - std::max(healed_, last_use()) < (longest_wait() * 3 + longest_start).ns)
+            return;
+        const char* const text = engine_.are_servers_ready()
+                                     ? "not all clients got the lock after the faults were over"
+                                     : "the servers did not recover from the faults";
+        if (are_servers_lost)
+            result_.verdict.add({Outcome::DidNotHit, text});
+        else
+            fail({Outcome::Stuck, text}, now());
+        is_over_ = true;
+    }
+
+    /// True if the lock has changed hands while there were faults.
+    bool has_changed_hands() const {
+        const Time from = played().empty() ? began_ : played().front().from;
+        const std::vector<Hold>& holds = trace_.holds;
+        for (std::size_t i = 1; i < holds.size(); ++i)
+            if (holds[i].client != holds[i - 1].client && holds[i].granted > from &&
+                holds[i].granted < healed_)
+                return true;
+        return false;
+    }
+
+    void conclude() {
+        for (const Actor& actor : actors_)
+            if (const auto& call = actor.client().open_call(); call && call->verb != Verb::Check)
+                trace_.calls.push_back(*call);
+        update_trace();
+        Verdict& verdict = result_.verdict;
+        Verdict last =
+            with_history(judge_holds(trace_, setup_),
+                         check_history(trace_, setup_, files_.stem, files_.has_timeline));
+        // Two holders that are known, or the server's doing, must not hide a bad token.
+        if (last.outcome == Outcome::ServerLimit || is_known(last))
+            if (const Verdict tokens = check_tokens(trace_, setup_, files_.stem);
+                is_failure(tokens.outcome))
+                last = tokens;
+        const bool is_first = !is_failure(verdict.outcome);
+        if (last.outcome != Outcome::Passed &&
+            (is_first ? last.outcome > verdict.outcome
+                      : is_failure(last.outcome) && is_known(verdict) && !is_known(last))) {
+            verdict = last;
+            result_.failed_at = {now() - began_};
+        }
+        if (went_around_ && !is_failure(verdict.outcome))
+            verdict = {Outcome::DidNotHit,
+                       "a client got the lock without sending a byte to a server"};
+        if (verdict.outcome == Outcome::Passed && !has_changed_hands())
+            verdict = {Outcome::DidNotHit, "the lock never moved during the faults"};
+        result_.grants = trace_.holds.size();
+        result_.simulated = {now() - began_};
+        if (!is_failure(verdict.outcome)) {
+            result_.failed_at = {};
+            return;
+        }
+        result_.kind = name_of(verdict.outcome);
+        const auto after =
+            std::ranges::upper_bound(result_.story, result_.failed_at, {}, &StoryLine::at);
+        result_.story.insert(
+            after,
+            {result_.failed_at, fmt::format("{}: {}", words_of(verdict.outcome), verdict.text)});
+    }
+
+    const Setup& setup_;
+    const Subject& subject_;
+    const Episode& episode_;
+    const EpisodeFiles& files_;
+    SimulatedEngine& engine_;
+    Trace trace_;
+    std::deque<Actor> actors_;
+    std::optional<FaultPlayer> player_;
+    EpisodeResult result_;
+
+    Time began_ = never;
+    Time healed_ = never;
+    Time judged_ = 0;
+    Time suspected_ = never;  ///< since when the trace shows a failure
+    bool has_news_ = false;   ///< the faults in the trace may be out of date
+    bool is_over_ = false;
+    bool went_around_ = false;
+    std::map<std::size_t, std::uint64_t> bytes_before_;  ///< when each client began to ask
+    std::set<std::size_t> settled_;  ///< the grants whose failure has its last verdict
+    std::size_t faults_seen_ = 0;
+    std::size_t tokens_seen_ = 0;
+    std::optional<std::uint64_t> last_token_;
+    std::optional<std::size_t> fallen_;  ///< the grant that is watched, as its token has not risen
+};
+
+}  // namespace
+
+EpisodeResult run_library(const Subject& subject, const Episode& episode, const EpisodeFiles& files,
+                          SimulatedEngine& engine) {
+    return LibraryRun(subject, episode, files, engine).run();
+}
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,160 @@
+// Counts the results of seeds, and judges them as a whole.
+#include "tools/live/seeds/seeds_report.hpp"
+
+#include "core/base/joined.hpp"
+#include "harness/explore/explore_store.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace lockstep::adapter {
+namespace {
+
+/// A library may be slow to pass its lock on, but not in nearly all seeds.
+constexpr std::size_t most_idle_for_each_useful = 10;
+
+bool has_moved(const SeedRow& row) {
+    return row.grants >= 2;
+}
+
+bool is_useful(const SeedRow& row) {
+    return has_moved(row) && row.faults > 0 && row.result != name_of(Outcome::DidNotHit);
+}
+
+}  // namespace
+
+SeedsReport empty_report(const SubjectOptions& options, const Subject& subject,
+                         harness::SeedRange seeds, std::optional<harness::Shard> shard) {
+    SeedsReport report{options, subject, part_of(shard.value_or(harness::Shard{}), seeds), shard};
+    report.all_seeds = seeds;
+    report.command = command_line_of(options);
+    report.build = harness::build_id();
+    report.clients = subject.own ? "Lockstep's careful clients" : subject.setup.command;
+    return report;
+}
+
+void SeedsReport::add(const Episode& episode, Played played) {
+    const EpisodeResult& result = played.result;
+    processor = processor + played.processor;
+    lacks.insert(result.lacks.begin(), result.lacks.end());
+    SeedRow& row = rows.emplace_back();
+    row.seed = episode.seed;
+    if (!played.has_verdict()) {
+        row.result = played.timed_out ? "timed-out" : "error";
+        if (error.empty()) error = result.error;
+        return;
+    }
+    row.result = played.failed() ? result.kind : std::string(name_of(result.verdict.outcome));
+    row.digest = result.digest;
+    row.repeats = played.repeats;
+    row.grants = result.grants;
+    row.simulated = result.simulated;
+    for (const harness::FaultCount& count : result.faults) {
+        row.faults += count.started;
+        harness::FaultCount& sum = faults[count.kind];
+        sum.planned += count.planned;
+        sum.started += count.started;
+        sum.missed += count.missed;
+    }
+    if (server.empty()) server = result.version;
+    if (result.verdict.outcome == Outcome::ServerLimit && server_limit.empty())
+        server_limit = result.verdict.text;
+    if (result.verdict.outcome == Outcome::DidNotHit) ++did_not_hit[result.verdict.text];
+    if (!played.failed()) return;
+    auto finding = std::ranges::find(findings, result.kind, &Finding::kind);
+    if (finding == findings.end()) {
+        const bool is_known = subject.knows(result.kind);
+        finding = findings.insert(finding, {result.kind, {}, is_known, 0, {}, {}});
+    }
+    finding->seeds.push_back(episode.seed);
+    // An example that repeats is worth more than an earlier one that does not.
+    if (finding->seeds.size() > 1 && (finding->played.repeats != false || played.repeats == false))
+        return;
+    finding->seed = episode.seed;
+    finding->episode = episode;
+    finding->again = played.repeats == true ? command_for(episode.seed) : "";
+    finding->played = std::move(played);
+}
+
+std::vector<std::uint64_t> SeedsReport::seeds_with(std::string_view result) const {
+    std::vector<std::uint64_t> found;
+    for (const SeedRow& row : rows)
+        if (row.result == result) found.push_back(row.seed);
+    return found;
+}
+
+std::uint64_t SeedsReport::failed() const {
+    std::uint64_t count = 0;
+    for (const Finding& finding : findings)
+        if (!finding.is_expected) count += finding.seeds.size();
+    return count;
+}
+
+std::string SeedsReport::command_for(std::uint64_t seed) const {
+    return fmt::format("{} --seed {}", command, seed);
+}
+
+std::vector<std::string> SeedsReport::doubts() const {
+    std::vector<std::string> all;
+    if (std::ranges::none_of(rows, [](const SeedRow& row) { return row.digest.has_value(); }))
+        return all;
+    const auto useful = static_cast<std::size_t>(std::ranges::count_if(rows, is_useful));
+    if (std::ranges::none_of(rows, has_moved))
+        all.emplace_back("the lock never moved from one holder to the next");
+    else if (std::ranges::none_of(rows, [](const SeedRow& row) { return row.faults > 0; }))
+        all.emplace_back("no fault hit its target");
+    else if (useful * most_idle_for_each_useful < rows.size())
+        all.push_back(fmt::format("too few seeds had a hand-over under faults: {} of {}", useful,
+                                  rows.size()));
+    // One seed or one shard need not have each known failure.
+    if (is_single || shard) return all;
+    std::vector<std::string> absent;
+    for (const std::string& kind : subject.known)
+        if (seeds_with(kind).empty()) absent.push_back(kind);
+    if (!absent.empty())
+        all.push_back(
+            fmt::format("--expect names what no seed has: {}. Run more seeds, or change --expect",
+                        joined(absent)));
+    return all;
+}
+
+std::vector<std::string> SeedsReport::not_tested() const {
+    using enum sim::FaultKind;
+    std::vector<std::string> idle;
+    for (const sim::FaultKind kind : {Pause, Cut, Delay, Reset, CrashKill, ClockDrift, ClockStep}) {
+        const auto count = faults.find(std::string(sim::to_string(kind)));
+        if (count == faults.end() || count->second.started == 0)
+            idle.emplace_back(sim::to_string(kind));
+    }
+    std::vector<std::string> gaps;
+    if (!idle.empty()) gaps.push_back(fmt::format("{} (no such fault fired)", joined(idle)));
+    if (rows.size() < seeds.count)
+        gaps.insert(gaps.begin(), fmt::format("{} of the seeds", seeds.count - rows.size()));
+    if (!subject.own) gaps.emplace_back("a free lock that stays unused (the situations test that)");
+    if (!subject.own && !subject.setup.is_wrapper)
+        gaps.emplace_back("a lease that ends while a check is delayed or paused");
+    if (subject.setup.is_wrapper) gaps.emplace_back("a wrapper that dies without its job");
+    if (subject.setup.servers() == 0)
+        gaps.emplace_back("races between two file operations of one call");
+    else if (!subject.own)
+        gaps.emplace_back("clients with equal process IDs, as in containers");
+    if (command.find(" --server-command ") != std::string::npos)
+        gaps.emplace_back(
+            "whether your server keeps its locks over a kill or a jump of its wall clock (holders "
+            "get one more lease then)");
+    gaps.emplace_back("lost disk writes");
+    gaps.emplace_back("races of threads between two system calls");
+    return gaps;
+}
+
+harness::ExitCode SeedsReport::exit_code() const {
+    using enum harness::ExitCode;
+    if (failed() > 0) return Violated;
+    if (!error.empty()) return BadInput;
+    if (interrupted || rows.empty() || !seeds_with("timed-out").empty()) return Undecided;
+    return doubts().empty() ? AsExpected : Inconclusive;
+}
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,74 @@
+#pragma once
+
+#include "harness/explore/explore_shard.hpp"
+#include "harness/judge.hpp"
+#include "tools/live/seeds/finding.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace lockstep::adapter {
+
+struct SeedRow {
+    std::uint64_t seed = 0;
+    std::string result;  ///< a kind of failure, the name of an Outcome, "error" or "timed-out"
+    std::optional<std::uint64_t> digest;
+    std::optional<bool> repeats;
+    std::uint64_t grants = 0;
+    std::uint64_t faults = 0;  ///< that fired
+    Duration simulated;
+};
+
+/// What has come of the seeds of one command.
+struct SeedsReport {
+    SubjectOptions options;
+    Subject subject;
+    harness::SeedRange seeds;  ///< that were to run here
+    std::optional<harness::Shard> shard = {};
+    bool is_single = false;             ///< --seed, and not --seeds
+    harness::SeedRange all_seeds = {};  ///< of all shards
+    std::string command = {};           ///< see command_line_of()
+    std::string build = {};
+    std::string clients = {};  ///< their command, or words for Lockstep's own
+
+    std::string server = {};  ///< product and version
+    std::vector<SeedRow> rows = {};
+    std::vector<Finding> findings = {};  ///< in the order of their first seeds
+    std::map<std::string, harness::FaultCount> faults = {};
+    std::set<std::string> lacks = {};
+    std::string server_limit = {};  ///< the verdict of the first seed with this outcome
+    std::map<std::string, std::uint64_t> did_not_hit = {};  ///< seeds, by the reason
+    Duration processor = {};
+    /// Of the first seed that could not be run, or of the survey. Later ones are only counted.
+    std::string error = {};
+    bool interrupted = false;
+    bool out_of_time = false;
+
+    /// Call this in the order of the seeds.
+    void add(const Episode& episode, Played played);
+    std::vector<std::uint64_t> seeds_with(std::string_view result) const;
+    /// How many seeds have failed, and not as expected.
+    std::uint64_t failed() const;
+    /// The command that runs this seed alone.
+    std::string command_for(std::uint64_t seed) const;
+
+    /// Why seeds without a failure would prove nothing.
+    std::vector<std::string> doubts() const;
+    std::vector<std::string> not_tested() const;
+    harness::ExitCode exit_code() const;
+};
+
+/// Returns a report without results. `shard` says which part of the seeds is to run here.
+SeedsReport empty_report(const SubjectOptions& options, const Subject& subject,
+                         harness::SeedRange seeds, std::optional<harness::Shard> shard);
+
+/// The answer, and what it rests on. The findings have texts of their own.
+std::string summary_text(const SeedsReport& report, const harness::Printing& printing);
+std::string report_json(const SeedsReport& report);
+std::string report_junit(const SeedsReport& report);
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,68 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "core/base/time.hpp"
+#include "tools/live/explore/episode.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::adapter {
+
+inline constexpr Duration shortest_ttl = milliseconds(100);
+
+/// The options of `lockstep live` that say what is tested. A repro keeps them all.
+struct SubjectOptions {
+    std::string service;
+    std::string adapter;
+    std::string wrapper;
+    std::string server;
+    std::string server_command;
+    std::string server_ready;
+    Duration ttl = seconds(2);
+    Duration patience;  ///< zero: not given
+    Duration max_idle;  ///< zero: not given
+    std::uint64_t permits = 1;
+    bool no_lease = false;
+    bool read_write = false;
+    bool no_renewal = false;
+    std::string workload = "counter";  ///< this and the next one: for Lockstep's own clients
+    std::string fencing;
+    std::vector<std::string> expect;  ///< known kinds of failure
+
+    /// Calls f(name, member) for each option. The name is that of the command line, without "--".
+    template <class F>
+    void visit(F&& f) {
+        f("service", service);
+        f("adapter", adapter);
+        f("wrapper", wrapper);
+        f("server", server);
+        f("server-command", server_command);
+        f("server-ready", server_ready);
+        f("ttl", ttl);
+        f("patience", patience);
+        f("max-idle", max_idle);
+        f("permits", permits);
+        f("no-lease", no_lease);
+        f("read-write", read_write);
+        f("no-renewal", no_renewal);
+        f("workload", workload);
+        f("fencing", fencing);
+        f("expect", expect);
+    }
+};
+
+/// The subject has not been surveyed yet. Runs no program.
+Result<Subject> subject_of(const SubjectOptions& options);
+/// "told-late", "two-holders" and so on.
+std::vector<std::string> failure_names();
+/// Returns the kinds of failure that the words of --expect name.
+Result<std::vector<std::string>> known_kinds(const std::vector<std::string>& words);
+/// "lockstep live redis --adapter 'node a.js' --simulate"
+std::string command_line_of(SubjectOptions options);
+/// "redis", or "server" for any other.
+std::string short_name_of(const SubjectOptions& options);
+
+}  // namespace lockstep::adapter

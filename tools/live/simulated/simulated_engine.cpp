@@ -1,0 +1,209 @@
+#include "tools/live/simulated/simulated_engine.hpp"
+
+#include "tools/live/drivers/driver.hpp"
+#include "tools/live/drivers/server_group.hpp"
+#include "tools/live/simulated/guest_environment.hpp"
+#include "tools/live/simulated/prepared_files.hpp"
+#include "tools/live/simulated/simulated_host.hpp"
+#include "tools/live/simulated/simulated_line.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <sys/stat.h>
+#include <utility>
+
+namespace lockstep::adapter {
+namespace {
+
+/// The last number of the address of the prober, of the first server and of the first client.
+constexpr std::size_t prober_place = 2;
+constexpr std::size_t first_server_place = 11;
+constexpr std::size_t first_client_place = 101;
+
+std::string address_at(std::size_t place) {
+    return fmt::format("127.0.{}.{}", place / 256, place % 256);
+}
+
+/// No service's usual port, so a client that ignores LOCK_PORT fails as with real servers.
+std::array<std::uint16_t, 3> ports_of(std::size_t server) {
+    const auto port = [&](std::size_t i) {
+        return static_cast<std::uint16_t>(20'110 + 10 * server + i);
+    };
+    return {port(0), port(1), port(2)};
+}
+
+std::filesystem::path seen_folder_of(const std::string& name) {
+    return std::filesystem::path(sandbox::guest_folder) / name;
+}
+
+class SandboxEngine final : public SimulatedEngine {
+public:
+    SandboxEngine(const Setup& setup, const Simulation& simulation)
+        : setup_(setup),
+          folder_(std::filesystem::absolute(simulation.folder)),
+          world_(
+              sandbox::make_world({simulation.seed, folder_, simulation.trace,
+                                   simulation.has_equal_clocks, simulation.longest_computation})),
+          transcript_(simulation.log, [this] { return world_->now(); }),
+          prober_(setup.servers()),
+          servers_(setup, transcript_) {
+        std::filesystem::create_directories(folder_ / "shared");
+        for (std::size_t i = 0; i < setup.servers(); ++i) add_server(i);
+        world_->add_node({"prober", address_at(prober_place), true});
+    }
+
+    /// The world stands still between two waits. But verdicts ask whether a check began after a
+    /// grant, so no two readings may be equal.
+    Time now() const override { return last_reading_ = std::max(world_->now(), last_reading_ + 1); }
+    Transcript& transcript() override { return transcript_; }
+    sandbox::World& world() override { return *world_; }
+
+    std::vector<Heard> wait_until(Time time) override try {
+        // A wrapper is ready without any process, so the world would not wake us for that.
+        if (!std::exchange(has_new_client_, false)) world_->run_until(time);
+        servers_.pump();
+        std::vector<Heard> heard;
+        for (auto& [number, client] : clients_)
+            if (client.driver)
+                for (Message& message : client.driver->receive())
+                    heard.push_back({number, std::move(message)});
+        return heard;
+    } catch (const sandbox::Failure& failure) {
+        throw Refusal(failure.what());
+    }
+
+    Machine start_client(std::size_t number, const Role& role) override try {
+        GuestClient& client = client_of(number);
+        client.host.clear();
+        const Duration ahead = role.clock_ahead.value_or(Duration{});
+        if (ahead != client.clock_ahead)
+            world_->step_wall_clock(client.host.node(), ahead - client.clock_ahead);
+        client.clock_ahead = ahead;
+        if (!client.driver)
+            client.driver = setup_.is_wrapper ? make_wrapper_driver(client.host)
+                                              : make_adapter_driver(client.host);
+        client.driver->start(
+            {setup_.command,
+             environment_of(setup_, role, servers_.nodes(), seen_folder_of("shared")),
+             folder_ / client_name(number), seen_folder_of(client_name(number))});
+        has_new_client_ = true;
+        return {*client.driver, client.line};
+    } catch (const sandbox::Failure& failure) {
+        throw Refusal(failure.what());
+    }
+
+    /// All connections of a client begin at its node.
+    bool is_bypassed() const override { return false; }
+
+    void start_servers() override { servers_.start_all(); }
+    bool are_servers_ready() const override { return servers_.are_ready(); }
+    void signal_server(std::size_t server, Signal signal) override {
+        servers_.signal(server, signal);
+    }
+    std::optional<std::size_t> leader() override { return servers_.leader(); }
+    std::string version() const override { return servers_.version(); }
+    void restart_server(std::size_t server) override { servers_.restart(server); }
+    bool is_server_ready(std::size_t server) const override {
+        return servers_.at(server).is_ready();
+    }
+
+    sandbox::NodeId server_node(std::size_t server) const override {
+        return server_hosts_.at(server).node();
+    }
+    sandbox::NodeId client_node(std::size_t client) override {
+        return client_of(client).host.node();
+    }
+    std::vector<std::string> server_addresses() const override {
+        std::vector<std::string> addresses;
+        addresses.reserve(servers_.nodes().size());
+        for (const live::Node& node : servers_.nodes()) addresses.push_back(node.address());
+        return addresses;
+    }
+
+private:
+    struct GuestClient {
+        GuestClient(sandbox::World& world, const SimulatedHost::Options& options,
+                    std::size_t servers)
+            : host(world, options), line(world, options.node, servers) {}
+
+        SimulatedHost host;
+        SimulatedLine line;
+        std::unique_ptr<HostedDriver> driver;  ///< null until the first start
+        Duration clock_ahead;
+    };
+
+    sandbox::NodeId add_node(const sandbox::NodeOptions& options) {
+        const std::filesystem::path temporary = folder_ / options.name / "tmp";
+        std::filesystem::create_directories(temporary);
+        ::chmod(temporary.c_str(), S_ISVTX | ACCESSPERMS);
+        return world_->add_node(options);
+    }
+
+    void add_server(std::size_t server) {
+        const std::string name = server_name(setup_, server);
+        const live::Node node{address_at(first_server_place + server), ports_of(server),
+                              folder_ / name, seen_folder_of(name)};
+        SimulatedHost::Options options{
+            add_node({name, node.host}), node.host, prober_,
+            users_environment(node.seen_folder, setup_.server_command + " " + setup_.server_ready)};
+        if (setup_.server != nullptr) {
+            options.environment = servers_environment(setup_.server_program, node.seen_folder);
+            options.directory = node.seen_folder;
+        }
+        servers_.add(node, server_hosts_.emplace_back(*world_, std::move(options)));
+    }
+
+    GuestClient& client_of(std::size_t number) {
+        if (const auto found = clients_.find(number); found != clients_.end()) return found->second;
+        const std::string name = client_name(number);
+        const std::string address = address_at(first_client_place + number);
+        // PostgreSQL and Redis trust only 127.0.0.1, from which the real engine's proxy comes, too.
+        const SimulatedHost::Options options{
+            add_node({name, address, true}), address, prober_,
+            users_environment(seen_folder_of(name), setup_.command)};
+        return clients_.try_emplace(number, *world_, options, setup_.servers()).first->second;
+    }
+
+    const Setup& setup_;
+    const std::filesystem::path folder_;
+    const std::unique_ptr<sandbox::World> world_;
+    Transcript transcript_;
+    const sandbox::NodeId prober_;  ///< the node after those of the servers
+    std::deque<SimulatedHost> server_hosts_;
+    ServerGroup servers_;
+    std::map<std::size_t, GuestClient> clients_;
+    bool has_new_client_ = false;
+    mutable Time last_reading_ = -1;
+};
+
+}  // namespace
+
+std::unique_ptr<SimulatedEngine> make_simulated_engine(const Setup& setup,
+                                                       const Simulation& simulation) try {
+    const std::string reusable = setup.server == nullptr ? "" : live::reusable_files(*setup.server);
+    const std::filesystem::path own_store = simulation.folder / "prepared";
+    // Guests see these rights, and a server may run as another user.
+    ::chmod(simulation.folder.c_str(), S_IRWXU | S_IXGRP | S_IXOTH);
+    const std::filesystem::path prepared =
+        reusable.empty() ? ""
+                         : prepared_files(setup, setup.store.empty() ? own_store : setup.store);
+    auto engine = std::make_unique<SandboxEngine>(setup, simulation);
+    if (!prepared.empty())
+        copy_prepared(prepared, simulation.folder / server_name(setup, 0) / reusable);
+    std::filesystem::remove_all(own_store);
+    return engine;
+} catch (const sandbox::Failure& failure) {
+    throw Refusal(failure.what());
+}
+
+std::string lacks_text(const sandbox::World& world) {
+    if (world.lacks().empty()) return "";
+    std::string text = "\nThe cause may be what the sandbox lacks; try it without --simulate:";
+    for (const std::string& lack : world.lacks()) text += "\n    " + lack;
+    return text;
+}
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,248 @@
+#include "tools/live/situations/judge.hpp"
+
+#include "tools/live/situations/beliefs.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace lockstep::adapter {
+namespace {
+
+/// A client whose last confirmation is more recent than this counts as still confirming.
+constexpr Duration still_confirming = milliseconds(500);
+
+Verdict two_holders(const Setup& setup, const Hold& hold, const Hold& next) {
+    const std::string first = client_name(hold.client);
+    const std::string second = client_name(next.client);
+    if (setup.permits > 1)
+        return {Outcome::TwoHolders, fmt::format("{} was granted a permit while all {} were held",
+                                                 second, setup.permits)};
+    const auto mode = [](const Hold& one) { return one.is_shared ? " to read" : ""; };
+    return {Outcome::TwoHolders,
+            setup.is_wrapper
+                ? fmt::format("two jobs at once: {} started its job while that of {} ran", second,
+                              first)
+                : fmt::format("{} was granted the lock{} while {} held it{}", second, mode(next),
+                              first, mode(hold))};
+}
+
+/// True if the client was seen to stop relying on the hold by this time, without being asked to.
+bool stops_by(const Trace& trace, const Hold& hold, Time time) {
+    if (!hold.confirmations.empty() && hold.confirmations.back().asked > time) return false;
+    return hold.ending == Hold::Ending::Told || hold.ending == Hold::Ending::Died ||
+           hold.is_in_doubt || std::min(hold.ended, trace.end) > time;
+}
+
+/// True if the fault need not have cost its holder the lock, so that either client may be wrong.
+bool may_be_harmless(const Fault& fault, const Setup& setup, const Hold& next) {
+    // The loss of a server hits both clients.
+    if (fault.is_of_server()) return fault.kind != Fault::Kind::Restart;
+    const bool passes = fault.kind == Fault::Kind::Pause || fault.kind == Fault::Kind::Cut ||
+                        fault.kind == Fault::Kind::Delay;
+    return passes && fault.to < next.granted && Duration{fault.to - fault.from} < setup.lease;
+}
+
+/// Judges a hold on which its client still relied when `next` was granted.
+Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const Hold& next) {
+    const Beliefs beliefs(trace, setup);
+    // The server may take a lock away, but the library must still notice that.
+    if (const auto noticed = end_of_server_overlap(trace, setup, next.granted);
+        noticed && (stops_by(trace, hold, *noticed) || stops_by(trace, next, *noticed)))
+        return {Outcome::ServerLimit, "two holders: " + trace.old_leader_limit};
+    const bool was_hit = beliefs.fault_of(next.client, next.asked, next.granted) != nullptr;
+    if (was_hit && beliefs.outranked_by(next) == &hold && beliefs.counted(next).empty())
+        return {
+            Outcome::BadToken,
+            fmt::format(
+                "{} got token {} with a grant that was over, while {} held the lock with token {}",
+                client_name(next.client), next.token.value_or(0), client_name(hold.client),
+                hold.token.value_or(0))};
+    const Fault* const fault = beliefs.fault_of(hold.client, hold.granted, next.granted);
+    if (fault == nullptr ||
+        (hold.ending != Hold::Ending::Told && may_be_harmless(*fault, setup, next)))
+        return two_holders(setup, hold, next);
+    const Time last = beliefs.counted(hold).back().asked;
+    const bool paused = fault->kind == Fault::Kind::Pause && fault->to >= next.granted;
+    const Time since = paused ? std::min(fault->to, last) : next.granted;
+    const auto after = [&](Time time) {
+        return fmt::format("{} after {}", rough_text({time - since}),
+                           paused ? "its pause" : "the next grant");
+    };
+    const std::string job = setup.is_wrapper ? "the job goes on: " : "";
+    const Time end = std::min(hold.ended, trace.end);
+    const bool until_end = last + still_confirming.ns + trace.stall.ns > end;
+    const bool stopped = hold.ending == Hold::Ending::Told || hold.ending == Hold::Ending::Died;
+    if (!stopped && !hold.is_in_doubt)
+        return {Outcome::NeverTold, job + "still not told " + after(until_end ? end : last)};
+    const bool is_cut = fault->kind == Fault::Kind::Cut;
+    if ((is_cut || fault->kind == Fault::Kind::Delay) && end > fault->to &&
+        fault->to > next.granted && last > fault->to - still_confirming.ns)
+        return {Outcome::ToldLate,
+                fmt::format("{}still not told {}; told only when the {} had ended", job,
+                            after(fault->to), is_cut ? "cut" : "delay")};
+    if (!until_end) return {Outcome::ToldLate, "still confirmed the lock " + after(last)};
+    return {Outcome::ToldLate,
+            (hold.ending == Hold::Ending::Told ? "told " : "crashed ") + after(end)};
+}
+
+/// Looks whether an undisturbed holder lost its lock when the stale release arrived.
+Verdict harm_of_stale_release(const Trace& trace, const Setup& setup) {
+    const Beliefs beliefs(trace, setup);
+    for (const Hold& hold : trace.holds) {
+        if (hold.granted > trace.stale_release || hold.ended < trace.stale_release ||
+            beliefs.fault_of(hold.client, hold.asked, never) != nullptr)
+            continue;
+        const Hold* const next = beliefs.successor(hold);
+        const bool overtaken = next != nullptr && next->granted < hold.ended &&
+                               (setup.permits == 1 || !beliefs.rivals(*next).empty());
+        if (!overtaken && hold.ending != Hold::Ending::Told) continue;
+        const Time lost = overtaken ? next->granted : hold.ended;
+        // A library that does not renew loses its lock after one lease anyway.
+        const Duration age{lost - hold.granted};
+        if (lost < trace.stale_release || (age > setup.ttl * 4 / 5 && age < setup.lease * 6 / 5) ||
+            (!overtaken && beliefs.is_spent(hold, lost)))
+            continue;
+        // If the lock had been deleted, the client that waits for it would have got it soon.
+        if (!overtaken && next != nullptr &&
+            Duration{next->granted - trace.stale_release} > setup.ttl * 4 / 5)
+            return {Outcome::LostWithoutNeed,
+                    fmt::format("{} lost the lock after {}, although the lock stayed taken",
+                                client_name(hold.client), rough_text(age))};
+        return {Outcome::ReleasedAnothers,
+                fmt::format("{} lost the lock {} after the late release of {}",
+                            client_name(hold.client), rough_text({lost - trace.stale_release}),
+                            client_name(0))};
+    }
+    return {};
+}
+
+bool is_lost_without_need(const Trace& trace, const Setup& setup, const Hold& hold) {
+    const Beliefs beliefs(trace, setup);
+    if (hold.ending != Hold::Ending::Told || beliefs.is_spent(hold, hold.ended) ||
+        !beliefs.is_undisturbed(hold, hold.ended))
+        return false;
+    // An idle client may find the damage of an old fault only during its next hold.
+    Time since = 0;
+    for (const Hold& earlier : trace.holds)
+        if (earlier.client == hold.client && earlier.granted < hold.granted &&
+            earlier.ended - earlier.granted > setup.ttl.ns)
+            since = earlier.granted;
+    // It is safe to stop when the wall clock jumps.
+    return std::ranges::none_of(trace.faults, [&](const Fault& fault) {
+        return fault.hits(hold.client) && fault.from <= hold.ended && fault.to >= since;
+    });
+}
+
+/// True if the hold may have ended only because its library does not renew.
+bool may_have_run_out(const Hold& hold, const Setup& setup) {
+    const bool was_renewed = !hold.confirmations.empty() &&
+                             Duration{hold.confirmations.back().asked - hold.granted} > setup.lease;
+    return !was_renewed && Duration{hold.ended - hold.granted} > setup.ttl * 3 / 4;
+}
+
+}  // namespace
+
+Verdict judge_grant(const Trace& trace, const Setup& setup, const Hold& next) {
+    const Beliefs beliefs(trace, setup);
+    const std::vector<const Hold*> rivals = beliefs.rivals(next);
+    if (rivals.empty()) return {};
+    // Of several holders, the one that a fault has hit is the one that should have stopped.
+    const auto hit = std::ranges::find_if(rivals, [&](const Hold* hold) {
+        return beliefs.fault_of(hold->client, hold->granted, next.granted) != nullptr;
+    });
+    return overlap(trace, setup, hit == rivals.end() ? *rivals.front() : **hit, next);
+}
+
+Verdict judge_holds(const Trace& trace, const Setup& setup) {
+    Verdict verdict;
+    if (trace.stale_release != never) verdict = harm_of_stale_release(trace, setup);
+    for (const Hold& next : trace.holds) verdict.add(judge_grant(trace, setup, next));
+    return verdict;
+}
+
+bool passes_by_stall(Trace trace, const Setup& setup) {
+    if (is_failure(judge_holds(trace, setup).outcome)) return false;
+    trace.stall = {};
+    return is_failure(judge_holds(trace, setup).outcome);
+}
+
+Duration longest_server_overlap(const Setup& setup) {
+    // An old primary renews locks until it is demoted. Sentinels watch it for 8 s before they do
+    // that, and ask for its role only every 10 s.
+    const Duration demotion = seconds(setup.teamwork() == Teamwork::Failover ? 20 : 0);
+    return demotion + setup.lease + time_to_notice;
+}
+
+std::optional<Time> end_of_server_overlap(const Trace& trace, const Setup& setup, Time grant) {
+    const Duration longest = longest_server_overlap(setup) + std::min(trace.stall, setup.lease);
+    std::optional<Time> end;
+    if (grant >= trace.old_leader_back) end = grant + longest.ns;
+    // Two leaders can work side by side for as long as faults keep them apart.
+    for (const Fault& fault : trace.faults) {
+        const Time over = std::min(fault.to, trace.end);
+        if (fault.may_unseat && fault.from <= end.value_or(grant) &&
+            grant <= over + (longest + setup.past_lease()).ns)
+            end = std::max(end.value_or(0), std::max(grant, over) + longest.ns);
+    }
+    return end;
+}
+
+Verdict judge_losses(const Trace& trace, const Setup& setup) {
+    for (const Hold& hold : trace.holds) {
+        if (!is_lost_without_need(trace, setup, hold)) continue;
+        return {
+            Outcome::LostWithoutNeed,
+            fmt::format("{} lost the lock after {}, {}", client_name(hold.client),
+                        rough_text({hold.ended - hold.granted}),
+                        trace.faults.empty() ? "without any fault" : "although no fault hit it")};
+    }
+    return {};
+}
+
+Verdict judge_comebacks(const Trace& trace, const Setup& setup) {
+    for (const Hold& hold : trace.holds) {
+        if (!is_lost_without_need(trace, setup, hold) || may_have_run_out(hold, setup)) continue;
+        for (const Fault& fault : trace.faults)
+            if (!fault.is_of_server() && fault.to <= hold.ended)
+                return {
+                    Outcome::LostWithoutNeed,
+                    fmt::format("{} lost the lock {} after {} came back", client_name(hold.client),
+                                rough_text({hold.ended - fault.to}), client_name(fault.client))};
+    }
+    return {};
+}
+
+bool has_moved(const Trace& trace) {
+    return trace.faults.empty() || std::ranges::any_of(trace.holds, [&](const Hold& hold) {
+               return hold.client < scripted_clients && hold.granted > trace.faults.front().from &&
+                      hold.granted < trace.witness_called;
+           });
+}
+
+std::string fate_of_first_holder(const Trace& trace, const Setup& setup) {
+    const auto first = std::ranges::find(trace.holds, 0U, &Hold::client);
+    if (first == trace.holds.end() || trace.faults.empty()) return "";
+    const Hold& hold = *first;
+    const Fault& fault = trace.faults.front();
+    const Hold* const next = Beliefs(trace, setup).successor(hold);
+    const bool told = hold.ending == Hold::Ending::Told;
+    if (next == nullptr || hold.ended < next->granted)
+        return !told ? "kept the lock"
+               : next == nullptr || fault.kind != Fault::Kind::Cut
+                   ? fmt::format("told {} after the fault began",
+                                 rough_text({hold.ended - fault.from}))
+                   : fmt::format("told {} before the next grant",
+                                 rough_text({next->granted - hold.ended}));
+    const bool believed =
+        !hold.confirmations.empty() && hold.confirmations.back().asked > next->granted;
+    if (told && fault.kind == Fault::Kind::Pause)
+        return fmt::format("told {} after its pause{}", rough_text({hold.ended - fault.to}),
+                           believed ? "; only fencing covers that time" : "");
+    if (told && believed)
+        return fmt::format("told {} after the next grant; only fencing covers that time",
+                           rough_text({hold.ended - next->granted}));
+    return "did not confirm the lock after the next grant";
+}
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,99 @@
+// What several scripts do.
+#include "tools/live/situations/judge.hpp"
+#include "tools/live/situations/scripts.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string_view>
+
+namespace lockstep::adapter::scripts {
+
+void hold_and_wait(Stage& stage) {
+    Client& a = stage.client(0);
+    stage.take(a);
+    stage.queue(stage.client(1));
+    const Time now = stage.now();
+    stage.wait([&] { return !a.holds() || a.confirmed_since(now); }, stage.setup().patience);
+    if (!a.confirmed_since(now) || !stage.client(1).wants())
+        throw Curtain{{Outcome::DidNotHit, "client-a did not hold the lock until the fault"}};
+}
+
+bool has_lease(const Stage& stage) {
+    return stage.setup().expiry != Expiry::Connection;
+}
+
+Duration longest_takeover(const Stage& stage) {
+    // Even a server without leases may have a library that keeps leases in a table.
+    const Setup& setup = stage.setup();
+    return has_lease(stage) ? setup.patience : std::min(setup.patience, setup.session_timeout());
+}
+
+Verdict without_takeover(const Stage& stage, const char* fault) {
+    const std::string span = rough_text(longest_takeover(stage));
+    if (!has_lease(stage))
+        return {Outcome::Blocks,
+                fmt::format("no lease: the others waited for the whole {} of {}", fault, span)};
+    return {Outcome::DidNotHit, fmt::format("nobody got the lock during a {} of {}", fault, span)};
+}
+
+Verdict passed_by_holder(Stage& stage) {
+    stage.trace().end = stage.now();
+    return {Outcome::Passed, fate_of_first_holder(stage.trace(), stage.setup())};
+}
+
+Verdict still_taken(const Stage& stage) {
+    return {Outcome::Stuck, fmt::format("the lock was still taken {} after its holder's death",
+                                        rough_text(stage.setup().patience))};
+}
+
+Verdict unless_lost(Stage& stage, Verdict verdict) {
+    verdict.add(judge_losses(stage.trace(), stage.setup()));
+    return verdict;
+}
+
+void outlast_lease(Stage& stage, const Client& holder) {
+    stage.wait([&] { return !holder.holds() || stage.grant_after(holder) != nullptr; },
+               stage.setup().past_lease());
+}
+
+Verdict take_after_release(Stage& stage, Client& holder, Client& next) {
+    const Setup& setup = stage.setup();
+    stage.release(holder);
+    stage.dwell(milliseconds(200));  // an adapter may answer before the release is carried out
+    const Time asked = stage.now();
+    next.acquire();
+    stage.await_grant(next);
+    const Duration took{next.hold().granted - asked};
+    // The first grant shows what a free lock costs, such as the start of a wrapper.
+    const Hold& first = stage.trace().holds.front();
+    // A library may release by ending its session, after which Consul's lock delay begins.
+    const bool delays = setup.server != nullptr && std::string_view(setup.server->name) == "consul";
+    const Duration usual = Duration{first.granted - first.asked} +
+                           std::max(setup.ttl / 2, milliseconds(500)) + seconds(delays ? 15 : 0);
+    if (took <= std::max(usual, setup.max_idle.value_or(usual)) + stage.trace().stall) return {};
+    return {Outcome::LeftUnused,
+            fmt::format("the lock stayed taken for {} after the release of {}",
+                        rough_text({next.hold().granted - holder.hold().ended}), holder.name())};
+}
+
+Verdict hand_over(Stage& stage, Client& holder, std::int64_t leases) {
+    const Setup& setup = stage.setup();
+    stage.release(holder);
+    stage.heal();
+    const Time free = stage.now();
+    const Hold* const next = stage.await_grant_after(holder);
+    if (next == nullptr) return {Outcome::Passed, "the waiter reported the error"};
+    const Duration idle{std::max<Time>(0, next->granted - free)};
+    // A library that polls may double its pauses, so one pause may be as long as all before it.
+    const Duration waited{std::max<Time>(0, free - stage.client(next->client).wanted_since())};
+    const Duration allowed =
+        setup.max_idle.value_or(seconds(1) + setup.hand_over * 4 + waited) + setup.lease * leases;
+    if (idle <= allowed + stage.trace().stall)
+        return {Outcome::Passed, "the lock moved within " + rough_text(idle)};
+    return {Outcome::LeftUnused,
+            fmt::format("{} waited {} for a free lock; the limit is {}", client_name(next->client),
+                        rough_text(idle), rough_text(allowed))};
+}
+
+}  // namespace lockstep::adapter::scripts

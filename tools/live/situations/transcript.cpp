@@ -1,0 +1,40 @@
+#include "tools/live/situations/transcript.hpp"
+
+#include "support/text/text.hpp"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+namespace lockstep::adapter {
+
+Transcript::Transcript(const std::filesystem::path& file, std::function<std::int64_t()> clock)
+    : file_(file), clock_(std::move(clock)), began_(clock_()) {}
+
+void Transcript::add(const std::string& speaker, const std::string& line) {
+    constexpr std::size_t lines_kept = 15;
+    constexpr std::size_t most_bytes = 1'000'000;
+    std::deque<std::string>& last = last_[speaker];
+    last.push_back(line);
+    if (last.size() > lines_kept) last.pop_front();
+    std::size_t& bytes = bytes_[speaker];
+    if (bytes > most_bytes) return;
+    const std::string entry =
+        fmt::format("{:>7}  {:<8}  {}\n", harness::seconds_text(clock_() - began_), speaker,
+                    harness::printable(line));
+    bytes += entry.size();
+    file_ << entry
+          << (bytes > most_bytes ? "(all further lines of " + speaker + " are left out)\n" : "");
+}
+
+std::string Transcript::last_lines(const std::string& speaker) const {
+    constexpr std::size_t columns = 200;
+    const auto last = last_.find(speaker);
+    if (last == last_.end()) return speaker + " has printed nothing.";
+    std::string text = "The last lines of " + speaker + ":";
+    for (const std::string& line : last->second)
+        text += "\n    " + harness::printable(line.substr(0, columns));
+    return text;
+}
+
+}  // namespace lockstep::adapter

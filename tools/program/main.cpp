@@ -1,0 +1,5 @@
+#include "tools/cli/lockstep.hpp"
+
+int main(int argc, char** argv) {
+    return lockstep::cli_main(argc, argv);
+}

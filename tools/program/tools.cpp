@@ -1,0 +1,35 @@
+// The program `lockstep`: all tools and all services.
+#include "harness/built_in.hpp"
+#include "scenarios/services/adversary/adversary_service.hpp"
+#include "scenarios/services/lockstepd/lockstepd_service.hpp"
+#include "tools/cli/lockstep.hpp"
+#include "tools/compare/command/commands.hpp"
+#include "tools/history/command/commands.hpp"
+#include "tools/live/command/commands.hpp"
+#include "tools/program/uses.hpp"
+
+#include <optional>
+
+namespace lockstep::cli {
+namespace {
+
+std::optional<int> begin_lockstep(int argc, char** argv) {
+    if (const auto code = run_child_of_live(argc, argv)) return code;
+    harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
+    harness::add_built_in(services::adversary::service_name, services::make_adversary,
+                          services::adversary_face());
+    return std::nullopt;
+}
+
+}  // namespace
+}  // namespace lockstep::cli
+
+int lockstep::cli_main(int argc, char** argv) {
+    cli::Program program{cli::three_uses(), cli::begin_lockstep};
+    program.headings.push_back(
+        {"Test other locks", {cli::add_compare, cli::add_live, cli::add_check}});
+    program.headings.push_back(
+        {"Look things up",
+         {cli::add_list, cli::add_show, cli::add_explain, cli::add_completion, cli::add_version}});
+    return cli::run_program(program, argc, argv);
+}

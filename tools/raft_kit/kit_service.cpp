@@ -1,0 +1,43 @@
+#include "tools/raft_kit/kit_service.hpp"
+
+#include "tools/raft_kit/hosted_server.hpp"
+
+#include <cstddef>
+
+namespace lockstep::raft_kit {
+
+KitService::KitService(const Binding& binding, const scenario::Resolved& settings,
+                       world::Recorder& recorder)
+    : own_(settings, recorder),
+      run_{binding, settings, recorder, own_.groups(),
+           Referee(settings, binding.library.members_at_commit),
+           // A library without snapshots applies its whole log again.
+           services::FirstApplier(1'000'000)} {}
+
+std::unique_ptr<sim::Program> KitService::make_server(sim::Process& process, std::size_t) {
+    return std::make_unique<HostedServer>(run_, process);
+}
+
+void KitService::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
+    own_.on_world_event(stamp, event);
+    if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
+        run_.referee.assumption_broken({stamp.at, stamp.process, stamp.ordinal},
+                                       {broken->assumption, broken->kind});
+}
+
+void KitService::amend(std::vector<properties::Report>& reports) const {
+    using enum properties::PropertyId;
+    const auto leave_unjudged = [&](properties::PropertyId id) {
+        properties::Report& report = reports.at(static_cast<std::size_t>(id));
+        report = {id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};
+    };
+    if (!pre_vote.in(run_.settings)) leave_unjudged(Avail2);
+    // Their bounds need timeouts that fit network and disk. Runs that never heal draw any.
+    if (!run_.settings.recoverable)
+        for (const auto id : {Avail2, Avail3, Avail4}) leave_unjudged(id);
+    if (!run_.referee.leaders_showed_changes())
+        for (const auto id : {Avail1, Avail2, Avail3, Avail4}) leave_unjudged(id);
+    run_.referee.amend(reports);
+}
+
+}  // namespace lockstep::raft_kit

@@ -1,0 +1,138 @@
+#include "harness/catalogue.hpp"
+#include "harness/judge.hpp"
+#include "harness/services.hpp"
+#include "properties/facts/property.hpp"
+#include "scenarios/scenario_fields.hpp"
+#include "support/text/text.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/repro/command/commands.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cctype>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unistd.h>
+#include <vector>
+
+namespace lockstep::cli {
+namespace {
+
+/// Reduces a name to upper-case letters and digits, so that "FENCE-2" and "fence2" are equal.
+std::string folded(std::string_view name) {
+    std::string out;
+    for (const char c : name)
+        if (std::isalnum(static_cast<unsigned char>(c)) != 0)
+            out += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+    return out;
+}
+
+std::optional<properties::PropertyId> property_named(std::string_view name) {
+    for (const auto id : properties::all_properties()) {
+        const auto& property = properties::describe(id);
+        if (folded(name) == folded(property.code) || folded(name) == folded(property.name))
+            return id;
+    }
+    return std::nullopt;
+}
+
+/// Returns the property's section of docs/properties.md, without the heading.
+std::string_view section_of(std::string_view code) {
+    const std::string heading = fmt::format("\n### {} ", code);
+    const std::string_view page = properties_page();
+    const auto at = page.find(heading);
+    if (at == std::string_view::npos) return "";
+    std::string_view section = page.substr(page.find('\n', at + 1) + 1);
+    section = section.substr(0, std::min(section.find("\n### "), section.find("\n## ")));
+    return section;
+}
+
+/// Appends a line of Markdown as plain text. Keeps only the text of links.
+void append_plain(std::string& text, std::string_view markdown) {
+    bool code = false;
+    for (std::size_t i = 0; i < markdown.size(); ++i) {
+        if (markdown[i] == '`')
+            code = !code;
+        else if (!code && markdown.substr(i).starts_with("]("))
+            i = std::min(markdown.find(')', i), markdown.size());
+        else if (code || (markdown[i] != '*' && markdown[i] != '['))
+            text += markdown[i];
+    }
+}
+
+/// Returns one line of plain text for each paragraph, item of a list and row of a table.
+std::vector<std::string> paragraphs(std::string_view markdown) {
+    std::vector<std::string> out;
+    bool begins = true;
+    while (!markdown.empty()) {
+        const std::size_t end = std::min(markdown.find('\n'), markdown.size());
+        std::string_view line = markdown.substr(0, end);
+        markdown.remove_prefix(std::min(end + 1, markdown.size()));
+        if (line.starts_with('|')) {
+            // Of a table with two columns, the rows below the header become "- first: second".
+            const std::size_t bar = line.find(" | ");
+            if (bar == std::string_view::npos || markdown.starts_with("|-")) continue;
+            append_plain(out.emplace_back("- "), line.substr(2, bar - 2));
+            append_plain(out.back() += ": ", line.substr(bar + 3, line.size() - bar - 5));
+            continue;
+        }
+        const bool item = line.starts_with("* ");
+        line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
+        if (line.empty()) {
+            begins = true;
+            continue;
+        }
+        if (item || begins)
+            out.emplace_back(item ? "- " : "");
+        else
+            out.back() += ' ';
+        append_plain(out.back(), item ? line.substr(2) : line);
+        begins = false;
+    }
+    return out;
+}
+
+/// Returns the first scenario of this program's own service that violates the property on purpose,
+/// or "".
+std::string scenario_that_breaks(properties::PropertyId id) {
+    for (const auto& file : harness::catalogue_files()) {
+        const auto scenario = harness::load_scenario(std::string(file.name), {});
+        if (!scenario || scenario.value().service != harness::default_service()) continue;
+        const auto demands = harness::demands_of(scenario.value(), 1);
+        if (demands && demands.value().expects(id)) return std::string(file.name);
+    }
+    return "";
+}
+
+}  // namespace
+
+ExitCode explain(const ExplainArguments& arguments) {
+    const auto id = property_named(arguments.property);
+    if (!id) {
+        std::vector<std::string> names;
+        for (const auto known : properties::all_properties()) {
+            names.emplace_back(properties::describe(known).code);
+            names.emplace_back(properties::describe(known).name);
+        }
+        return bad_input(
+            {fmt::format("no property is called '{}'{} `{} list properties` lists all",
+                         arguments.property, scenario::did_you_mean(arguments.property, names),
+                         harness::program_name()),
+             {}});
+    }
+    const auto& property = properties::describe(*id);
+    const auto paint = harness::paint_for(STDOUT_FILENO);
+    const std::size_t columns = harness::width_for(STDOUT_FILENO);
+    const std::size_t width = columns == 0 ? 100 : columns;
+    fmt::print("{}\n",
+               paint(harness::Tone::Strong, fmt::format("{} {}", property.code, property.name)));
+    for (const std::string& text : paragraphs(section_of(property.code)))
+        fmt::print("\n{}\n", harness::wrapped(text, text.starts_with("- ") ? 2 : 0, width));
+    if (const std::string name = scenario_that_breaks(*id); !name.empty())
+        fmt::print("\nSee a violation:  {} run {}\n", harness::program_name(), name);
+    return ExitCode::AsExpected;
+}
+
+}  // namespace lockstep::cli

@@ -1,0 +1,100 @@
+#include "tools/cli/command_line.hpp"
+#include "tools/cli/option_checks.hpp"
+#include "tools/repro/command/commands.hpp"
+
+namespace lockstep::cli {
+
+void add_shrink(CommandLine& line) {
+    auto& arguments =
+        line.add("shrink", "Finds the smallest scenario that fails in the same way", shrink);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.origins = {{"--set", &arguments.sets_from}};
+    added.completions = {.scenarios = true, .files = "!*.toml"};
+    command->add_option("scenario", arguments.scenario, scenario_help)->required();
+    add_seed(command, arguments, "Seed that fails (default: a repro's, or 1)");
+    command
+        ->add_option("--property", arguments.property, "Property that fails (default: the first)")
+        ->type_name("ID");
+    command->add_option("--for", arguments.span, "Stops after this time (default 2m)")
+        ->type_name("SPAN")
+        ->check(wall_time());
+    command
+        ->add_option("--out", arguments.out,
+                     "File for the repro (default: one in .lockstep/repros)")
+        ->type_name("FILE");
+    add_sets(command, arguments.sets);
+    command->footer(
+        "Removes faults, processes and settings as long as the run still fails in the same\n"
+        "way. Then explains the failure and writes a repro: a scenario that contains the\n"
+        "seed and all faults, for `replay` and `accept`. Exit codes: 0 done, 2 nothing\n"
+        "fails, 3 interrupted, 4 the repro does not replay.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep shrink fencing-none\n"
+        "  lockstep shrink chaos --seed 4711 --property LOCK-3 --for 10m --out mine.toml");
+}
+
+void add_replay(CommandLine& line) {
+    auto& arguments = line.add("replay", "Runs a repro to see whether it still fails", replay);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.own_keys = {"set"};  // a repro has the settings with which it was found
+    added.completions = {.files = "!*.toml"};
+    command->add_option("repro", arguments.file, "A file that `shrink`, `explore` or `live` wrote")
+        ->required();
+    command
+        ->add_option("--against", arguments.against, "Compares the events with those in this file")
+        ->type_name("FILE");
+    command
+        ->add_option("--events", arguments.events, "Writes the events as JSON lines; - for stdout")
+        ->type_name("FILE");
+    add_sets(command, arguments.sets);
+    command->footer(
+        "With --set, tries a repair, and leaves the file as it is. A repro of `live` runs\n"
+        "the commands in its table [live], so read it first if it is not your own.\n"
+        "Exit codes: 0 it no longer fails, 1 it fails, 3 undecided, because a fault no\n"
+        "longer hits anybody, 4 the same program computes another digest than before.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep replay .lockstep/repros/chaos-LOCK-3-4711.toml\n"
+        "  lockstep replay mine.toml --set service_settings.appendfsync=always\n"
+        "  lockstep replay mine.toml --events a.jsonl   # with one program, then with another\n"
+        "  lockstep replay mine.toml --against a.jsonl");
+}
+
+void add_pinpoint(CommandLine& line) {
+    auto& arguments =
+        line.add("pinpoint", "Finds the moment from which a run was bound to fail", pinpoint);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.origins = {{"--set", &arguments.sets_from}};
+    added.completions = {.scenarios = true, .files = "!*.toml"};
+    command
+        ->add_option("scenario", arguments.scenario, "A repro, or the name or path of a scenario")
+        ->required();
+    add_seed(command, arguments, "Seed (default: the repro's, or 1)");
+    command
+        ->add_option("--property", arguments.property, "Property that fails (default: the first)")
+        ->type_name("ID");
+    command->add_option("--points", arguments.points, "Number of moments to try (default 40)")
+        ->type_name("N")
+        ->check(whole_number());
+    command->add_option("--html", arguments.html, "Writes the timeline with the results as a page")
+        ->type_name("FILE");
+    command->add_option("--runs", arguments.runs, "Runs from each moment (default 100)")
+        ->type_name("N")
+        ->check(whole_number());
+    add_jobs(command, arguments.jobs);
+    add_sets(command, arguments.sets);
+    command->footer(
+        "Repeats the run up to a moment, and then continues with other random numbers. If\n"
+        "most of these runs fail, the failure was decided before that moment. Exit codes:\n"
+        "0 done, 2 the run does not fail, 3 interrupted.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep pinpoint pause-past-lease --set resource.fencing=none\n"
+        "  lockstep pinpoint .lockstep/chaos-4711.toml --points 20 --runs 400");
+}
+
+}  // namespace lockstep::cli

@@ -1,0 +1,158 @@
+#include "core/base/joined.hpp"
+#include "properties/facts/property.hpp"
+#include "tools/cli/command_line.hpp"
+#include "tools/cli/option_checks.hpp"
+#include "tools/repro/command/commands.hpp"
+
+#include <fmt/core.h>
+
+namespace lockstep::cli {
+
+namespace {
+
+Words property_codes() {
+    Words codes;
+    codes.reserve(properties::all_properties().size());
+    for (const auto id : properties::all_properties()) codes.emplace_back(properties::code_of(id));
+    return codes;
+}
+
+std::vector<std::pair<std::string, std::string>> codec_values() {
+    return {{"--wire-codec", "words='on off'"}};
+}
+
+}  // namespace
+
+void add_run(CommandLine& line) {
+    auto& arguments = line.add("run", "Runs one seed and prints its story", run);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.origins = {{"--set", &arguments.sets_from}};
+    added.completions = {.scenarios = true, .files = "!*.toml"};
+    added.prepare = [&line, &arguments] {
+        arguments.reproduce_without_config = line.repeats_need_no_config();
+    };
+    command->add_option("scenario", arguments.scenario, scenario_help)->required();
+    add_seed(command, arguments, "Random seed (default: a repro's, or 1)");
+    add_sets(command, arguments.sets);
+    command->add_flag("-v,--verbose", arguments.verbose,
+                      "Prints every event, message, mark and property");
+    command->add_option("--until", arguments.until, "Ends the run at this simulated time: 12.5s")
+        ->type_name("TIME");
+    command
+        ->add_option("--budget", arguments.budget,
+                     "Stops the run after this time, without a verdict: 5m")
+        ->type_name("SPAN")
+        ->check(wall_time());
+    command
+        ->add_option("--events", arguments.events, "Writes all events as JSON lines; - for stdout")
+        ->type_name("FILE");
+    command
+        ->add_option("--history", arguments.history,
+                     "Writes a history for `lockstep check`; - for stdout")
+        ->type_name("FILE");
+    command
+        ->add_option("--html", arguments.html, "Writes the timeline as an HTML page; - for stdout")
+        ->type_name("FILE");
+    command
+        ->add_option("--perfetto", arguments.perfetto,
+                     "Writes a trace for ui.perfetto.dev; - for stdout")
+        ->type_name("FILE");
+    command->add_option("--json", arguments.json, "Writes the verdicts as JSON; - for stdout")
+        ->type_name("FILE");
+    command->footer(
+        "Prints what happened, in simulated time, then the verdict of each property. The\n"
+        "same seed gives the same run on every machine.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep run pause-past-lease\n"
+        "  lockstep run chaos --seed 4711 --verbose\n"
+        "  lockstep run pause-past-lease --set resource.fencing=none --set lease.ttl=5s\n"
+        "  lockstep run vote-forgotten --html timeline.html\n"
+        "  lockstep run ./mine.toml --seed 3");
+}
+
+void add_digest(CommandLine& line) {
+    auto& arguments = line.add("digest", "Prints a digest of each run, to compare builds", digest);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.origins = {{"--set", &arguments.sets_from}, {"scenarios", &arguments.scenarios_from}};
+    added.completions = {.scenarios = true, .files = "!*.toml", .values = codec_values};
+    command->add_option("scenarios", arguments.scenarios,
+                        "Names or paths of .toml files (default: the catalogue)");
+    command->add_option("--seeds", arguments.seeds, "Seeds of each scenario (default 20)")
+        ->type_name("N")
+        ->check(whole_number());
+    command->add_option("--first-seed", arguments.first_seed, "First seed (default 1)")
+        ->type_name("N")
+        ->check(whole_number());
+    command
+        ->add_option("--wire-codec", arguments.wire_codec,
+                     "Encodes and decodes all messages, or none")
+        ->type_name("on|off")
+        ->check(CLI::IsMember({"on", "off"}).description(""));
+    command->add_flag("--twice", arguments.twice,
+                      "Repeats all runs in another process and compares");
+    add_sets(command, arguments.sets);
+    command->footer(
+        "Prints lines of `scenario seed digest`. Every build of the same plan epoch must\n"
+        "print the same lines. The exit code is 1 if a run crashes. With --twice, it is 4\n"
+        "if a digest differs.\n"
+        "\n"
+        "Examples:\n"
+        "  lockstep digest --seeds 50 > g++.txt\n"
+        "  lockstep digest chaos --seeds 5 --twice");
+}
+
+void add_list(CommandLine& line) {
+    auto& arguments =
+        line.add("list", "Lists scenarios, services, faults, properties and more", list);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.has_settings = false;
+    added.completions = {.words = [] { return list_groups(); }};
+    command->add_option("group", arguments.group, "What to list (default: all)")
+        ->type_name("GROUP")
+        ->check(CLI::IsMember(list_groups()).description(""));
+    command->add_flag("--markdown", arguments.markdown, "Prints the table of docs/properties.md");
+    command->footer(
+        fmt::format("Groups: {}\n"
+                    "\n"
+                    "Examples:\n"
+                    "  lockstep list scenarios\n"
+                    "  lockstep list faults",
+                    joined(list_groups())));
+}
+
+void add_show(CommandLine& line) {
+    auto& arguments = line.add("show", "Prints a scenario of this program, to copy", show);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.has_settings = false;
+    added.completions = {.scenarios = true};
+    command
+        ->add_option("scenario", arguments.scenario,
+                     "Its name (`lockstep list scenarios`, `lockstep list incidents`)")
+        ->required();
+    command->footer(
+        "Examples:\n"
+        "  lockstep show pause-past-lease > mine.toml\n"
+        "  lockstep run mine.toml");
+}
+
+void add_explain(CommandLine& line) {
+    auto& arguments =
+        line.add("explain", "Explains a property, and what to do if it is violated", explain);
+    Command& added = line.last();
+    CLI::App* command = added.options;
+    added.has_settings = false;
+    added.completions = {.words = property_codes};
+    command->add_option("property", arguments.property, "Code or name (`lockstep list properties`)")
+        ->required();
+    command->footer(
+        "Examples:\n"
+        "  lockstep explain FENCE-2\n"
+        "  lockstep explain NoLostUpdate");
+}
+
+}  // namespace lockstep::cli

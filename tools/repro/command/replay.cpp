@@ -1,0 +1,226 @@
+#include "harness/explore/crash_log.hpp"
+#include "harness/explore/isolated.hpp"
+#include "harness/explore/stop_signals.hpp"
+#include "harness/report/export_json.hpp"
+#include "harness/services.hpp"
+#include "scenarios/fault_file.hpp"
+#include "support/text/paths.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/cli/output.hpp"
+#include "tools/repro/command/commands.hpp"
+#include "tools/repro/explain/every_fault.hpp"
+#include "tools/repro/explain/failure_report.hpp"
+#include "tools/repro/repro.hpp"
+#include "tools/repro/shrink/shrunk_failure.hpp"
+#include "tools/repro/story/story.hpp"
+
+#include <fmt/core.h>
+
+#include <cstdio>
+#include <unistd.h>
+
+namespace lockstep::cli {
+namespace {
+
+using harness::Fingerprint;
+using harness::Paint;
+using harness::Replay;
+using harness::Repro;
+using harness::Tone;
+
+std::string why_text(const Repro& repro, const Replay& replay, const Fingerprint& why,
+                     const Paint& paint) {
+    const auto* violation = harness::violation_of(replay.outcome, why);
+    const auto settings = harness::resolve(repro.scenario, replay.outcome.seed);
+    const auto text_of = [&](const harness::Explanation& explanation) {
+        return harness::explanation_text(explanation, replay.outcome.process_names, paint,
+                                         harness::width_for(STDOUT_FILENO));
+    };
+    if (violation != nullptr)
+        return text_of(harness::explain_repro(replay.outcome, settings, *violation));
+    const auto steps = harness::last_steps_of_repro(replay.outcome, settings);
+    return fmt::format("{}  {}\n", steps.story.empty() ? "" : text_of(steps),
+                       replay.outcome.end_detail);
+}
+
+void print_story(const Repro& repro, const harness::Outcome& outcome, const Paint& paint) {
+    harness::StoryOptions story;
+    story.paint = paint;
+    story.width = harness::width_for(STDOUT_FILENO);
+    fmt::print("{}\n", harness::tell_story(
+                           outcome, harness::resolve(repro.scenario, outcome.seed).plan, story));
+}
+
+void print_result(const Repro& repro, const Replay& replay, const Paint& paint) {
+    const std::string was = to_string(repro.fingerprint);
+    switch (replay.result) {
+        case Replay::Result::FailsAgain:
+            fmt::print("{}", why_text(repro, replay, repro.fingerprint, paint));
+            fmt::print("{}  {}\n", paint(Tone::Bad, "FAILS AGAIN"), was);
+            return;
+        case Replay::Result::FailsOtherwise:
+            fmt::print("{}", why_text(repro, replay, replay.found.front(), paint));
+            fmt::print("{}  {}\n", paint(Tone::Bad, "FAILS OTHERWISE"),
+                       to_string(replay.found.front()));
+            fmt::print("  the failure of the repro, {}, did not occur\n", was);
+            return;
+        case Replay::Result::Held:
+            if (harness::failed_at(replay.outcome, repro.fingerprint, true))
+                return fmt::print("{}{}  {} occurred, but only after an assumption was broken\n",
+                                  why_text(repro, replay, repro.fingerprint, paint),
+                                  paint(Tone::Warn, "EXCUSED"), was);
+            fmt::print("{}  {} did not occur, and every fault hit its target\n",
+                       paint(Tone::Good, "HELD"), was);
+            return;
+        case Replay::Result::NoLongerExercises:
+            fmt::print("{}  {} did not occur, but {}\n", paint(Tone::Warn, "NO LONGER EXERCISES"),
+                       was,
+                       repro.needs_grant && replay.outcome.exercise.no_grant
+                           ? "no client got the lock"
+                           : "some faults missed their targets:");
+            for (const auto& label : replay.missed)
+                fmt::print("  missed: {}\n", harness::printable(label));
+            return;
+    }
+}
+
+void print_seeds(const Repro& repro, const Replay& replay, bool with_sets) {
+    if (const auto drawn = harness::drawn_in_another_epoch(repro))
+        fmt::print("  {} was drawn in plan epoch {}; the same seed may now draw another value\n",
+                   harness::printable(*drawn), repro.plan_epoch);
+    if (replay.other_seeds == 0) return;
+    if (with_sets)
+        return fmt::print(
+            "  another release wrote this repro, so {} other seeds were tried, too; the result "
+            "is that of seed {}\n",
+            harness::grouped(replay.other_seeds), replay.outcome.seed);
+    fmt::print("  another release wrote this repro, and its seed {} no longer shows the failure\n",
+               repro.seed);
+    if (replay.result == Replay::Result::FailsAgain)
+        return fmt::print(
+            "  tried other seeds: seed {} shows it; `{} accept` keeps the repro with this seed\n",
+            replay.outcome.seed, harness::program_name());
+    fmt::print(
+        "  tried {} other seeds: none shows it, and {} hold with all faults; `{} confirm --seeds "
+        "N` tries more\n",
+        harness::grouped(replay.other_seeds), harness::grouped(replay.others_held),
+        harness::program_name());
+    if (replay.outcome.seed != repro.seed)
+        fmt::print("  the result above is that of seed {}\n", replay.outcome.seed);
+}
+
+void print_digest(const Repro& repro, const Replay& replay, const Paint& paint) {
+    fmt::print("  digest {:016x}", replay.outcome.digest);
+    if (replay.untrustworthy)
+        fmt::print(
+            ", {} {:016x}, which this same program wrote into the repro: NOT DETERMINISTIC\n",
+            paint(Tone::Bad, "not"), repro.digest);
+    else if (replay.same_digest)
+        fmt::print(", the same as in the repro{}\n",
+                   replay.same_build ? "" : fmt::format(" (from another build, {})", repro.build));
+    else
+        fmt::print("; the repro has {:016x}, because {}\n", repro.digest,
+                   replay.edited                        ? "it was edited"
+                   : harness::of_another_release(repro) ? "another release wrote it"
+                                                        : "another build wrote it");
+}
+
+/// Says what --set achieved. That depends on whether the repro fails without it.
+void print_repair(const ReplayArguments& arguments, const Repro& tried, const Replay& replay) {
+    using enum Replay::Result;
+    const std::string sets = sets_text(arguments.sets);
+    const auto original = harness::load_repro(arguments.file);
+    if (!original) return;
+    if (original.value().scenario == tried.scenario)
+        return fmt::print("  {} changes nothing: the repro already has these values\n", sets);
+    if (replay.result == FailsAgain) return fmt::print("  {} does not prevent it\n", sets);
+    if (replay.result == FailsOtherwise)
+        return fmt::print("  with {}, the run has this other failure\n", sets);
+    if (replay.result == NoLongerExercises)
+        return fmt::print("  so this run does not show whether {} is a repair\n", sets);
+    harness::RunOptions options;
+    options.stop = harness::StopSignals::caught;
+    const Replay before = harness::replay_any_seed(original.value(), options);
+    if (before.outcome.end == harness::End::OutOfTime) return;
+    if (before.result != FailsAgain)
+        return fmt::print("  it does not occur without {} either\n", sets);
+    fmt::print(
+        "  {0} prevents it under these faults; without that, it fails again\n"
+        "  try more seeds: {1} confirm {2} {0}\n",
+        sets, harness::shell_word(harness::program_name()), harness::shell_path(arguments.file));
+}
+
+/// Prints where the events first differ from those of another run. Returns an error if the other
+/// run's events cannot be read.
+Result<bool> compare(const ReplayArguments& arguments, const Repro& repro, const Replay& replay) {
+    if (arguments.against.empty()) return true;
+    const auto difference =
+        harness::compare_events(replay.outcome, repro.scenario, arguments.against);
+    if (!difference) return difference.error();
+    if (!difference.value()) {
+        fmt::print("  the events are the same as in {}\n", harness::printable(arguments.against));
+        return true;
+    }
+    const auto& first = *difference.value();
+    fmt::print("  first difference, {}:{}\n    there  {}\n    here   {}\n",
+               harness::printable(arguments.against), first.line,
+               first.theirs.empty() ? "no more events" : harness::printable(first.theirs),
+               first.ours.empty() ? "no more events" : harness::printable(first.ours));
+    return true;
+}
+
+}  // namespace
+
+ExitCode replay(const ReplayArguments& arguments) {
+    const auto loaded = harness::load_repro(arguments.file, arguments.sets);
+    if (!loaded) return bad_input(loaded.error());
+    const Repro& repro = loaded.value();
+    if (same_file(arguments.file, arguments.events) ||
+        same_file(arguments.against, arguments.events))
+        return bad_input(
+            {"--events: this file is also an input; write to another one", arguments.events});
+    auto events = OutputFile::open("--events", arguments.events);
+    if (!events) return bad_input(events.error());
+    const harness::StopSignals signals;
+    harness::RunOptions options;
+    options.keep_log = true;
+    options.keep_messages = true;
+    options.stop = harness::StopSignals::caught;
+    // Events of two builds can only be compared if both ran the same seed.
+    const bool wants_events = !arguments.events.empty() || !arguments.against.empty();
+    Replay replay = harness::replay_any_seed(repro, options);
+    const bool fatal = harness::is_fatal(replay.outcome.end_detail);
+    if (fatal) replay.outcome = harness::with_crash_log(repro.scenario, replay.outcome, options);
+    Replay own;
+    if (wants_events)
+        own = fatal && replay.outcome.seed == repro.seed ? replay : harness::replay(repro, options);
+    if (replay.outcome.end == harness::End::OutOfTime || own.outcome.end == harness::End::OutOfTime)
+        return ExitCode::Undecided;
+    if (events.value()) {
+        harness::event_lines(own.outcome, harness::resolve(repro.scenario, repro.seed).plan,
+                             [&](std::string_view line) {
+                                 events.value().write(line);
+                                 events.value().write("\n");
+                             });
+        if (const std::string why = events.value().close(); !why.empty())
+            return bad_input(Error{why, {}});
+        if (events.value().is_standard_output()) return ExitCode::AsExpected;
+    }
+    const Paint paint = harness::paint_for(STDOUT_FILENO);
+    if (replay.outcome.end == harness::End::Crashed) print_story(repro, replay.outcome, paint);
+    print_result(repro, replay, paint);
+    if (!arguments.sets.empty()) print_repair(arguments, repro, replay);
+    print_seeds(repro, replay, !arguments.sets.empty());
+    if (wants_events && replay.outcome.seed != repro.seed)
+        fmt::print("  the events are those of the repro's own seed, {}\n", repro.seed);
+    if (!fatal && replay.outcome.seed == repro.seed && (arguments.sets.empty() || !replay.edited))
+        print_digest(repro, replay, paint);
+    if (const auto compared = compare(arguments, repro, own); !compared)
+        return bad_input(compared.error());
+    if (replay.untrustworthy) return ExitCode::Inconclusive;
+    if (replay.result == Replay::Result::Held) return ExitCode::AsExpected;
+    return replay.result == Replay::Result::NoLongerExercises ? ExitCode::Undecided
+                                                              : ExitCode::Violated;
+}
+
+}  // namespace lockstep::cli

@@ -1,0 +1,355 @@
+#include "harness/run.hpp"
+
+#include "core/base/joined.hpp"
+#include "harness/explore/determinism.hpp"
+#include "harness/explore/explore_store.hpp"
+#include "harness/explore/isolated.hpp"
+#include "harness/explore/stop_signals.hpp"
+#include "harness/explore/supervisor.hpp"
+#include "harness/history_export/writer.hpp"
+#include "harness/report/export_json.hpp"
+#include "harness/services.hpp"
+#include "harness/verdict/exercise.hpp"
+#include "harness/verdict/verdict.hpp"
+#include "scenarios/resolve.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/cli/output.hpp"
+#include "tools/repro/command/commands.hpp"
+#include "tools/repro/command/run_exports.hpp"
+#include "tools/repro/command/run_story.hpp"
+#include "tools/repro/explain/every_fault.hpp"
+#include "tools/repro/explain/failure_report.hpp"
+#include "tools/repro/explain/last_steps.hpp"
+#include "tools/repro/fingerprint.hpp"
+#include "tools/repro/story/story.hpp"
+#include "tools/repro/timeline/timeline.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdio>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unistd.h>
+#include <utility>
+
+namespace lockstep::cli {
+namespace {
+
+using harness::End;
+using harness::Outcome;
+using harness::Tone;
+
+/// Lists at most this many values that were drawn from the seed. If there are more, prints only
+/// their number.
+constexpr std::size_t drawn_shown = 6;
+
+/// Returns the first paragraph of the scenario's story.
+std::string first_paragraph(std::string_view story) {
+    const auto end = story.find("\n\n");
+    std::string out;
+    std::string_view rest = story.substr(0, end);
+    while (!rest.empty()) {
+        const auto cut = rest.find('\n');
+        out += fmt::format("  {}\n", harness::printable(rest.substr(0, cut)));
+        if (cut == std::string_view::npos) break;
+        rest.remove_prefix(cut + 1);
+    }
+    return out;
+}
+
+ExitCode exit_code_of(const harness::Demands& demands, const Outcome& outcome) {
+    const auto judgement = harness::judge(demands, outcome);
+    // A violation counts even if the run was stopped early.
+    const bool whole = outcome.end != End::OutOfTime && outcome.end != End::Cut;
+    if (!whole && judgement.unexpected.empty()) {
+        // The scenario may have shown all intended violations before the run was cut off. Nothing
+        // else can be demanded of such a run.
+        const bool shown =
+            !demands.violated.empty() && judgement.as_intended.size() == demands.violated.size();
+        return outcome.end == End::Cut && shown ? ExitCode::AsExpected : ExitCode::Undecided;
+    }
+    if (!judgement.as_expected()) return ExitCode::Violated;
+    if (judgement.as_intended.size() < demands.violated.size()) return ExitCode::Inconclusive;
+    return harness::progress_doubt(harness::exercise_of(outcome), demands).empty()
+               ? ExitCode::AsExpected
+               : ExitCode::Inconclusive;
+}
+
+/// Runs the seed again without a log, as explorations do. The log must not change the run. Returns
+/// what differs, or "".
+std::string difference_without_log(const scenario::Scenario& scenario, const Outcome& outcome,
+                                   const std::optional<sim::SimTime>& until) {
+    harness::RunOptions bare;
+    bare.checkpoints = true;
+    bare.until = until;
+    bare.stop = harness::StopSignals::caught;
+    const Outcome unlogged = harness::run(scenario, outcome.seed, bare);
+    if (unlogged.end == End::OutOfTime || unlogged.digest == outcome.digest) return "";
+    return "without the log, the same seed gives another run; " +
+           harness::first_difference(unlogged, outcome);
+}
+
+/// The command runs a seed several times. Returns a doubt if only a later one of these runs
+/// crashes, and "" otherwise.
+std::string doubt_about(const harness::SupervisedCrash& crash,
+                        const std::optional<sim::SimTime>& until) {
+    if (crash.first_run) return "";
+    harness::RunOptions bare;
+    bare.until = until;
+    bare.stop = harness::StopSignals::caught;
+    const End alone = harness::run_isolated(*crash.scenario, crash.outcome.seed, bare).end;
+    if (alone == End::Crashed || alone == End::OutOfTime) return "";
+    return "the seed does not crash in a fresh process, but only after another run. That run may "
+           "have damaged memory or left static state behind";
+}
+
+std::string last_steps_text(const Outcome& outcome, const scenario::Resolved& settings,
+                            const std::vector<std::string>& callers, const harness::Paint& paint) {
+    if (outcome.end != End::Crashed && outcome.end != End::Stuck) return "";
+    const harness::Explanation steps = harness::last_steps(outcome, settings);
+    std::string text;
+    if (!steps.story.empty())
+        text = harness::explanation_text(steps, outcome.process_names, paint,
+                                         harness::width_for(STDOUT_FILENO));
+    if (!callers.empty())
+        text += fmt::format("The function that crashed was called from {}.\n",
+                            harness::printable(joined(callers)));
+    return text.empty() ? "" : text + "\n";
+}
+
+std::string last_line(ExitCode code, const harness::Demands& demands, const Outcome& outcome,
+                      const std::string& difference, const harness::Paint& paint) {
+    if (!difference.empty())
+        return fmt::format("{}: {}", paint(Tone::Bad, "NOT DETERMINISTIC"), difference);
+    if (code == ExitCode::Undecided && outcome.end == End::Cut)
+        return paint(Tone::Warn, "stopped early, without a verdict");
+    if (code == ExitCode::Undecided)
+        return paint(Tone::Warn, harness::StopSignals::caught() ? "interrupted, without a verdict"
+                                                                : "without a verdict");
+    const auto intended = harness::judge(demands, outcome).as_intended;
+    if (code == ExitCode::AsExpected)
+        return paint(Tone::Good,
+                     intended.empty() ? "as expected" : harness::reproduced_text(intended));
+    const std::string doubt = harness::progress_doubt(harness::exercise_of(outcome), demands);
+    if (code == ExitCode::Inconclusive && !doubt.empty())
+        return paint(Tone::Bad, "INCONCLUSIVE") + ": " + doubt;
+    std::string text = paint(Tone::Bad, "NOT as expected");
+    if (code == ExitCode::Inconclusive)
+        for (const auto id : demands.violated)
+            if (std::find(intended.begin(), intended.end(), id) == intended.end())
+                text += fmt::format(": {} not reproduced; another --seed may show it",
+                                    harness::failure_name(id));
+    return text;
+}
+
+/// Returns the function that a run calls to ask whether it must stop: the budget is used up, or a
+/// signal came.
+Result<std::function<bool()>> stop_when(const std::string& budget_text) {
+    if (budget_text.empty()) return std::function<bool()>(harness::StopSignals::caught);
+    const auto budget = parse_wall_time("--budget", budget_text);
+    if (!budget) return budget.error();
+    const auto end = std::chrono::steady_clock::now() + budget.value();
+    return std::function<bool()>([end] {
+        return harness::StopSignals::caught() || std::chrono::steady_clock::now() >= end;
+    });
+}
+
+/// Parses the simulated time at which the run is cut off: "12.5s", or "12.5" as stories print it.
+Result<std::optional<sim::SimTime>> until_of(const std::string& text) {
+    if (text.empty()) return std::optional<sim::SimTime>();
+    const bool bare = text.find_first_not_of("0123456789.") == std::string::npos;
+    const auto span = parse_span("--until", bare ? text + "s" : text);
+    if (!span) return span.error();
+    return std::optional(sim::SimTime{*span.value()});
+}
+
+/// Returns the earliest violation of all properties that are violated without an excuse, or null.
+const properties::Violation* first_violation(const Outcome& outcome) {
+    const properties::Violation* first = nullptr;
+    for (const auto& report : outcome.reports) {
+        if (report.verdict != properties::Verdict::Violated || !report.first) continue;
+        if (first == nullptr || report.first->at < first->at) first = &*report.first;
+    }
+    return first;
+}
+
+/// A repro was written for one failure, even if its run has an earlier violation.
+const properties::Violation* violation_to_explain(const scenario::Scenario& scenario,
+                                                  const Outcome& outcome) {
+    if (scenario.repro)
+        if (const auto named = harness::parse_fingerprint(scenario.repro->fingerprint))
+            if (harness::violated_at(outcome, *named)) return violation_of(outcome, *named);
+    return first_violation(outcome);
+}
+
+/// Returns the cause of the first violation, or std::nullopt if the run has none.
+std::optional<harness::Explanation> why_violated(const scenario::Scenario& scenario,
+                                                 const Outcome& outcome,
+                                                 const harness::RunOptions& options) {
+    const properties::Violation* violation = violation_to_explain(scenario, outcome);
+    if (violation == nullptr || harness::StopSignals::caught()) return std::nullopt;
+    const auto settings = harness::resolve(scenario, outcome.seed);
+    const auto tell = scenario.repro ? harness::explain_repro : harness::explain;
+    if (options.keep_messages) return tell(outcome, settings, *violation);
+    harness::RunOptions with_messages = options;
+    with_messages.keep_messages = true;
+    if (outcome.log.empty()) {
+        if (violation->ordinal > events_explained) return std::nullopt;
+        // What happens soon after a violation can belong to its explanation.
+        with_messages.until = std::min(options.until.value_or(sim::SimTime::never()),
+                                       violation->at + settings.longest_wait());
+    }
+    const Outcome full = harness::run(scenario, outcome.seed, with_messages);
+    return tell(full, settings, *violation);
+}
+
+std::string why_text(const std::optional<harness::Explanation>& why, const Outcome& outcome,
+                     const harness::Paint& paint) {
+    if (const auto* violation = first_violation(outcome);
+        !why && violation != nullptr && violation->ordinal > events_explained)
+        return fmt::format(
+            "The cause is not searched after more than {} events. `{} shrink` looks for a shorter "
+            "run that fails.\n\n",
+            harness::grouped(events_explained), harness::program_name());
+    if (!why) return "";
+    return fmt::format(
+        "{}\n{}\n", paint(Tone::Strong, fmt::format("why {}", properties::code_of(why->property))),
+        harness::explanation_text(*why, outcome.process_names, paint,
+                                  harness::width_for(STDOUT_FILENO)));
+}
+
+std::optional<harness::Explanation> steps_to_crash(const Outcome& outcome,
+                                                   const scenario::Resolved& resolved) {
+    if (outcome.end != End::Crashed || outcome.log.empty()) return std::nullopt;
+    return harness::last_steps(outcome, resolved);
+}
+
+void write_timelines(const std::string& title, const std::string& command, const Outcome& outcome,
+                     const scenario::Resolved& resolved,
+                     const std::optional<harness::Explanation>& explanation, Exports& exports) {
+    if (OutputFile& html = exports[Export::Html])
+        html.write(harness::timeline_html(
+            outcome, resolved,
+            {title, command, explanation ? explanation : steps_to_crash(outcome, resolved), {}}));
+    if (OutputFile& perfetto = exports[Export::Perfetto])
+        harness::perfetto_json(outcome, resolved,
+                               [&](std::string_view text) { perfetto.write(text); });
+}
+
+}  // namespace
+
+ExitCode run(const RunArguments& given) {
+    RunArguments arguments = given;
+    const std::vector<std::string> names{arguments.scenario};
+    const Selection selection{names, arguments.sets, {}, arguments.sets_from};
+    const auto loaded = load_scenario(arguments.scenario, selection);
+    if (!loaded) return bad_input(loaded.error());
+    const scenario::Scenario& scenario = loaded.value();
+    arguments.seed = seed_for(scenario, given.seed, given.seed_given);
+    const auto demanded = harness::demands_of(scenario, arguments.seed);
+    if (!demanded) return bad_input(demanded.error());
+    const harness::Demands& demands = demanded.value();
+    harness::RunOptions options;
+    const harness::StopSignals signals;
+    const auto stop = stop_when(arguments.budget);
+    if (!stop) return bad_input(stop.error());
+    options.stop = stop.value();
+    const auto until = until_of(arguments.until);
+    if (!until) return bad_input(until.error());
+    options.until = until.value();
+    auto opened = Exports::open(arguments);
+    if (!opened) return bad_input(opened.error());
+    Exports exports = std::move(opened).value();
+    const bool quiet = exports.take_standard_output();
+    const auto paint = harness::paint_for(STDOUT_FILENO);
+
+    if (!quiet)
+        fmt::print("{}  seed {}{}\n{}", paint(Tone::Strong, scenario.name), arguments.seed,
+                   arguments.verbose ? fmt::format(", plan epoch {}", scenario::plan_epoch) : "",
+                   paint(Tone::Faint, first_paragraph(scenario.story)));
+    options.keep_log = true;
+    options.keep_messages = arguments.verbose || exports[Export::Html] || exports[Export::Perfetto];
+    options.checkpoints = true;
+    harness::StoryOptions story;
+    story.verbose = arguments.verbose;
+    story.paint = paint;
+    story.width = harness::width_for(STDOUT_FILENO);
+    LogNeed need = LogNeed::None;
+    if (options.keep_messages || exports[Export::Events] || exports[Export::History])
+        need = arguments.budget.empty() ? LogNeed::Whole : LogNeed::WithinBudget;
+    harness::Supervisor supervisor;
+    const auto crash = supervisor.fork_and_wait();
+    if (crash) {
+        options.stop = harness::StopSignals::caught;  // the budget may be used up by now
+        // The last messages belong to the story of a crash, but to --events only if verbose.
+        if (!exports[Export::Events]) options.keep_messages = true;
+    }
+    auto told =
+        crash ? Result<ToldRun>(tell_until_crash(scenario, crash->outcome, options, story, need))
+              : run_with_story(scenario, arguments.seed, options, story, need);
+    if (!told) return bad_input(told.error());
+    Outcome& outcome = told.value().outcome;
+    if (outcome.end == End::OutOfTime)
+        outcome.end_detail +=
+            harness::StopSignals::caught() ? ", by a signal" : ", when the budget was used up";
+    // Make all further runs before any output. Each of them may crash.
+    std::optional<harness::Explanation> why;
+    if ((!quiet || exports[Export::Html]) &&
+        (!crash || (options.keep_messages && !outcome.log.empty())))
+        why = why_violated(scenario, outcome, options);
+    ExitCode code = exit_code_of(demands, outcome);
+    std::string difference;
+    if (crash)
+        difference = doubt_about(*crash, options.until);
+    else if (code != ExitCode::Undecided)
+        difference = difference_without_log(scenario, outcome, options.until);
+    if (!difference.empty()) code = ExitCode::Inconclusive;
+
+    const harness::Repeat repeat{arguments.scenario, arguments.sets,
+                                 arguments.reproduce_without_config, arguments.until};
+    const auto resolved = harness::resolve(scenario, arguments.seed);
+    if (OutputFile& events = exports[Export::Events])
+        harness::event_lines(outcome, resolved.plan, [&](std::string_view line) {
+            events.write(line);
+            events.write("\n");
+        });
+    if (OutputFile& json = exports[Export::Json])
+        json.write(harness::outcome_json(outcome, demands, repeat,
+                                         {version_number(), harness::build_id()}));
+    if (OutputFile& history = exports[Export::History])
+        history.write(history::history_of(outcome, resolved));
+    write_timelines(scenario.name, harness::repeat_command(repeat, arguments.seed), outcome,
+                    resolved, why, exports);
+    const bool whole = exports.close();
+
+    // An interruption also stops the second run. Then nobody knows whether the log changed the run.
+    if (harness::StopSignals::caught()) {
+        if (code == ExitCode::AsExpected) code = ExitCode::Undecided;
+        if (quiet) fmt::print(stderr, "{}: interrupted\n", harness::program_name());
+    }
+    if (!quiet) {
+        if (arguments.verbose || outcome.resolved_lines.size() <= drawn_shown)
+            for (const auto& line : outcome.resolved_lines) fmt::print("  drawn: {}\n", line);
+        else
+            fmt::print("  drawn from the seed: {} values and faults (--verbose lists them)\n",
+                       outcome.resolved_lines.size());
+        fmt::print("\n{}\n{}{}{}  reproduce  {}\n  {}\n", told.value().story,
+                   why_text(why, outcome, paint),
+                   last_steps_text(outcome, resolved,
+                                   crash ? crash->callers : std::vector<std::string>(), paint),
+                   harness::verdict_text(outcome, demands,
+                                         harness::printing_for(STDOUT_FILENO, arguments.verbose)),
+                   harness::repeat_command(repeat, arguments.seed),
+                   last_line(code, demands, outcome, difference, paint));
+    }
+    if (!quiet && whole && !arguments.html.empty())
+        fmt::print("  timeline   {}\n", harness::printable(arguments.html));
+    return code == ExitCode::AsExpected && !whole ? ExitCode::Undecided : code;
+}
+
+}  // namespace lockstep::cli

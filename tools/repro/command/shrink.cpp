@@ -1,0 +1,139 @@
+#include "tools/repro/shrink/shrink.hpp"
+
+#include "harness/explore/crash_log.hpp"
+#include "harness/explore/stop_signals.hpp"
+#include "harness/services.hpp"
+#include "scenarios/fault_file.hpp"
+#include "support/text/paths.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/repro/command/commands.hpp"
+#include "tools/repro/command/shrink_progress.hpp"
+#include "tools/repro/examine.hpp"
+#include "tools/repro/shrink/shrunk_failure.hpp"
+
+#include <fmt/core.h>
+
+#include <cstdio>
+#include <filesystem>
+#include <optional>
+#include <unistd.h>
+#include <utility>
+
+namespace lockstep::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using properties::PropertyId;
+
+/// The first run may take this much longer than --for, because there is no repro without it.
+constexpr std::chrono::seconds first_run_grace{10};
+
+Result<std::optional<PropertyId>> property_of(const std::string& code) {
+    if (code.empty()) return std::optional<PropertyId>();
+    const auto id = properties::property_of(code);
+    if (!id)
+        return Error{fmt::format("--property: no property is called '{}' (`{} list properties`)",
+                                 code, harness::program_name()),
+                     {}};
+    return id;
+}
+
+Result<std::chrono::milliseconds> time_for(const ShrinkArguments& arguments) {
+    if (arguments.span.empty()) return std::chrono::milliseconds(0);
+    return parse_wall_time("--for", arguments.span);
+}
+
+/// Without a property, prefers the failure that a repro was written for.
+std::optional<harness::Fingerprint> failure_to_shrink(const scenario::Scenario& scenario,
+                                                      const harness::Outcome& outcome,
+                                                      std::optional<PropertyId> property) {
+    if (!property && scenario.repro)
+        if (const auto named = harness::parse_fingerprint(scenario.repro->fingerprint))
+            if (auto own = harness::failure_in(outcome, named->property)) return own;
+    return harness::failure_in(outcome, property);
+}
+
+/// Returns the folder and the name for the repro.
+std::pair<std::string, std::string> place_of(const ShrinkArguments& arguments,
+                                             const std::string& scenario,
+                                             const harness::Fingerprint& why, std::uint64_t seed) {
+    if (arguments.out.empty())
+        return {".lockstep/repros", harness::repro_name(scenario, why, seed)};
+    const fs::path path(arguments.out);
+    return {path.has_parent_path() ? path.parent_path().string() : ".", path.filename().string()};
+}
+
+}  // namespace
+
+ExitCode shrink(const ShrinkArguments& arguments) {
+    const auto loaded = load_scenario(
+        arguments.scenario, {{arguments.scenario}, arguments.sets, {}, arguments.sets_from});
+    if (!loaded) return bad_input(loaded.error());
+    const scenario::Scenario& scenario = loaded.value();
+    const std::uint64_t seed = seed_for(scenario, arguments.seed, arguments.seed_given);
+    const auto property = property_of(arguments.property);
+    if (!property) return bad_input(property.error());
+    const auto span = time_for(arguments);
+    if (!span) return bad_input(span.error());
+    if (!arguments.out.empty() && fs::exists(arguments.out))
+        return bad_input(
+            {"--out: this file already exists; remove it, or name another", arguments.out});
+
+    const harness::StopSignals signals;
+    harness::RunOptions bare;
+    const auto hangs_at = std::chrono::steady_clock::now() + span.value() + first_run_grace;
+    bare.stop = [&] {
+        return harness::StopSignals::caught() ||
+               (span.value().count() > 0 && std::chrono::steady_clock::now() > hangs_at);
+    };
+    const harness::Outcome outcome = harness::run_with_last_results(scenario, seed, bare);
+    if (outcome.end == harness::End::OutOfTime) {
+        if (!harness::StopSignals::caught())
+            fmt::print(stderr,
+                       "shrink: seed {} had no result in time; increase --for, or look for an "
+                       "endless loop with a debugger\n",
+                       seed);
+        return ExitCode::Undecided;
+    }
+    auto why = failure_to_shrink(scenario, outcome, property.value());
+    if (!why)
+        return bad_input(Error{
+            fmt::format("{} with seed {} does not {}; `{} explore {}` looks for a seed that does",
+                        harness::printable(arguments.scenario), seed,
+                        arguments.property.empty() ? "fail" : "violate " + arguments.property,
+                        harness::program_name(), harness::shell_path(arguments.scenario)),
+            {}});
+
+    if (why->property) {
+        const harness::Failure failure{seed, outcome.digest, outcome.end, "", outcome.reports};
+        const auto examined = harness::examine({{&scenario, &failure}}, 1, {}, span.value());
+        for (const harness::Fingerprint& found : examined.front())
+            if (found.property == why->property) why = found;
+    }
+
+    ShrinkProgress progress;
+    harness::ShrinkOptions options;
+    options.budget = span.value();
+    options.stop = harness::StopSignals::caught;
+    options.on_progress = [&](const harness::ShrinkProgress& p) { progress.show(p); };
+    auto told = harness::shrink_and_explain(
+        {&scenario,
+         {arguments.scenario, arguments.sets, arguments.reproduce_without_config},
+         seed,
+         *why},
+        options);
+    progress.finish();
+    const auto [directory, name] = place_of(arguments, scenario.name, *why, seed);
+    const auto path = harness::keep_repro(told.repro, directory, name);
+    if (!path) return bad_input(path.error());
+    harness::tell_where(told.facts, path.value(), told.repro.seed);
+    fmt::print("{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
+                                             harness::width_for(STDOUT_FILENO)));
+    fmt::print("\n{} scenarios were tried in {}; the repro is {}\n",
+               harness::grouped(told.shrunk.tried),
+               harness::span_text(milliseconds(told.shrunk.elapsed.count())), path.value());
+    if (harness::StopSignals::caught()) return ExitCode::Undecided;
+    return told.facts.doubt.empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
+}
+
+}  // namespace lockstep::cli

@@ -1,0 +1,17 @@
+#include "tools/repro/command/shrink_progress.hpp"
+
+#include "support/text/text.hpp"
+
+#include <fmt/core.h>
+
+namespace lockstep::cli {
+
+void ShrinkProgress::show(const harness::ShrinkProgress& progress) {
+    if (!line_.due()) return;
+    line_.show(fmt::format(
+        "shrinking: {} tried, {} accepted; now {} faults, {} servers, {} clients, {}",
+        harness::grouped(progress.tried), harness::grouped(progress.taken), progress.size.faults,
+        progress.size.servers, progress.size.clients, harness::span_text(progress.size.horizon)));
+}
+
+}  // namespace lockstep::cli

@@ -1,0 +1,101 @@
+#include "tools/repro/examine.hpp"
+
+#include "harness/verdict/failure_kinds.hpp"
+#include "tools/repro/cause_finder.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace lockstep::harness {
+namespace {
+
+bool ended_badly(const Failure& failure) {
+    return failure.end == End::Crashed || failure.end == End::Stuck;
+}
+
+std::vector<Fingerprint> without_causes(const Failure& failure) {
+    Outcome outcome;
+    outcome.end = failure.end;
+    outcome.end_detail = failure.end_detail;
+    outcome.reports = failure.violated;
+    return fingerprints(outcome);
+}
+
+/// A worker returns the fingerprints as text in the outcome's `end_detail`.
+std::string found_in(const FailedRun& run) {
+    const std::uint64_t seed = run.failure->seed;
+    auto found = fingerprints(harness::run(*run.scenario, seed));
+    const auto& violated = run.failure->violated;
+    std::erase_if(found, [&](const Fingerprint& why) {  // expected violations
+        return std::none_of(violated.begin(), violated.end(),
+                            [&](const auto& report) { return why.property == report.id; });
+    });
+    add_causes(found, *run.scenario, seed);
+    std::string text;
+    for (const Fingerprint& why : found) text += to_string(why) + "\n";
+    return text;
+}
+
+std::vector<Fingerprint> parse_all(std::string_view text) {
+    std::vector<Fingerprint> all;
+    for (std::size_t end = text.find('\n'); end != text.npos; end = text.find('\n')) {
+        if (auto why = parse_fingerprint(text.substr(0, end))) all.push_back(*std::move(why));
+        text.remove_prefix(end + 1);
+    }
+    return all;
+}
+
+}  // namespace
+
+std::vector<std::vector<Fingerprint>> examine(
+    const std::vector<FailedRun>& runs, unsigned jobs,
+    const std::function<void(const ExploreProgress&)>& on_progress,
+    std::chrono::milliseconds budget) {
+    std::vector<std::vector<Fingerprint>> all(runs.size());
+    std::vector<std::size_t> again;
+    for (std::size_t i = 0; i < runs.size(); ++i) {
+        if (ended_badly(*runs[i].failure))
+            all[i] = without_causes(*runs[i].failure);
+        else
+            again.push_back(i);
+    }
+    if (again.empty()) return all;
+    ExplorePlan plan;
+    plan.subjects = again.size();
+    plan.seeds = 1;
+    plan.jobs = jobs;
+    plan.budget = budget;
+    if (budget.count() > 0)
+        plan.watchdog = std::min(plan.watchdog, budget + std::chrono::seconds(5));
+    // Scenarios and kinds take turns, so that a short budget reaches the first failure of each.
+    std::vector<std::size_t> turn(runs.size());
+    std::map<std::pair<const scenario::Scenario*, std::vector<std::string>>, std::size_t> seen;
+    for (const std::size_t i : again)
+        turn[i] = seen[{runs[i].scenario, kind_names(*runs[i].failure)}]++;
+    std::stable_sort(again.begin(), again.end(),
+                     [&](std::size_t a, std::size_t b) { return turn[a] < turn[b]; });
+    std::vector<bool> answered(runs.size());
+    const Exploration exploration = explore(
+        plan,
+        [&](std::size_t subject, std::uint64_t seed) {
+            Outcome outcome;
+            outcome.seed = seed;
+            outcome.end_detail = found_in(runs[again[subject]]);
+            return outcome;
+        },
+        [&](std::size_t subject, const Outcome& outcome) {
+            if (outcome.end == End::Crashed) return;
+            answered[again[subject]] = true;
+            all[again[subject]] = parse_all(outcome.end_detail);
+        },
+        on_progress);
+    for (const std::size_t i : again)
+        if (!answered[i] && !exploration.interrupted) all[i] = without_causes(*runs[i].failure);
+    return all;
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,92 @@
+#include "tools/repro/explain/every_fault.hpp"
+
+#include "tools/repro/explain/last_steps.hpp"
+#include "tools/repro/explain/phrases.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+namespace lockstep::harness {
+namespace {
+
+/// Only a repro that was not shrunk has more faults. They would bury the story.
+constexpr std::size_t most_added_faults = 30;
+
+/// True if a step tells the fault, or the pause or crash that is all of the fault's effect.
+bool story_shows(const Explanation& told, const Chronicle& log, const SpanTale& fault,
+                 sim::FaultKind kind) {
+    using enum sim::FaultKind;
+    const bool pauses = kind == Pause || kind == StallFiber;
+    const bool crashes = kind == CrashKill || kind == CrashPower;
+    return std::ranges::any_of(told.story, [&](const ExplainedStep& step) {
+        // The step for a missed time limit has the position of another record, and no process.
+        if (step.process != fault.process || step.at != log.time(fault.from)) return false;
+        if (step.position == fault.from) return step.text.starts_with("FAULT");
+        return (pauses && log.world_event<sim::Paused>(step.position) != nullptr) ||
+               (crashes && log.world_event<sim::ProcessStopped>(step.position) != nullptr);
+    });
+}
+
+void insert_step(Explanation& told, ExplainedStep step) {
+    const auto later = [&](std::size_t position) { return position > step.position; };
+    // The last step stays last, in the story and in the chain.
+    if (!told.chain.empty() && std::ranges::count(told.chain, step.position) == 0)
+        told.chain.insert(std::find_if(told.chain.begin(), told.chain.end() - 1, later),
+                          step.position);
+    const auto place = std::find_if(told.story.begin(), told.story.end() - 1,
+                                    [&](const ExplainedStep& s) { return later(s.position); });
+    told.story.insert(place, std::move(step));
+}
+
+void add_to_cause(Explanation& told, const std::string& sentence) {
+    told.cause += (told.cause.empty() ? "" : " ") + sentence;
+}
+
+Explanation with_every_fault(Explanation told, const Outcome& outcome,
+                             const scenario::Resolved& settings) {
+    if (told.story.empty()) return told;
+    const Chronicle log(outcome);
+    const Phrases words(log, settings);
+    const Place end = told.story.back().position;
+    std::vector<ExplainedStep> untold;
+    std::vector<bool> struck(settings.plan.size());
+    for (const SpanTale& fault : log.faults()) {
+        if (fault.from > end || fault.fault >= struck.size()) continue;
+        struck[fault.fault] = true;
+        if (!story_shows(told, log, fault, settings.plan[fault.fault].kind))
+            untold.push_back({log.time(fault.from), fault.process,
+                              "FAULT: " + words.fault(fault.fault), false, fault.from});
+    }
+    std::size_t left_out = untold.size() - std::min(untold.size(), most_added_faults);
+    for (std::size_t i = left_out; i < untold.size(); ++i) insert_step(told, untold[i]);
+    told.begins = told.story.front().at;
+
+    std::vector<std::string> waiting;
+    for (std::uint32_t i = 0; i < struck.size(); ++i)
+        if (!struck[i]) waiting.push_back('"' + words.fault(i) + '"');
+    if (waiting.size() > most_added_faults)
+        left_out += waiting.size();
+    else if (!waiting.empty())
+        add_to_cause(told, fmt::format("The repro also has {}, which had not begun by then.",
+                                       Phrases::listed(waiting)));
+    if (left_out > 0)
+        add_to_cause(told, fmt::format("The story leaves out {} of the repro's {} faults.",
+                                       left_out, struck.size()));
+    return told;
+}
+
+}  // namespace
+
+Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
+                          const properties::Violation& violation) {
+    return with_every_fault(explain(outcome, settings, violation), outcome, settings);
+}
+
+Explanation last_steps_of_repro(const Outcome& outcome, const scenario::Resolved& settings) {
+    return with_every_fault(last_steps(outcome, settings), outcome, settings);
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,428 @@
+#include "tools/repro/explain/explanation.hpp"
+
+#include "harness/bound_rafts.hpp"
+#include "harness/built_in.hpp"
+#include "tools/repro/explain/causality.hpp"
+#include "tools/repro/explain/one_group.hpp"
+#include "tools/repro/explain/tell_moves.hpp"
+#include "tools/repro/explain/traces.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cctype>
+#include <string_view>
+#include <utility>
+
+namespace lockstep::harness {
+namespace {
+
+using properties::PropertyId;
+
+constexpr std::size_t most_steps = 10;
+constexpr std::size_t least_steps = 6;
+
+void tell_family(Telling& t) {
+    switch (t.violation.id) {
+        case PropertyId::Belief1:
+            return tell_belief(t);
+        case PropertyId::Fence1:
+        case PropertyId::Fence2:
+            return tell_stale_write(t);
+        case PropertyId::Lock3:
+            return tell_early_end(t);
+        case PropertyId::Lock1:
+        case PropertyId::Lock2:
+        case PropertyId::Grant1:
+        case PropertyId::Grant2:
+            return tell_grants(t);
+        case PropertyId::Raft1:
+        case PropertyId::Raft6:
+        case PropertyId::Raft8:
+            return tell_elections(t);
+        case PropertyId::Raft2:
+        case PropertyId::Raft3:
+        case PropertyId::Raft4:
+        case PropertyId::Raft5:
+            return tell_logs(t);
+        case PropertyId::Raft9:
+            return tell_facts(t);
+        case PropertyId::Raft7:
+            return tell_storage(t);
+        case PropertyId::Quorum1:
+            return tell_quorum(t);
+        case PropertyId::Act1:
+            return tell_late_act(t);
+        case PropertyId::Lock5:
+        case PropertyId::Avail1:
+        case PropertyId::Live1:
+        case PropertyId::Live2:
+        case PropertyId::Live3:
+        case PropertyId::Live4:
+        case PropertyId::Live5:
+            return tell_liveness(t);
+        case PropertyId::Time1:
+        case PropertyId::Time2:
+        case PropertyId::Time3:
+        case PropertyId::Time4:
+        case PropertyId::Time5:
+        case PropertyId::Time6:
+        case PropertyId::Time7:
+        case PropertyId::Time8:
+            return tell_timing(t);
+        case PropertyId::Avail2:
+        case PropertyId::Avail3:
+        case PropertyId::Avail4:
+        case PropertyId::Cost1:
+        case PropertyId::Cost2:
+        case PropertyId::Cost3:
+        case PropertyId::Cost4:
+        case PropertyId::Cost5:
+            return tell_effort(t);
+        case PropertyId::Lock4:
+        case PropertyId::Lock6:
+        case PropertyId::Keep1:
+        case PropertyId::Wake1:
+        case PropertyId::Wake2:
+        case PropertyId::Lin1:
+            return tell_evidence(t);
+        case PropertyId::Audit1:
+        case PropertyId::Http1:
+        case PropertyId::Own1:
+            return tell_objection(t);
+    }
+}
+
+/// Decides whether a record of the log matters for the explanation. It matters if events of its
+/// kind can be decisive, and if it concerns the processes, sessions or locks in focus.
+class Relevance {
+public:
+    explicit Relevance(const Telling& t) : t_(t) {}
+
+    bool operator()(Place place) const {
+        const LoggedEvent& logged = t_.log.at(place);
+        process_ = logged.process;
+        if (const auto* event = std::get_if<events::Event>(&logged.what))
+            return std::visit([this](const auto& e) { return matters(e); }, *event);
+        if (const auto* event = std::get_if<sim::WorldEvent>(&logged.what))
+            return std::visit([this](const auto& e) { return matters(e); }, *event);
+        return false;
+    }
+
+private:
+    bool ours(SessionId session) const { return t_.focus.sessions.contains(session); }
+    bool ours(LockId lock) const { return t_.focus.locks.contains(lock); }
+    bool ours(LockId lock, FencingToken token) const {
+        return ours(lock) && (t_.focus.tokens.empty() || t_.focus.tokens.contains(token));
+    }
+    bool ours(sim::ProcessId process) const {
+        const auto& all = t_.focus.processes;
+        return std::find(all.begin(), all.end(), process) != all.end();
+    }
+    bool is_server(sim::ProcessId process) const {
+        const auto& kinds = t_.log.outcome().process_kinds;
+        return process && process.value <= kinds.size() &&
+               kinds[process.value - 1] == sim::ProcessKind::Server;
+    }
+
+    bool matters(const events::BecameLeader&) const { return true; }
+    bool matters(const events::SteppedDown&) const { return true; }
+    bool matters(const events::SessionOpened& e) const { return ours(e.session); }
+    bool matters(const events::SessionEnded& e) const { return ours(e.session); }
+    bool matters(const events::ExpiryProposed& e) const { return ours(e.session); }
+    bool matters(const events::LeaseInherited& e) const { return ours(e.session); }
+    bool matters(const events::RenewalSent& e) const { return ours(e.session); }
+    bool matters(const events::RenewalReceived& e) const { return ours(e.session); }
+    bool matters(const events::RenewalAnswered& e) const { return ours(e.session); }
+    bool matters(const events::DeadlineMoved& e) const { return ours(e.session); }
+    bool matters(const events::Granted& e) const { return ours(e.lock, e.token); }
+    bool matters(const events::Released& e) const { return ours(e.lock, e.token); }
+    bool matters(const events::HoldEnded& e) const { return ours(e.lock, e.token); }
+    bool matters(const events::DelayStarted& e) const { return ours(e.lock); }
+    bool matters(const events::DelayEnded& e) const { return ours(e.lock); }
+    bool matters(const events::GrantTold& e) const { return ours(e.lock, e.token); }
+    bool matters(const events::LossTold& e) const { return ours(e.lock, e.token); }
+    bool matters(const events::ReleaseCalled& e) const { return ours(e.lock, e.token); }
+    bool matters(const events::MayActAsked& e) const {
+        return ours(e.lock) && t_.focus.tokens.contains(e.token);
+    }
+    bool matters(const events::WriteSent& e) const { return t_.focus.tokens.contains(e.token); }
+    bool matters(const events::WriteAccepted& e) const { return t_.focus.tokens.contains(e.token); }
+    bool matters(const events::WriteRejected& e) const { return t_.focus.tokens.contains(e.token); }
+    bool matters(const events::ReadAccepted& e) const { return t_.focus.tokens.contains(e.token); }
+    bool matters(const events::ReadRejected& e) const { return t_.focus.tokens.contains(e.token); }
+    bool matters(const events::StorageRefused&) const { return true; }
+    bool matters(const events::StorageFailed&) const { return true; }
+    bool matters(const sim::Paused&) const { return ours(process_) || is_server(process_); }
+    bool matters(const sim::Resumed&) const { return ours(process_) || is_server(process_); }
+    bool matters(const sim::ProcessStarted& e) const {
+        return e.life > 1 && (ours(process_) || is_server(process_));
+    }
+    bool matters(const sim::ProcessStopped&) const { return ours(process_) || is_server(process_); }
+    bool matters(const sim::FaultStarted&) const { return ours(process_) || is_server(process_); }
+    bool matters(const sim::AssumptionBroken&) const { return true; }
+    bool matters(const sim::DeadlinePassed& e) const {
+        return ours(process_) && (events::is_grant_deadline(e.key) || ours(SessionId(e.key)));
+    }
+    template <class E>
+    bool matters(const E&) const {
+        return false;
+    }
+
+    const Telling& t_;
+    mutable sim::ProcessId process_;
+};
+
+/// Selects the steps to show. A higher rank wins; of equal ranks, the later step wins.
+std::vector<Place> shown_steps(const Telling& t) {
+    std::vector<std::pair<Rank, Place>> ranked;
+    for (const auto& [place, step] : t.steps)
+        if (place != t.at) ranked.emplace_back(step.rank, place);
+    std::sort(ranked.rbegin(), ranked.rend());
+    std::size_t wanted = 0;
+    for (const auto& [rank, place] : ranked)
+        if (rank >= Rank::Linked) ++wanted;
+    wanted = std::clamp(wanted, least_steps - 1, most_steps - 1);
+    if (ranked.size() > wanted) ranked.resize(wanted);
+    std::vector<Place> shown;
+    for (const auto& [rank, place] : ranked) shown.push_back(place);
+    std::sort(shown.begin(), shown.end());
+    return shown;
+}
+
+/// Joins steps of one process at the same instant into one step. Faults, messages and the
+/// decisive step stay alone.
+void merge_twins(Telling& t, std::vector<Place>& shown) {
+    for (std::size_t i = 1; i < shown.size();) {
+        const Place a = shown[i - 1];
+        const Place b = shown[i];
+        const bool twins = t.log.time(a) == t.log.time(b) && t.log.process(a) == t.log.process(b);
+        const bool marked = t.decisive == a || t.decisive == b;
+        const auto stands_alone = [&](Place place) {
+            const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+            return (line != nullptr && !line->is_note) ||
+                   t.log.world_event<sim::FaultStarted>(place);
+        };
+        if (!twins || marked || stands_alone(a) || stands_alone(b)) {
+            ++i;
+            continue;
+        }
+        std::string& text = t.steps[b].text;
+        text = t.steps[a].text + ", and " + text;
+        shown.erase(shown.begin() + static_cast<std::ptrdiff_t>(i) - 1);
+    }
+}
+
+bool is_renewal(const Chronicle& log, Place place) {
+    return log.event<events::RenewalSent>(place) != nullptr ||
+           log.event<events::RenewalReceived>(place) != nullptr ||
+           log.event<events::RenewalAnswered>(place) != nullptr ||
+           log.event<events::DeadlineMoved>(place) != nullptr;
+}
+
+/// True for routine records: messages, checks of a hold, reads and writes.
+bool is_routine(const Chronicle& log, Place place) {
+    if (const auto* message = std::get_if<MessageLine>(&log.at(place).what))
+        return !message->is_note;
+    return log.event<events::MayActAsked>(place) != nullptr ||
+           log.event<events::WriteSent>(place) != nullptr ||
+           log.event<events::WriteAccepted>(place) != nullptr ||
+           log.event<events::ReadAccepted>(place) != nullptr;
+}
+
+/// Keeps only the last 60 routine records of the chain. Steps of the story always stay.
+void thin_out(const Telling& t, std::vector<std::size_t>& chain) {
+    constexpr std::size_t kept = 60;
+    std::size_t routine = 0;
+    for (std::size_t i = chain.size(); i-- > 0;) {
+        if (t.steps.contains(chain[i]) || !is_routine(t.log, chain[i])) continue;
+        if (++routine > kept) chain.erase(chain.begin() + static_cast<std::ptrdiff_t>(i));
+    }
+}
+
+/// Returns what led to the violation: the steps of the story, the relevant records in the causal
+/// past, and the messages behind them. A renewal that is no step of the story was harmless.
+std::vector<std::size_t> chain_of(const Telling& t, const Causality& causes, Place begins) {
+    std::vector<std::size_t> chain;
+    const std::vector<bool> past = causes.past_of(t.at);
+    const Relevance relevant(t);
+    for (Place place = begins; place <= t.at && place < t.log.size(); ++place) {
+        const bool told = t.steps.contains(place);
+        if (!told && (!past[place] || !relevant(place) || is_renewal(t.log, place))) continue;
+        chain.push_back(place);
+        const Place message = causes.message_behind(place);
+        if (message != nowhere && message >= begins) chain.push_back(message);
+    }
+    thin_out(t, chain);
+    std::sort(chain.begin(), chain.end());
+    chain.erase(std::unique(chain.begin(), chain.end()), chain.end());
+    // The violation must come last.
+    std::erase(chain, t.at);
+    if (t.at < t.log.size()) chain.push_back(t.at);
+    return chain;
+}
+
+std::string capital(std::string text) {
+    if (!text.empty())
+        text[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(text[0])));
+    return text;
+}
+
+std::string sentence(std::string text) {
+    if (text.empty()) return text;
+    // Does not capitalise the text: it may begin with a name.
+    const char last = text.back();
+    return last == '.' ? text : text + ".";
+}
+
+/// Says which broken assumption excuses the violation, what broke it, and when. Returns an empty
+/// string if nothing excuses the violation.
+std::string excuse(const Telling& t) {
+    const auto& need = t.violation.excused_by;
+    if (!need) return "";
+    std::string text =
+        fmt::format("the assumption {} for {}s, which {} needs, was broken",
+                    properties::to_string(need->assumption), properties::to_string(need->kind),
+                    properties::code_of(t.violation.id));
+    for (const Place place : t.log.broken()) {
+        const auto* broken = t.log.world_event<sim::AssumptionBroken>(place);
+        if (broken->assumption != need->assumption || broken->kind != need->kind) continue;
+        text += " at " + t.words.when(place);
+        for (const SpanTale& fault : t.log.faults())
+            if (fault.from <= place && t.log.time(fault.from) == t.log.time(place))
+                return text + fmt::format(" by the fault \"{}\"", t.words.fault(fault.fault));
+        if (t.log.process(place)) text += " by " + t.words.who(place);
+        return text;
+    }
+    return text;
+}
+
+void tell_excuse(Telling& t) {
+    if (!t.violation.excused_by) return;
+    for (const Place place : t.log.broken()) {
+        const auto* broken = t.log.world_event<sim::AssumptionBroken>(place);
+        if (broken->assumption != t.violation.excused_by->assumption ||
+            broken->kind != t.violation.excused_by->kind)
+            continue;
+        t.step(place, Rank::Needed);
+        return;
+    }
+}
+
+/// A server that reads its messages late may be the reason why a time limit has passed.
+void tell_lagging_inbox(Telling& t) {
+    for (Place place = std::min(t.at + 1, t.log.size()); place-- > 0;) {
+        if (t.violation.at - t.log.time(place) > t.settings.live1_bound()) return;
+        const auto* note = std::get_if<MessageLine>(&t.log.at(place).what);
+        if (note == nullptr || !note->is_note || !note->text.starts_with(inbox_lags)) continue;
+        t.step(place, Rank::Needed);
+        add_fact(t,
+                 fmt::format("At {}, {} {}.", t.words.when(place), t.words.who(place), note->text));
+        return;
+    }
+}
+
+/// Says what went wrong, and which kind of bug it looks like. The story has the details.
+std::string cause_of(const Telling& t) {
+    // If `harm` is a general sentence, the reader does not know the evidence yet. So it comes
+    // first.
+    const bool evidence_first =
+        t.broke != t.harm && (t.pivot.empty() || t.broke == t.violation.evidence);
+    std::string text = evidence_first ? sentence(capital(t.broke)) : "";
+    if (!t.pivot.empty()) text += (text.empty() ? "" : " ") + sentence(t.pivot);
+    std::string next;
+    if (t.violation.excused_by)
+        next = "The violation is excused: " + sentence(excuse(t));
+    else if (!t.looks_like.empty())
+        next = fmt::format("It looks like {}.", t.looks_like);
+    else
+        next = "Lockstep does not know the cause.";
+    return text + (text.empty() ? "" : " ") + next;
+}
+
+/// If the story is too short, adds relevant records from the causal past, the latest first.
+void fill_up(Telling& t, const Causality& causes) {
+    std::size_t told = 0;
+    for (const auto& [place, step] : t.steps)
+        if (step.rank >= Rank::Linked) ++told;
+    if (told >= least_steps || t.log.size() == 0) return;
+    const std::vector<bool> past = causes.past_of(t.at);
+    const Relevance relevant(t);
+    std::size_t room = least_steps - std::min(told, least_steps);
+    for (Place place = t.at; place-- > 0 && room > 0;) {
+        if (!past[place] || !relevant(place) || t.steps.contains(place)) continue;
+        t.step(place, Rank::Helpful);
+        --room;
+    }
+}
+
+std::string due_text(const Telling& t) {
+    if (!t.ending.empty()) return t.ending;
+    return fmt::format("{}: the time limit has passed, and the promise was not kept",
+                       properties::code_of(t.violation.id));
+}
+
+}  // namespace
+
+Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
+                    const properties::Violation& violation) {
+    if (is_adversary(settings.service)) {
+        Explanation told = tell_moves(outcome, violation.at, violation.evidence);
+        told.property = violation.id;
+        return told;
+    }
+    std::optional<Outcome> of_group;
+    if (violation.group) of_group = seen_by_group(outcome, *violation.group);
+    const Chronicle log(of_group ? *of_group : outcome);
+    const Phrases words(log, settings);
+    Telling t(log, settings, words, violation);
+    Explanation out;
+    out.property = violation.id;
+    out.at = violation.at;
+    out.begins = violation.at;
+    out.harm = violation.evidence;
+    out.cause = violation.evidence;
+    if (log.size() == 0) return out;
+    // All kinds of LIN-1 get the same explanation.
+    if (has_known_kind(violation) || violation.id == PropertyId::Lin1 ||
+        !judged_by_events(violation.id)) {
+        tell_family(t);
+        if (t.by_event) blame_false_grant(t);
+    } else if (!tell_own_kind(t) && !tell_replica_kind(t)) {
+        tell_facts(t);
+    }
+    const std::string_view code = properties::code_of(violation.id);
+    if (code.starts_with("AVAIL-") || code.starts_with("LIVE-")) tell_lagging_inbox(t);
+    show_relied_on(t);
+    tell_excuse(t);
+    const Causality causes(log);
+    fill_up(t, causes);
+    for (auto& [place, step] : t.steps)
+        if (step.text.empty()) step.text = words.text(place);
+    t.step(t.at, Rank::Needed);
+    if (!t.by_event) t.steps[t.at].text = due_text(t);
+    if (t.steps[t.at].text.empty()) t.steps[t.at].text = words.text(t.at);
+    if (t.decisive == nowhere && t.by_event) t.decide(t.at);
+    auto shown = shown_steps(t);
+    merge_twins(t, shown);
+    shown.push_back(t.at);
+    for (const Place place : shown)
+        out.story.push_back(
+            {log.time(place), log.process(place), t.steps[place].text, place == t.decisive, place});
+    // If the violation was found because a time limit had passed, no process caused it.
+    if (!t.by_event) {
+        out.story.back().process = sim::ProcessId();
+        out.story.back().at = violation.at;
+    }
+    out.begins = out.story.front().at;
+    out.harm = t.harm.empty() ? violation.evidence : t.harm;
+    out.cause = cause_of(t);
+    out.looks_like = violation.excused_by ? excuse(t) : t.looks_like;
+    out.fencing = t.fencing;
+    out.processes = t.focus.processes;
+    out.locks.assign(t.focus.locks.begin(), t.focus.locks.end());
+    out.chain = chain_of(t, causes, shown.front());
+    return out;
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,186 @@
+#include "tools/repro/explain/last_steps.hpp"
+
+#include "harness/built_in.hpp"
+#include "support/text/text.hpp"
+#include "tools/repro/explain/tell_moves.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <variant>
+
+namespace lockstep::harness {
+namespace {
+
+/// So many of the last records are shown, whatever they are.
+constexpr std::size_t with_messages = 4;
+constexpr std::size_t most_places = 10;
+
+template <class... Events>
+std::string name_if_one_of(const Chronicle& log, Place place) {
+    std::string name;
+    ((name += log.event<Events>(place) != nullptr ? Events::name : ""), ...);
+    return name;
+}
+
+/// Returns the kind of a record that changes a replica's role, members or snapshot, or that may
+/// have done so. Returns "" for others.
+std::string turning_point(const Chronicle& log, Place place) {
+    const auto& what = log.at(place).what;
+    if (const auto* line = std::get_if<MessageLine>(&what))
+        return line->is_note ? line->text.substr(0, line->text.find(' ')) : "";
+    if (const auto* taken = std::get_if<MessageTaken>(&what)) {
+        const Place sent = log.sending_of(taken->number);
+        const bool from_server =
+            sent != nowhere &&
+            log.outcome().process_kinds.at(taken->from.value - 1) == sim::ProcessKind::Server;
+        return from_server ? std::get<MessageLine>(log.at(sent).what).kind : "";
+    }
+    return name_if_one_of<events::BecameLeader, events::SteppedDown, events::VoteCast,
+                          events::TransferBegan, events::MembersChanged, events::Truncated,
+                          events::Compacted, events::SnapshotInstalled, events::Recovered>(log,
+                                                                                           place);
+}
+
+bool is_replica(const Chronicle& log, sim::ProcessId process, Place end) {
+    for (Place place = end; place-- > 0;)
+        if (log.process(place) == process && log.event<events::Appended>(place) != nullptr)
+            return true;
+    return false;
+}
+
+/// If an operator has not finished, returns its last answer, the last election, and each server's
+/// last members, the latest first. Otherwise returns nothing.
+std::vector<Place> unfinished_change(const Chronicle& log) {
+    std::vector<Place> places;
+    std::set<std::pair<sim::ProcessId, std::string>> kinds;
+    bool operated = false;
+    for (Place place = log.size(); place-- > 0;) {
+        const bool own = log.event<events::MembersChanged>(place) != nullptr;
+        const std::string kind =
+            name_if_one_of<events::ChangeTold, events::BecameLeader, events::SteppedDown,
+                           events::MembersChanged>(log, place);
+        if (!kind.empty() &&
+            kinds.emplace(own ? log.process(place) : sim::ProcessId(), kind).second)
+            places.push_back(place);
+        operated = operated || kind == events::ChangeTold::name;
+    }
+    return operated ? places : std::vector<Place>();
+}
+
+/// Names the server's last change of members, if the server may still have to undo it.
+std::string open_change(const Chronicle& log, const Phrases& words, sim::ProcessId server) {
+    LogIndex changed;
+    LogIndex committed;
+    for (Place place = 0; place < log.size(); ++place) {
+        if (log.process(place) != server) continue;
+        if (const auto* e = log.event<events::MembersChanged>(place)) changed = e->index;
+        if (const auto* e = log.event<events::CommitAdvanced>(place))
+            committed = std::max(committed, e->index);
+        if (const auto* e = log.event<events::SnapshotInstalled>(place))
+            committed = std::max(committed, e->index);
+    }
+    if (changed <= committed) return "";
+    return fmt::format(" Entry {} changes the members, and {} had not committed it.", changed.value,
+                       words.who(server));
+}
+
+/// Says who sent the most messages in the last second of the log. Returns "" if it has none.
+std::string flood_in(const Chronicle& log, const Phrases& words) {
+    std::map<std::tuple<sim::ProcessId, sim::ProcessId, std::string_view>, std::uint64_t> counts;
+    std::uint64_t all = 0;
+    for (Place place = log.size(); place-- > 0;) {
+        if (log.time(nowhere) - log.time(place) >= seconds(1)) break;
+        const auto* line = std::get_if<MessageLine>(&log.at(place).what);
+        if (line == nullptr || line->is_note) continue;
+        ++counts[{log.process(place), line->to, line->kind}];
+        ++all;
+    }
+    const auto most = std::ranges::max_element(counts, {}, [](const auto& c) { return c.second; });
+    if (most == counts.end()) return "";
+    const auto& [from, to, kind] = most->first;
+    return fmt::format(
+        "{} messages were sent in the last second; {} of them were {} from {} to {}.", grouped(all),
+        grouped(most->second), kind, words.who(from), words.who(to));
+}
+
+}  // namespace
+
+std::vector<Place> last_places(const Chronicle& log, sim::ProcessId process, Place end) {
+    // A busy replica appends and applies all the time. What set up its crash lies further back.
+    const bool replica = process && is_replica(log, process, end);
+    std::vector<Place> places;
+    std::set<std::string> kinds{""};
+    std::size_t earlier_messages = 0;
+    for (Place place = end; place-- > 0 && places.size() < most_places;) {
+        const LoggedEvent& logged = log.at(place);
+        if (process && logged.process != process) continue;
+        // Of several appends in a row, the last one is enough.
+        if (log.event<events::Appended>(place) != nullptr && !places.empty() &&
+            log.event<events::Appended>(places.back()) != nullptr)
+            continue;
+        const bool taken = std::holds_alternative<MessageTaken>(logged.what);
+        const bool message = taken || std::holds_alternative<MessageLine>(logged.what);
+        const bool is_new = replica && kinds.insert(turning_point(log, place)).second;
+        if (places.size() < (replica ? with_messages / 2 : with_messages) ||
+            (replica ? is_new && (!taken || ++earlier_messages <= 2) : !message))
+            places.push_back(place);
+    }
+    return places;
+}
+
+std::string last_input(const Chronicle& log, const Phrases& words, sim::ProcessId process,
+                       sim::SimTime at, Place end) {
+    for (Place place = end; place-- > 0;) {
+        if (log.time(place) != at) break;
+        if (log.process(place) != process) continue;
+        const auto* line = std::get_if<MessageLine>(&log.at(place).what);
+        if (std::holds_alternative<MessageTaken>(log.at(place).what) ||
+            (line != nullptr && line->is_note) || log.event<events::LogDurable>(place) != nullptr)
+            return fmt::format("It happens just after {} {}.", words.who(process),
+                               words.text(place));
+    }
+    return "";
+}
+
+Explanation last_steps(const Outcome& outcome, const scenario::Resolved& settings) {
+    Explanation out;
+    if (outcome.log.empty()) return out;
+    if (is_adversary(settings.service))
+        return tell_moves(outcome, sim::SimTime{} + outcome.simulated,
+                          "The run crashed after these steps:");
+    const Chronicle log(outcome);
+    const Phrases words(log, settings);
+    out.at = sim::SimTime{} + outcome.simulated;
+    // A timer leaves no record. So an earlier record does not tell which process failed.
+    const LoggedEvent& last = outcome.log.back();
+    const sim::ProcessId active = last.at == out.at ? last.process : sim::ProcessId();
+    out.harm = fmt::format("The run ended at {}. These were the last steps{}:", words.when(out.at),
+                           active ? " of " + words.who(active) : "");
+    if (outcome.end == End::Stuck) out.chain = unfinished_change(log);
+    const bool operated = !out.chain.empty();
+    if (operated)
+        out.harm = "The run did not finish. These were the last changes of members and leaders:";
+    else
+        out.chain = last_places(log, active, log.size());
+    std::ranges::reverse(out.chain);
+    for (const Place place : out.chain)
+        out.story.push_back({log.time(place), log.process(place), words.text(place), false, place});
+    out.begins = out.story.front().at;
+    if (active && !operated) {
+        out.processes = {active};
+        out.cause = last_input(log, words, active, out.at, log.size());
+        // With shards, the indexes of one server belong to several logs.
+        if (!out.cause.empty() && settings.shards == 1)
+            out.cause += open_change(log, words, active);
+    }
+    if (outcome.end_detail.starts_with("too many messages")) out.cause = flood_in(log, words);
+    return out;
+}
+
+}  // namespace lockstep::harness

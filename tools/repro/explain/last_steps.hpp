@@ -1,0 +1,24 @@
+#pragma once
+
+#include "tools/repro/explain/explanation.hpp"
+#include "tools/repro/explain/phrases.hpp"
+
+#include <string>
+#include <vector>
+
+namespace lockstep::harness {
+
+/// Tells what happened last in a run that crashed or got stuck. The result has no property.
+/// Its story is empty if the outcome has no log.
+Explanation last_steps(const Outcome& outcome, const scenario::Resolved& settings);
+
+/// Returns the places before `end` that tell best what the process did last, the latest first.
+/// Without a process, returns those of all processes.
+std::vector<Place> last_places(const Chronicle& log, sim::ProcessId process, Place end);
+
+/// Returns a sentence about what the process received or finished at this time, before `end`.
+/// Returns "" if the log does not tell.
+std::string last_input(const Chronicle& log, const Phrases& words, sim::ProcessId process,
+                       sim::SimTime at, Place end);
+
+}  // namespace lockstep::harness

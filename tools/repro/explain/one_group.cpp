@@ -1,0 +1,15 @@
+#include "tools/repro/explain/one_group.hpp"
+
+#include "scenarios/world/recorder.hpp"
+
+namespace lockstep::harness {
+
+Outcome seen_by_group(const Outcome& outcome, std::uint32_t group) {
+    Outcome seen = outcome;
+    for (LoggedEvent& logged : seen.log)
+        if (logged.group != group && logged.group != world::no_group)
+            logged = {logged.at, {}, sim::WorldEvent(sim::MessagesCounted{})};
+    return seen;
+}
+
+}  // namespace lockstep::harness

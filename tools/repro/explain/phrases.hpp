@@ -1,0 +1,54 @@
+#pragma once
+
+#include "harness/verdict/describe.hpp"
+#include "scenarios/resolve.hpp"
+#include "tools/repro/explain/chronicle.hpp"
+
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace lockstep::harness {
+
+/// The wording of explanations. Describes an event as a predicate; its subject is the process.
+class Phrases {
+public:
+    Phrases(const Chronicle& log, const scenario::Resolved& settings)
+        : log_(log), names_(log.outcome(), settings.plan) {}
+
+    /// Returns text such as "is elected leader, term 7". If the kind of event has no phrase,
+    /// returns its name and fields.
+    std::string text(Place place) const;
+    std::string who(sim::ProcessId process) const { return names_.process(process); }
+    std::string who(Place place) const { return who(log_.process(place)); }
+    std::string lock(LockId id) const { return names_.lock(id); }
+    /// Returns the client of a session, or "session 5" if no event names the client.
+    std::string client(SessionId session) const;
+    std::string holder(FencingToken token, Place by) const;
+    std::string when(Place place) const;  ///< "12.300", or "the end" for `nowhere`
+    std::string when(sim::SimTime at) const { return seconds_text(at.ns); }
+    /// Returns the time from one place to the other, such as "1.204 s".
+    std::string between(Place from, Place to) const;
+    /// Returns "for 8.000 s, until 13.900", or "until the end of the run" if `to` is `nowhere`.
+    std::string lasting(Place from, Place to) const;
+    std::string fault(std::uint32_t position) const { return names_.fault(position); }
+    const Names& names() const { return names_; }
+
+    /// Returns seconds with three decimals. Spans under a millisecond get a smaller unit.
+    static std::string span(Duration d);
+    /// "a, b and c"
+    static std::string listed(const std::vector<std::string>& words);
+
+private:
+    const Chronicle& log_;
+    Names names_;
+};
+
+/// Returns the processes whose names occur in the text as whole words.
+std::vector<sim::ProcessId> processes_in(const Outcome& outcome, std::string_view text);
+std::vector<LockId> locks_in(const Outcome& outcome, std::string_view text);
+/// Returns the sessions that a text mentions, such as "session 4".
+std::set<SessionId> sessions_in(std::string_view text);
+
+}  // namespace lockstep::harness

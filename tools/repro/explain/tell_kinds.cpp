@@ -1,0 +1,244 @@
+// Explains kinds of violations that do not fit the function of their property's family.
+#include "tools/repro/explain/traces.hpp"
+
+#include <fmt/core.h>
+
+#include <string_view>
+
+namespace lockstep::harness {
+namespace {
+
+/// Adds the process's last `count` events of type E before the violation to the story.
+template <class E>
+void show_recent(Telling& t, sim::ProcessId process, int count = 1) {
+    for (Place place = t.at; count > 0 && place != nowhere; --count) {
+        place = last_of<E>(t, process, place);
+        t.step(place, Rank::Needed);
+    }
+}
+
+/// Adds the session's last event of type E to the story, and returns its place.
+template <class E>
+Place show_for_session(Telling& t, SessionId session) {
+    const Place place = t.last<E>(t.at, [&](const E& e, Place) { return e.session == session; });
+    t.step(place, Rank::Needed);
+    return place;
+}
+
+void tell_worthless_answer(Telling& t) {
+    const auto* ended = t.log.event<events::SessionEnded>(t.at);
+    if (ended == nullptr) return;
+    const Place proposed = show_for_session<events::ExpiryProposed>(t, ended->session);
+    const Place answered = show_for_session<events::RenewalAnswered>(t, ended->session);
+    if (proposed == nowhere || answered == nowhere) return;
+    const auto* answer = t.log.event<events::RenewalAnswered>(answered);
+    const auto asks = [&](const auto& e, Place place) {
+        return e.sending == answer->sending && t.log.process(place) == answer->client;
+    };
+    const Place renewal = t.last<events::RenewalSent>(answered, [&](const auto& e, Place place) {
+        return e.session == ended->session && asks(e, place);
+    });
+    const Place sent = renewal != nowhere ? renewal : t.last<events::OpenSent>(answered, asks);
+    t.step(sent, Rank::Needed);
+    add_fact(t, fmt::format("{} promised a full lease at {}, {} {} proposed the expiry.",
+                            t.words.who(answered), t.words.when(answered),
+                            proposed < answered ? "after" : "before", t.words.who(proposed)));
+    if (proposed < answered)
+        t.looks_like = "a renewal that was answered after the expiry had been proposed";
+    else if (sent != renewal)
+        t.looks_like = "a repeated request for a session that does not renew the lease";
+    if (!t.looks_like.empty()) t.decide(answered);
+}
+
+void tell_inherited_lease(Telling& t) {
+    const auto* lease = t.log.event<events::LeaseInherited>(t.at);
+    if (lease == nullptr) return;
+    const Place answered = show_for_session<events::RenewalAnswered>(t, lease->session);
+    const Place checkpoint =
+        t.last<events::LeasesCheckpointed>(t.at, [](const auto&, Place) { return true; });
+    if (answered == nowhere || checkpoint == nowhere) return;
+    add_fact(t, fmt::format("{} took a remaining time of {} from a checkpoint. The last checkpoint "
+                            "was applied at {}, {} {} answered the last renewal at {}.",
+                            t.words.who(t.at), Phrases::span(lease->remaining),
+                            t.words.when(checkpoint), checkpoint < answered ? "before" : "after",
+                            t.words.who(answered), t.words.when(answered)));
+}
+
+void tell_refused_renewal(Telling& t) {
+    const auto* refusal = t.log.event<events::LimitMet>(t.at);
+    if (refusal == nullptr) return;
+    show_for_session<events::RenewalAnswered>(t, refusal->session);
+    show_for_session<events::RenewalSent>(t, refusal->session);
+    t.looks_like = "a limit on open requests that leaves no room for renewals";
+}
+
+/// The violating event is the last of the late answers.
+void tell_late_answer(Telling& t) {
+    Place asked = nowhere;
+    if (const auto* moved = t.log.event<events::DeadlineMoved>(t.at)) {
+        asked = show_for_session<events::RenewalSent>(t, moved->session);
+        const Place received = show_for_session<events::RenewalReceived>(t, moved->session);
+        const Place answered = show_for_session<events::RenewalAnswered>(t, moved->session);
+        if (asked < received && received < answered && answered != nowhere)
+            return add_fact(
+                t, fmt::format("The last of them took {}, and spent {} of that at {}.",
+                               t.words.between(asked, t.at), t.words.between(received, answered),
+                               t.words.who(answered)));
+    } else if (const auto* returned = t.log.event<events::ReleaseReturned>(t.at)) {
+        asked = show_for_session<events::ReleaseCalled>(t, returned->session);
+        show_for_session<events::Released>(t, returned->session);
+    }
+    if (asked != nowhere)
+        add_fact(t, fmt::format("The last of them was last sent at {}.", t.words.when(asked)));
+}
+
+void tell_false_limit(Telling& t) {
+    const auto* refused = t.log.event<events::AcquireReturned>(t.at);
+    if (refused == nullptr) return;
+    std::map<RequestSeq, Place> open;
+    for (Place place = 0; place <= t.at; ++place) {
+        const auto* called = t.log.event<events::AcquireCalled>(place);
+        if (called != nullptr && called->session == refused->session) open[called->seq] = place;
+        const auto* done = t.log.event<events::AcquireReturned>(place);
+        if (done != nullptr && done->session == refused->session) open.erase(done->seq);
+    }
+    add_fact(t, "The client refused the request itself, without asking a server.");
+    if (open.empty()) return;
+    const auto [seq, place] = *open.begin();
+    t.step(place, Rank::Needed, t.words.text(place) + ", and still waits at the end");
+    add_fact(t, fmt::format("The refused request has number {}. Request {} has waited since {}.",
+                            refused->seq.value, seq.value, t.words.when(place)));
+}
+
+void tell_snapshots_to_dead(Telling& t) {
+    const auto* sent = t.log.event<events::SnapshotSent>(t.at);
+    if (sent == nullptr) return;
+    t.step(t.log.still_since(sent->peer, t.at), Rank::Needed);
+    show_recent<events::SnapshotSent>(t, t.log.process(t.at), 3);
+    t.looks_like = "a leader that sends snapshots to a server that does not answer";
+}
+
+void tell_needless_snapshot(Telling& t) {
+    const auto* sent = t.log.event<events::SnapshotSent>(t.at);
+    if (sent == nullptr) return;
+    const Place stored = last_of<events::LogDurable>(t, sent->peer, t.at);
+    const Place compacted = last_of<events::Compacted>(t, t.log.process(t.at), t.at);
+    t.step(stored, Rank::Needed);
+    t.step(compacted, Rank::Needed);
+    show_last_message(t, sent->peer, t.log.process(t.at));
+    if (compacted == nowhere) return;
+    add_fact(t, fmt::format("{} had compacted its log at {}. It should keep up to {} entries for "
+                            "followers that are behind.",
+                            t.words.who(t.at), t.words.when(compacted), t.settings.tail_entries));
+}
+
+void tell_queued_rewrites(Telling& t) {
+    show_recent<events::Compacted>(t, t.log.process(t.at), 2);
+    show_recent<events::WouldRecover>(t, t.log.process(t.at), 3);
+}
+
+void tell_discarded_log(Telling& t) {
+    const sim::ProcessId server = t.log.process(t.at);
+    show_recent<events::VoteCast>(t, server);
+    show_recent<events::LogDurable>(t, server);
+    t.troubles({server}, 0, t.at, Rank::Linked);
+    t.looks_like = "a recovery that takes an unreadable log file for an incomplete write";
+}
+
+void tell_stale_members(Telling& t) {
+    const sim::ProcessId server = t.log.process(t.at);
+    const Place counted = last_of<events::MembersChanged>(t, server, t.at);
+    const Place installed = last_of<events::SnapshotInstalled>(t, server, t.at);
+    const Place truncated = last_of<events::Truncated>(t, server, t.at);
+    t.step(counted, Rank::Needed);
+    for (const auto& [place, what] :
+         {std::pair{truncated, "a truncation"}, {installed, "a snapshot"}}) {
+        if (place == nowhere || (counted != nowhere && place < counted)) continue;
+        t.step(place, Rank::Needed);
+        t.looks_like = fmt::format("members that outlive {} of their log", what);
+        t.decide(place);
+    }
+}
+
+void tell_hasty_change(Telling& t) {
+    const sim::ProcessId leader = t.log.process(t.at);
+    show_recent<events::BecameLeader>(t, leader);
+    show_recent<events::MembersChanged>(t, leader);
+    show_recent<events::CommitAdvanced>(t, leader);
+    t.looks_like = "a change of members while an earlier one may still be undecided";
+    t.decide(t.at);
+}
+
+void tell_jump_of_voters(Telling& t) {
+    show_recent<events::MembersChanged>(t, t.log.process(t.at));
+    t.looks_like = "a change of several voters in one step";
+}
+
+/// show_relied_on() adds the history of the request only while no cause is named.
+void tell_repeated_effect(Telling& t) {
+    show_relied_on(t);
+    t.looks_like = "a repeated request that the service takes for a new one";
+    t.decide(t.at);
+}
+
+/// Shows the last request of the worker that the evidence names, and what became of it.
+void tell_stalled_work(Telling& t) {
+    const std::vector<sim::ProcessId> named = processes_in(t.log.outcome(), t.violation.evidence);
+    if (named.empty()) return;
+    const sim::ProcessId worker = named.front();
+    const Place asked = last_of<events::AcquireCalled>(t, worker, t.at);
+    if (asked == nowhere) return;
+    t.step(asked, Rank::Needed);
+    t.step(last_of<events::WriteSent>(t, worker, t.at), Rank::Linked);
+    t.troubles({worker}, asked, t.at, Rank::Linked);
+    t.elections(asked, t.at, Rank::Linked);
+    show_recent<events::AcquireReturned>(t, worker, 2);
+    const auto* request = t.log.event<events::AcquireCalled>(asked);
+    const auto is_answer = [&](const auto& e, Place place) {
+        return place > asked && e.session == request->session && e.seq == request->seq;
+    };
+    if (t.last<events::AcquireReturned>(t.at, is_answer) != nowhere) return;
+    if (t.last<events::Queued>(t.at, is_answer) == nowhere &&
+        t.last<events::Granted>(t.at, is_answer) == nowhere)
+        add_fact(t, fmt::format("The service neither queued nor granted its request of {}.",
+                                t.words.when(asked)));
+}
+
+struct OwnKind {
+    properties::PropertyId id;
+    std::string_view kind;
+    void (*tell)(Telling&);
+};
+
+}  // namespace
+
+bool tell_own_kind(Telling& t) {
+    using Id = properties::PropertyId;
+    static constexpr OwnKind kinds[] = {
+        {Id::Lock3, "answer-did-not-renew", tell_worthless_answer},
+        {Id::Lock3, "new-leader-cuts-lease", tell_inherited_lease},
+        {Id::Lock6, "request-applied-twice", tell_repeated_effect},
+        {Id::Lock6, "answers-disagree", tell_repeated_effect},
+        {Id::Avail1, "renewal-refused", tell_refused_renewal},
+        {Id::Avail1, "usually-late", tell_late_answer},
+        {Id::Live4, "work-stalls", tell_stalled_work},
+        {Id::Grant2, "false-limit", tell_false_limit},
+        {Id::Cost1, "snapshots-to-dead-server", tell_snapshots_to_dead},
+        {Id::Cost1, "snapshot-to-healthy-server", tell_needless_snapshot},
+        {Id::Cost2, "rewrites-queue-up", tell_queued_rewrites},
+        {Id::Raft7, "damaged-log-discarded", tell_discarded_log},
+        {Id::Raft9, "members-not-in-log", tell_stale_members},
+        {Id::Raft9, "change-before-own-commit", tell_hasty_change},
+        {Id::Raft9, "two-changes-at-once", tell_hasty_change},
+        {Id::Raft9, "voters-jump", tell_jump_of_voters},
+    };
+    for (const OwnKind& own : kinds) {
+        if (own.id != t.violation.id || own.kind != t.violation.kind) continue;
+        tell_facts(t);
+        own.tell(t);
+        return true;
+    }
+    return false;
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,49 @@
+// Explains what an audit or the tested service has objected to. No event shows such a violation,
+// but the objection has left a note in the log.
+#include "tools/repro/explain/telling.hpp"
+
+#include <fmt/core.h>
+
+#include <cstddef>
+#include <string>
+#include <variant>
+
+namespace lockstep::harness {
+namespace {
+
+Place note_of_objection(const Telling& t) {
+    for (Place place = 0; place < t.log.size(); ++place) {
+        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+        if (line != nullptr && line->is_note && t.log.time(place) == t.violation.at &&
+            line->text.find(t.violation.kind) != std::string::npos &&
+            t.violation.evidence.ends_with(line->text))
+            return place;
+    }
+    return nowhere;
+}
+
+}  // namespace
+
+void tell_objection(Telling& t) {
+    const Place note = note_of_objection(t);
+    if (note != nowhere) {
+        t.at = note;
+        t.by_event = true;
+    }
+    tell_facts(t);
+    if (note == nowhere) return;
+    const sim::ProcessId process = t.log.process(note);
+    t.looks_like =
+        fmt::format("a bug in the code that {} runs", process ? t.name(process) : "the service");
+    // The step that went wrong is the last one of this process, so show its input and its events.
+    constexpr std::size_t most_steps_before = 5;
+    std::size_t shown = 0;
+    for (Place place = note; place-- > 0 && shown < most_steps_before;) {
+        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+        if (t.log.process(place) != process || (line != nullptr && !line->is_note)) continue;
+        t.step(place, Rank::Linked);
+        ++shown;
+    }
+}
+
+}  // namespace lockstep::harness

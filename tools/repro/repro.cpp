@@ -1,0 +1,360 @@
+#include "tools/repro/repro.hpp"
+
+#include "harness/catalogue.hpp"
+#include "harness/explore/crash_log.hpp"
+#include "harness/explore/explore_store.hpp"
+#include "harness/explore/isolated.hpp"
+#include "harness/judge.hpp"
+#include "harness/services.hpp"
+#include "scenarios/repro_layout.hpp"
+#include "scenarios/resolve.hpp"
+#include "scenarios/scenario_fields.hpp"
+#include "scenarios/scenario_toml.hpp"
+#include "support/input/document.hpp"
+#include "support/text/text.hpp"
+#include "tools/repro/cause_finder.hpp"
+#include "tools/repro/checksum.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <sstream>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+// The build defines the version.
+#ifndef LOCKSTEP_VERSION
+#define LOCKSTEP_VERSION "0"
+#endif
+
+namespace lockstep::harness {
+namespace {
+
+using scenario::Scenario;
+
+std::uint64_t of_hex(std::string_view text) {
+    std::uint64_t n = 0;
+    std::from_chars(text.data(), text.data() + text.size(), n, 16);
+    return n;
+}
+
+/// Parses a version such as "0.10.2". Stops at the first part that is not a number.
+std::array<std::uint64_t, 3> numbers_of(std::string_view version) {
+    std::array<std::uint64_t, 3> numbers{};
+    for (std::uint64_t& number : numbers) {
+        const char* end = version.data() + version.size();
+        const auto [rest, failed] = std::from_chars(version.data(), end, number);
+        if (failed != std::errc() || rest == end || *rest != '.') break;
+        version.remove_prefix(static_cast<std::size_t>(rest - version.data()) + 1);
+    }
+    return numbers;
+}
+
+std::optional<Error> refuse_newer(const std::string& version, const std::string& path, int line) {
+    if (numbers_of(version) <= numbers_of(own_version())) return std::nullopt;
+    return Error{fmt::format("repro.version: version {} wrote this file, but this program has the "
+                             "older version {}; replay the file with the newer program",
+                             version, own_version()),
+                 path, line};
+}
+
+/// Returns an error if a newer version wrote the file. This version may be unable to read such a
+/// file as a scenario, so this function reads only `repro.version`.
+std::optional<Error> newer_that_cannot_be_read(const std::string& path) {
+    const auto settings = scenario::load_settings(path);
+    if (!settings) return std::nullopt;
+    for (const auto& setting : settings.value())
+        if (setting.field.key == "repro.version")
+            return refuse_newer(setting.field.value, path, setting.line);
+    return std::nullopt;
+}
+
+/// Returns the first setting that the seed decides before the run begins. Returns std::nullopt if
+/// all values are written out.
+std::optional<std::string> drawn_value(const Scenario& s) {
+    if (s.swarm) return "[swarm]";
+    if (!s.draws.empty()) return s.draws.front().key;
+    if (s.raft.snapshot_every.min != s.raft.snapshot_every.max) return "raft.snapshot_every";
+    if (s.lease.ttl.min != s.lease.ttl.max) return "lease.ttl";
+    if (s.raft.election_min.min != s.raft.election_min.max) return "raft.election_timeout_min";
+    if (s.raft.election_max.min != s.raft.election_max.max) return "raft.election_timeout_max";
+    if (s.network.server_links == scenario::LinkChoice::Drawn) return "network.server_links";
+    if (s.network.client_links == scenario::LinkChoice::Drawn) return "network.client_links";
+    if (s.run.wire_codec == scenario::Switch::Drawn) return "run.wire_codec";
+    const auto drawn = [](const sim::Aim& aim) {
+        return aim.by == sim::Aim::By::Role && aim.name.starts_with("any-");
+    };
+    for (std::size_t i = 0; i < s.faults.size(); ++i) {
+        const auto& trigger = s.faults[i].trigger;
+        if (drawn(s.faults[i].aim)) return fmt::format("fault[{}].aim", i + 1);
+        if (trigger && trigger->where && drawn(*trigger->where))
+            return fmt::format("fault[{}].when.at", i + 1);
+    }
+    return std::nullopt;
+}
+
+std::string path_to(const std::string& name) {
+    return name.ends_with(".toml") || name.find('/') != name.npos ? name : "./" + name;
+}
+
+/// Returns the labels of the planned faults that never started. The outcome must have a log.
+std::vector<std::string> never_started(const Outcome& outcome, const sim::FaultPlan& plan) {
+    std::vector<bool> started(plan.size());
+    for (const LoggedEvent& logged : outcome.log)
+        if (const auto* event = std::get_if<sim::WorldEvent>(&logged.what))
+            if (const auto* fault = std::get_if<sim::FaultStarted>(event))
+                started.at(fault->fault) = true;
+    std::vector<std::string> labels;
+    for (std::size_t i = 0; i < plan.size(); ++i)
+        if (!started[i]) labels.push_back(plan[i].label());
+    return labels;
+}
+
+bool was_edited(const Repro& repro) {
+    return repro_content(repro.scenario) != repro.content ||
+           repro.digest_seed.value_or(repro.seed) != repro.seed;
+}
+
+/// Returns the text in the layout of the version that wrote the repro.
+std::string in_layout_of(const std::string& version, const Scenario& scenario) {
+    return numbers_of(version) < numbers_of("0.3.0") ? scenario::to_toml(scenario)
+                                                     : scenario::to_repro_toml(scenario);
+}
+
+/// A story quotes the tested code, which may print anything. A TOML comment must be plain text.
+std::string plain_story(const std::string& story) {
+    std::string plain;
+    std::istringstream lines(story);
+    for (std::string line; std::getline(lines, line);) plain += printable(line) + "\n";
+    return plain;
+}
+
+/// True if the file has the values and the seed for which its checksum was computed.
+bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checksum) {
+    const auto file = data::read_document(path);
+    if (!file) return false;
+    if (repro_checksum(file.value(), repro.seed, repro.version) == checksum) return true;
+    // The file may only have been formatted in another way. Read it without former defaults.
+    const auto written = scenario::parse_scenario(file.value(), path, {default_service(), nullptr});
+    return written && repro_checksum(in_layout_of(repro.version, written.value()), repro.seed,
+                                     repro.version) == checksum;
+}
+
+/// A shrunk run without a quiet period ends right after its failure. A setting that only delays the
+/// failure would then look like a repair.
+void let_run_on(Scenario& scenario) {
+    if (scenario.run.budget != scenario::Budget::Unlimited) return;
+    const Duration more = std::max(seconds(30), scenario.lease.ttl.max * 3);
+    scenario.run.faults_for = std::min(scenario.run.faults_for + more, scenario::limits::longest);
+}
+
+bool all_started(const Outcome& outcome) {
+    return std::all_of(outcome.faults.begin(), outcome.faults.end(),
+                       [](const FaultCount& count) { return count.started == count.planned; });
+}
+
+}  // namespace
+
+std::string own_version() {
+    return LOCKSTEP_VERSION;
+}
+
+std::uint64_t repro_content(const Scenario& scenario) {
+    Scenario values = scenario;
+    values.name.clear();
+    values.story.clear();
+    values.repro.reset();
+    return content_hash(values);
+}
+
+Repro make_repro(const Scenario& pinned, const Outcome& outcome, const Fingerprint& why) {
+    Repro repro;
+    repro.scenario = pinned;
+    repro.seed = outcome.seed;
+    repro.digest_seed = outcome.seed;
+    repro.plan_epoch = scenario::plan_epoch;
+    repro.fingerprint = why;
+    repro.digest = outcome.digest;
+    repro.content = repro_content(pinned);
+    repro.build = build_id();
+    repro.version = own_version();
+    return repro;
+}
+
+std::string to_toml(const Repro& repro) {
+    Scenario scenario = repro.scenario;
+    scenario.story = plain_story(scenario.story);
+    const std::uint64_t checksum =
+        was_edited(repro)
+            ? repro.content
+            : repro_checksum(in_layout_of(repro.version, scenario), repro.seed, repro.version);
+    scenario.repro = scenario::ReproNote{repro.seed,
+                                         repro.plan_epoch,
+                                         to_string(repro.fingerprint),
+                                         fmt::format("{:016x}", repro.digest),
+                                         fmt::format("{:016x}", checksum),
+                                         repro.build,
+                                         repro.version};
+    return in_layout_of(repro.version, scenario);
+}
+
+Result<Repro> load_repro(const std::string& name) {
+    const std::string path = path_to(name);
+    auto loaded = load_scenario(path, {});
+    if (!loaded) {
+        if (auto newer = newer_that_cannot_be_read(path)) return *std::move(newer);
+        return loaded.error();
+    }
+    Repro repro;
+    repro.scenario = std::move(loaded).value();
+    if (!repro.scenario.repro)
+        return Error{
+            "found no table [repro]; expected a complete repro. To write one from a scenario and a "
+            "seed, type `lockstep shrink SCENARIO --seed N`",
+            path};
+    const scenario::ReproNote& note = *repro.scenario.repro;
+    if (auto newer = refuse_newer(note.version, path, 0)) return *std::move(newer);
+    const auto fingerprint = parse_fingerprint(note.fingerprint);
+    if (!fingerprint)
+        return Error{
+            fmt::format("repro.fingerprint: found \"{}\"; expected PROPERTY/KIND, as `lockstep "
+                        "shrink` writes it. `lockstep list properties` shows the properties of "
+                        "this program",
+                        note.fingerprint),
+            path};
+    repro.seed = note.seed;
+    repro.plan_epoch = static_cast<std::uint32_t>(note.plan_epoch);
+    repro.fingerprint = *fingerprint;
+    repro.digest = of_hex(note.digest);
+    repro.build = note.build;
+    repro.version = note.version;
+    repro.digest_seed = repro.seed;
+    repro.content =
+        is_intact(repro, path, of_hex(note.content)) ? repro_content(repro.scenario) : 0;
+    return repro;
+}
+
+Result<Repro> load_repro(const std::string& path, const std::vector<std::string>& sets) {
+    auto repro = load_repro(path);
+    if (!repro || sets.empty()) return repro;
+    for (const std::string& set : sets)
+        if (set.starts_with("repro.") && !set.starts_with("repro.seed="))
+            return Error{fmt::format("--set {}: [repro] only records the failure; expected a "
+                                     "setting of the scenario, or repro.seed",
+                                     set),
+                         {}};
+    auto changed = load_scenario(path_to(path), sets);
+    if (!changed) return changed.error();
+    Repro& tried = repro.value();
+    tried.needs_grant = !run_isolated(tried.scenario, tried.seed).exercise.no_grant;
+    const bool same_end = changed.value().run.faults_for == tried.scenario.run.faults_for;
+    if (same_end && changed.value() != tried.scenario) let_run_on(changed.value());
+    tried.scenario = std::move(changed).value();
+    tried.seed = tried.scenario.repro->seed;
+    return repro;
+}
+
+std::string replay_doubt(const Repro& repro, const std::function<bool()>& stop) {
+    const auto check_program = [](const Scenario& scenario) {
+        const auto objection = check_service(scenario);
+        return objection ? objection : check_names(scenario);
+    };
+    const auto read =
+        scenario::parse_scenario(to_toml(repro), "", {default_service(), check_program});
+    if (!read) return "the repro cannot be read: " + read.error().message;
+    if (!parse_fingerprint(read.value().repro->fingerprint))
+        return "the repro's fingerprint cannot be read";
+    const auto wanted = [&](const Outcome& outcome) {
+        return failed_at(outcome, repro.fingerprint, true) ||
+               violated_at(outcome, repro.fingerprint, true);
+    };
+    const auto job = [&] { return harness::run(read.value(), read.value().repro->seed); };
+    // Only the child has the names that a fingerprint may need.
+    IsolatedJobs child([&](std::size_t) {
+        Outcome outcome = job();
+        outcome.measured = {wanted(outcome) ? 1 : 0};
+        return outcome;
+    });
+    Outcome outcome = child.run(0, stop);
+    if (repro.fingerprint.property) add_last_results(outcome, job, stop);
+    if (outcome.end == End::OutOfTime || (stop && stop())) return "";
+    if (outcome.measured.empty() ? !wanted(outcome) : outcome.measured.front() == 0)
+        return "the repro does not fail in this way when it is replayed";
+    if (!is_fatal(outcome.end_detail) && outcome.digest != repro.digest)
+        return "the repro gives another run when it is replayed";
+    return "";
+}
+
+bool of_another_release(const Repro& repro) {
+    return repro.version != own_version() || repro.plan_epoch != scenario::plan_epoch;
+}
+
+std::optional<std::string> drawn_in_another_epoch(const Repro& repro) {
+    return repro.plan_epoch == scenario::plan_epoch ? std::nullopt : drawn_value(repro.scenario);
+}
+
+bool is_intended(const Repro& repro) {
+    if (!repro.fingerprint.property) return false;
+    const auto expected = harness::resolve(repro.scenario, repro.seed).expected_violations;
+    return std::find(expected.begin(), expected.end(),
+                     properties::code_of(*repro.fingerprint.property)) != expected.end();
+}
+
+std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& outcome) {
+    std::vector<Fingerprint> all = fingerprints(outcome);
+    if (outcome.end != End::Crashed && outcome.end != End::Stuck) return all;
+    const auto intended = harness::resolve(repro.scenario, repro.seed).expected_violations;
+    std::erase_if(all, [&](const Fingerprint& why) {
+        return why.property && std::ranges::count(intended, properties::code_of(*why.property)) > 0;
+    });
+    return all;
+}
+
+Replay replay(const Repro& repro, const RunOptions& options) {
+    Replay replay;
+    replay.outcome = harness::run(repro.scenario, repro.seed, options);
+    replay.same_build = !repro.build.empty() && repro.build == build_id();
+    replay.same_digest = replay.outcome.digest == repro.digest;
+    replay.edited = was_edited(repro);
+    const bool as_it_was = !replay.edited && options.reseeds.empty() && !options.until;
+    replay.untrustworthy = replay.same_build && as_it_was && !replay.same_digest &&
+                           replay.outcome.end != End::OutOfTime;
+    const auto resolved = harness::resolve(repro.scenario, repro.seed);
+    const auto& intended = resolved.expected_violations;
+    std::vector<Fingerprint> all = failures_in_replay(repro, replay.outcome);
+    if (repro.fingerprint.cause) add_causes(all, repro.scenario, repro.seed, options);
+    if (options.stop && options.stop()) replay.outcome.end = End::OutOfTime;
+    // The very same run has the same failure, even if another release named another cause.
+    Fingerprint wanted = repro.fingerprint;
+    if (replay.same_digest && of_another_release(repro)) wanted.cause.reset();
+    for (const Fingerprint& found : all) {
+        if (covers(wanted, found)) {
+            replay.found = all;
+            replay.result = Replay::Result::FailsAgain;
+            return replay;
+        }
+        const bool as_intended = found.property && found.property != repro.fingerprint.property &&
+                                 std::find(intended.begin(), intended.end(),
+                                           properties::code_of(*found.property)) != intended.end();
+        if (!as_intended) replay.found.push_back(found);
+    }
+    if (!replay.found.empty()) {
+        replay.result = Replay::Result::FailsOtherwise;
+        return replay;
+    }
+    const bool idle = repro.needs_grant && replay.outcome.exercise.no_grant;
+    if (all_started(replay.outcome) && !idle) return replay;
+    replay.result = Replay::Result::NoLongerExercises;
+    RunOptions logged = options;
+    logged.keep_log = true;
+    replay.missed =
+        never_started(replay.outcome.log.empty() ? harness::run(repro.scenario, repro.seed, logged)
+                                                 : replay.outcome,
+                      resolved.plan);
+    return replay;
+}
+
+}  // namespace lockstep::harness

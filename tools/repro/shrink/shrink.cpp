@@ -1,0 +1,318 @@
+#include "tools/repro/shrink/shrink.hpp"
+
+#include "harness/built_in.hpp"
+#include "harness/explore/crash_log.hpp"
+#include "harness/explore/isolated.hpp"
+#include "harness/services.hpp"
+#include "tools/repro/cause_finder.hpp"
+#include "tools/repro/shrink/search.hpp"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace lockstep::harness {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+using properties::Verdict;
+
+/// How much later a candidate may fail than the scenario that it was made from.
+constexpr Duration patience = seconds(2);
+/// How many other seeds to try with a candidate.
+constexpr std::uint64_t other_seeds = 60;
+/// A candidate may take `most_longer` times the steps of the first run, plus `free_steps`. A
+/// candidate that takes more is refused.
+constexpr std::uint64_t most_longer = 4;
+constexpr std::uint64_t free_steps = 1'000'000;
+
+/// A candidate hangs if it needs `most_slower` times the wall time of the first run, plus
+/// `free_time`.
+constexpr int most_slower = 100;
+constexpr std::chrono::seconds free_time{5};
+
+constexpr std::array<Stage, 8> stages{
+    without_faults,      without_operations,      without_members,       with_shorter_horizon,
+    with_simpler_faults, with_simpler_operations, with_plainer_settings, with_simpler_numbers};
+/// Stages that are also tried with other seeds. Smaller numbers are not: they would fit only the
+/// new seed.
+constexpr std::array<Stage, 3> stages_for_other_seeds{without_faults, without_operations,
+                                                      without_members};
+
+Duration since_start(sim::SimTime at) {
+    return at - sim::SimTime{};
+}
+
+ScenarioSize size_of(const Scenario& scenario, std::size_t faults, sim::SimTime failed) {
+    return {faults,
+            scenario.cluster.servers,
+            scenario.cluster.clients,
+            scenario.cluster.locks,
+            since_start(failed),
+            count_moves(scenario, 1)};
+}
+
+/// Returns the first multiple of `unit` that is greater than `d`.
+Duration rounded_up(Duration d, Duration unit) {
+    return unit * (d.ns / unit.ns + 1);
+}
+
+/// A run that ends its process cannot report its time. Returns the last millisecond that it
+/// survives.
+Duration time_survived(const Scenario& scenario, std::uint64_t seed,
+                       const std::function<bool()>& stop) {
+    RunOptions options;
+    options.stop = stop;
+    const auto survives = [&](std::int64_t ms) {
+        options.until = sim::SimTime{} + milliseconds(ms);
+        return run_isolated(scenario, seed, options).end == End::Cut;
+    };
+    std::int64_t alive = 0;
+    std::int64_t dead = 1'000;
+    for (; survives(dead); dead *= 2) alive = dead;
+    while (dead - alive > 1) {
+        const std::int64_t middle = alive + (dead - alive) / 2;
+        (survives(middle) ? alive : dead) = middle;
+    }
+    return milliseconds(alive);
+}
+
+/// Runs all candidates in child processes: the tested code has a bug, and may crash or hang in any
+/// of them.
+class Shrinker final : Search {
+public:
+    Shrinker(const Fingerprint& why, const ShrinkOptions& options)
+        : why_(why), options_(options), begun_(Clock::now()) {}
+
+    Shrunk shrink(const Scenario& scenario, std::uint64_t seed);
+
+private:
+    bool over() const override {
+        return (options_.budget.count() > 0 && elapsed() >= options_.budget) ||
+               (options_.stop && options_.stop());
+    }
+    std::chrono::milliseconds elapsed() const {
+        return std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - begun_);
+    }
+    RunOptions limits(bool to_its_end) const;
+    Outcome run(bool to_its_end);
+    std::optional<sim::SimTime> failure_time(const Outcome& outcome) const {
+        return (before_bad_end_ ? violated_at : failed_at)(outcome, why_, options_.with_excused);
+    }
+    Outcome judge(const Trial& trial, bool to_its_end) const;
+    std::optional<std::size_t> take_first(const std::vector<Trial>& trials) override {
+        return take_first(trials, false);
+    }
+    std::optional<std::size_t> take_first(const std::vector<Trial>& trials, bool to_its_end);
+    void tell();
+    void shrink_faults();
+    void drop_all_faults();
+    void cut_to_failure();
+    bool one_removal_still_fails();
+    void forget_other_expectations();
+
+    const Fingerprint why_;
+    const ShrinkOptions& options_;
+    const Clock::time_point begun_;
+    sim::SimTime failed_;           ///< when `current_` failed with `seed_`
+    bool seen_on_the_way_ = false;  ///< the failure shows before the run has ended
+    bool fatal_ = false;            ///< the failure ends the process
+    /// The failure is a violation, after which the first run crashed or got stuck. So may
+    /// candidates.
+    bool before_bad_end_ = false;
+    std::chrono::milliseconds hangs_after_{0};
+    std::uint64_t step_limit_ = 0;
+    std::uint64_t tried_ = 0;
+    std::uint64_t taken_ = 0;
+};
+
+RunOptions Shrinker::limits(bool to_its_end) const {
+    RunOptions run_options;
+    run_options.step_limit = step_limit_;
+    if (!to_its_end && seen_on_the_way_) run_options.until = failed_ + patience;
+    return run_options;
+}
+
+/// Runs the current scenario, even if the budget is used up.
+Outcome Shrinker::run(bool to_its_end) {
+    ++tried_;
+    RunOptions run_options = limits(to_its_end);
+    run_options.stop = options_.stop;
+    return (why_.property ? run_with_last_results : run_isolated)(current_, seed_, run_options);
+}
+
+/// Runs in the child. If the trial fails for the same reason, `measured` has the time of that.
+Outcome Shrinker::judge(const Trial& trial, bool to_its_end) const {
+    const auto fails = [&](bool whole) {
+        const auto run_trial = before_bad_end_ ? run_with_last_results : harness::run;
+        return failure_time(run_trial(*trial.scenario, trial.seed, limits(whole)));
+    };
+    Outcome answer;
+    const auto failed = fails(to_its_end);
+    if (!failed) return answer;
+    // Both run the trial to its end, where a crash could hide the failure.
+    if (why_.cause
+            ? CauseFinder(*trial.scenario, trial.seed, limits(true)).cause_of(why_) == why_.cause
+            : to_its_end || !why_.property || fails(true))
+        answer.measured = {failed->ns};
+    return answer;
+}
+
+/// Continues from the first trial that fails for the same reason, and returns its position.
+std::optional<std::size_t> Shrinker::take_first(const std::vector<Trial>& trials, bool to_its_end) {
+    IsolatedJobs child([&](std::size_t i) { return judge(trials[i], to_its_end); });
+    for (std::size_t i = 0; i < trials.size() && !over(); ++i) {
+        ++tried_;
+        const auto hangs_at = elapsed() + hangs_after_;
+        const Outcome answer = child.run(i, [&] { return over() || elapsed() > hangs_at; });
+        const bool fails = fatal_ ? failed_at(answer, why_).has_value() : !answer.measured.empty();
+        if (fails) {
+            ++taken_;
+            current_ = *trials[i].scenario;
+            seed_ = trials[i].seed;
+            if (!fatal_) failed_ = sim::SimTime{answer.measured.front()};
+        }
+        tell();
+        if (fails) return i;
+    }
+    return std::nullopt;
+}
+
+void Shrinker::tell() {
+    if (options_.on_progress)
+        options_.on_progress(
+            {tried_, taken_, size_of(current_, current_.faults.size(), failed_), elapsed()});
+}
+
+/// Without faults, the failure may come much later than `patience` allows.
+void Shrinker::drop_all_faults() {
+    Scenario calm = current_;
+    calm.faults.clear();
+    if (calm != current_ && may_follow(current_, calm)) take_first({{&calm, seed_}}, true);
+}
+
+/// Removes what comes after the failure. Also removes the quiet period, if the property is judged
+/// without one.
+void Shrinker::cut_to_failure() {
+    seen_on_the_way_ = true;  // assumed; the next run checks it
+    const Duration at = since_start(failed_);
+    seen_on_the_way_ = failure_time(run(false)).has_value();
+    Scenario unlimited = current_;
+    unlimited.run.budget = scenario::Budget::Unlimited;
+    unlimited.run.quiet.reset();
+    Scenario recoverable = current_;
+    recoverable.run.quiet.reset();
+    std::vector<Scenario> cuts;
+    for (const Scenario& scenario : {unlimited, recoverable})
+        for (const Duration unit : {seconds(1), milliseconds(1)})
+            cuts.push_back(with_horizon(scenario, rounded_up(at, unit)));
+    // A failure that comes after all faults may need those that end last. So also try to keep them.
+    for (const Scenario& scenario : {unlimited, recoverable}) cuts.push_back(scenario);
+    std::vector<Trial> trials;
+    for (const Scenario& cut : cuts)
+        if (cut != current_ && may_follow(current_, cut)) trials.push_back({&cut, seed_});
+    take_first(trials);
+}
+
+/// Tries once more to remove each single fault, member and session. Runs each of these scenarios to
+/// its end, however late it fails. If one still fails, continues from it and returns true.
+bool Shrinker::one_removal_still_fails() {
+    const auto list = simpler(current_);
+    std::vector<Trial> trials;
+    for (const Candidate& candidate : list)
+        if (candidate.removal) trials.push_back({&candidate.scenario, seed_});
+    return take_first(trials, true).has_value();
+}
+
+/// Removes violations from [[expect]] that no longer happen. Otherwise a replay would demand them.
+void Shrinker::forget_other_expectations() {
+    const Outcome outcome = run(true);
+    Scenario fewer = current_;
+    std::erase_if(fewer.expect, [&](const scenario::Expectation& expected) {
+        return std::none_of(outcome.reports.begin(), outcome.reports.end(), [&](const auto& r) {
+            return properties::code_of(r.id) == expected.violated && r.verdict == Verdict::Violated;
+        });
+    });
+    if (fewer != current_) take_first({{&fewer, seed_}}, true);
+}
+
+void Shrinker::shrink_faults() {
+    if (why_.cause == Cause()) drop_all_faults();
+    cut_to_failure();
+    do {
+        descend(stages);
+    } while (!over() &&
+             (try_other_seeds(stages_for_other_seeds, other_seeds) || one_removal_still_fails()));
+}
+
+Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
+    Shrunk result;
+    result.fingerprint = why_;
+    const auto resolved = harness::resolve(scenario, seed);
+    current_ = scenario::pinned(scenario, resolved);
+    current_.repro.reset();
+    // A condition may name a value that shrinking changes. So keep the expectations that apply now,
+    // without their conditions.
+    current_.expect.clear();
+    for (const std::string& code : resolved.expected_violations)
+        current_.expect.push_back({code, {}, {}});
+    seed_ = seed;
+    Outcome outcome = run(true);
+    hangs_after_ = elapsed() * most_slower + free_time;
+    before_bad_end_ = why_.property && (outcome.end == End::Crashed || outcome.end == End::Stuck);
+    fatal_ = !why_.property && is_fatal(outcome.end_detail);
+    if (fatal_) outcome.simulated = time_survived(current_, seed_, options_.stop);
+    const auto failed = failure_time(outcome);
+    failed_ = failed.value_or(sim::SimTime{} + outcome.simulated);
+    result.before = size_of(current_, current_.faults.size(), failed_);
+    result.failed_again = failed.has_value() || outcome.end == End::OutOfTime;
+    if (failed) {
+        if (why_.property) step_limit_ = outcome.steps * most_longer + free_steps;
+        if (is_adversary(current_.service))
+            shrink_moves();
+        else
+            shrink_faults();
+        result.minimal = !over();
+        forget_other_expectations();
+        outcome = why_.property && !before_bad_end_ ? harness::run(current_, seed_)
+                                                    : run_isolated(current_, seed_);
+        if (fatal_) failed_ = sim::SimTime{} + time_survived(current_, seed_, options_.stop);
+    }
+    result.scenario = current_;
+    result.seed = seed_;
+    result.outcome = std::move(outcome);
+    result.after = size_of(current_, current_.faults.size(), failed_);
+    result.tried = tried_;
+    result.elapsed = elapsed();
+    return result;
+}
+
+}  // namespace
+
+Shrunk shrink(const scenario::Scenario& scenario, std::uint64_t seed, const Fingerprint& why,
+              const ShrinkOptions& options) {
+    return Shrinker(why, options).shrink(scenario, seed);
+}
+
+std::string shrinking_remark(const Shrunk& shrunk) {
+    const ScenarioSize& before = shrunk.before;
+    const ScenarioSize& after = shrunk.after;
+    if (!shrunk.failed_again)
+        return "nothing was removed: the run did not fail again with its faults written out";
+    const bool same_faults = before.faults == after.faults && before.moves == after.moves;
+    const bool nothing = same_faults && before.servers == after.servers &&
+                         before.clients == after.clients && before.locks == after.locks;
+    if (shrunk.minimal) {
+        if (nothing) return "nothing was removed: the failure needs each of them";
+        return same_faults && after.faults > 1 ? "no fault was removed: the failure needs each one"
+                                               : "";
+    }
+    const char* removed = nothing                           ? " before anything was removed"
+                          : same_faults && after.faults > 0 ? " before any fault was removed"
+                                                            : "";
+    return std::string("not minimal: the time limit was reached") + removed;
+}
+
+}  // namespace lockstep::harness

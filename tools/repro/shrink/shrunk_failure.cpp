@@ -1,0 +1,200 @@
+#include "tools/repro/shrink/shrunk_failure.hpp"
+
+#include "core/base/joined.hpp"
+#include "harness/explore/crash_log.hpp"
+#include "harness/explore/isolated.hpp"
+#include "harness/explore/stop_signals.hpp"
+#include "harness/services.hpp"
+#include "support/text/paths.hpp"
+#include "tools/repro/explain/every_fault.hpp"
+#include "tools/repro/explain/last_steps.hpp"
+
+#include <fmt/core.h>
+
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <system_error>
+#include <vector>
+
+namespace lockstep::harness {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::string contents(const fs::path& path) {
+    std::ifstream in(path, std::ios::binary);
+    std::ostringstream text;
+    text << in.rdbuf();
+    return text.str();
+}
+
+/// Writes to a temporary file and renames it, so that nobody reads a half-written repro.
+bool write_whole(const fs::path& path, const std::string& text) {
+    const fs::path part = path.string() + ".part";
+    std::ofstream out(part, std::ios::binary);
+    out << text;
+    out.close();
+    std::error_code code;
+    if (out) fs::rename(part, path, code);
+    if (out && !code) return true;
+    fs::remove(part, code);
+    return false;
+}
+
+/// Repeats the run that had this outcome, and keeps its log.
+Outcome with_log(const scenario::Scenario& scenario, std::uint64_t seed, const Outcome& outcome) {
+    RunOptions logged;
+    logged.keep_log = true;
+    logged.keep_messages = true;
+    // A run that crashed must not be repeated in this process, which it would end.
+    return is_fatal(outcome.end_detail) ? with_crash_log(scenario, outcome, logged)
+                                        : run(scenario, seed, logged);
+}
+
+/// The story of a repro names each of its faults.
+void add_story(const Outcome& outcome, const scenario::Resolved& settings, const Fingerprint& why,
+               bool of_repro, FailureFacts& facts) {
+    facts.process_names = outcome.process_names;
+    facts.ended.clear();
+    facts.before_end = {};
+    if (const auto* violation = violation_of(outcome, why)) {
+        facts.explanation = of_repro ? explain_repro(outcome, settings, *violation)
+                                     : explain(outcome, settings, *violation);
+        return;
+    }
+    facts.ended = outcome.end == End::Finished    ? "did not fail when it ran again"
+                  : outcome.end == End::OutOfTime ? "interrupted"
+                                                  : outcome.end_detail;
+    if (outcome.end == End::Crashed || outcome.end == End::Stuck)
+        facts.before_end =
+            of_repro ? last_steps_of_repro(outcome, settings) : last_steps(outcome, settings);
+}
+
+std::string shrink_command(const FailureToTell& failure) {
+    std::string out = fmt::format("{} shrink {} --seed {}", shell_word(program_name()),
+                                  shell_path(failure.repeat.scenario), failure.seed);
+    if (failure.why.property)
+        out += fmt::format(" --property {}", properties::code_of(*failure.why.property));
+    for (const std::string& set : failure.repeat.sets) out += " --set " + shell_word(set);
+    return failure.repeat.without_config ? out + " --no-config" : out;
+}
+
+}  // namespace
+
+std::string reduction_text(const Shrunk& shrunk) {
+    std::vector<std::string> parts;
+    const auto count = [&](std::size_t before, std::size_t after, const char* what) {
+        if (before != after)
+            parts.push_back(
+                fmt::format("{} {}{} to {}", before, what, before == 1 ? "" : "s", after));
+        else
+            parts.push_back(fmt::format("{} {}{}", before, what, before == 1 ? "" : "s"));
+    };
+    if (shrunk.before.moves > 0)
+        count(shrunk.before.moves, shrunk.after.moves, "move");
+    else
+        count(shrunk.before.faults, shrunk.after.faults, "fault");
+    count(shrunk.before.servers, shrunk.after.servers, "server");
+    count(shrunk.before.clients, shrunk.after.clients, "client");
+    if (shrunk.before.locks != 1) count(shrunk.before.locks, shrunk.after.locks, "lock");
+    parts.push_back(
+        fmt::format("{} to {}", span_text(shrunk.before.horizon), span_text(shrunk.after.horizon)));
+    const std::string remark = shrinking_remark(shrunk);
+    return joined(parts) + (remark.empty() ? "" : " (" + remark + ")");
+}
+
+std::optional<Fingerprint> failure_in(const Outcome& outcome,
+                                      std::optional<properties::PropertyId> property) {
+    for (const Fingerprint& why : fingerprints(outcome))
+        if (!property || why.property == property) return why;
+    return std::nullopt;
+}
+
+ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptions& options) {
+    ShrunkFailure told;
+    told.shrunk = shrink(*failure.scenario, failure.seed, failure.why, options);
+    told.outcome = told.shrunk.outcome.end == End::OutOfTime && !failure.why.property
+                       ? told.shrunk.outcome
+                       : with_log(told.shrunk.scenario, told.shrunk.seed, told.shrunk.outcome);
+    FailureFacts& facts = told.facts;
+    facts.scenario = failure.scenario->name;
+    facts.seed = failure.seed;
+    if (failure.why.cause) facts.note = to_string(*failure.why.cause);
+    facts.runs = failure.runs;
+    facts.failed = failure.failed;
+    facts.reduction = reduction_text(told.shrunk);
+    facts.again = repeat_command(failure.repeat, failure.seed);
+    facts.story_of =
+        fmt::format("of the shrunk run (seed {}), not of the original", told.shrunk.seed);
+    scenario::Scenario pinned = told.shrunk.scenario;
+    add_story(told.outcome, harness::resolve(pinned, told.shrunk.seed), failure.why, true, facts);
+    pinned.story = violation_of(told.outcome, failure.why) != nullptr
+                       ? facts.explanation.harm + "\n\n" + facts.explanation.cause
+                       : told.outcome.end_detail;
+    told.repro = make_repro(pinned, told.outcome, failure.why);
+    if (told.outcome.end != End::OutOfTime) facts.doubt = replay_doubt(told.repro, options.stop);
+    return told;
+}
+
+void tell_without_repro(const FailureToTell& failure, ShrunkFailure& told) {
+    FailureFacts& facts = told.facts;
+    if (told.shrunk.minimal && facts.doubt.empty()) {
+        facts.story_again = shrink_command(failure);
+        return;
+    }
+    RunOptions bare;
+    bare.stop = StopSignals::caught;
+    const scenario::Scenario& scenario = *failure.scenario;
+    const Outcome first = run_isolated(scenario, failure.seed, bare);
+    if (first.end == End::OutOfTime) return;
+    add_story(with_log(scenario, failure.seed, first), harness::resolve(scenario, failure.seed),
+              failure.why, scenario.repro.has_value(), facts);
+    facts.story_of.clear();
+    if (!facts.reduction.empty()) facts.reduction += "; the story is of the original run";
+}
+
+std::string repro_name(const std::string& scenario, const Fingerprint& why, std::uint64_t seed) {
+    const std::string id = to_string(why);
+    return fmt::format("{}-{}-{}.toml", fs::path(scenario).stem().string(),
+                       id.substr(0, id.find('/')), seed);
+}
+
+Result<std::string> keep_repro(const Repro& repro, const std::string& directory,
+                               const std::string& name) {
+    return keep_repro_text(to_toml(repro), directory, name);
+}
+
+Result<std::string> keep_repro_text(const std::string& text, const std::string& directory,
+                                    const std::string& name) {
+    std::error_code code;
+    fs::create_directories(directory, code);
+    const std::string stem = fs::path(name).stem().string();
+    for (int number = 1; number < 10'000; ++number) {
+        const fs::path path =
+            fs::path(directory) / (number == 1 ? name : fmt::format("{}-{}.toml", stem, number));
+        if (fs::exists(path, code)) {
+            if (contents(path) == text) return path.string();
+            continue;
+        }
+        if (!write_whole(path, text))
+            return Error{
+                "cannot write the repro here; check the free space and the write permission",
+                path.string()};
+        return path.string();
+    }
+    return Error{"this folder already contains ten thousand repros with this name; delete some",
+                 directory};
+}
+
+void tell_where(FailureFacts& facts, const std::string& path, std::uint64_t seed) {
+    // The repro already contains the settings of this file.
+    std::error_code code;
+    const bool without_config = fs::exists(settings_file, code);
+    const std::string again = repeat_command({path, {}, without_config, facts.until}, seed);
+    if (facts.doubt.empty()) facts.story_again = again;
+    facts.look = again + " --html why.html";
+    facts.keep = fmt::format("{} accept {}", shell_word(program_name()), shell_path(path));
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,52 @@
+#include "tools/repro/story/member_words.hpp"
+
+#include <fmt/core.h>
+
+#include <array>
+#include <string_view>
+
+namespace lockstep::harness {
+
+std::string sentence(const Names& names, const events::MembersChanged& e) {
+    return fmt::format("changes its list of members to voters {}{}", names.servers(e.voters),
+                       e.learners ? " and learners " + names.servers(e.learners) : "");
+}
+
+std::string sentence(const Names& names, const events::TransferBegan& e) {
+    return fmt::format("begins to hand leadership to {}", names.process(e.successor));
+}
+
+std::string sentence(const Names& names, const events::TransferAborted& e) {
+    return fmt::format("goes on leading, because {} has not taken over",
+                       names.process(e.successor));
+}
+
+std::string sentence(const Names& names, const events::ChangeTold& e) {
+    constexpr std::array<std::string_view, 4> requests{"add the learner", "promote", "remove",
+                                                       "hand leadership to"};
+    constexpr std::array<std::string_view, 11> answers{
+        "done",
+        "begun",
+        "this server does not lead",
+        "not yet, the leader is new or busy with another change",
+        "not yet, that server is behind or does not answer",
+        "REFUSED for now, no majority of the new voters answers",
+        "REFUSED, that server is no member",
+        "REFUSED, that server is only a learner",
+        "REFUSED, a removed server had that id",
+        "REFUSED, that server is the last voter",
+        "REFUSED, the group is full"};
+    return fmt::format("gets the answer to \"{} {}\": {}",
+                       requests.at(static_cast<std::size_t>(e.change)), names.process(e.server),
+                       answers.at(static_cast<std::size_t>(e.status)));
+}
+
+std::string sentence(const Names& names, const events::ServersLearned& e) {
+    return fmt::format("learns that the servers are {}", names.servers(e.servers));
+}
+
+std::string sentence(const Names& /*names*/, const events::LogMissing& /*e*/) {
+    return "has lost its log, and stays out of the group";
+}
+
+}  // namespace lockstep::harness

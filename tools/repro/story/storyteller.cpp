@@ -1,0 +1,400 @@
+#include "tools/repro/story/storyteller.hpp"
+
+#include "core/base/joined.hpp"
+#include "tools/repro/story/member_words.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+namespace lockstep::harness {
+namespace {
+
+/// If a client learns of its grant later than this, it missed the first notice.
+constexpr Duration late_notice = seconds(1);
+
+}  // namespace
+
+void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
+    at_ = logged.at;
+    process_ = logged.process;
+    group_ = logged.group;
+    std::visit(
+        [&](const auto& what) {
+            using What = std::decay_t<decltype(what)>;
+            if constexpr (std::is_same_v<What, MessageLine>) {
+                if (what.is_note)
+                    ordinary("notes", what.text);
+                else if (raw_too)
+                    say("", what.text, Tone::Faint, Weight::Raw, "");
+            } else if constexpr (!std::is_same_v<What, MessageTaken>) {
+                std::visit([&](const auto& e) { tell(e); }, what);
+                if (raw_too)
+                    say(names_.process(process_), in_group(describe(names_, what)), Tone::Faint,
+                        Weight::Raw, "");
+            }
+        },
+        logged.what);
+}
+
+void Storyteller::violation(const properties::Violation& violation) {
+    at_ = violation.at;
+    const auto& property = properties::describe(violation.id);
+    const bool excused = violation.excused_by.has_value();
+    say(excused ? "EXCUSED" : "VIOLATED",
+        fmt::format("{} {}: {}", property.code, property.name, violation.evidence),
+        excused ? Tone::Warn : Tone::Bad, Weight::Important, "");
+}
+
+void Storyteller::say(std::string who, std::string text, Tone tone, Weight weight,
+                      const char* counted_as) {
+    lines_.push_back({at_, std::move(who), std::move(text), tone, weight, counted_as});
+}
+void Storyteller::ordinary(const char* counted_as, std::string text, Tone tone) {
+    say(names_.process(process_), std::move(text), tone, Weight::Ordinary, counted_as);
+}
+void Storyteller::important(std::string text, Tone tone) {
+    say(names_.process(process_), std::move(text), tone, Weight::Important, "");
+}
+
+void Storyteller::promote(FencingToken token) {
+    const auto it = grants_.find(token);
+    if (it != grants_.end() && it->second.line >= taken_)
+        lines_[it->second.line - taken_].weight = Weight::Important;
+}
+
+std::vector<StoryLine> Storyteller::take_lines(std::size_t kept) {
+    const auto end = lines_.end() - static_cast<std::ptrdiff_t>(std::min(kept, lines_.size()));
+    std::vector<StoryLine> taken(std::make_move_iterator(lines_.begin()),
+                                 std::make_move_iterator(end));
+    lines_.erase(lines_.begin(), end);
+    taken_ += taken.size();
+    std::erase_if(grants_, [this](const auto& item) {
+        return item.second.line < taken_ && !beliefs_.contains({item.second.client, item.first});
+    });
+    std::erase_if(held_, [](const auto& item) { return item.second.empty(); });
+    return taken;
+}
+
+std::string Storyteller::client_of(SessionId session) const {
+    const auto it = sessions_.find(session);
+    return it != sessions_.end() ? names_.process(it->second)
+                                 : fmt::format("session {}", session.value);
+}
+std::string Storyteller::holder_of(FencingToken token) const {
+    const auto it = grants_.find(token);
+    return it != grants_.end() ? names_.process(it->second.client) : "an unknown client";
+}
+
+std::string Storyteller::with_token(FencingToken token) const {
+    return rows_ ? "" : fmt::format(", token {}", token.value);
+}
+
+bool Storyteller::has_rows(const Outcome& outcome) {
+    // Resources are named after their kind (scenario::resource_names).
+    return std::ranges::any_of(outcome.process_names, [](const std::string& name) {
+        return name == "row" || name == "row-1";
+    });
+}
+
+std::string Storyteller::in_group(std::string text) const {
+    return group_ == world::no_group ? text : fmt::format("{} (group {})", text, group_);
+}
+
+// Servers
+
+void Storyteller::tell(const events::BecameLeader& e) {
+    leaders_[group_] = process_;
+    important(in_group(fmt::format("is elected leader, term {}", e.term.value)));
+}
+void Storyteller::tell(const events::SteppedDown& e) {
+    if (leaders_[group_] == process_) leaders_.erase(group_);
+    const char* why = "it learned of a higher term";
+    if (e.reason == events::StepDownReason::QuorumLost) why = "no majority answers it";
+    if (e.reason == events::StepDownReason::DiskHangs) why = "its disk does not answer";
+    if (e.reason == events::StepDownReason::CannotCommit) why = "no majority stores its entries";
+    if (e.reason == events::StepDownReason::Removed) why = "it is no voter";
+    important(in_group(fmt::format("steps down as leader of term {}: {}", e.term.value, why)));
+}
+void Storyteller::tell(const events::Recovered& e) {
+    if (leaders_[group_] == process_) leaders_.erase(group_);
+    if (e.last_index)
+        ordinary("recoveries",
+                 in_group(fmt::format("recovers its log up to index {}", e.last_index.value)));
+}
+void Storyteller::tell(const events::StorageRefused& e) {
+    important(
+        fmt::format("refuses to start: recovery does not accept its log from byte {} on", e.offset),
+        Tone::Bad);
+}
+void Storyteller::tell(const events::Truncated& e) {
+    ordinary("truncations",
+             in_group(fmt::format("removes its log entries from index {} on", e.from.value)));
+}
+void Storyteller::tell(const events::SnapshotInstalled& e) {
+    ordinary("snapshots",
+             in_group(fmt::format("installs a snapshot from the leader, up to index {}",
+                                  e.index.value)));
+}
+void Storyteller::tell(const events::MembersChanged& e) {
+    if (e.index && leaders_[group_] == process_)
+        important(in_group(sentence(names_, e) + ", as the operator asked"));
+}
+void Storyteller::tell(const events::TransferBegan& e) {
+    important(in_group(sentence(names_, e)));
+}
+void Storyteller::tell(const events::TransferAborted& e) {
+    important(in_group(sentence(names_, e)), Tone::Warn);
+}
+void Storyteller::tell(const events::ChangeTold& e) {
+    if (e.status == events::ChangeStatus::Done)
+        important(in_group(sentence(names_, e)));
+    else if (e.status >= events::ChangeStatus::NoMajority)
+        important(in_group(sentence(names_, e)), Tone::Warn);
+    else
+        ordinary("answers to the operator", in_group(sentence(names_, e)));
+}
+void Storyteller::tell(const events::LogMissing& e) {
+    if (!finishing_) important(in_group(sentence(names_, e)), Tone::Warn);
+}
+void Storyteller::tell(const events::ServersLearned& e) {
+    ordinary("server lists learned", in_group(sentence(names_, e)));
+}
+
+// Sessions and locks
+
+void Storyteller::tell(const events::SessionOpened& e) {
+    sessions_[e.session] = e.client;
+    ordinary("sessions opened", fmt::format("opens a session for {}, lease {}",
+                                            names_.process(e.client), span_text(e.ttl)));
+}
+void Storyteller::tell(const events::Granted& e) {
+    const auto client = sessions_.find(e.session);
+    grants_[e.token] = {client != sessions_.end() ? client->second : sim::ProcessId(), e.lock, at_,
+                        taken_ + lines_.size()};
+    held_[e.session][e.lock] = e.token;
+    ordinary("grants", fmt::format("grants {} to {}{}", names_.lock(e.lock), client_of(e.session),
+                                   with_token(e.token)));
+}
+void Storyteller::tell(const events::Queued& e) {
+    ordinary("waits", fmt::format("{} waits for {}{}", client_of(e.session), names_.lock(e.lock),
+                                  e.position == 0 ? std::string()
+                                                  : fmt::format(", behind {} other{}", e.position,
+                                                                e.position == 1 ? "" : "s")));
+}
+void Storyteller::tell(const events::Refused& e) {
+    ordinary("refusals", fmt::format("refuses {}'s request for {}: {}", client_of(e.session),
+                                     names_.lock(e.lock), events::to_string(e.reason)));
+}
+void Storyteller::tell(const events::Released& e) {
+    held_[e.session].erase(e.lock);
+    ordinary("releases", fmt::format("{} releases {}{}", client_of(e.session), names_.lock(e.lock),
+                                     with_token(e.token)));
+}
+void Storyteller::tell(const events::Cancelled& e) {
+    if (e.effect == events::CancelEffect::ReleasedGrant) held_[e.session].erase(e.lock);
+    ordinary("cancels", fmt::format("{} cancels its request for {} ({})", client_of(e.session),
+                                    names_.lock(e.lock), events::to_string(e.effect)));
+}
+void Storyteller::tell(const events::SessionEnded& e) {
+    std::vector<std::string> freed;
+    for (const auto& [lock, token] : held_[e.session]) {
+        freed.push_back(names_.lock(lock));
+        if (e.reason == events::EndReason::Expired) promote(token);
+    }
+    held_.erase(e.session);
+    const std::string who = client_of(e.session);
+    const std::string free = freed.empty() ? ""
+                                           : fmt::format("; {} {} free", joined(freed),
+                                                         freed.size() == 1 ? "is" : "are");
+    if (e.reason == events::EndReason::Closed)
+        ordinary("sessions closed", fmt::format("{} closes its session{}", who, free));
+    else
+        important(fmt::format("{}'s lease expired{}", who, free));
+    expired_line_ = taken_ + lines_.size() - 1;
+}
+/// Corrects the line about the ended session, which says that the lock is free. During a lock
+/// delay, nobody can get the lock.
+void Storyteller::tell(const events::DelayStarted& e) {
+    if (expired_line_ < taken_) return;
+    const std::string free = names_.lock(e.lock) + " is free";
+    std::string& said = lines_.at(expired_line_ - taken_).text;
+    if (const auto at = said.rfind(free); at != std::string::npos)
+        said.replace(at, free.size(), names_.lock(e.lock) + " stays blocked for lease.lock_delay");
+}
+
+// Clients
+
+void Storyteller::tell(const events::SessionTold& e) {
+    sessions_[e.session] = process_;
+}
+void Storyteller::tell(const events::GrantTold& e) {
+    beliefs_[{process_, e.token}] = {e.lock, e.session};
+    const auto grant = grants_.find(e.token);
+    // Prefer the grants that servers report. If servers report none, use what clients learn.
+    if (grant == grants_.end() || (grant->second.told && grant->second.client != process_)) {
+        grants_[e.token] = {process_, e.lock, at_, taken_ + lines_.size(), true};
+        ordinary("grants", fmt::format("learns that it holds {}{}", names_.lock(e.lock),
+                                       with_token(e.token)));
+    } else if (grant != grants_.end() && at_ - grant->second.at > late_notice)
+        ordinary("late notices", fmt::format("learns only now that it holds {}{}",
+                                             names_.lock(e.lock), with_token(e.token)));
+}
+void Storyteller::tell(const events::MayActAsked& e) {
+    if (e.yes)
+        ordinary("lock checks",
+                 fmt::format("still holds {}? yes{}", names_.lock(e.lock), with_token(e.token)));
+    else
+        important(fmt::format("still holds {}? NO, its deadline has passed", names_.lock(e.lock)));
+}
+void Storyteller::tell(const events::LossTold& e) {
+    beliefs_.erase({process_, e.token});
+    const char* why = "a server says that its session is over";
+    if (e.reason == events::LossReason::DeadlinePassed) why = "its deadline has passed";
+    if (e.reason == events::LossReason::HoldEnded) why = "it has held the lock for too long";
+    important(
+        fmt::format("learns that it lost {}{}: {}", names_.lock(e.lock), with_token(e.token), why));
+}
+void Storyteller::tell(const events::ReleaseCalled& e) {
+    beliefs_.erase({process_, e.token});
+    const auto grant = grants_.find(e.token);
+    if (grant != grants_.end() && grant->second.told)
+        ordinary("releases",
+                 fmt::format("releases {}{}", names_.lock(e.lock), with_token(e.token)));
+}
+void Storyteller::tell(const events::SessionOverTold&) {
+    ordinary("sessions ended", "learns that its session is over");
+}
+void Storyteller::tell(const events::WriteTold& e) {
+    if (e.outcome == events::WriteOutcome::Rejected)
+        ordinary("refused writes", "learns that its write was refused");
+    if (e.outcome == events::WriteOutcome::Unknown)
+        ordinary("writes of unknown outcome", "never learns whether its write took effect");
+}
+
+// Resources
+
+void Storyteller::tell(const events::WriteAccepted& e) {
+    Store& store = stores_[process_];
+    const std::string who = holder_of(e.token);
+    const bool late = !rows_ && e.token < store.highest;
+    const bool lost = e.read_version != e.prior_version;
+    if (late || lost) {
+        promote(e.token);
+        promote(store.highest);
+        std::string text =
+            fmt::format("ACCEPTS {}'s {}write{}", who, late ? "late " : "", with_token(e.token));
+        if (late) text += fmt::format(", although it has seen token {}", store.highest.value);
+        if (lost)
+            text +=
+                fmt::format("; the write is based on version {} and overwrites version {} by {}",
+                            e.read_version, e.prior_version, holder_of(store.last_writer));
+        important(std::move(text), Tone::Bad);
+    } else {
+        ordinary("writes", fmt::format("accepts {}'s write{}: version {}", who, with_token(e.token),
+                                       e.version));
+    }
+    store.highest = std::max(store.highest, e.token);
+    store.last_writer = e.token;
+}
+void Storyteller::tell(const events::WriteRejected& e) {
+    const std::string who = holder_of(e.token);
+    if (rows_) {
+        important(fmt::format("refuses {}'s write: the version has changed", who), Tone::Good);
+    } else if (e.token < e.held_token) {
+        promote(e.token);
+        promote(e.held_token);
+        important(fmt::format("REFUSES {}'s late write: token {} is below {}", who, e.token.value,
+                              e.held_token.value),
+                  Tone::Good);
+    } else {
+        ordinary("refused copies",
+                 fmt::format("refuses an old copy of a write by {}, token {}", who, e.token.value));
+    }
+}
+void Storyteller::tell(const events::ReadAccepted& e) {
+    Store& store = stores_[process_];
+    store.highest = std::max(store.highest, e.token);
+}
+void Storyteller::tell(const events::ReadRejected& e) {
+    important(fmt::format("REFUSES {}'s late read: token {} is below {}", holder_of(e.token),
+                          e.token.value, e.held_token.value),
+              Tone::Good);
+}
+
+// The world
+
+void Storyteller::tell(const sim::ProcessStarted& e) {
+    stopped_.erase(process_);
+    if (e.life == 1) return;
+    const std::string text = fmt::format("starts again (start number {})", e.life);
+    if (finishing_)
+        ordinary("restarts at the end", text);
+    else
+        important(text);
+}
+void Storyteller::tell(const sim::ProcessStopped& e) {
+    stopped_.insert(process_);
+    paused_.erase(process_);
+    std::erase_if(beliefs_, [&](const auto& belief) { return belief.first.first == process_; });
+    const char* text = e.how == sim::CrashKind::Power ? "loses power" : "is killed";
+    if (finishing_)
+        ordinary("power cuts at the end", text);
+    else
+        important(text, Tone::Warn);
+}
+void Storyteller::tell(const sim::Paused& e) {
+    if (e.strand == 0) paused_.insert(process_);
+    // The fault has its own line. This line adds what the clock does.
+    if (e.clock == sim::ClockMode::Frozen) important("is paused, and its clock stops", Tone::Warn);
+}
+void Storyteller::tell(const sim::Resumed& e) {
+    if (e.strand == 0) paused_.erase(process_);
+    important(e.strand == 0 ? "runs again" : "is no longer partly stalled", Tone::Warn);
+}
+void Storyteller::tell(const sim::DeadlinePassed& e) {
+    // The key is the session's number. Most sessions hold no lock any more when their deadline
+    // passes.
+    for (const auto& [key, belief] : beliefs_) {
+        const auto& [client, token] = key;
+        if (client != process_ || belief.session.value != e.key) continue;
+        promote(token);
+        important(fmt::format("its deadline for {} passes{}", names_.lock(belief.lock),
+                              paused_.contains(process_) ? " while it is paused" : ""));
+    }
+}
+void Storyteller::tell(const sim::FaultStarted& e) {
+    std::string text = names_.fault(e.fault);
+    const std::string target = names_.process(process_);
+    if (process_ && text.find(target) == std::string::npos)
+        text += fmt::format(" (now {})", target);
+    say("FAULT", std::move(text), Tone::Warn, Weight::Important, "");
+}
+void Storyteller::tell(const sim::FaultEnded& e) {
+    say("fault over", names_.fault(e.fault), Tone::Faint,
+        few_faults_ ? Weight::Important : Weight::Ordinary, "ends of faults");
+}
+void Storyteller::tell(const sim::FaultMissed& e) {
+    say("missed", fmt::format("{}: {}", names_.fault(e.fault), names_.why_missed(e.fault)),
+        few_faults_ ? Tone::Warn : Tone::Faint, few_faults_ ? Weight::Important : Weight::Ordinary,
+        "missed faults");
+}
+void Storyteller::tell(const sim::AssumptionBroken& e) {
+    say("FAULT",
+        fmt::format("breaks an assumption: {} no longer holds for {}s",
+                    properties::to_string(e.assumption), properties::to_string(e.kind)),
+        Tone::Warn, Weight::Important, "");
+}
+void Storyteller::tell(const sim::Healed&) {
+    say("world", "all faults are over; the quiet period begins", Tone::Plain, Weight::Important,
+        "");
+}
+void Storyteller::tell(const sim::Stopping&) {
+    finishing_ = true;
+    say("world", "the workers are told to finish", Tone::Plain, Weight::Important, "");
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,105 @@
+#pragma once
+
+#include "core/base/prng.hpp"
+#include "tools/sandbox/kernel/socket.hpp"
+#include "tools/sandbox/world.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace lockstep::sandbox {
+
+struct Connection {
+    struct Packet {
+        enum class Kind : std::uint8_t { Open, Opened, Bytes, End, Reset };
+        Kind kind;
+        std::string bytes = {};
+        Time arrives = 0;
+        bool is_held = false;  ///< by a tap
+    };
+    struct End {
+        Node* node = nullptr;
+        SocketName name = {};
+        Socket* socket = nullptr;  ///< null before its machine knows of it, and after it is closed
+        std::deque<Packet> sent = {};
+        std::size_t sent_bytes = 0;
+        bool misses_answer = false;  ///< a packet has arrived, but the way back is cut
+    };
+
+    std::uint64_t id = 0;
+    bool is_tcp = false;
+    std::array<End, 2> ends = {};  ///< the first has opened it
+};
+
+/// Names, links, and the packets on their way. Unix sockets deliver at once.
+class Network {
+public:
+    /// How many bytes may be on their way to a socket, or wait in it.
+    static constexpr int window = 262'144;
+
+    explicit Network(Kernel& kernel) : kernel_(kernel) {}
+
+    /// These return zero or an error. A name without a port gets a free one.
+    int bind(Socket& socket, SocketName name);
+    int listen(Socket& socket);
+    /// A TCP socket is then State::Connecting.
+    int connect(Socket& socket, SocketName name);
+    void pair(Socket& one, Socket& other);
+
+    static std::size_t room(const Socket& socket);
+    static void made_room(const Socket& socket);
+    void send(Socket& socket, std::string_view bytes);
+    void send_end(Socket& socket);
+    std::int64_t send_datagram(Socket& socket, const SocketName& to, std::string_view bytes);
+    void close(Socket& socket, bool resets);
+
+    /// True if a cut keeps the socket from learning that its bytes have arrived.
+    bool is_unacknowledged(const Socket& socket);
+    /// Sends a keepalive. Returns false if no answer comes.
+    bool probe(Socket& socket);
+    void time_out(Socket& socket);
+
+    /// See World.
+    void set_link(NodeId from, NodeId to, const Link& link);
+    bool reset(NodeId one, NodeId other);
+    void abandon(NodeId node, NodeId other);
+    void release(NodeId node);
+
+private:
+    struct Path {
+        Link link;
+        Prng random;
+    };
+
+    Path& path(const Node& from, const Node& to);
+    Duration latency(const Node& from, const Node& to);
+    bool is_cut(const Connection& connection);
+    Node* route(const Socket& socket, const SocketName& to);
+    void name_source(Socket& socket, const Node& to, const SocketName& name);
+    Socket* find(const Node& node, const SocketName& name, int type) const;
+    Connection& open(Socket& socket, Node& to, const SocketName& name);
+    void post(Connection& connection, std::size_t side, Connection::Packet packet);
+    void deliver_later(std::uint64_t connection, std::size_t side, Time time);
+    void deliver(std::uint64_t id, std::size_t side);
+    void arrive(Connection& connection, std::size_t side, Connection::Packet packet);
+    void welcome(Connection& connection);
+    void break_end(Connection& connection, std::size_t side, int reason);
+    void break_both(Connection& connection);
+
+    Kernel& kernel_;
+    std::vector<Socket*> bound_;
+    std::map<std::uint16_t, Node*> last_listeners_;
+    std::map<std::pair<NodeId, NodeId>, Path> paths_;
+    std::map<std::uint64_t, Connection> connections_;
+    std::uint64_t opened_ = 0;
+    std::uint64_t ports_given_ = 0;
+};
+
+}  // namespace lockstep::sandbox

@@ -1,0 +1,162 @@
+// Which socket has which name, and datagrams, which need nothing else.
+#include "core/base/hash.hpp"
+#include "tools/sandbox/kernel/kernel.hpp"
+#include "tools/sandbox/kernel/network.hpp"
+
+#include <algorithm>
+
+namespace lockstep::sandbox {
+namespace {
+
+constexpr std::uint16_t first_free_port = 32'768;
+constexpr std::uint16_t free_ports = 28'232;
+constexpr std::size_t largest_datagram = 65'507;
+
+bool is_loopback(std::uint32_t host) {
+    return host >> 24 == localhost >> 24;
+}
+
+bool may_share_port(const Socket& one, const Socket& other) {
+    const auto both_have = [&](int option) {
+        return one.option(SOL_SOCKET, option) != 0 && other.option(SOL_SOCKET, option) != 0;
+    };
+    return both_have(SO_REUSEPORT) ||
+           (both_have(SO_REUSEADDR) && other.state != Socket::State::Listening);
+}
+
+}  // namespace
+
+Network::Path& Network::path(const Node& from, const Node& to) {
+    const auto found = paths_.find({from.id, to.id});
+    if (found != paths_.end()) return found->second;
+    const Path fresh{{}, Prng(hash_words(kernel_.options.seed, hash_name("link"), from.id, to.id))};
+    return paths_.emplace(std::pair{from.id, to.id}, fresh).first->second;
+}
+
+Duration Network::latency(const Node& from, const Node& to) {
+    Path& way = path(from, to);
+    if (&from == &to) return way.random.between(microseconds(10), microseconds(50));
+    return way.random.between(microseconds(100), milliseconds(1)) + way.link.delay;
+}
+
+int Network::bind(Socket& socket, SocketName name) {
+    if (!socket.local.is_empty()) return -EINVAL;
+    const auto is_taken = [&] {
+        return std::ranges::any_of(bound_, [&](const Socket* other) {
+            if (socket.domain == AF_UNIX)
+                return name.path.starts_with('\0') && other->local.key == name.key;
+            return &other->node == &socket.node && other->type == socket.type &&
+                   other->local.port == name.port && !may_share_port(socket, *other) &&
+                   (other->local.host == name.host || other->local.host == 0 || name.host == 0);
+        });
+    };
+    if (socket.domain == AF_INET) {
+        if (name.host != 0 && !is_loopback(name.host) && name.host != socket.node.address)
+            return -EADDRNOTAVAIL;
+        if (name.port != 0) last_listeners_[name.port] = &socket.node;
+        for (int tries = name.port == 0 ? free_ports : 0; tries > 0; --tries) {
+            name.port = static_cast<std::uint16_t>(first_free_port + ports_given_++ % free_ports);
+            if (!is_taken()) break;
+        }
+    }
+    if (is_taken()) return -EADDRINUSE;
+    socket.local = std::move(name);
+    bound_.push_back(&socket);
+    return 0;
+}
+
+int Network::listen(Socket& socket) {
+    if (socket.local.is_empty()) bind(socket, {});
+    const Socket* const other = find(socket.node, socket.local, socket.type);
+    if (socket.is_tcp() && other != nullptr && other != &socket &&
+        other->local.host == socket.local.host && !may_share_port(socket, *other))
+        return -EADDRINUSE;
+    socket.state = Socket::State::Listening;
+    socket.is_read_shut = socket.is_write_shut = false;
+    return 0;
+}
+
+Socket* Network::find(const Node& node, const SocketName& name, int type) const {
+    Socket* found = nullptr;
+    for (Socket* const socket : bound_) {
+        const SocketName& own = socket->local;
+        if (own.port != name.port || own.key != name.key) continue;
+        if (socket->type != SOCK_DGRAM && socket->state != Socket::State::Listening) continue;
+        if (name.key.empty() && (&socket->node != &node || socket->type != type)) continue;
+        if (found == nullptr || own.host == name.host) found = socket;
+    }
+    return found;
+}
+
+Node* Network::route(const Socket& socket, const SocketName& to) {
+    if (to.host == 0 || to.host == localhost) {
+        const auto other = last_listeners_.find(to.port);
+        const bool is_own = find(socket.node, to, socket.type) != nullptr;
+        return is_own || other == last_listeners_.end() ? &socket.node : other->second;
+    }
+    for (Node& node : kernel_.nodes)
+        if (node.address == to.host) return &node;
+    return is_loopback(to.host) ? &socket.node : nullptr;
+}
+
+void Network::name_source(Socket& socket, const Node& to, const SocketName& name) {
+    if (socket.local.is_empty()) bind(socket, {});
+    const bool is_near = name.host == localhost || socket.node.options.hides_address ||
+                         (&to == &socket.node && is_loopback(name.host));
+    if (socket.local.host == 0) socket.local.host = is_near ? localhost : socket.node.address;
+}
+
+int Network::connect(Socket& socket, SocketName name) {
+    if (socket.domain == AF_UNIX) {
+        const Socket* const other = find(socket.node, name, socket.type);
+        if (other == nullptr) return -ECONNREFUSED;
+        if (other->type != socket.type && !other->is_ours) return -EPROTOTYPE;
+        socket.remote = other->local;
+        if (socket.type != SOCK_DGRAM) welcome(open(socket, other->node, other->local));
+        return 0;
+    }
+    if (name.host == 0) name.host = localhost;
+    Node* const to = route(socket, name);
+    if (to == nullptr) return -ENETUNREACH;
+    name_source(socket, *to, name);
+    socket.remote = name;
+    if (socket.type == SOCK_DGRAM) return 0;
+    socket.state = Socket::State::Connecting;
+    socket.is_read_shut = socket.is_write_shut = false;
+    post(open(socket, *to, name), 0, {Connection::Packet::Kind::Open});
+    socket.watch_peer();
+    return 0;
+}
+
+std::int64_t Network::send_datagram(Socket& socket, const SocketName& to, std::string_view bytes) {
+    const auto size = static_cast<std::int64_t>(bytes.size());
+    if (to.is_empty()) return socket.domain == AF_UNIX ? -ENOTCONN : -EDESTADDRREQ;
+    if (socket.domain == AF_UNIX) {
+        Socket* const other = find(socket.node, to, SOCK_DGRAM);
+        if (other == nullptr || other->type != SOCK_DGRAM) return -ECONNREFUSED;
+        other->take({std::string(bytes), socket.local});
+        return size;
+    }
+    if (bytes.size() > largest_datagram) return -EMSGSIZE;
+    const Node* const node = route(socket, to);
+    if (node == nullptr) return -ENETUNREACH;
+    if (socket.local.is_empty()) bind(socket, {});
+    SocketName from = socket.local;
+    if (from.host == 0) from.host = to.host == localhost ? localhost : socket.node.address;
+    const Link& link = path(socket.node, *node).link;
+    if (link.is_cut || link.is_stalled) return size;
+    const auto arrive = [this, node, to, from, sender = &socket.node, text = std::string(bytes)] {
+        Socket* const receiver = find(*node, to, SOCK_DGRAM);
+        if (receiver && (receiver->remote.is_empty() || receiver->remote.port == from.port)) {
+            if (receiver->waiting_bytes() < window) receiver->take({text, from});
+        } else if (Socket* const back = find(*sender, from, SOCK_DGRAM);
+                   back != nullptr && back->remote.port == to.port) {
+            back->error = ECONNREFUSED;
+            back->changed(any_event);
+        }
+    };
+    kernel_.agenda.at(kernel_.agenda.now() + latency(socket.node, *node).ns, arrive);
+    return size;
+}
+
+}  // namespace lockstep::sandbox

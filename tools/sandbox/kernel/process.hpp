@@ -1,0 +1,107 @@
+#pragma once
+
+#include "tools/sandbox/kernel/clocks.hpp"
+#include "tools/sandbox/kernel/tracee.hpp"
+
+#include <array>
+#include <csignal>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::sandbox {
+
+class File;
+struct Process;
+
+/// What a system call keeps while it waits. Its handler runs again after each wake-up.
+struct Wait {
+    bool is_repeat = false;
+    std::optional<Deadline> deadline = {};
+    Time ends_at = never;
+    std::optional<SignalSet> mask = {};  ///< in place of the thread's own
+    std::shared_ptr<File> file = {};     ///< stays open, even if its descriptor is closed
+    std::int64_t progress = 0;
+    bool is_over = false;  ///< what it waited for has happened
+
+    Address futex = 0;
+    bool is_shared_futex = false;
+    std::uint32_t futex_bits = 0;
+    std::uint64_t ticket = 0;  ///< the order of waiters
+};
+
+struct Thread {
+    enum class State : std::uint8_t {
+        Ready,    ///< to go on in its own code
+        Woken,    ///< to try its call again
+        Waiting,  ///< in a call, or in a loop that waits for another thread
+        Frozen,   ///< until its child of vfork is done
+        Gone,
+    };
+
+    Tracee tracee;
+    Pid id = 0;
+    Process* process = nullptr;
+    State state = State::Waiting;
+    Wait wait = {};
+
+    bool may_have_signal = false;
+    Address clears_at_exit = 0;
+    Duration processor_time = {};
+    std::uint64_t calls_since_wait = 0;
+    std::uint64_t spins = 0;       ///< how often in a row it was found in a loop
+    std::uint64_t loop_state = 0;  ///< where in that loop it is parked
+    int core = -1;
+};
+
+struct SignalAction {
+    enum class Kind : std::uint8_t { Default, Ignore, Handle };
+    Kind kind = Kind::Default;
+    std::uint64_t flags = 0;
+};
+
+struct Timer {
+    Clock clock = Clock::Monotonic;
+    bool counts_processor_time = false;  ///< computing is free, so it never rings
+    std::unique_ptr<Alarm> alarm = {};
+};
+
+struct Process {
+    pid_t real = 0;
+    Pid id = 0;
+    Node* node = nullptr;
+    Process* parent = nullptr;  ///< null: the world
+    Pid root = 0;               ///< its ancestor of World::start()
+    Pid group = 0;
+    Pid session = 0;
+    std::vector<std::string> command = {};
+    std::int64_t started = 0;  ///< on the node's monotonic clock
+
+    std::vector<Thread*> threads = {};
+    /// By descriptor. Null: closed, or a real file that needs no attention.
+    std::vector<std::shared_ptr<File>> files = {};
+    std::array<SignalAction, last_signal + 1> actions = {};
+    std::multimap<int, siginfo_t> causes = {};  ///< of the signals that the world has sent
+    std::map<int, Timer> timers = {};           ///< that of setitimer has the number -1
+
+    const Thread* creator = nullptr;
+    Thread* frozen_parent = nullptr;
+    int signal_at_parents_end = 0;
+    bool adopts_orphans = false;
+    bool is_stopped = false;
+    std::optional<int> news = {};  ///< a status of a stop or a continuation, until it is asked for
+    std::optional<int> status = {};  ///< it has ended
+
+    /// "redis-server on n1"
+    std::string label() const;
+    /// The first word of the command, without its folder.
+    std::string name() const;
+    const std::shared_ptr<File>& file(int descriptor) const;
+    void set_file(int descriptor, std::shared_ptr<File> file);
+};
+
+}  // namespace lockstep::sandbox

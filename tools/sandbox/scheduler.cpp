@@ -1,0 +1,125 @@
+#include "tools/sandbox/scheduler.hpp"
+
+#include "core/base/hash.hpp"
+
+#include <algorithm>
+
+namespace lockstep::sandbox {
+namespace {
+
+/// After one call in so many, the seed chooses a thread anew.
+constexpr std::uint64_t calls_between_switches = 16;
+/// A thread that makes so many calls without a wait is polling. Its calls then cost more, so that
+/// the time for which it waits comes at a bearable price.
+constexpr std::uint64_t calls_of_polling = 20'000;
+constexpr Duration cost_when_polling = microseconds(200);
+
+Answer serve_unknown(const Call& call) {
+    return call.lacks("the system call " + call_name(call.number));
+}
+
+/// The real kernel asks for a restart with these results.
+bool asks_for_restart(Answer answer) {
+    return answer <= -512 && answer >= -516;
+}
+
+}  // namespace
+
+Scheduler::Scheduler(Kernel& kernel, Runner& runner)
+    : kernel_(kernel),
+      runner_(runner),
+      random_(hash_words(kernel.options.seed, hash_name("threads"))) {
+    for (const auto family :
+         {descriptor_calls, exec_calls, folder_calls, futex_calls, machine_calls, memory_calls,
+          path_calls, poll_calls, process_calls, signal_calls, socket_calls, status_calls,
+          time_calls, timer_calls, transfer_calls})
+        for (const Handler& handler : family()) {
+            const auto number = static_cast<std::size_t>(handler.number);
+            if (number >= handlers_.size()) handlers_.resize(number + 1);
+            handlers_[number] = handler;
+        }
+}
+
+void Scheduler::wake_sleepers() {
+    kernel_.first_wake_up = never;
+    for (Thread* const thread : kernel_.threads) {
+        if (thread->state != Thread::State::Waiting) continue;
+        if (thread->wait.ends_at <= kernel_.now())
+            kernel_.wake(*thread);
+        else
+            kernel_.first_wake_up = std::min(kernel_.first_wake_up, thread->wait.ends_at);
+    }
+}
+
+Thread* Scheduler::choose() {
+    candidates_.clear();
+    bool may_go_on = false;
+    for (Thread* const thread : kernel_.runnable) {
+        if (thread->process->node->is_paused || thread->process->is_stopped) continue;
+        candidates_.push_back(thread);
+        may_go_on = may_go_on || thread == kernel_.current;
+    }
+    if (candidates_.size() <= 1) return candidates_.empty() ? nullptr : candidates_.front();
+    if (may_go_on && random_.below(calls_between_switches) != 0) return kernel_.current;
+    return candidates_[random_.below(candidates_.size())];
+}
+
+void Scheduler::run_until(Time end) {
+    for (;;) {
+        kernel_.agenda.run_due();
+        if (kernel_.first_wake_up <= kernel_.now()) wake_sleepers();
+        if (std::exchange(kernel_.has_news, false) || kernel_.now() >= end) return runner_.rest();
+        if (Thread* const thread = choose())
+            run(*thread);
+        else
+            kernel_.agenda.advance(
+                {std::min({end, kernel_.agenda.next(), kernel_.first_wake_up}) - kernel_.now()});
+    }
+}
+
+void Scheduler::run(Thread& thread) {
+    kernel_.current = &thread;
+    if (thread.state == Thread::State::Woken && serve(thread) == Served::NotYet) return;
+    if (thread.process->is_stopped || thread.process->node->is_paused) return;
+    while (runner_.run(thread) && serve(thread) == Served::Quietly) {
+    }
+}
+
+Answer Scheduler::answer_of(const Call& call, const Handler& handler) try {
+    return handler.serve(call);
+} catch (const Errno& error) {
+    return -error.number;
+}
+
+Scheduler::Served Scheduler::serve(Thread& thread) {
+    const Call call(kernel_, runner_, thread);
+    const auto number = static_cast<std::size_t>(call.number);
+    const bool is_known = number < handlers_.size() && handlers_[number].serve != nullptr;
+    const Handler handler = is_known ? handlers_[number] : Handler{call.number, serve_unknown};
+    const Answer answer = answer_of(call, handler);
+    if (thread.state == Thread::State::Gone) return Served::NotYet;
+    if (answer == waits) {
+        thread.wait.is_repeat = true;
+        if (call.number != SYS_sched_yield) thread.calls_since_wait = 0;
+        return Served::NotYet;
+    }
+    const bool is_polling = ++thread.calls_since_wait > calls_of_polling;
+    const bool is_quiet = (handler.is_quiet || answer == passes) && !thread.wait.is_repeat;
+    thread.wait = {};
+    kernel_.set_state(thread, Thread::State::Ready);
+    if (answer == restarts || asks_for_restart(answer))
+        thread.tracee.restart_call();
+    else if (answer != passes)
+        thread.tracee.finish_call(answer);
+    // close has already removed the simulated file. So the real call must follow before another
+    // thread runs, even if this thread is polling.
+    if (is_quiet && (!is_polling || (answer == passes && call.number == SYS_close)))
+        return Served::Quietly;
+    const Duration cost = is_polling ? cost_when_polling : call_cost;
+    kernel_.agenda.advance(cost);
+    thread.processor_time += cost;
+    if (!is_quiet) kernel_.record.note(kernel_.now(), thread, call.number, answer);
+    return Served::Noted;
+}
+
+}  // namespace lockstep::sandbox
