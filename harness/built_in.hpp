@@ -8,7 +8,7 @@
 namespace lockstep::harness {
 
 /// Returns the models of known services. This function has a file of its own, so that the first
-/// story of script/run can be linked without them (cmake/first_story.cmake).
+/// story of script/run can be linked without them (tools/program/first).
 std::vector<ServiceEntry> models();
 
 /// Adds a service that comes with Lockstep, but that not every program of `harness` should have to

@@ -32,18 +32,7 @@ function(lockstep_tests name sources)
   target_compile_definitions(${name} PRIVATE CATCH_CONFIG_FAST_COMPILE)
   lockstep_use_precompiled(${name} tests)
   # The linker keeps the first copy of an inline function, so the optimised libraries come first.
-  set(first base events wire raft lock client resource server sim properties scenario audit world
-    services_raft services_kv workloads harness)
-  if(name IN_LIST whole_program_tests)
-    list(APPEND first repro explain timeline input logs lease history)
-  endif()
-  if(name STREQUAL "tests_node")
-    set(first base events wire raft lock server node)
-  endif()
-  if(name STREQUAL "tests_sandbox")
-    set(first base)
-  endif()
-  list(TRANSFORM first REPLACE "(.+)" "$<TARGET_FILE:lockstep_\\1>")
+  list(TRANSFORM hot_libraries REPLACE "(.+)" "$<TARGET_FILE:lockstep_\\1>" OUTPUT_VARIABLE first)
   target_link_options(${name} PRIVATE -Wl,--whole-archive ${first} -Wl,--no-whole-archive)
 
   set(modules "")
@@ -71,7 +60,7 @@ endfunction()
 
 file(GLOB_RECURSE all_sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER all_sources EXCLUDE REGEX
-  "/tests/(support|fuzz|planted|core/node|released|serve|raft_kit|sandbox)/")
+  "/tests/(bench|support|fuzz|planted|released|serve|raft_kit|sandbox)/")
 
 # take_sources(VARIABLE FOLDERS): moves the sources in these folders from all_sources to VARIABLE.
 macro(take_sources variable folders)
@@ -79,36 +68,56 @@ macro(take_sources variable folders)
   list(FILTER ${variable} INCLUDE REGEX "/tests/(${folders})/")
   list(FILTER all_sources EXCLUDE REGEX "/tests/(${folders})/")
 endmacro()
-take_sources(rapid_sources "rapid")
-take_sources(simulated_sources "live/simulated")
-take_sources(explore_sources "live/explore")
-take_sources(seeds_sources "live/seeds")
-take_sources(adapter_sources "live")
+
+set(hot_libraries base)
+include(sandbox/tests.cmake)
+
+set(hot_libraries base events wire raft lock server node)
+take_sources(node_sources "core/node")
+lockstep_tests(tests_node "${node_sources}" lockstep::node nlohmann_json::nlohmann_json)
+
+set(hot_libraries base events wire raft lock client resource server sim properties scenario audit
+  world services_raft services_kv workloads one_run)
 take_sources(core_sources "core")
 take_sources(sim_sources "sim|layout|text|scenarios/workloads")
 take_sources(properties_sources "properties")
-take_sources(cli_sources "cli|compare|gate|guest|mutants")
-take_sources(history_sources "history|input")
-take_sources(lease_sources "lease")
-take_sources(scenarios_sources "scenarios")
-set(runs_sources ${all_sources} ${scenarios_sources})
-
 # These are compiled apart from the rest of their binary, which would need too much memory.
-foreach(part IN ITEMS sim properties scenarios simulated explore seeds)
+foreach(part IN ITEMS sim properties)
   set_source_files_properties(${${part}_sources} PROPERTIES UNITY_GROUP ${part})
 endforeach()
 lockstep_tests(tests_core "${core_sources};${sim_sources};${properties_sources}" lockstep::harness
   lockstep::holder)
+take_sources(rapid_sources "rapid")
 lockstep_tests(tests_rapid "${rapid_sources}" lockstep::shrink lockstep::node rapidcheck)
 
-set(whole_program_tests tests_runs tests_cli tests_history tests_lease)
-foreach(name IN LISTS whole_program_tests)
-  string(REPLACE "tests_" "" part ${name})
-  lockstep_tests(${name} "${${part}_sources}" lockstep::live lockstep::history lockstep::timeline
-    lockstep::gate lockstep::compare lockstep::lease_known lockstep::services_lockstepd
-    lockstep::services_adversary)
-  add_dependencies(${name} lockstep)
+# tool_tests(NAME FOLDERS LIBRARIES...): the tests of a tool. They link only its libraries, and may
+# start the program.
+function(tool_tests name folders)
+  take_sources(sources "${folders}")
+  list(APPEND hot_libraries ${ARGN})
+  list(TRANSFORM ARGN PREPEND lockstep::)
+  lockstep_tests(tests_${name} "${sources}" ${ARGN})
+  add_dependencies(tests_${name} lockstep)
+  return(PROPAGATE all_sources)
+endfunction()
+tool_tests(repro repro explain shrink timeline)
+tool_tests(gate gate gate)
+tool_tests(lease lease input logs lease lease_known)
+# One test holds the advice of `lease` against the models of `compare`.
+tool_tests(compare compare compare lease)
+tool_tests(history "history|input" input history)
+foreach(part IN ITEMS simulated explore seeds own)
+  file(GLOB sources CONFIGURE_DEPENDS live/${part}/*.cpp)
+  set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${part})
 endforeach()
+tool_tests(simulate "live/(simulated|explore|seeds)" live_seeds)
+if(TARGET lockstepd)
+  add_dependencies(tests_simulate lockstepd lockstepctl)
+endif()
+tool_tests(adapter live adapter)
+tool_tests(cli "cli|guest|mutants" shrink timeline services_lockstepd)
+# All other tests are about whole runs.
+tool_tests(runs "[a-z_]+" gate services_lockstepd)
 
 add_test(NAME tests_lease.browser
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lease/page_browser_test.py)
@@ -137,22 +146,7 @@ target_compile_options(crashing PRIVATE -O0)
 target_link_libraries(crashing PRIVATE lockstep::cli crashing_library)
 add_dependencies(tests_cli crashing)
 
-file(GLOB node_sources CONFIGURE_DEPENDS core/node/*.cpp)
-lockstep_tests(tests_node "${node_sources}" lockstep::node nlohmann_json::nlohmann_json)
-
 include(raft_kit/tests.cmake)
-include(sandbox/tests.cmake)
-
-lockstep_tests(tests_adapter "${adapter_sources}" lockstep::adapter)
-add_dependencies(tests_adapter lockstep)
-
-lockstep_tests(tests_simulate "${simulated_sources};${explore_sources};${seeds_sources}"
-  lockstep::live_seeds)
-foreach(program IN ITEMS lockstep lockstepd lockstepctl)
-  if(TARGET tests_simulate AND TARGET ${program})
-    add_dependencies(tests_simulate ${program})
-  endif()
-endforeach()
 
 file(GLOB released_sources CONFIGURE_DEPENDS released/*_test.cpp)
 lockstep_tests(tests_released "${released_sources}" lockstep::repro lockstep::services_lockstepd)

@@ -3,6 +3,7 @@
 #include "core/base/result.hpp"
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
+#include "core/lock/table.hpp"
 #include "core/node/ask.hpp"
 
 #include <cstdint>

@@ -4,6 +4,7 @@
 #include "core/node/config.hpp"
 #include "core/node/effects.hpp"
 #include "core/node/http.hpp"
+#include "core/server/server.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/node/ask.hpp"
+#include "core/server/server.hpp"
 
 #include <utility>
 

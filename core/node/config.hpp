@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/raft/identity.hpp"
-#include "core/server/server.hpp"
+#include "core/server/config.hpp"
 
 #include <cstdint>
 #include <string>

@@ -14,7 +14,7 @@ from typing import NoReturn
 
 ROOT = Path(__file__).resolve().parents[2]
 # The objects of core/, compiled file by file or in batches.
-CORE = re.compile(r"/core/|lockstep_(base|events|wire|raft|lock|client|resource|server|node)\.dir/")
+CORE = re.compile(r"^core/")
 
 
 def refuse(message: str) -> NoReturn:

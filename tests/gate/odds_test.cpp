@@ -244,7 +244,8 @@ TEST_CASE("gate: each scenario of the catalogue has measured rates") {
     const char* const folder = GENERATE("catalogue", "adversaries");
     for (const harness::CatalogueFile& file : harness::embedded_files(folder)) {
         const std::string name(file.name);
-        INFO("add to gate/catalogue.rates: lockstep explore " << name << " --seeds 200 --rates F");
+        INFO("add to tools/gate/catalogue.rates: lockstep explore " << name
+                                                                    << " --seeds 200 --rates F");
         CHECK(harness::catalogue_rates().find("\n" + name + " ") != std::string_view::npos);
     }
 }

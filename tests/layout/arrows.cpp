@@ -26,9 +26,15 @@ const std::vector<Arrows>& arrows() {
         {"core/node", {"core/server"}},
         {"core/holder", {"core/base"}},
         {"sim", {"core/base"}},
-        {"properties", {"core/events", "sim"}},
-        {"input", {"text"}},
-        {"scenarios", {"input", "core/server", "core/client", "core/resource", "sim"}},
+        {"properties/facts", {"core/events", "sim"}},
+        {"properties/linearizable", {"properties/facts"}},
+        {"properties/locks", {"properties/facts"}},
+        {"properties/progress", {"properties/facts"}},
+        {"properties/raft", {"properties/facts"}},
+        {"properties",
+         {"properties/linearizable", "properties/locks", "properties/progress", "properties/raft"}},
+        {"support/input", {"support/text"}},
+        {"scenarios", {"support/input", "core/server", "core/client", "core/resource", "sim"}},
         {"scenarios/audit", {"core/server", "core/client", "core/resource"}},
         {"scenarios/world", {"scenarios", "scenarios/audit"}},
         {"scenarios/services/kv", {"scenarios/world"}},
@@ -37,52 +43,71 @@ const std::vector<Arrows>& arrows() {
          {"scenarios/services", "core/node", "core/holder", "properties"}},
         {"scenarios/services/adversary", {"scenarios/services", "core/node", "properties"}},
         {"scenarios/workloads", {"scenarios/world"}},
-        {"text", {"core/base"}},
-        {"text/plot", {"text"}},
-        {"posix", {"core/base"}},
-        {"sandbox", {"posix"}},
-        {"sandbox/absent", {"sandbox"}},
-        {"sandbox/kernel", {"sandbox"}},
-        {"sandbox/calls", {"sandbox/kernel"}},
-        {"serve/common", {"text", "posix"}},
+        {"support/text", {"core/base"}},
+        {"support/text/plot", {"support/text"}},
+        {"support/posix", {"core/base"}},
+        {"tools/sandbox", {"support/posix"}},
+        {"tools/sandbox/absent", {"tools/sandbox"}},
+        {"tools/sandbox/kernel", {"tools/sandbox"}},
+        {"tools/sandbox/calls", {"tools/sandbox/kernel"}},
+        {"serve/common", {"support/text", "support/posix"}},
         {"serve/daemon", {"serve/common", "core/node"}},
         {"serve/ctl", {"serve/common", "core/holder"}},
-        {"harness", {"text", "properties", "scenarios/services", "scenarios/workloads"}},
+        {"harness", {"support/text", "properties", "scenarios/services", "scenarios/workloads"}},
         {"harness/models", {"harness"}},
+        {"harness/verdict", {"harness"}},
+        {"harness/explore", {"harness/verdict"}},
+        {"harness/report", {"harness/explore"}},
         {"harness/history_export", {"harness"}},
-        {"repro", {"harness"}},
-        {"repro/explain", {"repro"}},
-        {"repro/shrink", {"repro/explain"}},
-        {"repro/timeline", {"repro/explain"}},
-        {"lease/logs", {"harness"}},
-        {"lease", {"lease/logs", "text/plot"}},
-        {"lease/known", {"lease"}},
-        {"history", {"repro/timeline", "harness/history_export"}},
-        {"live/servers", {"posix"}},
-        {"live", {"history", "live/servers", "sandbox"}},
-        {"gate", {"repro/shrink", "repro/explain", "posix"}},
-        {"live/situations", {"live/servers", "text"}},
-        {"live/drivers", {"live/situations", "live"}},
-        {"live/real", {"live/drivers"}},
-        {"live/simulated", {"live/drivers", "sandbox"}},
-        {"live/adapter", {"live/real", "live/simulated"}},
-        {"live/explore", {"live/adapter"}},
-        {"live/seeds", {"live/explore", "gate"}},
-        {"compare", {"repro/shrink", "repro/timeline", "text/plot"}},
-        {"cli", {"harness"}},
-        {"repro/command", {"cli", "repro/shrink", "repro/timeline", "harness/history_export"}},
-        {"gate/command", {"repro/command", "gate"}},
-        {"lease/command", {"cli", "lease/known"}},
-        {"compare/command", {"cli", "compare"}},
-        {"history/command", {"cli", "live"}},
-        {"live/command", {"gate/command", "live/seeds"}},
-        {"program", {"live/command", "lease/command", "compare/command", "history/command"}},
-        {"program/first", {"program"}},
-        {"raft_kit", {"program"}},
-        {"bench", {"program"}},
-        {"bench/simgrid", {}},
-        {"bench/service", {"posix"}},
-        {"tests", {"serve/daemon", "serve/ctl", "raft_kit", "lease/known"}},
+        {"tools/repro/story", {"harness/verdict"}},
+        {"tools/repro", {"tools/repro/story", "harness/report"}},
+        {"tools/repro/explain", {"tools/repro"}},
+        {"tools/repro/shrink", {"tools/repro/explain"}},
+        {"tools/repro/timeline", {"tools/repro/explain"}},
+        {"tools/lease/logs/series", {"harness/report"}},
+        {"tools/lease/logs/tables", {"tools/lease/logs/series"}},
+        {"tools/lease/logs/formats", {"tools/lease/logs/tables"}},
+        {"tools/lease/logs", {"tools/lease/logs/formats"}},
+        {"tools/lease/model", {"tools/lease/logs", "support/text/plot"}},
+        {"tools/lease/advice", {"tools/lease/model"}},
+        {"tools/lease/page", {"tools/lease/advice"}},
+        {"tools/lease", {"tools/lease/page"}},
+        {"tools/lease/known", {"tools/lease"}},
+        {"tools/history/server_events", {"harness"}},
+        {"tools/history/read", {"harness/history_export"}},
+        {"tools/history/check", {"tools/history/read"}},
+        {"tools/history",
+         {"tools/history/check", "tools/history/server_events", "tools/repro/timeline"}},
+        {"tools/live/servers", {"support/posix"}},
+        {"tools/live/common", {"support/posix", "harness"}},
+        {"tools/live/own",
+         {"tools/live/common", "tools/live/servers", "tools/history", "tools/sandbox"}},
+        {"tools/gate", {"tools/repro/shrink", "tools/repro/explain", "support/posix"}},
+        {"tools/live/situations", {"tools/live/servers", "support/text"}},
+        {"tools/live/drivers", {"tools/live/situations", "tools/live/own"}},
+        {"tools/live/real", {"tools/live/drivers"}},
+        {"tools/live/simulated", {"tools/live/drivers", "tools/sandbox"}},
+        {"tools/live/adapter", {"tools/live/real", "tools/live/simulated"}},
+        {"tools/live/explore", {"tools/live/adapter"}},
+        {"tools/live/seeds", {"tools/live/explore", "tools/gate"}},
+        {"tools/compare", {"tools/repro/shrink", "tools/repro/timeline", "support/text/plot"}},
+        {"tools/cli", {"harness/report"}},
+        {"tools/repro/command",
+         {"tools/cli", "tools/repro/shrink", "tools/repro/timeline", "harness/history_export"}},
+        {"tools/gate/command", {"tools/repro/command", "tools/gate"}},
+        {"tools/lease/command", {"tools/cli", "tools/lease/known"}},
+        {"tools/compare/command", {"tools/cli", "tools/compare"}},
+        {"tools/history/command", {"tools/cli", "tools/history"}},
+        {"tools/live/command", {"tools/gate/command", "tools/live/seeds"}},
+        {"tools/program",
+         {"tools/live/command", "tools/lease/command", "tools/compare/command",
+          "tools/history/command"}},
+        {"tools/program/first", {"tools/program"}},
+        {"tools/raft_kit", {"tools/program"}},
+        {"tests/bench", {"tools/program"}},
+        {"tests/bench/simgrid", {}},
+        {"tests/bench/service", {"support/posix"}},
+        {"tests", {"serve/daemon", "serve/ctl", "tools/raft_kit", "tools/lease/known"}},
     };
     return all;
 }
@@ -99,59 +124,68 @@ const std::vector<Guest>& guests() {
         {"fmt/", {}},  // whoever includes format.h compiles fmt's formatting again, for seconds
         {"boost/", {"sim/fiber"}},
         {"sanitizer/", {"sim/fiber"}},
-        {"valgrind/", {"sim/fiber", "bench/"}},
-        {"cxxabi.h", {"sim/fiber", "harness/crash_place"}},
-        {"backtrace.h", {"harness/crash_place"}},
+        {"valgrind/", {"sim/fiber", "tests/bench/"}},
+        {"cxxabi.h", {"sim/fiber", "harness/explore/crash_place"}},
+        {"backtrace.h", {"harness/explore/crash_place"}},
         {"link.h", {"harness/crash_trap"}},
         {"ucontext.h", {"harness/crash_trap"}},
         {"unwind.h", {"harness/crash_trap"}},
-        {"sys/mman.h", {"sim/fiber", "harness/crash_", "tests/fuzz/"}},
+        {"sys/mman.h", {"sim/fiber", "harness/crash_", "harness/explore/crash_", "tests/fuzz/"}},
         {"toml.hpp", {"scenarios/scenario_toml"}},
         {"toml++/", {"scenarios/scenario_toml"}},
-        {"CLI/", {"cli/"}},
+        {"CLI/", {"tools/cli/"}},
         {"nlohmann/",
-         {"core/node/parse", "core/node/render", "core/node/json_members", "harness/export_json",
-          "repro/timeline/", "gate/gate_json", "gate/baseline", "lease/report_json",
-          "compare/compare_json", "live/etcd", "live/lockstepd", "live/guest",
-          "live/seeds/merge_json", "input/json_wrappers", "lease/logs/format_prometheus_range",
+         {"core/node/parse", "core/node/render", "core/node/json_members",
+          "harness/report/export_json", "tools/repro/timeline/", "tools/gate/gate_json",
+          "tools/gate/baseline", "tools/lease/advice/report_json", "tools/compare/compare_json",
+          "tools/live/own/etcd", "tools/live/own/lockstepd", "tools/live/own/guest",
+          "tools/live/seeds/merge_json", "support/input/json_wrappers",
+          "tools/lease/logs/formats/format_prometheus_range",
           "scenarios/services/lockstepd/status_body", "scenarios/services/adversary/http_answers",
           "tests/"}},
         {"rapidcheck", {"tests/rapid/", "tests/support/rapid.hpp"}},
         {"yaml-cpp/", {"tests/released/"}},
         {"catch2/", {"tests/"}},
-        {"benchmark/", {"bench/"}},
-        {"simgrid/", {"bench/simgrid/"}},
+        {"benchmark/", {"tests/bench/"}},
+        {"simgrid/", {"tests/bench/simgrid/"}},
         {"zlib.h",
-         {"input/unzip.cpp", "repro/timeline/page_data.cpp", "tests/repro/timeline/",
+         {"support/input/unzip.cpp", "tools/repro/timeline/page_data.cpp", "tests/repro/timeline/",
           "tests/input/"}},
-        {"libfccp/", {"lease/logs/table_rows.cpp"}},
-        {"pcre2.h", {"lease/logs/line_pattern.cpp"}},
-        {"simdjson.h", {"history/json_members.cpp", "scenarios/services/lockstepd/answers.cpp"}},
+        {"libfccp/", {"tools/lease/logs/series/table_rows.cpp"}},
+        {"pcre2.h", {"tools/lease/logs/formats/line_pattern.cpp"}},
+        {"simdjson.h",
+         {"tools/history/read/json_members.cpp", "scenarios/services/lockstepd/answers.cpp"}},
         {"xxhash.h", {"core/base/blob.cpp"}},
-        {"curl/", {"live/http"}},
-        {"hiredis/", {"live/redis"}},
-        {"zookeeper/", {"live/zookeeper"}},
-        {"seccomp.h", {"sandbox/", "tests/sandbox/"}},
-        {"linux/", {"live/network", "live/real/loopback"}},
-        {"net/", {"live/network"}},
-        {"netinet/", {"live/cluster", "live/network", "live/real/loopback", "tests/history/live"}},
+        {"curl/", {"tools/live/own/http"}},
+        {"hiredis/", {"tools/live/own/redis"}},
+        {"zookeeper/", {"tools/live/own/zookeeper"}},
+        {"seccomp.h", {"tools/sandbox/", "tests/sandbox/"}},
+        {"linux/", {"tools/live/own/network", "tools/live/real/loopback"}},
+        {"net/", {"tools/live/own/network"}},
+        {"netinet/",
+         {"tools/live/own/cluster", "tools/live/own/network", "tools/live/real/loopback",
+          "tests/live/own/"}},
         {"malloc.h", {"tests/raft_kit/"}},
-        {"grp.h", {"posix/child"}},
-        {"sched.h", {"live/network"}},
+        {"grp.h", {"support/posix/child"}},
+        {"sched.h", {"tools/live/own/network"}},
         // Worker processes, terminals and clocks are the business of what runs the runs.
         {"unistd.h",
-         {"sim/fiber", "posix/", "text/", "input/", "harness/", "gate/", "lease/", "live/", "cli/",
-          "repro/command/", "compare/command/", "history/command/", "tests/", "bench/"}},
+         {"sim/fiber", "support/posix/", "support/text/", "support/input/", "harness/",
+          "tools/gate/", "tools/lease/", "tools/live/", "tools/cli/", "tools/repro/command/",
+          "tools/compare/command/", "tools/history/command/", "tests/", "tests/bench/"}},
         {"sys/",
-         {"posix/", "text/", "input/", "harness/", "gate/", "lease/", "live/", "cli/",
-          "repro/command/", "compare/command/", "history/command/", "tests/", "bench/"}},
+         {"support/posix/", "support/text/", "support/input/", "harness/", "tools/gate/",
+          "tools/lease/", "tools/live/", "tools/cli/", "tools/repro/command/",
+          "tools/compare/command/", "tools/history/command/", "tests/", "tests/bench/"}},
         {"fcntl.h",
-         {"posix/", "input/", "harness/", "gate/", "lease/", "live/", "cli/", "repro/command/",
-          "compare/command/", "history/command/", "tests/"}},
-        {"fnmatch.h", {"input/file", "repro/former_fingerprints"}},
-        {"netdb.h", {"lease/command/probe", "live/zookeeper", "tests/serve/"}},
+         {"support/posix/", "support/input/", "harness/", "tools/gate/", "tools/lease/",
+          "tools/live/", "tools/cli/", "tools/repro/command/", "tools/compare/command/",
+          "tools/history/command/", "tests/"}},
+        {"fnmatch.h", {"support/input/file", "tools/repro/former_fingerprints"}},
+        {"netdb.h", {"tools/lease/command/probe", "tools/live/own/zookeeper", "tests/serve/"}},
         {"dlfcn.h", {"tests/serve/"}},
-        {"poll.h", {"harness/", "gate/", "live/", "lease/command/probe", "tests/"}},
+        {"poll.h",
+         {"harness/", "tools/gate/", "tools/live/", "tools/lease/command/probe", "tests/"}},
     };
     return all;
 }
@@ -195,16 +229,17 @@ constexpr std::array<std::string_view, 2> world_for_properties = {"sim/world_eve
                                                                   "sim/types.hpp"};
 
 bool is_interface_of_sandbox(std::string_view path) {
-    return path == "sandbox/world.hpp" || path == "sandbox/request.hpp";
+    return path == "tools/sandbox/world.hpp" || path == "tools/sandbox/request.hpp";
 }
 
 std::optional<std::string> objection_to_guest(std::string_view path, std::string_view name) {
     if (is_standard(name)) return std::nullopt;
-    if (path.starts_with("bench/service/")) return std::nullopt;  // a client of real servers
+    if (path.starts_with("tests/bench/service/")) return std::nullopt;  // a client of real servers
     // Sockets, files and clocks are the whole job of serve/.
     if (path.starts_with("serve/") && !name.starts_with("fmt/")) return std::nullopt;
     // The sandbox imitates the kernel, so it and its tests need all headers of the system.
-    if ((path.starts_with("sandbox/") || path.starts_with("tests/sandbox/")) && is_of_system(name))
+    if ((path.starts_with("tools/sandbox/") || path.starts_with("tests/sandbox/")) &&
+        is_of_system(name))
         return std::nullopt;
     for (const Guest& guest : guests()) {
         if (!name.starts_with(guest.header)) continue;
@@ -220,7 +255,7 @@ std::optional<std::string> objection_to_guest(std::string_view path, std::string
 
 std::string room_of(std::string_view path) {
     const std::string_view folder = path.substr(0, std::min(path.rfind('/'), path.size()));
-    if (folder.starts_with("tests")) return "tests";
+    if (folder.starts_with("tests") && !folder.starts_with("tests/bench")) return "tests";
     // A service of one file would share the room with all others.
     if (folder == "scenarios/services") return "";
     if (folder.starts_with("scenarios/services/")) {
@@ -243,8 +278,8 @@ std::optional<std::string> objection(std::string_view path, const Include& inclu
     const std::string room = room_of(path);
     if (room.empty()) return "a file in no room";
     // Situations reach clocks, processes and sockets only through their engine.
-    if (room == "live/situations" &&
-        (include.quoted ? include.name.starts_with("posix/")
+    if (room == "tools/live/situations" &&
+        (include.quoted ? include.name.starts_with("support/posix/")
                         : (!is_standard(include.name) && include.name != "fmt/core.h") ||
                               include.name == "chrono" || include.name == "thread" ||
                               include.name == "csignal" || include.name == "ctime"))
@@ -253,12 +288,13 @@ std::optional<std::string> objection(std::string_view path, const Include& inclu
     const std::string to = room_of(include.name);
     if (to.empty()) return "not a path from the root";
     // Two headers are the sandbox's interface. The other files beside them put its parts together.
-    if (to == "sandbox" && room != to && !is_interface_of_sandbox(include.name))
+    if (to == "tools/sandbox" && room != to && !is_interface_of_sandbox(include.name))
         return "of the sandbox, others know its interface alone";
-    if (room == "sandbox" && !is_interface_of_sandbox(path) && to.starts_with("sandbox/"))
+    if (room == "tools/sandbox" && !is_interface_of_sandbox(path) &&
+        to.starts_with("tools/sandbox/"))
         return std::nullopt;
     if (!arrow_allowed(room, to)) return room + " may not include " + to;
-    if (room == "properties" && to == "sim" &&
+    if (room.starts_with("properties") && to == "sim" &&
         std::ranges::find(world_for_properties, include.name) == world_for_properties.end())
         return "of the simulator, properties know its events alone";
     return std::nullopt;

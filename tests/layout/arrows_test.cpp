@@ -51,7 +51,7 @@ TEST_CASE("layout: every source file of the core is in a room, and every header 
 TEST_CASE("layout: rooms are found by their folders") {
     CHECK(room_of("core/raft/log.hpp") == "core/raft");
     CHECK(room_of("sim/fiber.cpp") == "sim");
-    CHECK(room_of("repro/timeline/page.hpp") == "repro/timeline");
+    CHECK(room_of("tools/repro/timeline/page.hpp") == "tools/repro/timeline");
     CHECK(room_of("scenarios/scenario.hpp") == "scenarios");
     CHECK(room_of("scenarios/services/raft/raft_server.hpp") == "scenarios/services/raft");
     CHECK(room_of("scenarios/services/redis/deep/client.hpp") == "scenarios/services/redis");
@@ -66,10 +66,10 @@ TEST_CASE("layout: arrows go down, all the way, and nowhere else") {
     CHECK(arrow_allowed("core/server", "core/raft"));
     CHECK(arrow_allowed("core/server", "core/wire"));  // by way of the lock table
     CHECK(arrow_allowed("core/server", "core/base"));
-    CHECK(arrow_allowed("cli", "core/base"));
+    CHECK(arrow_allowed("tools/cli", "core/base"));
     CHECK(arrow_allowed("harness", "scenarios/services/raft"));
-    CHECK(arrow_allowed("gate", "repro"));
-    CHECK(arrow_allowed("bench", "sim"));
+    CHECK(arrow_allowed("tools/gate", "tools/repro"));
+    CHECK(arrow_allowed("tests/bench", "sim"));
     CHECK(arrow_allowed("scenarios/workloads", "scenarios/workloads"));
 
     CHECK_FALSE(arrow_allowed("core/raft", "core/wire"));
@@ -85,18 +85,18 @@ TEST_CASE("layout: arrows go down, all the way, and nowhere else") {
     CHECK_FALSE(arrow_allowed("scenarios/workloads", "scenarios/services/raft"));
     CHECK_FALSE(arrow_allowed("scenarios/services/raft", "scenarios/workloads"));
     CHECK_FALSE(arrow_allowed("scenarios/services/redis", "scenarios/services/raft"));
-    CHECK_FALSE(arrow_allowed("harness", "cli"));
-    CHECK_FALSE(arrow_allowed("cli", "gate"));
-    CHECK_FALSE(arrow_allowed("repro/command", "live"));
-    CHECK_FALSE(arrow_allowed("harness", "repro"));
-    CHECK_FALSE(arrow_allowed("lease", "gate"));
-    CHECK_FALSE(arrow_allowed("compare", "lease"));
-    CHECK_FALSE(arrow_allowed("live/adapter", "gate"));
-    CHECK_FALSE(arrow_allowed("sandbox/calls", "core/events"));
-    CHECK_FALSE(arrow_allowed("sandbox/calls", "text"));
-    CHECK_FALSE(arrow_allowed("live/simulated", "sandbox/kernel"));
-    CHECK_FALSE(arrow_allowed("live/situations", "sandbox"));
-    CHECK_FALSE(arrow_allowed("bench", "tests"));
+    CHECK_FALSE(arrow_allowed("harness", "tools/cli"));
+    CHECK_FALSE(arrow_allowed("tools/cli", "tools/gate"));
+    CHECK_FALSE(arrow_allowed("tools/repro/command", "tools/live/own"));
+    CHECK_FALSE(arrow_allowed("harness", "tools/repro"));
+    CHECK_FALSE(arrow_allowed("tools/lease", "tools/gate"));
+    CHECK_FALSE(arrow_allowed("tools/compare", "tools/lease"));
+    CHECK_FALSE(arrow_allowed("tools/live/adapter", "tools/gate"));
+    CHECK_FALSE(arrow_allowed("tools/sandbox/calls", "core/events"));
+    CHECK_FALSE(arrow_allowed("tools/sandbox/calls", "support/text"));
+    CHECK_FALSE(arrow_allowed("tools/live/simulated", "tools/sandbox/kernel"));
+    CHECK_FALSE(arrow_allowed("tools/live/situations", "tools/sandbox"));
+    CHECK_FALSE(arrow_allowed("tests/bench", "tests"));
     CHECK_FALSE(arrow_allowed("harness", "tests"));
     CHECK_FALSE(arrow_allowed("core/unheard", "core/base"));
     CHECK_FALSE(arrow_allowed("core/server", "core/unheard"));
@@ -113,14 +113,14 @@ TEST_CASE("layout: a forbidden include is seen, a permitted one is not") {
     CHECK(quoted("core/raft/log.cpp", "../base/time.hpp"));
     CHECK(quoted("core/raft/log.cpp", "toml.hpp"));
     CHECK(quoted("core/stray.cpp", "core/base/time.hpp"));
-    CHECK_FALSE(quoted("sandbox/scheduler.hpp", "sandbox/calls/call.hpp"));
-    CHECK(quoted("sandbox/world.hpp", "sandbox/calls/call.hpp"));
-    CHECK(quoted("live/simulated/engine.cpp", "sandbox/scheduler.hpp"));
-    CHECK(quoted("live/situations/stage.cpp", "live/clock.hpp"));
-    CHECK(quoted("live/situations/stage.cpp", "live/real/proxy.hpp"));
-    CHECK(quoted("live/situations/stage.cpp", "posix/child.hpp"));
-    CHECK(angled("live/situations/stage.cpp", "chrono"));
-    CHECK(angled("live/situations/stage.cpp", "sys/socket.h"));
+    CHECK_FALSE(quoted("tools/sandbox/scheduler.hpp", "tools/sandbox/calls/call.hpp"));
+    CHECK(quoted("tools/sandbox/world.hpp", "tools/sandbox/calls/call.hpp"));
+    CHECK(quoted("tools/live/simulated/engine.cpp", "tools/sandbox/scheduler.hpp"));
+    CHECK(quoted("tools/live/situations/stage.cpp", "tools/live/common/clock.hpp"));
+    CHECK(quoted("tools/live/situations/stage.cpp", "tools/live/real/proxy.hpp"));
+    CHECK(quoted("tools/live/situations/stage.cpp", "support/posix/child.hpp"));
+    CHECK(angled("tools/live/situations/stage.cpp", "chrono"));
+    CHECK(angled("tools/live/situations/stage.cpp", "sys/socket.h"));
 }
 
 TEST_CASE("layout: a library stays in its room") {
@@ -132,7 +132,7 @@ TEST_CASE("layout: a library stays in its room") {
     CHECK(angled("tests/sim/fiber_test.cpp", "boost/context/fiber.hpp"));
     CHECK_FALSE(angled("scenarios/scenario_toml.cpp", "toml.hpp"));
     CHECK(angled("scenarios/scenario.cpp", "toml.hpp"));
-    CHECK_FALSE(angled("cli/settings.cpp", "CLI/CLI.hpp"));
+    CHECK_FALSE(angled("tools/cli/settings.cpp", "CLI/CLI.hpp"));
     CHECK(angled("harness/run.cpp", "CLI/CLI.hpp"));
     CHECK_FALSE(angled("tests/rapid/wal_rapid.cpp", "rapidcheck.h"));
     CHECK(angled("tests/core/raft/wal_test.cpp", "rapidcheck.h"));
@@ -141,9 +141,9 @@ TEST_CASE("layout: a library stays in its room") {
     CHECK(angled("core/lock/table.cpp", "xxhash.h"));
     CHECK(angled("core/lock/table.cpp", "unistd.h"));
     CHECK(angled("sim/disk.cpp", "sys/stat.h"));
-    CHECK_FALSE(angled("sandbox/calls/time.cpp", "linux/futex.h"));
-    CHECK(angled("sandbox/calls/time.cpp", "hiredis/hiredis.h"));
-    CHECK(angled("live/simulated/engine.cpp", "seccomp.h"));
+    CHECK_FALSE(angled("tools/sandbox/calls/time.cpp", "linux/futex.h"));
+    CHECK(angled("tools/sandbox/calls/time.cpp", "hiredis/hiredis.h"));
+    CHECK(angled("tools/live/simulated/engine.cpp", "seccomp.h"));
     CHECK(angled("harness/run.cpp", "nobody/knows.hpp"));
     CHECK(angled("core/lock/table.cpp", "core/base/time.hpp"));
 }

@@ -24,10 +24,8 @@ std::vector<SourceFile> read_tree() {
     namespace fs = std::filesystem;
     const fs::path root = places::source_dir;
     std::vector<SourceFile> files;
-    for (const char* folder :
-         {"text",    "posix",   "input",    "core",    "sim",     "properties", "scenarios",
-          "harness", "gate",    "repro",    "lease",   "history", "live",       "compare",
-          "cli",     "program", "raft_kit", "sandbox", "serve",   "tests",      "bench"}) {
+    for (const char* folder : {"core", "sim", "properties", "scenarios", "harness", "tools",
+                               "serve", "support", "tests"}) {
         if (!fs::exists(root / folder)) continue;
         for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
             const std::string extension = entry.path().extension().string();

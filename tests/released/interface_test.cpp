@@ -131,7 +131,7 @@ TEST_CASE("released: the fingerprints of each release stand for the same kinds o
 
 TEST_CASE("released: no kind of violation has been renamed, and none shadows another") {
     const std::string code =
-        program::shell(fmt::format("cat '{}'/properties/*pp", places::source_dir)).out;
+        program::shell(fmt::format("cat '{}'/properties/*/*pp", places::source_dir)).out;
     std::istringstream table{std::string(harness::former_fingerprints())};
     for (std::string line; std::getline(table, line);) {
         if (line.starts_with('#')) continue;
@@ -144,8 +144,9 @@ TEST_CASE("released: no kind of violation has been renamed, and none shadows ano
     // Audits and the Raft kit name their kinds themselves.
     const std::string others =
         program::shell(
-            fmt::format("cd '{}' && cat scenarios/audit/*pp scenarios/services/*/*pp raft_kit/*pp",
-                        places::source_dir))
+            fmt::format(
+                "cd '{}' && cat scenarios/audit/*pp scenarios/services/*/*pp tools/raft_kit/*pp",
+                places::source_dir))
             .out;
     for (const std::string& line : Stored(releases.back()).lines_of("fingerprints.txt")) {
         INFO(line);

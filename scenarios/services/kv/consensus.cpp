@@ -1,6 +1,7 @@
 #include "scenarios/services/kv/consensus.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/raft/replica.hpp"
 #include "scenarios/world/raft_payload.hpp"
 
 #include <algorithm>
@@ -44,6 +45,8 @@ ConsensusMember::ConsensusMember(sim::Process& process, ConsensusOptions options
           },
           [this](PersistId id) { step(raft::Persisted{id}); }) {}
 
+ConsensusMember::~ConsensusMember() = default;
+
 void ConsensusMember::start(sim::Process&) {
     log_.forget_lost_writes();
     log_.open([this](raft::Stored stored) { begin(std::move(stored)); });
@@ -52,8 +55,8 @@ void ConsensusMember::start(sim::Process&) {
 void ConsensusMember::begin(raft::Stored stored) {
     if (stored.snapshot.index.value > 0) table_ = Table(decoded<Image>(stored.snapshot.state));
     applied_ = stored.snapshot.index;
-    replica_.emplace(options_.raft, std::move(stored), Prng(process_.prng().next()), process_.now(),
-                     effects_);
+    replica_ = std::make_unique<raft::Replica>(
+        options_.raft, std::move(stored), Prng(process_.prng().next()), process_.now(), effects_);
     pump();
 }
 

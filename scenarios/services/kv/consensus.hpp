@@ -1,15 +1,20 @@
 #pragma once
 
-#include "core/raft/replica.hpp"
+#include "core/raft/types.hpp"
 #include "scenarios/services/kv/consensus_messages.hpp"
 #include "scenarios/services/kv/watchers.hpp"
 #include "scenarios/world/raft_log.hpp"
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
+
+namespace lockstep::raft {
+class Replica;
+}
 
 namespace lockstep::kv {
 
@@ -47,6 +52,7 @@ struct ConsensusReports {
 class ConsensusMember final : public sim::Program {
 public:
     ConsensusMember(sim::Process& process, ConsensusOptions options, ConsensusReports& reports);
+    ~ConsensusMember() override;
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;
@@ -74,7 +80,7 @@ private:
     const ConsensusOptions options_;
     ConsensusReports& reports_;
     world::RaftLog log_;
-    std::optional<raft::Replica> replica_;  ///< absent until the log is read
+    std::unique_ptr<raft::Replica> replica_;  ///< absent until the log is read
     raft::Effects effects_;
     Table table_;
     LogIndex applied_;

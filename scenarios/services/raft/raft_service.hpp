@@ -2,7 +2,7 @@
 
 #include "core/base/flat_map.hpp"
 #include "core/client/client.hpp"
-#include "core/server/server.hpp"
+#include "core/server/config.hpp"
 #include "scenarios/services/raft/deployment.hpp"
 #include "scenarios/world/service.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/prng.hpp"
-#include "core/server/server.hpp"
+#include "core/server/config.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/guest_settings.hpp"
 

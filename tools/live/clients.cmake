@@ -1,7 +1,7 @@
 # Links the client libraries that `lockstep live` needs.
 #
 # Debian's libcurl cannot be linked statically. So a static program has no clients, and hands this
-# command over to a second program, lockstep-live (live/command/hand_over.hpp).
+# command over to a second program, lockstep-live (tools/live/command/hand_over.hpp).
 if(CMAKE_CROSSCOMPILING)
   return()
 endif()
@@ -12,9 +12,8 @@ set(with_clients lockstep_live)
 if(LOCKSTEP_STATIC)
   # The linker prefers these objects to those of lockstep::live.
   get_target_property(live_sources lockstep_live SOURCES)
-  add_executable(lockstep-live program/main.cpp ${live_sources})
+  add_executable(lockstep-live ../tools/program/main.cpp ${live_sources})
   target_link_libraries(lockstep-live PRIVATE lockstep::cli nlohmann_json::nlohmann_json)
-  add_dependencies(lockstep lockstep-live)
   target_compile_definitions(lockstep_live PRIVATE LOCKSTEP_CLIENTS_ELSEWHERE)
   set(with_clients lockstep-live)
 endif()

@@ -1,0 +1,28 @@
+if(NOT LOCKSTEP_UNITY_CORE)
+  set(LOCKSTEP_UNITY OFF)
+endif()
+
+lockstep_library(base NO_PRECOMPILED FOLDERS base LINKS ${fmt_library} xxhash::xxhash)
+lockstep_link_time_optimised(lockstep_base)
+lockstep_library(events NO_PRECOMPILED FOLDERS events LINKS lockstep::base)
+lockstep_library(wire NO_PRECOMPILED FOLDERS wire LINKS lockstep::events)
+
+# state_machine(NAME ...): declares the library of the folder NAME.
+function(state_machine name)
+  lockstep_library(${name} NO_PRECOMPILED FOLDERS ${name} ${ARGN})
+  # Lets an exploration notice when the core reads an empty optional, or past the end of a vector.
+  if(NOT LOCKSTEP_LTO)
+    target_compile_definitions(lockstep_${name} PRIVATE _GLIBCXX_ASSERTIONS)
+  endif()
+endfunction()
+
+state_machine(raft HOT LINKS lockstep::events)
+state_machine(lock HOT LINKS lockstep::wire)
+state_machine(client LINKS lockstep::wire)
+state_machine(resource LINKS lockstep::wire)
+state_machine(server HOT LINKS lockstep::raft lockstep::lock)
+state_machine(node LINKS lockstep::server HEADERS_OF nlohmann_json::nlohmann_json)
+state_machine(holder LINKS lockstep::base)
+
+lockstep_umbrella(core lockstep::base lockstep::events lockstep::wire lockstep::raft lockstep::lock
+  lockstep::client lockstep::resource lockstep::server lockstep::node lockstep::holder)

@@ -1,0 +1,32 @@
+# g++ wrongly warns about moves of a raft::Message, and about an optional in the parser of toml11 4.
+set(no_false_warning $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+
+lockstep_library(scenario COLD FOLDERS . HEADERS_OF toml11::toml11
+  LINKS lockstep::input lockstep::server lockstep::client lockstep::resource lockstep::sim)
+if(toml11_VERSION VERSION_GREATER_EQUAL 4)
+  target_compile_options(lockstep_scenario PRIVATE ${no_false_warning})
+endif()
+lockstep_library(audit FOLDERS audit LINKS lockstep::server lockstep::client lockstep::resource)
+target_compile_options(lockstep_audit PRIVATE ${no_false_warning})
+lockstep_library(world HOT FOLDERS world LINKS lockstep::scenario lockstep::audit)
+lockstep_library(workloads FOLDERS workloads LINKS lockstep::world)
+
+# Lockstep's own service, in its three forms.
+lockstep_library(services_raft HOT FOLDERS services/raft LINKS lockstep::world)
+if(LOCKSTEP_LTO)
+  target_compile_options(lockstep_services_raft PRIVATE ${no_false_warning})
+endif()
+lockstep_library(services_lockstepd FOLDERS services/lockstepd HEADERS_OF nlohmann_json::nlohmann_json
+  LINKS lockstep::services_raft lockstep::node lockstep::holder)
+target_link_libraries(lockstep_services_lockstepd PRIVATE ${simdjson_target})
+lockstep_library(services_adversary FOLDERS services/adversary HEADERS_OF nlohmann_json::nlohmann_json
+  LINKS lockstep::services_raft lockstep::node)
+
+# The models of other services. Each is compiled apart, because they use the same names.
+lockstep_library(services_kv FOLDERS services/kv LINKS lockstep::world)
+set(models redis redlock zookeeper etcd consul chubby consumers none kubernetes dynamodb postgres)
+foreach(model IN LISTS models)
+  lockstep_library(services_${model} FOLDERS services/${model} LINKS lockstep::services_kv)
+endforeach()
+list(TRANSFORM models PREPEND lockstep::services_)
+lockstep_umbrella(scenarios lockstep::services_raft lockstep::workloads ${models})

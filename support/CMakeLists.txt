@@ -1,0 +1,6 @@
+lockstep_library(text NO_PRECOMPILED FOLDERS text LINKS lockstep::base)
+lockstep_library(plot COLD FOLDERS text/plot LINKS lockstep::text)
+lockstep_library(posix COLD FOLDERS posix LINKS lockstep::base)
+lockstep_library(input FOLDERS input LINKS lockstep::text ZLIB::ZLIB
+  HEADERS_OF nlohmann_json::nlohmann_json)
+target_compile_options(lockstep_input PRIVATE ${lockstep_no_line_numbers})

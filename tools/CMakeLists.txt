@@ -1,0 +1,7 @@
+if(NOT CMAKE_RUNTIME_OUTPUT_DIRECTORY)
+  set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+endif()
+
+foreach(tool IN ITEMS repro gate lease compare history sandbox live program raft_kit)
+  add_subdirectory(${tool})
+endforeach()

@@ -1,0 +1,55 @@
+# command_library(NAME FOLDERS ...): a library of commands; FOLDERS are below tools/. Files with
+# options include CLI11, which takes longer to compile than the files themselves. Compiled together,
+# they read it once.
+function(command_library name folders)
+  cmake_path(GET CMAKE_CURRENT_SOURCE_DIR PARENT_PATH tools)
+  list(TRANSFORM folders PREPEND ${tools}/)
+  file(GLOB with_options CONFIGURE_DEPENDS ${tools}/*/command/*options.cpp)
+  set_source_files_properties(${with_options} ../cli/command_line.cpp ../cli/completion.cpp
+    ../cli/option_checks.cpp ../cli/settings.cpp PROPERTIES UNITY_GROUP command_line)
+  lockstep_library(${name} COLD FOLDERS ${folders} HEADERS_OF CLI11::CLI11 ${ARGN})
+endfunction()
+
+# The commands of the three uses.
+command_library(uses "cli;gate/command;repro/command;lease/command"
+  LINKS lockstep::timeline lockstep::gate lockstep::lease_known lockstep::history_export)
+target_compile_definitions(lockstep_uses PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
+lockstep_embed_text(lockstep_uses docs/properties.md tools/repro/command/commands.hpp
+  cli::properties_page)
+
+# The whole program except main(), for programs that test your own service.
+command_library(cli "compare/command;history/command;live/command;program"
+  LINKS lockstep::uses lockstep::live_seeds lockstep::compare lockstep::services_lockstepd
+        lockstep::services_adversary)
+target_include_directories(lockstep_cli INTERFACE $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
+
+add_executable(lockstep main.cpp)
+target_link_libraries(lockstep PRIVATE lockstep::cli)
+lockstep_use_precompiled(lockstep libraries)
+lockstep_link_time_optimised(lockstep)
+if(LOCKSTEP_STATIC)
+  target_link_options(lockstep PRIVATE -static)
+endif()
+if(TARGET lockstep-live)
+  add_dependencies(lockstep lockstep-live)
+endif()
+
+if(NOT PROJECT_IS_TOP_LEVEL)
+  return()
+endif()
+
+# script/run shows a first story and the three uses with these programs, before it builds the rest.
+function(early_program name main library)
+  lockstep_unity_files(unit early_${name} 2 ${PROJECT_SOURCE_DIR}/${main}
+    ${CMAKE_CURRENT_SOURCE_DIR}/first/no_models.cpp)
+  add_executable(${name} ${unit})
+  target_link_libraries(${name} PRIVATE ${library})
+  target_compile_options(${name} PRIVATE ${lockstep_rarely_run})
+  lockstep_use_precompiled(${name} libraries)
+  set_target_properties(${name} PROPERTIES LOCKSTEP_WITHOUT_MODELS ON)
+endfunction()
+early_program(story examples/story.cpp lockstep::story)
+early_program(first_uses tools/program/first/main.cpp lockstep::uses)
+# The commands that it prints begin with its name.
+set_target_properties(first_uses PROPERTIES OUTPUT_NAME lockstep
+  RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/first)
