@@ -5,6 +5,7 @@
 #include "core/node/effects.hpp"
 #include "core/node/greeting.hpp"
 #include "core/node/http.hpp"
+#include "core/server/server.hpp"
 
 #include <cstdint>
 #include <memory>
