@@ -23,7 +23,8 @@ install(FILES script/completion/lockstep.bash RENAME lockstep
   DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES script/completion/_lockstep
   DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
-install(FILES README.md CHANGELOG.md TYPE DOC)
+install(FILES script/gdb/lockstep.py DESTINATION ${CMAKE_INSTALL_DATADIR}/lockstep/gdb)
+install(FILES README.md CHANGELOG.md CONTRIBUTING.md TYPE DOC)
 # These libraries are compiled into the program, and their licences ask for a notice.
 foreach(library libfccp libpcre2 libseccomp libsimdjson)
   install(FILES /usr/share/doc/${library}-dev/copyright RENAME ${library}.copyright TYPE DOC OPTIONAL)

@@ -54,6 +54,10 @@ endif()
 if(NOT PROJECT_IS_TOP_LEVEL)
   list(FILTER own_options EXCLUDE REGEX "^-W")
   list(APPEND own_options -w)
+  # Without optimisation, a test of a few hundred seeds would take minutes.
+  if(NOT CMAKE_CXX_FLAGS MATCHES "-O")
+    list(APPEND own_options $<$<OR:$<CONFIG:>,$<CONFIG:Debug>>:-O1>)
+  endif()
   target_include_directories(lockstep_options SYSTEM INTERFACE
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
   add_compile_options(${own_options})

@@ -4,6 +4,7 @@
 #include "harness/judge.hpp"
 #include "harness/marks.hpp"
 #include "harness/missing_setting.hpp"
+#include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "harness/variants.hpp"
 #include "scenarios/scenario_fields.hpp"
@@ -49,6 +50,8 @@ Result<scenario::Scenario> parse(const CatalogueFile& file, const Surroundings& 
 }
 
 Result<scenario::Scenario> from_catalogue(const std::string& name, const Surroundings& around) {
+    if (const OwnWorker* worker = own_worker(name); worker != nullptr && !worker->scenario.empty())
+        return scenario::parse_scenario(worker->scenario, name, around);
     if (const CatalogueFile* file = find_file(name)) return parse(*file, around);
     if (const CatalogueFile* bound = bound_scenario(name)) return parse(*bound, around);
     std::vector<std::string> names;
@@ -113,6 +116,7 @@ bool switches_to_node(const scenario::Scenario& scenario, const std::vector<std:
 }
 
 std::optional<Error> use_variant(scenario::Scenario& scenario, const std::string& source) {
+    if (own_worker(source) != nullptr) return std::nullopt;
     if (!is_path(source)) {
         const CatalogueFile& file = *find_file(source);
         return move_to_node(scenario, variant_of(file.text), place_in_sources(file));
@@ -203,7 +207,7 @@ void drop_impossible(scenario::Scenario& scenario, const scenario::Scenario& as_
         return true;
     };
     std::erase_if(scenario.required_marks, [&](const std::string& mark) {
-        return impossible(*mark_of(mark), fmt::format("mark '{}'", mark));
+        return mark_of(mark) && impossible(*mark_of(mark), fmt::format("mark '{}'", mark));
     });
     std::erase_if(scenario.minimum_share, [&](const auto& share) {
         return impossible(*properties::property_of(share.first),
@@ -271,6 +275,7 @@ std::vector<CatalogueFile> embedded_files(std::string_view folder) {
 }
 
 std::vector<CatalogueFile> catalogue_files() {
+    if (auto of_workers = scenarios_of_workers(); !of_workers.empty()) return of_workers;
     if (const BoundRaft* bound = bound_raft(default_service())) return bound->scenarios;
     std::vector<CatalogueFile> fitting;
     for (const CatalogueFile& file : embedded_files("catalogue")) {
@@ -298,6 +303,7 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
     if (source != name_or_path || switches_to_node(scenario, sets))
         if (auto error = use_variant(scenario, source)) return *std::move(error);
     if (source != name_or_path) scenario.name = name_or_path;
+    fit_to_worker(scenario, scenario.workload.worker.empty() ? find_file(source) : nullptr, sets);
     const scenario::Scenario as_written = scenario;
     if (auto error = scenario::apply_sets(scenario, sets)) return *std::move(error);
     keep_former_defaults(scenario);
@@ -305,7 +311,7 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
     if (auto error = objection_to(scenario, source, sets)) return *std::move(error);
     if (auto error = refuse_fencing(scenario, source, sets)) return *std::move(error);
     // The catalogue demands marks and shares only of the service for which a scenario was written.
-    if (!is_path(source)) {
+    if (!is_path(source) && scenario.workload.worker.empty()) {
         const auto original = load(source, {"raft", nullptr});
         if (original && scenario.service != original.value().service &&
             !(original.value().service == "raft" && is_node(scenario.service))) {

@@ -148,6 +148,8 @@ void WorkMeter::end_gap(sim::SimTime now) {
 void WorkMeter::report(Exercise& exercise) const {
     if (settings_.clients.empty()) return;
     exercise.no_grant = !granted_;
+    // Only its own promises say what the work of a user's worker is.
+    if (!settings_.workload.worker.empty()) return;
     exercise.no_work = !worked_;
     if (longest_ <= usual_gap(settings_) || cuts_work_short(settings_)) return;
     exercise.idle = longest_;

@@ -2,6 +2,7 @@
 
 #include "core/base/joined.hpp"
 #include "harness/marks.hpp"
+#include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_fields.hpp"
 
@@ -37,12 +38,12 @@ std::optional<scenario::Objection> check_names(const scenario::Scenario& scenari
     // Also check expectations whose condition is not met with the current values. A wrong name is
     // then reported at once, not only when the condition is met.
     for (std::size_t i = 0; i < scenario.expect.size(); ++i)
-        if (const auto& code = scenario.expect[i].violated; !properties::property_of(code))
-            return no_property(fmt::format("expect[{}].violated", i + 1), code);
+        if (const auto& code = scenario.expect[i].property(); !properties::property_of(code))
+            return no_property(fmt::format("expect[{}].{}", i + 1, scenario.expect[i].key()), code);
     for (const auto& [code, share] : scenario.minimum_share)
         if (!properties::property_of(code)) return no_property("properties." + code, code);
     for (const auto& mark : scenario.required_marks) {
-        if (mark_of(mark)) continue;
+        if (mark_of(mark) || is_worker_mark(scenario, mark)) continue;
         std::vector<std::string> names;
         for (std::size_t i = 0; i < mark_count; ++i)
             names.emplace_back(to_string(static_cast<Mark>(i)));
@@ -60,7 +61,10 @@ Result<Demands> demands_of(const scenario::Scenario& scenario, std::uint64_t see
             {}};
     Demands demands;
     const auto known = [](const std::string& code) { return *properties::property_of(code); };
-    for (const auto& code : harness::resolve(scenario, seed).expected_violations)
+    const scenario::Resolved resolved = harness::resolve(scenario, seed);
+    for (const auto& code : resolved.expected_to_hold)
+        if (std::ranges::count(demands.held, known(code)) == 0) demands.held.push_back(known(code));
+    for (const auto& code : resolved.expected_violations)
         if (!demands.expects(known(code))) demands.violated.push_back(known(code));
     for (const auto& [code, share] : scenario.minimum_share)
         demands.minimum_share.emplace_back(known(code), share);

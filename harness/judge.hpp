@@ -20,6 +20,8 @@ struct Demands {
     /// property if it exercised the property and broke no assumption that the property needs.
     std::vector<std::pair<properties::PropertyId, Ppm>> minimum_share;
     std::vector<std::string> not_required;  ///< scenario::Scenario::not_required
+    /// At least one run of a batch must exercise each of them, and no run may break it.
+    std::vector<properties::PropertyId> held = {};
 
     bool expects(properties::PropertyId id) const;
 };

@@ -1,16 +1,21 @@
 #include "harness/run.hpp"
 
 #include "harness/crash_trap.hpp"
+#include "harness/debugger.hpp"
 #include "harness/exercise_meter.hpp"
+#include "harness/figure_meter.hpp"
 #include "harness/run_witness.hpp"
 #include "harness/services.hpp"
 #include "harness/simulation.hpp"
 
 #include <exception>
+#include <optional>
 
 namespace lockstep::harness {
+namespace {
 
-Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOptions& options) {
+Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
+                      const RunOptions& options) {
     Outcome outcome;
     outcome.seed = seed;
     const scenario::Resolved settings = harness::resolve(scenario, seed);
@@ -18,7 +23,10 @@ Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOpt
     RunOptions metered = options;
     metered.observer = &meter;
     WatchedRun watched(&scenario, seed);
+    std::optional<FigureMeter> figures;  // an observer must outlive the simulation
     Simulation simulation(settings, metered);
+    simulation.observe(figures.emplace(settings, simulation.simulated_world()));
+    const ShownToDebugger shown(simulation.simulated_world());
     RunWitness* witness = RunWitness::of_this_process();
     if (witness != nullptr) {
         witness->begin(simulation);
@@ -42,7 +50,23 @@ Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOpt
     if (simulation.is_scheduled()) return outcome;
     meter.stalls().amend(outcome.reports);
     if (outcome.end == End::Finished) outcome.exercise = meter.exercise();
+    if (outcome.end != End::Crashed) outcome.figures = figures->finish();
     return outcome;
+}
+
+}  // namespace
+
+Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOptions& options) {
+    try {
+        return build_and_run(scenario, seed, options);
+    } catch (const std::exception& failure) {
+        // The scenario is invalid, or its service could not be built.
+        Outcome outcome;
+        outcome.seed = seed;
+        outcome.end = End::Crashed;
+        outcome.end_detail = failure.what();
+        return outcome;
+    }
 }
 
 }  // namespace lockstep::harness

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/events/event.hpp"
+#include "harness/figures.hpp"
 #include "properties/facts/property.hpp"
 #include "scenarios/scenario.hpp"
 #include "sim/world_events.hpp"
@@ -114,6 +115,18 @@ struct Exercise {
     bool operator==(const Exercise&) const = default;
 };
 
+/// Why a user's worker violated a property. No event shows that, so the story is made of notes.
+struct WorkerFailure {
+    struct Note {
+        sim::SimTime at;
+        sim::ProcessId process;
+        std::string text;
+    };
+    properties::PropertyId id = {};
+    std::string cause;
+    std::vector<Note> notes;  ///< the violation comes last
+};
+
 /// The result of one run. It depends only on the scenario, the seed and the plan epoch. The log and
 /// the checkpoints are empty unless RunOptions asks for them.
 struct Outcome {
@@ -143,6 +156,8 @@ struct Outcome {
     /// send them to the caller of `explore`.
     std::vector<std::int64_t> measured;
     Exercise exercise = {};  ///< has its defaults in the stored results of earlier releases
+    std::vector<WorkerFailure> worker_failures = {};  ///< results do not store these
+    Figures figures = {};  ///< empty after a crash, and in the stored results of earlier releases
 };
 
 /// Changes the random numbers that a run draws from this simulated time on. The plan of faults is
@@ -172,8 +187,8 @@ struct RunOptions {
     bool observe_io = false;
 };
 
-/// Runs one seed of a scenario to its end. If an assertion fails, the outcome is `Crashed`. Only a
-/// signal can end the calling process.
+/// Runs one seed of a scenario to its end. If the scenario is invalid or an assertion fails, the
+/// outcome is `Crashed`. Only a signal can end the calling process.
 Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOptions& options = {});
 
 }  // namespace lockstep::harness

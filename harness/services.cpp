@@ -5,6 +5,7 @@
 #include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
 #include "harness/node_properties.hpp"
+#include "harness/own_worker.hpp"
 #include "harness/server_names.hpp"
 #include "scenarios/known_systems.hpp"
 #include "scenarios/operations.hpp"
@@ -433,6 +434,7 @@ std::optional<scenario::Objection> check_service(const scenario::Scenario& scena
     if (auto wrong = world::check_settings(scenario.service_settings, entry->face.settings))
         return scenario::Objection{"service_settings." + wrong->key, std::move(wrong->message)};
     if (auto wrong = check_drawn_settings(*entry, scenario)) return wrong;
+    if (auto wrong = check_worker(scenario)) return wrong;
     if (auto wrong = check_size(*entry, scenario)) return wrong;
     if (auto wrong = check_abilities(*entry, scenario)) return wrong;
     if (const BoundRaft* bound = bound_raft(entry->name))
@@ -560,6 +562,7 @@ scenario::Resolved resolve(const scenario::Scenario& scenario, std::uint64_t see
         resolved.quiet = resolved.quiet + resolved.recovery;
         if (!entry->built_in_as.empty()) outlast_takeover(resolved, scenario);
     }
+    if (!scenario.workload.worker.empty()) resolve_for_worker(resolved, scenario);
     return resolved;
 }
 

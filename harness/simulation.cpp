@@ -6,6 +6,7 @@
 #include "harness/group_properties.hpp"
 #include "harness/node_properties.hpp"
 #include "harness/observers.hpp"
+#include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
@@ -150,6 +151,7 @@ bool survives_restore(properties::PropertyId id) {
 /// between servers, so on a slow or lossy network a prompt notice looks like a late one.
 bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id) {
     const ServiceEntry& service = *find_service(settings.service);
+    if (!settings.workload.worker.empty() && !is_judged_with_worker(id)) return false;
     if (restores(settings)) return survives_restore(id);
     // Without pre-votes, any server that comes back may depose the leader.
     if (id == properties::PropertyId::Avail2 && service.name == "raft")
@@ -189,6 +191,11 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     service_ = make_service(settings_, recorder_);
     scheduler_ = dynamic_cast<services::adversary::Scheduler*>(service_.get());
     roles_ = std::make_unique<ServiceRoles>(*service_);
+    if (!settings_.workload.worker.empty()) {
+        const OwnWorker* worker = own_worker(settings_.workload.worker);
+        LOCKSTEP_ASSERT(worker != nullptr, "worker={}", settings_.workload.worker);
+        application_ = worker->begin(settings_, world_, recorder_);
+    }
     add_processes();
     set_links();
     injector_ = std::make_unique<sim::FaultInjector>(
@@ -229,7 +236,10 @@ void Simulation::add_processes() {
     clients_.locks = [this](sim::Process& p, world::ClientSlot slot) {
         return service_->make_client(p, slot);
     };
-    clients_.workloads = [this] { return workloads::make(settings_.workload.kind); };
+    clients_.workloads = [this] {
+        return application_ ? application_->make_worker()
+                            : workloads::make(settings_.workload.kind);
+    };
     clients_.sessions = settings_.sessions;
     clients_.mistake = settings_.workload.mistake;
     for (const auto& name : settings_.clients)
@@ -244,6 +254,7 @@ void Simulation::add_processes() {
         guarded_.push_back(world_.add_process(
             name, sim::ProcessKind::Resource,
             [this, resource](sim::Process& p) -> std::unique_ptr<sim::Program> {
+                if (application_) return application_->make_store();
                 if (settings_.resource == scenario::ResourceKind::Mailer)
                     return std::make_unique<world::MailerProgram>(recorder_);
                 return std::make_unique<world::ResourceProgram>(p, recorder_, resource);
@@ -357,13 +368,21 @@ void Simulation::run() {
     // Workers finish their current work and release their locks.
     stopping_ = true;
     world_.emit(sim::ProcessId(), sim::Stopping{});
-    if (!advance(world_.now() + std::max(settings_.longest_turn() - idle_second, idle_second)))
-        return;
-    if (!count_idle_messages()) return;
-    if (settings_.recoverable && !probe()) return;
+    if (!wind_down()) return;
     if (!restart_servers()) return;
     properties_->finish(world_.now());
     if (node_properties_) node_properties_->finish();
+}
+
+/// Lets the workers finish. After Lockstep's own workers, it also examines the idle service.
+bool Simulation::wind_down() {
+    if (application_) {
+        while (!application_->wind_down())
+            if (!advance(world_.now() + seconds(1))) return false;
+        return true;
+    }
+    return advance(world_.now() + std::max(settings_.longest_turn() - idle_second, idle_second)) &&
+           count_idle_messages() && (!settings_.recoverable || probe());
 }
 
 /// At the end of the run, cuts the power of every server and starts it again. So each run shows
@@ -546,6 +565,7 @@ void Simulation::report(Outcome& outcome) const {
     outcome.point_names.assign(scenario::point_names.begin(), scenario::point_names.end());
     outcome.resolved_lines = settings_.drawn;
     if (log_) outcome.log = log_->events;
+    if (application_) application_->report(outcome);
 }
 
 }  // namespace lockstep::harness

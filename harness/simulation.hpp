@@ -23,6 +23,7 @@ class Scheduler;
 
 namespace lockstep::harness {
 
+class Application;
 class GroupProperties;
 class NodeProperties;
 
@@ -58,6 +59,7 @@ private:
     void add_probe();
     bool count_idle_messages();
     bool probe();
+    bool wind_down();
     bool restart_servers();
     void start_all();
     void heal();
@@ -72,6 +74,7 @@ private:
     const RunOptions options_;
     sim::StackPool stacks_;
     world::Recorder recorder_;
+    std::unique_ptr<Application> application_;  ///< null without a user's worker
     sim::World world_;
     bool stopping_ = false;
     workloads::Resources guarded_;

@@ -38,6 +38,7 @@ bool promises_work(const scenario::Resolved& settings) {
     if (service == nullptr || (service->name != "raft" && service->built_in_as != "lockstepd"))
         return false;
     const scenario::Workload& workload = settings.workload;
+    if (!workload.worker.empty()) return false;
     const Duration requests = few_requests(settings);
     const bool waits_long_enough = workload.wait_max.ns == 0 || workload.wait_max >= requests;
     const bool ticks_too_often =

@@ -33,6 +33,7 @@ void Checker::group_aim(const sim::Fault& fault, const std::string& key) {
     std::vector<std::string> allowed;
     for (const std::string& name : all)
         if (!zone || name.starts_with("zone-")) allowed.push_back(name);
+    if (zone && !allowed.empty()) allowed.emplace_back(sim::zone_of_leader);
     if (one_of(allowed, fault.aim.name)) return;
     const std::string found = sim::to_string(fault.aim);
     if (allowed.empty())

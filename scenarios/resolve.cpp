@@ -247,6 +247,7 @@ Resolved resolve(const Scenario& scenario, std::uint64_t seed, const Vocabulary&
     }
     if (r.recoverable) r.quiet = scenario.run.quiet.value_or(shortest_quiet(pinned(scenario, r)));
     r.expected_violations = expected_violations(scenario);
+    r.expected_to_hold = expected_to_hold(scenario);
     return r;
 }
 

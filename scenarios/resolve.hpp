@@ -87,6 +87,7 @@ struct Resolved {
     std::uint32_t spares = 0;  ///< the last of `servers`
     /// Listed ones first. If there are any, the process `operator` follows the rude clients.
     std::vector<Operation> operations{};
+    std::vector<std::string> expected_to_hold{};  ///< only those whose condition is met
 
     std::uint32_t first_servers() const {
         return static_cast<std::uint32_t>(servers.size()) - spares;

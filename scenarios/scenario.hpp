@@ -185,6 +185,8 @@ struct Workload {
     std::uint32_t writes = 3;           ///< append: writes per turn
     Duration drain = seconds(3);        ///< drain: how long a worker continues after the release
     Duration stop_every = seconds(10);  ///< drain: how often each worker is asked to stop
+    /// The name of a user's worker, which runs in place of `kind`. Empty: none.
+    std::string worker{};
     bool operator==(const Workload&) const = default;
 };
 
@@ -232,13 +234,17 @@ struct Operation {
     bool operator==(const Operation&) const = default;
 };
 
-/// A property that this scenario is meant to violate.
+/// A property that this scenario is meant to violate, or to exercise and keep.
 struct Expectation {
     std::string violated;  ///< the property's id
     /// The violation is expected only if this key of the scenario has this value. If both are
     /// empty, it is always expected.
     std::string when_key;
     std::string when_value;
+    std::string held{};  ///< the property's id, in place of `violated`
+
+    const char* key() const { return held.empty() ? "violated" : "held"; }
+    const std::string& property() const { return held.empty() ? violated : held; }
     bool operator==(const Expectation&) const = default;
 };
 

@@ -42,7 +42,11 @@ void Checker::cluster() {
     number("cluster.servers", s_.cluster.servers, 1,
            s_.cluster.group_size > 0 ? limits::all_servers : limits::servers,
            s_.cluster.servers == 0 ? ", which cannot form a quorum" : "");
-    number("cluster.clients", s_.cluster.clients, 0, limits::clients);
+    if (s_.cluster.clients > limits::clients)
+        object("cluster.clients",
+               fmt::format("found {}; expected 0 to {}. For more workers, set cluster.sessions: 25 "
+                           "clients with 20 sessions each are 500 workers",
+                           s_.cluster.clients, limits::clients));
     number("cluster.rude_clients", s_.cluster.rude_clients, 0, limits::clients);
     if (s_.cluster.rude_clients > 0 && !may_be_own_service(s_.service))
         object("cluster.rude_clients",
@@ -227,10 +231,14 @@ void Checker::expectations() {
     for (std::size_t i = 0; i < s_.expect.size(); ++i) {
         const Expectation& expected = s_.expect[i];
         const std::string key = fmt::format("expect[{}]", i + 1);
-        if (!is_property_id(expected.violated))
-            object(key + ".violated", fmt::format("found \"{}\"; expected a property's id, such as "
-                                                  "\"FENCE-2\"",
-                                                  expected.violated));
+        if (!expected.violated.empty() && !expected.held.empty())
+            object(key + ".held",
+                   R"(found both "violated" and "held"; write one [[expect]] for each)");
+        if (!is_property_id(expected.property()))
+            object(key + "." + expected.key(),
+                   fmt::format("found \"{}\"; expected a property's id, such as "
+                               "\"FENCE-2\"",
+                               expected.property()));
         if (!expected.when_key.empty() && !value_of(s_, expected.when_key))
             object(key + ".when",
                    fmt::format("found \"{}\"; expected a key of this scenario, such as "

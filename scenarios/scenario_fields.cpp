@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <type_traits>
 
 namespace lockstep::scenario {
 namespace {
@@ -84,6 +85,8 @@ void visit_scenario(S& s, F&& f) {
     f("workload.writes", s.workload.writes);
     f("workload.drain", s.workload.drain);
     f("workload.stop_every", s.workload.stop_every);
+    // Written only if it is set, so that other repros keep their checksums.
+    if (!std::is_const_v<S> || !s.workload.worker.empty()) f("workload.worker", s.workload.worker);
     f("run.faults_for", s.run.faults_for);
     f("run.quiet", OrAuto{s.run.quiet});
     f("run.slack", s.run.slack);
@@ -175,6 +178,7 @@ bool draw_in_fault(Scenario& scenario, std::string_view key, std::string_view te
 
 std::optional<std::string> set_expectation(Expectation& expected, Setter& set) {
     set("violated", expected.violated);
+    set("held", expected.held);
     std::string when = expected.when_key + "=" + expected.when_value;
     set("when", when);
     if (set.key != "when" || set.error) return set.error;

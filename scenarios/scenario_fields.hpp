@@ -64,6 +64,8 @@ std::optional<Error> apply_sets(Scenario& scenario, const std::vector<std::strin
 
 /// Returns the expected violations whose condition the scenario meets.
 std::vector<std::string> expected_violations(const Scenario& scenario);
+/// The same for the properties that are expected to hold.
+std::vector<std::string> expected_to_hold(const Scenario& scenario);
 
 /// True for letters, a dash and a number, such as `FENCE-2`.
 bool is_property_id(std::string_view id);

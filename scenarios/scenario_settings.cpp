@@ -100,6 +100,17 @@ std::optional<Error> set_one(Scenario& changed, std::string_view setting) {
     return std::nullopt;
 }
 
+std::vector<std::string> expected_ids(const Scenario& scenario, std::string Expectation::* id) {
+    std::vector<std::string> ids;
+    for (const Expectation& expected : scenario.expect) {
+        if ((expected.*id).empty()) continue;
+        if (expected.when_key.empty() ||
+            value_of(scenario, expected.when_key) == expected.when_value)
+            ids.push_back(expected.*id);
+    }
+    return ids;
+}
+
 }  // namespace
 
 Error about_sets(const std::vector<std::string>& settings, const Objection& objection) {
@@ -130,12 +141,11 @@ std::optional<Error> apply_sets(Scenario& scenario, const std::vector<std::strin
 }
 
 std::vector<std::string> expected_violations(const Scenario& scenario) {
-    std::vector<std::string> ids;
-    for (const Expectation& expected : scenario.expect)
-        if (expected.when_key.empty() ||
-            value_of(scenario, expected.when_key) == expected.when_value)
-            ids.push_back(expected.violated);
-    return ids;
+    return expected_ids(scenario, &Expectation::violated);
+}
+
+std::vector<std::string> expected_to_hold(const Scenario& scenario) {
+    return expected_ids(scenario, &Expectation::held);
 }
 
 }  // namespace lockstep::scenario

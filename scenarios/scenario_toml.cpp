@@ -269,9 +269,12 @@ std::optional<Error> refuse_incomplete(const Scenario& scenario, const Flattener
         if (scenario.operations[i - 1].kind == OperationKind::Add) continue;
         if (auto error = lacks(table, "aim", "a server, leader or follower")) return error;
     }
-    for (std::size_t i = 1; i <= scenario.expect.size(); ++i)
-        if (auto error = lacks(fmt::format("expect[{}]", i), "violated", "a property's id"))
+    for (std::size_t i = 1; i <= scenario.expect.size(); ++i) {
+        const std::string table = fmt::format("expect[{}]", i);
+        if (!scenario.expect[i - 1].held.empty()) continue;
+        if (auto error = lacks(table, "violated", R"(a property's id as "violated" or as "held")"))
             return error;
+    }
     if (!file.lines.contains("repro")) return std::nullopt;
     for (const auto& [key, what] :
          {std::pair{"seed", "a number"},

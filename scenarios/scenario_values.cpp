@@ -198,6 +198,8 @@ Wrong parse(std::string_view text, sim::ClockMode& to) {
 }
 
 Wrong parse(std::string_view text, sim::FaultKind& to) {
+    if (text.find("partition") != std::string_view::npos)
+        return std::string(R"(Lockstep's names of faults: use "cut" for a partition)");
     std::array<std::string_view, sim::fault_kinds> names;
     for (std::size_t i = 0; i < names.size(); ++i)
         names[i] = sim::to_string(static_cast<sim::FaultKind>(i));

@@ -97,7 +97,8 @@ std::string lists_of_tables(const Scenario& scenario) {
             out += fmt::format("{} = {}\n", field.key, written(field));
     }
     for (const Expectation& expected : scenario.expect) {
-        out += fmt::format("\n[[expect]]\nviolated = {}\n", in_quotes(expected.violated));
+        out +=
+            fmt::format("\n[[expect]]\n{} = {}\n", expected.key(), in_quotes(expected.property()));
         if (!expected.when_key.empty())
             out += fmt::format("when = {}\n",
                                in_quotes(expected.when_key + "=" + expected.when_value));

@@ -50,6 +50,9 @@ std::string_view to_string(FaultKind kind);
 std::string_view meaning(FaultKind kind);
 std::optional<FaultKind> fault_kind(std::string_view name);
 
+/// The aim of a zone-loss that hits the zone in which the leader is when the fault starts.
+inline constexpr std::string_view zone_of_leader = "zone-of-leader";
+
 /// The process or group that a fault or a trigger refers to.
 struct Aim {
     enum class By : std::uint8_t {

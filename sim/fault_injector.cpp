@@ -231,7 +231,13 @@ bool FaultInjector::ends_by_time(std::size_t fault) const {
 bool FaultInjector::try_start(std::size_t fault) {
     const Fault& what = plan_[fault];
     State& state = states_[fault];
-    if (what.aim.by == Aim::By::Group) {
+    if (what.aim.by == Aim::By::Group && what.aim.name == zone_of_leader) {
+        const auto leader = roles_.resolve("leader");
+        if (!leader) return false;
+        for (const auto& [zone, names] : groups_)
+            if (std::ranges::count(names, world_.process(*leader).name()) > 0)
+                state.peers = members(zone);
+    } else if (what.aim.by == Aim::By::Group) {
         state.peers = members(what.aim.name);
     } else {
         state.target = who(what.aim, state);

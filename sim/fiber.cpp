@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <new>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -247,6 +248,14 @@ std::exception_ptr Fiber::kill() {
 
 bool Fiber::done() const {
     return context_->done;
+}
+
+const void* Fiber::saved_registers() const {
+    // Boost.Context keeps nothing but this pointer, and has no accessor for it.
+    const void* saved = nullptr;
+    static_assert(sizeof context_->fiber == sizeof saved);
+    std::memcpy(&saved, static_cast<const void*>(&context_->fiber), sizeof saved);
+    return saved;
 }
 
 bool Fiber::unwinding() const {

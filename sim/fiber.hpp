@@ -66,6 +66,8 @@ public:
     std::exception_ptr kill();
 
     bool done() const;
+    /// For debuggers: where the registers of a suspended fiber are saved. Null for any other fiber.
+    const void* saved_registers() const;
     /// Call from the fiber. True if `suspend` would return at once.
     bool unwinding() const;
 

@@ -131,6 +131,9 @@ public:
     /// end.
     void point(std::uint32_t point);
 
+    /// The fibers of this life, for debuggers.
+    const std::vector<std::unique_ptr<Strand>>& strands() const { return strands_; }
+
 private:
     friend class Condition;
     friend class Network;

@@ -102,6 +102,8 @@ function(tool_tests name folders)
 endfunction()
 tool_tests(repro repro explain shrink timeline)
 tool_tests(gate gate gate)
+tool_tests(testing testing testing)
+target_link_libraries(tests_testing PRIVATE rapidcheck)
 tool_tests(lease lease input logs lease lease_known)
 # One test holds the advice of `lease` against the models of `compare`.
 tool_tests(compare compare compare lease)
@@ -145,6 +147,12 @@ add_executable(crashing planted/crashing.cpp)
 target_compile_options(crashing PRIVATE -O0)
 target_link_libraries(crashing PRIVATE lockstep::cli crashing_library)
 add_dependencies(tests_cli crashing)
+
+# A user's program with a worker of its own, for testing/program_test.cpp.
+add_executable(own_worker planted/own_worker.cpp)
+target_compile_options(own_worker PRIVATE -O0 -g)
+target_link_libraries(own_worker PRIVATE lockstep::testing lockstep::cli)
+add_dependencies(tests_testing own_worker)
 
 include(raft_kit/tests.cmake)
 

@@ -15,8 +15,9 @@ enum class ResultsLayout : std::uint8_t {
     Second,  ///< version 2 with plan epoch 3: adds Demands::not_required
     Third,   ///< version 3: adds Violation::kind and Outcome::exercise
     Fourth,  ///< version 4: adds the properties AUDIT-1, HTTP-1 and OWN-1
+    Fifth,   ///< version 5: adds Outcome::figures and Demands::held
 };
-inline constexpr ResultsLayout current_layout = ResultsLayout::Fourth;
+inline constexpr ResultsLayout current_layout = ResultsLayout::Fifth;
 
 /// Writes a number for the property that stays the same when PropertyId gets more members.
 void put_property(Writer& out, properties::PropertyId id);

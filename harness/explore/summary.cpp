@@ -101,6 +101,60 @@ Exercise get_exercise(Reader& in) {
     return exercise;
 }
 
+/// Writes each used bucket as the number of empty buckets before it, and its count.
+void put(Writer& out, const Latencies& latencies) {
+    const auto& counts = latencies.counts;
+    out.varint(counts.size() - static_cast<std::size_t>(std::ranges::count(counts, 0U)));
+    std::size_t next = 0;
+    for (std::size_t bucket = 0; bucket < counts.size(); ++bucket) {
+        if (counts[bucket] == 0) continue;
+        out.varint(bucket - next);
+        out.varint(counts[bucket]);
+        next = bucket + 1;
+    }
+}
+
+Latencies get_latencies(Reader& in) {
+    Latencies latencies;
+    for (auto n = in.count(); n > 0; --n) {
+        const std::uint64_t empty = in.varint();
+        if (empty >= Latencies::buckets - latencies.counts.size()) in.fail();
+        if (in.failed()) break;
+        latencies.counts.resize(latencies.counts.size() + empty);
+        latencies.counts.push_back(in.varint());
+    }
+    return latencies;
+}
+
+void put(Writer& out, const Figures& figures) {
+    out.boolean(figures.runs > 0);
+    if (figures.runs == 0) return;
+    out.duration(figures.measured);
+    out.varint(figures.messages);
+    put(out, figures.acquires);
+    out.varint(figures.not_granted);
+    out.varint(figures.still_waiting);
+    out.varint(figures.longest_queue);
+    out.duration(figures.without_service.length);
+    out.duration(figures.without_service.from);
+}
+
+Figures get_figures(Reader& in, std::uint64_t seed) {
+    Figures figures;
+    if (!in.boolean()) return figures;
+    figures.runs = 1;
+    figures.measured = in.duration();
+    figures.messages = in.varint();
+    figures.acquires = get_latencies(in);
+    figures.not_granted = in.varint();
+    figures.still_waiting = in.varint();
+    figures.longest_queue = in.varint();
+    figures.without_service.length = in.duration();
+    figures.without_service.from = in.duration();
+    figures.without_service.seed = seed;
+    return figures;
+}
+
 /// A run of an earlier release has not exercised the properties that were added later.
 void add_missing_reports(std::vector<Report>& reports) {
     if (reports.empty()) return;  // the run crashed
@@ -149,6 +203,7 @@ void encode_summary(const Outcome& outcome, Writer& out) {
     out.varint(outcome.checkpoints.size());
     for (const std::uint64_t checkpoint : outcome.checkpoints) out.u64(checkpoint);
     put(out, outcome.exercise);
+    put(out, outcome.figures);
     // At the end and only if there are any, so that explorations store no bytes for them.
     for (const std::int64_t number : outcome.measured) out.i64(number);
 }
@@ -191,6 +246,7 @@ bool decode_summary(std::span<const std::byte> bytes, Outcome& outcome, ResultsL
     outcome.triggers.met = in.varint();
     for (auto n = in.count(); n > 0 && !in.failed(); --n) outcome.checkpoints.push_back(in.u64());
     if (layout >= ResultsLayout::Third) outcome.exercise = get_exercise(in);
+    if (layout >= ResultsLayout::Fifth) outcome.figures = get_figures(in, outcome.seed);
     while (!in.done() && !in.failed()) outcome.measured.push_back(in.i64());
     return in.done();
 }

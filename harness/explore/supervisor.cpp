@@ -1,5 +1,6 @@
 #include "harness/explore/supervisor.hpp"
 
+#include "harness/debugger.hpp"
 #include "harness/explore/crash_place.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
@@ -8,7 +9,6 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <fstream>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -25,13 +25,6 @@ volatile std::sig_atomic_t passed_signal = 0;
 void pass_signal_on(int signal) {
     passed_signal = signal;
     ::kill(supervised_child, signal);
-}
-
-bool is_debugged() {
-    std::ifstream status("/proc/self/status");
-    for (std::string line; std::getline(status, line);)
-        if (line.starts_with("TracerPid:")) return !line.ends_with("\t0");
-    return false;
 }
 
 /// Returns the child's status. SIGINT and SIGTERM must be blocked; `mask` unblocks them.

@@ -5,6 +5,8 @@
 #include "harness/report/kind_list.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
+#include "harness/verdict/figure_lines.hpp"
+#include "harness/verdict/promises.hpp"
 #include "harness/verdict/verdict.hpp"
 #include "scenarios/resolve.hpp"
 
@@ -230,13 +232,34 @@ std::string intended_text(const Batch& batch) {
     return intended.empty() ? "" : "as intended by " + joined(intended);
 }
 
+std::string overview_line(const char* label, const std::string& text, const Printing& how) {
+    if (text.empty()) return "";
+    return fmt::format("  {}  {}\n", how.paint(Tone::Faint, fmt::format("{:<10}", label)),
+                       wrapped(text, 14, how.width));
+}
+
+/// Gives the kept promises and the figures of each scenario. A sum over different workloads and
+/// services would mean nothing.
+std::string scenario_answers(const Batch& batch, const Printing& how) {
+    if (batch.tallies.size() > scenarios_shown && !how.verbose) return "";
+    std::string out;
+    for (const Tally& tally : batch.tallies) {
+        std::string lines = overview_line("kept", held_text(tally), how);
+        for (const auto& [label, text] : figure_lines(tally.figures()))
+            lines += overview_line(label, text, how);
+        if (lines.empty()) continue;
+        out += "\n";
+        if (batch.tallies.size() > 1) out += overview_line("scenario", tally.scenario(), how);
+        out += lines;
+    }
+    return out;
+}
+
 /// Summarizes in a few lines what the batch covered. The tables show the same in full.
 std::string overview(const Batch& batch, const Printing& how) {
     std::string out = "\n";
     const auto line = [&](const char* label, const std::string& text) {
-        if (text.empty()) return;
-        out += fmt::format("  {}  {}\n", how.paint(Tone::Faint, fmt::format("{:<10}", label)),
-                           wrapped(text, 14, how.width));
+        out += overview_line(label, text, how);
     };
     // The table of scenarios is shown unless there are many.
     const bool many = batch.tallies.size() > scenarios_shown;
@@ -349,9 +372,10 @@ std::string warning_of(const Tally& tally) {
 }
 
 std::string batch_text(const Batch& batch, const Printing& how) {
-    std::string out = how.verbose ? scenario_table(batch, how, true) + fault_table(batch, how) +
-                                        mark_table(batch, how) + property_table(batch, how) + "\n"
-                                  : scenario_table(batch, how, false) + overview(batch, how) + "\n";
+    std::string out = scenario_table(batch, how, how.verbose) + scenario_answers(batch, how);
+    out += how.verbose ? fault_table(batch, how) + mark_table(batch, how) +
+                             property_table(batch, how) + "\n"
+                       : overview(batch, how) + "\n";
     out += unchecked_text(batch, how) + failures_text(batch, how);
     for (const GivenUp& seed : batch.exploration.given_up)
         out += how.paint(Tone::Warn,

@@ -15,11 +15,13 @@ constexpr std::size_t unchecked_shown = 10;
 
 std::vector<std::string> demands_without_runs(const Demands& demands) {
     std::vector<std::string> all;
-    all.reserve(demands.required_marks.size() + demands.violated.size());
+    all.reserve(demands.required_marks.size() + demands.violated.size() + demands.held.size());
     for (const std::string& mark : demands.required_marks)
         all.push_back(fmt::format("mark '{}' is reached", mark));
     for (const properties::PropertyId id : demands.violated)
         all.push_back(fmt::format("{} is violated as intended", properties::code_of(id)));
+    for (const properties::PropertyId id : demands.held)
+        all.push_back(fmt::format("{} holds", properties::code_of(id)));
     return all;
 }
 

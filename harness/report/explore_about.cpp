@@ -40,6 +40,8 @@ std::vector<std::byte> encode(const ExplorationAbout& about) {
             put_property(out, id);
             out.i64(share.value);
         }
+        out.varint(demands.held.size());
+        for (const auto id : demands.held) put_property(out, id);
     }
     const auto bytes = out.bytes();
     return {bytes.begin(), bytes.end()};
@@ -69,6 +71,9 @@ std::optional<ExplorationAbout> decode_about(std::span<const std::byte> bytes,
             share.value = in.i64();
             demands.minimum_share.emplace_back(id, share);
         }
+        if (layout >= ResultsLayout::Fifth)
+            for (auto k = in.count(); k > 0 && !in.failed(); --k)
+                demands.held.push_back(get_property(in, layout));
         about.demands.push_back(std::move(demands));
     }
     if (!in.done() || about.demands.size() != about.repeats.size()) return std::nullopt;

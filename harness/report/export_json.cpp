@@ -3,8 +3,8 @@
 #include "harness/report/batch_unchecked.hpp"
 #include "harness/verdict/crash_kind.hpp"
 #include "harness/verdict/describe.hpp"
-#include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
+#include "harness/verdict/promises.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -134,6 +134,43 @@ Json failure_json(const Failure& failure, const Repeat& repeat) {
             {"violated", violated},         {"again", repeat_command(repeat, failure.seed)}};
 }
 
+Json figures_json(const Figures& figures) {
+    if (figures.runs == 0) return nullptr;
+    const auto decimal = [](std::uint64_t milli) {
+        return Json(static_cast<double>(milli) / 1'000);
+    };
+    const auto percentile = [&](std::uint64_t percent) {
+        const auto latency = figures.acquires.percentile(percent);
+        return latency ? Json(latency->ns) : Json();
+    };
+    const TimeWithoutService& longest = figures.without_service;
+    return {{"runs", figures.runs},
+            {"measured_ns", figures.measured.ns},
+            {"grants", figures.grants()},
+            {"grants_per_second", decimal(figures.milli_grants_per_second())},
+            {"messages", figures.messages},
+            {"messages_per_grant",
+             figures.grants() > 0 ? decimal(figures.milli_messages_per_grant()) : Json()},
+            {"acquire_p50_ns", percentile(50)},
+            {"acquire_p99_ns", percentile(99)},
+            {"not_granted", figures.not_granted},
+            {"still_waiting", figures.still_waiting},
+            {"longest_queue", figures.longest_queue},
+            {"without_service",
+             {{"longest_ns", longest.length.ns},
+              {"from_ns", longest.from.ns},
+              {"seed", longest.seed}}}};
+}
+
+void add_answers(Json& json, const Tally& tally) {
+    json["expects_held"] = codes_json(tally.demands().held);
+    json["kept"] = Json::array();
+    for (const auto& [id, words, runs] : held_promises(tally))
+        json["kept"].push_back(
+            {{"property", properties::code_of(id)}, {"promise", words}, {"runs", runs}});
+    json["figures"] = figures_json(tally.figures());
+}
+
 Json scenario_json(const Tally& tally, const Repeat& repeat) {
     Json json{{"name", tally.scenario()},
               {"runs", tally.runs()},
@@ -164,6 +201,7 @@ Json scenario_json(const Tally& tally, const Repeat& repeat) {
         all.push_back(property_json(id, one, tally.demands().expects(id) ? one.violated : 0));
     }
     json["properties"] = std::move(all);
+    add_answers(json, tally);
     json["doubts"] = tally.doubts();
     json["not_checked"] = unchecked_demands(tally);
     json["warning"] = warning_of(tally);
@@ -275,6 +313,7 @@ std::string batch_json(const Batch& batch, const Provenance& provenance) {
 std::string outcome_json(const Outcome& outcome, const Demands& demands, const Repeat& repeat,
                          const Provenance& provenance) {
     const Judgement judgement = judge(demands, outcome);
+    const Tally tally = tally_of_run(outcome, demands);
     Json json{{"lockstep", program_json(provenance)},
               {"scenario", repeat.scenario},
               {"set", repeat.sets},
@@ -282,8 +321,9 @@ std::string outcome_json(const Outcome& outcome, const Demands& demands, const R
               {"digest", hex(outcome.digest)},
               {"end", end_name(outcome.end)},
               {"end_detail", outcome.end_detail},
-              {"as_expected",
-               judgement.as_expected() && judgement.as_intended.size() == demands.violated.size()},
+              {"as_expected", judgement.as_expected() &&
+                                  judgement.as_intended.size() == demands.violated.size() &&
+                                  held_doubts(tally).empty()},
               {"expects_violated", codes_json(demands.violated)},
               {"steps", outcome.steps},
               {"events", outcome.events},
@@ -311,7 +351,8 @@ std::string outcome_json(const Outcome& outcome, const Demands& demands, const R
     for (const auto& role : outcome.roles) roles[role.role] += role.hits;
     json["roles"] = roles_json(roles);
     json["triggers"] = triggers_json(outcome.triggers);
-    json["doubt"] = progress_doubt(exercise_of(outcome), demands);
+    add_answers(json, tally);
+    json["doubt"] = doubt_of_run(outcome, demands);
     json["warning"] = warning_of(outcome, demands);
     json["again"] = repeat_command(repeat, outcome.seed);
     if (outcome.end == End::Crashed) json["fingerprint"] = "end/" + crash_kind(outcome.end_detail);

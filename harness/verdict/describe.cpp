@@ -1,5 +1,6 @@
 #include "harness/verdict/describe.hpp"
 
+#include "core/base/joined.hpp"
 #include "support/text/text.hpp"
 
 #include <fmt/core.h>
@@ -21,6 +22,23 @@ std::string describe_any(const Names& names, const Variant& event) {
             return text;
         },
         event);
+}
+
+/// Writes "others (except n1)" for "others, !n1". Fault::label cannot, because digests depend on
+/// it.
+std::string label_in_words(sim::Fault fault) {
+    std::vector<std::string> included;
+    std::vector<std::string> excluded;
+    for (const std::string& peer : fault.peers) {
+        if (peer.starts_with('!'))
+            excluded.push_back(peer.substr(1));
+        else
+            included.push_back(peer);
+    }
+    if (!excluded.empty())
+        fault.peers = {fmt::format("{} (except {})", included.empty() ? "others" : joined(included),
+                                   joined(excluded))};
+    return fault.label();
 }
 
 }  // namespace
@@ -50,7 +68,7 @@ std::string Names::point(std::uint32_t point) const {
 }
 
 std::string Names::fault(std::uint32_t position) const {
-    if (position < plan_.size()) return plan_[position].label();
+    if (position < plan_.size()) return label_in_words(plan_[position]);
     return fmt::format("fault {}", position);
 }
 

@@ -4,6 +4,7 @@
 #include "harness/verdict/crash_kind.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
+#include "harness/verdict/promises.hpp"
 
 #include <fmt/core.h>
 
@@ -30,6 +31,7 @@ PropertyTally& PropertyTally::operator+=(const PropertyTally& other) {
     not_exercised += other.not_exercised;
     idle = not_exercised;
     judged += other.judged;
+    shown += other.shown;
     checks += other.checks;
     violations += other.violations;
     for (const auto& [assumption, runs] : other.excused_by) excused_by[assumption] += runs;
@@ -52,6 +54,7 @@ Tally::Tally(std::string scenario, Demands demands)
 void Tally::add(const Outcome& outcome) {
     ++runs_;
     exercise_.add(outcome);
+    figures_ += outcome.figures;
     steps_ += outcome.steps;
     simulated_ += outcome.simulated;
     digest_ = fold(digest_, outcome.digest);
@@ -71,6 +74,7 @@ void Tally::add(const Outcome& outcome) {
         one.checks = report.checks;
         one.violations = report.violations;
         one.judged = report.verdict != Verdict::NotExercised && !report.excusable ? 1 : 0;
+        one.shown = shows_promise(outcome, report) ? 1 : 0;
         switch (report.verdict) {
             case Verdict::Held:
                 one.held = 1;
@@ -136,6 +140,7 @@ std::vector<std::string> Tally::doubts() const {
     for (const StrayCrash& crash : stray_crashes_) doubts.push_back(stray_crash_text(crash));
     if (auto doubt = progress_doubt(exercise_, demands_); !doubt.empty())
         doubts.push_back(std::move(doubt));
+    for (std::string& doubt : held_doubts(*this)) doubts.push_back(std::move(doubt));
     for (const auto& mark : demands_.required_marks)
         if (marks_.at(mark).runs == 0)
             doubts.push_back(fmt::format("required mark '{}' was never reached", mark));

@@ -26,7 +26,8 @@ struct PropertyTally {
     std::uint64_t violations = 0;  ///< in all runs; a run can have several
     /// Excused runs by the broken assumption: "clock-rate(server)".
     std::map<std::string, std::uint64_t> excused_by;
-    std::uint64_t idle = 0;  ///< `not_exercised` under its name in release d62095c
+    std::uint64_t idle = 0;   ///< `not_exercised` under its name in release d62095c
+    std::uint64_t shown = 0;  ///< runs for which shows_promise() is true
 
     PropertyTally& operator+=(const PropertyTally& other);
 };
@@ -129,6 +130,7 @@ public:
     const std::vector<FailureKind>& kinds() const { return kinds_; }
     const std::vector<StrayCrash>& stray_crashes() const { return stray_crashes_; }
     const ExerciseTally& exercise() const { return exercise_; }
+    const Figures& figures() const { return figures_; }
 
 private:
     void add_failure(Failure failure);
@@ -152,6 +154,7 @@ private:
     std::uint64_t kept_of_each_ = failures_kept;
     std::vector<StrayCrash> stray_crashes_;
     ExerciseTally exercise_;
+    Figures figures_;
 };
 
 /// "clock-rate(server)"

@@ -4,7 +4,10 @@
 #include "harness/services.hpp"
 #include "harness/verdict/crash_kind.hpp"
 #include "harness/verdict/exercise.hpp"
+#include "harness/verdict/figure_lines.hpp"
+#include "harness/verdict/promises.hpp"
 #include "support/text/paths.hpp"
+#include "support/text/program_word.hpp"
 
 #include <fmt/core.h>
 
@@ -76,7 +79,10 @@ std::string checked_text(const Outcome& outcome, const Demands& demands, const P
     if (!not_exercised.empty())
         text += fmt::format("; {} not exercised{}", not_exercised.size(),
                             how.verbose ? ": " + joined(not_exercised) : " (--verbose lists them)");
-    std::string out = labelled("held", text, how, Tone::Good);
+    std::string out;
+    if (const std::string kept = held_text(tally_of_run(outcome, demands)); !kept.empty())
+        out = labelled("kept", kept, how, Tone::Good);
+    out += labelled("held", text, how, Tone::Good);
     if (!not_shown.empty())
         out += labelled("missing",
                         "not reproduced, although this scenario intends it: " + joined(not_shown),
@@ -108,7 +114,7 @@ std::string counts_text(const Outcome& outcome, const Printing& how) {
 bool is_inconclusive(const Outcome& outcome, const Demands& demands) {
     const Judgement judgement = judge(demands, outcome);
     return judgement.as_expected() && (judgement.as_intended.size() < demands.violated.size() ||
-                                       !progress_doubt(exercise_of(outcome), demands).empty());
+                                       !doubt_of_run(outcome, demands).empty());
 }
 
 /// Marks that the scenario requires and this run did not reach. One seed need not reach them all.
@@ -142,7 +148,7 @@ std::string not_reached_text(const Outcome& outcome, const Demands& demands, con
 }  // namespace
 
 std::string repeat_command(const Repeat& repeat, std::uint64_t seed) {
-    std::string out = fmt::format("{} run {} --seed {}", shell_word(program_name()),
+    std::string out = fmt::format("{} run {} --seed {}", program_word(program_name()),
                                   shell_path(repeat.scenario), seed);
     for (const auto& set : repeat.sets) out += " --set " + shell_word(set);
     if (!repeat.until.empty()) out += " --until " + shell_word(repeat.until);
@@ -179,6 +185,8 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const P
         if (mark.reached > 0) marks.push_back(fmt::format("{} x{}", mark.mark, mark.reached));
     if (how.verbose && !marks.empty()) out += labelled("reached", joined(marks), how);
     out += not_reached_text(outcome, demands, how);
+    for (const auto& [label, text] : figure_lines(outcome.figures))
+        out += labelled(label, text, how);
     if (how.verbose) out += counts_text(outcome, how);
     out += labelled(
         "run",

@@ -93,6 +93,13 @@ CallResult ResourceClient::call(sim::ProcessId resource, LockId lock, FencingTok
     return result;
 }
 
+bool ResourceClient::deliver(sim::ProcessId resource, wire::ResourceRequest request,
+                             Duration patience) {
+    std::visit([op = begin(resource)](auto& one) { one.op = op; }, request);
+    return exchange(patience,
+                    [&] { process_.send_value(resource, wire::ResourceRequest(request)); });
+}
+
 bool ResourceClient::on_message(sim::Envelope& message) {
     if (!message.payload.holds<wire::ResourceReply>()) return false;
     const auto& reply = message.payload.get<wire::ResourceReply>();

@@ -60,6 +60,10 @@ public:
     CallResult call(sim::ProcessId resource, LockId lock, FencingToken token, std::uint64_t key,
                     std::uint64_t value, Duration patience);
 
+    /// Gives the request its operation's id, and sends it like the others, but reports no events.
+    /// Returns false if no answer came in time.
+    bool deliver(sim::ProcessId resource, wire::ResourceRequest request, Duration patience);
+
     /// Returns true if the message is the answer that this client waits for. Other answers are for
     /// another client, or come too late.
     bool on_message(sim::Envelope& message);

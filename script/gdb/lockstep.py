@@ -1,10 +1,9 @@
 """Extends gdb: prints strong types as words, and shows the stacks of suspended fibers.
 
-    gdb -x script/gdb/lockstep.py --args build/debug/lockstep run calm --until 12.5s
+    gdb -x script/gdb/lockstep.py -ex run --args build/dev/lockstep run calm --break 12.5s
 
-`lockstep-fibers [WORLD]` shows where each fiber waits. WORLD is an expression of the type
-lockstep::sim::World. Without WORLD, the command searches the current stack for one. It needs a build
-with -g: the presets have -g1, which leaves out types and variables. Stacks need x86-64.
+`lockstep-fibers` shows where each fiber waits, with the variables of code that was compiled with -g.
+Stacks need x86-64.
 """
 
 import re
@@ -73,40 +72,6 @@ def printers():
     return all_of_them
 
 
-def owned(pointer):
-    """Returns the pointer in a std::unique_ptr."""
-    return gdb.default_visualizer(pointer).children().__next__()[1]
-
-
-def elements(vector):
-    """Yields the elements of a std::vector."""
-    start, finish = vector["_M_impl"]["_M_start"], vector["_M_impl"]["_M_finish"]
-    for i in range(int(finish - start)):
-        yield (start + i).dereference()
-
-
-def find_world():
-    frame = gdb.newest_frame()
-    while frame is not None:
-        if frame.function() is not None:
-            for name in ("this", "world", "world_"):
-                try:
-                    value = frame.read_var(name)
-                except ValueError:
-                    continue
-                kind = value.type.strip_typedefs()
-                if kind.code in (gdb.TYPE_CODE_PTR, gdb.TYPE_CODE_REF):
-                    value = value.referenced_value()
-                    kind = value.type.strip_typedefs()
-                words = str(kind).replace("const ", "")
-                if words == "lockstep::sim::World":
-                    return value
-                if words == "lockstep::harness::Simulation":
-                    return value["world_"]
-        frame = frame.older()
-    raise gdb.GdbError("found no lockstep::sim::World on this stack; name one: lockstep-fibers EXPRESSION")
-
-
 # Where Boost.Context's jump_fcontext saves the registers: offsets from the saved stack pointer
 # (jump_x86_64_sysv_elf_gas.S; the word at 0 is the state of the floating-point units).
 SAVED = {"r12": 0x08, "r13": 0x10, "r14": 0x18, "r15": 0x20, "rbx": 0x28, "rbp": 0x30, "rip": 0x38}
@@ -114,32 +79,25 @@ SAVED_SIZE = 0x40
 
 
 # Frames that every fiber has on its stack. They are not shown.
-MACHINERY = re.compile(r"^#\d+ +(0x\w+ in )?(std::|boost::|make_fcontext|\?\?)")
+MACHINERY = re.compile(r"^#\d+ +(0x\w+ in )?(std::|boost::|lockstep::sim::|make_fcontext|\?\?)")
 
 
 class Fibers(gdb.Command):
-    """lockstep-fibers [WORLD]: shows where each suspended fiber of each process waits."""
+    """lockstep-fibers: shows where each suspended fiber of each process waits."""
 
     def __init__(self):
         super().__init__("lockstep-fibers", gdb.COMMAND_STACK)
 
     def invoke(self, argument, from_tty):
-        world = gdb.parse_and_eval(argument) if argument else find_world()
-        for process in elements(world["processes_"]):
-            process = owned(process).dereference()
-            for strand in elements(process["strands_"]):
-                strand = owned(strand)
-                if int(strand) == 0:
-                    continue
-                self.show(process, strand.dereference())
+        lines = gdb.parse_and_eval("((const char* (*)(void))lockstep_fibers)()").string().splitlines()
+        if not lines:
+            raise gdb.GdbError("no run has fibers at this moment")
+        for line in lines:
+            saved, name = line.split(" ", 1)
+            print(name)
+            self.show(int(saved, 16))
 
-    def show(self, process, strand):
-        print(
-            f"{process['name_'].format_string().strip(chr(34))}, fiber {int(strand['number'])} "
-            f"({strand['name'].string()})"
-        )
-        context = owned(strand["fiber"]["context_"]).dereference()
-        saved = int(context["fiber"]["fctx_"])
+    def show(self, saved):
         if saved == 0:
             print("  running, or ended\n")
             return
@@ -165,8 +123,9 @@ class Fibers(gdb.Command):
         try:
             for name, value in after.items():
                 gdb.execute(f"set ${name} = {value}", to_string=True)
-            frames = gdb.execute("backtrace 24", to_string=True).splitlines()
-            return "\n".join(f for f in frames if not MACHINERY.search(f)) + "\n"
+            frames = re.split(r"(?m)^(?=#)", gdb.execute("backtrace full 32", to_string=True))
+            shown = "".join(f for f in frames if not MACHINERY.search(f))
+            return re.sub(r"(?m)^No (locals|symbol table info available)\.\n", "", shown)
         finally:
             for name, value in before.items():
                 gdb.execute(f"set ${name} = {value}", to_string=True)

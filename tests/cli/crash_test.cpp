@@ -139,7 +139,7 @@ TEST_CASE("crash: digest names the run, and goes on") {
             bench.crashing("CRASH=less CRASH_SEED=2", "digest s.toml --seeds 3 >out" + twice);
         CHECK(digest.code == 1);
         CHECK(digest.out.starts_with("CRASHED  s seed 2: "));
-        CHECK(says(digest, "reproduce: crashing run s.toml --seed 2\n"));
+        CHECK(says(digest, "/crashing run s.toml --seed 2\n"));
         const std::string lines = bench.read("out");
         REQUIRE(program::lines_in(lines) == 3);
         const std::size_t length = healthy.size() / 3;

@@ -134,7 +134,7 @@ TEST_CASE("cli: a run that crashes is a failure, and the others go on") {
                    "FAIL  calm seed 4  crashed: the process that ran it ended with signal "
                    "11"));
         CHECK(says(answer, "9 runs: 1 of 9 NOT as expected"));
-        CHECK(says(answer, "reproduce: lockstep run calm --seed 4"));
+        CHECK(says(answer, "lockstep run calm --seed 4"));
     }
 }
 

@@ -34,9 +34,14 @@ inline Answer shell(const std::string& command) {
     return answer;
 }
 
+/// Starts the program as if it were installed, so that the commands that it prints have no folder.
+inline std::string on_path(const std::filesystem::path& file) {
+    return "PATH=" + file.parent_path().string() + ":\"$PATH\" " + file.string();
+}
+
 /// Runs the program with the arguments as a shell would read them.
 inline Answer lockstep_says(const std::string& arguments) {
-    return shell(std::string(places::program) + " " + arguments);
+    return shell(on_path(places::program) + " " + arguments);
 }
 
 inline bool says(const Answer& answer, const std::string& text) {
@@ -72,7 +77,7 @@ public:
     std::string path() const { return path_.string(); }
     /// The program, run in this folder.
     Answer lockstep_says(const std::string& arguments) const {
-        return shell("cd " + path() + " && " + places::program + " " + arguments);
+        return shell("cd " + path() + " && " + on_path(places::program) + " " + arguments);
     }
 
 private:

@@ -120,7 +120,7 @@ TEST_CASE("cli: the command that repeats a run says what it needs of settings") 
                "reproduce  lockstep run calm --seed 1 --no-config\n"));
     const std::string crash = "LOCKSTEP_TEST_RUN='crash calm 1' ";
     const std::string explore = " explore calm --no-out --seeds 1 --jobs 1";
-    CHECK(says(shell("cd " + folder.path() + " && " + crash + places::program + explore),
+    CHECK(says(shell("cd " + folder.path() + " && " + crash + on_path(places::program) + explore),
                "reproduce: lockstep run calm --seed 1 --no-config\n"));
     folder.write("lockstep.toml", "jobs = 1\n");
     CHECK(says(folder.lockstep_says("run calm"), "reproduce  lockstep run calm --seed 1\n"));

@@ -120,7 +120,7 @@ TEST_CASE("installed: the bug of the example is found, and its fix holds", "[lon
     const Said found = lease_file("explore scenarios/trouble.toml --seeds 200 --jobs 1");
     CHECK(found.code == 1);
     says(found, "BELIEF-1 TruthfulDeadline");
-    says(found, "reproduce: lease-file run scenarios/trouble.toml --seed ");
+    says(found, "lease-file run scenarios/trouble.toml --seed ");
 
     const Said fixed = lease_file(
         "explore scenarios/calm.toml scenarios/late-writer.toml scenarios/trouble.toml "
@@ -149,7 +149,7 @@ TEST_CASE("installed: the violated run of the example is told as clearly as our 
              "store       REFUSES worker-b's late write: token ",
              "worker-b    learns that its write was refused",
              "violated   BELIEF-1 TruthfulDeadline, as this scenario intends",
-             "reproduce  lease-file run scenarios/late-writer.toml --seed 1",
+             "lease-file run scenarios/late-writer.toml --seed 1",
          })
         says(run, line);
     const Said verbose = lease_file("run scenarios/late-writer.toml --verbose");
@@ -185,7 +185,7 @@ TEST_CASE("installed: every command works over the example's service", "[long]")
 
     const Said calm = lease_file("run calm --seed 3");
     CHECK(calm.code == 0);
-    says(calm, "reproduce  lease-file run calm --seed 3");
+    says(calm, "lease-file run calm --seed 3");
     const Said raft = lease_file("run calm --seed 3 --set service=raft");
     CHECK(raft.code == 0);
     says(raft, "is elected leader");

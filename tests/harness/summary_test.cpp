@@ -22,6 +22,8 @@ Outcome full_outcome() {
     outcome.roles = {{"holder", 2}, {"leader", 1}};
     outcome.triggers = {5, 4};
     outcome.checkpoints = {11, 12};
+    outcome.figures = {1, seconds(9), 8, {}, 7, 6, 5, {seconds(4), seconds(3), outcome.seed}};
+    for (const int ms : {0, 4, 4, 9'000}) outcome.figures.acquires.add(milliseconds(ms));
     return outcome;
 }
 
@@ -41,6 +43,7 @@ TEST_CASE("summary: an outcome survives the way from a worker") {
     CHECK(got.events == sent.events);
     CHECK(got.messages == sent.messages);
     CHECK(got.simulated == sent.simulated);
+    CHECK(got.figures == sent.figures);
     REQUIRE(got.reports.size() == sent.reports.size());
     const Report& report = report_of(got, PropertyId::Belief1);
     CHECK(report.verdict == Verdict::Excused);

@@ -91,6 +91,8 @@ const std::vector<Arrows>& arrows() {
         {"tools/live/explore", {"tools/live/adapter"}},
         {"tools/live/seeds", {"tools/live/explore", "tools/gate"}},
         {"tools/compare", {"tools/repro/shrink", "tools/repro/timeline", "support/text/plot"}},
+        {"support/locks", {}},
+        {"tools/testing", {"tools/repro/shrink", "support/locks"}},
         {"tools/cli", {"harness/report"}},
         {"tools/repro/command",
          {"tools/cli", "tools/repro/shrink", "tools/repro/timeline", "harness/history_export"}},
@@ -107,7 +109,7 @@ const std::vector<Arrows>& arrows() {
         {"tests/bench", {"tools/program"}},
         {"tests/bench/simgrid", {}},
         {"tests/bench/service", {"support/posix"}},
-        {"tests", {"serve/daemon", "serve/ctl", "tools/raft_kit", "tools/lease/known"}},
+        {"tests", {"serve/daemon", "serve/ctl", "tools/raft_kit", "tools/testing"}},
     };
     return all;
 }
@@ -143,7 +145,8 @@ const std::vector<Guest>& guests() {
           "tools/lease/logs/formats/format_prometheus_range",
           "scenarios/services/lockstepd/status_body", "scenarios/services/adversary/http_answers",
           "tests/"}},
-        {"rapidcheck", {"tests/rapid/", "tests/support/rapid.hpp"}},
+        {"rapidcheck",
+         {"tools/testing/rapidcheck", "tests/testing/", "tests/rapid/", "tests/support/rapid.hpp"}},
         {"yaml-cpp/", {"tests/released/"}},
         {"catch2/", {"tests/"}},
         {"benchmark/", {"tests/bench/"}},
@@ -170,9 +173,10 @@ const std::vector<Guest>& guests() {
         {"sched.h", {"tools/live/own/network"}},
         // Worker processes, terminals and clocks are the business of what runs the runs.
         {"unistd.h",
-         {"sim/fiber", "support/posix/", "support/text/", "support/input/", "harness/",
-          "tools/gate/", "tools/lease/", "tools/live/", "tools/cli/", "tools/repro/command/",
-          "tools/compare/command/", "tools/history/command/", "tests/", "tests/bench/"}},
+         {"tools/testing/repeat_line", "sim/fiber", "support/posix/", "support/text/",
+          "support/input/", "harness/", "tools/gate/", "tools/lease/", "tools/live/", "tools/cli/",
+          "tools/repro/command/", "tools/compare/command/", "tools/history/command/", "tests/",
+          "tests/bench/"}},
         {"sys/",
          {"support/posix/", "support/text/", "support/input/", "harness/", "tools/gate/",
           "tools/lease/", "tools/live/", "tools/cli/", "tools/repro/command/",

@@ -8,6 +8,7 @@
 #include "harness/services.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "support/text/paths.hpp"
+#include "support/text/program_word.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include <fmt/core.h>
@@ -38,7 +39,7 @@ GateRegression regression_of(const RegressionFile& file) {
     one.file = file.path;
     one.scenario = file.repro.scenario.name;
     one.was = file.repro.fingerprint;
-    one.again = fmt::format("{} replay {}", shell_word(program_name()), shell_path(file.path));
+    one.again = fmt::format("{} replay {}", program_word(program_name()), shell_path(file.path));
     return one;
 }
 

@@ -3,6 +3,7 @@
 #include "core/base/hash.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
+#include "harness/verdict/promises.hpp"
 
 #include <fmt/core.h>
 
@@ -202,6 +203,9 @@ std::vector<std::string> gate_doubts(const GateReport& report) {
         if (!minimum.met()) all.push_back(missed_text(minimum));
     for (const Tally& tally : report.all.tallies)
         if (const auto doubt = progress_doubt(tally.exercise(), tally.demands()); !doubt.empty())
+            all.push_back(tally.scenario() + ": " + doubt);
+    for (const Tally& tally : report.all.tallies)
+        for (const std::string& doubt : held_doubts(tally))
             all.push_back(tally.scenario() + ": " + doubt);
     for (const auto& doubt : batch_doubts(report.all)) all.push_back("all scenarios: " + doubt);
     return all;

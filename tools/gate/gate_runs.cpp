@@ -7,6 +7,7 @@
 #include "harness/verdict/failure_kinds.hpp"
 #include "tools/gate/seed_order.hpp"
 #include "tools/gate/turns.hpp"
+#include "harness/own_worker.hpp"
 
 #include <algorithm>
 #include <array>
@@ -44,6 +45,7 @@ constexpr std::uint64_t least_runs_of_one = 100;
 
 /// A user's program tests the service that it adds. Lockstep tests all but its models.
 bool is_own(const std::string& service) {
+    if (!own_workers().empty()) return true;  // the worker is tested, on any service
     if (default_service() != "raft") return service == default_service();
     return std::ranges::count(models(), service, &ServiceEntry::name) == 0;
 }

@@ -3,6 +3,7 @@
 #include "support/text/html.hpp"
 #include "support/text/markdown.hpp"
 #include "support/text/paths.hpp"
+#include "support/text/program_word.hpp"
 #include "tools/gate/gate_totals.hpp"
 #include "tools/gate/unchecked.hpp"
 
@@ -75,7 +76,7 @@ std::string failures_table(const GateReport& report) {
         const GateFailure& one = report.failures[distinct.shown];
         out += fmt::format("\n    # the original run\n    {}\n", printable(one.again));
         if (!one.repro.empty())
-            out += fmt::format("    # its repro\n    {} replay {}\n", shell_word(program_name()),
+            out += fmt::format("    # its repro\n    {} replay {}\n", program_word(program_name()),
                                shell_path(one.repro));
         if (one.report.empty()) continue;
         out += fmt::format("\n<details><summary>{}</summary>\n\n{}\n</details>\n",

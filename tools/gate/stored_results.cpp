@@ -6,6 +6,7 @@
 #include "harness/explore/summary.hpp"
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
+#include "support/text/program_word.hpp"
 
 #include <fmt/core.h>
 
@@ -75,6 +76,7 @@ Result<StoredResults> StoredResults::open(const std::string& directory) {
         results.layout_ =
             results.identity_.plan_epoch <= 2 ? ResultsLayout::First : ResultsLayout::Second;
     if (version == 3) results.layout_ = ResultsLayout::Third;
+    if (version == 4) results.layout_ = ResultsLayout::Fourth;
     results.salt_ = hash_bytes(body);
     results.begin_ = at;
     results.subjects_.resize(results.identity_.scenarios.size());
@@ -159,7 +161,7 @@ bool StoredResults::replay(std::size_t subject,
 }
 
 std::string StoredResults::command_that_finishes() const {
-    std::string command = shell_word(program_name()) + " explore";
+    std::string command = program_word(program_name()) + " explore";
     if (!about_.whole_catalogue)
         for (const auto& repeat : about_.repeats) command += " " + shell_path(repeat.scenario);
     if (identity_.first_seed != 1) command += fmt::format(" --first-seed {}", identity_.first_seed);

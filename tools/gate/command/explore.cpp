@@ -12,6 +12,7 @@
 #include "tools/gate/command/batch_files.hpp"
 #include "tools/gate/command/commands.hpp"
 #include "tools/gate/command/explore_failures.hpp"
+#include "harness/own_worker.hpp"
 
 #include <fmt/core.h>
 
@@ -109,7 +110,7 @@ Result<harness::Batch> empty_batch(const ExploreArguments& arguments,
         batch.tallies.emplace_back(scenarios[i].name, std::move(demands).value());
         batch.repeats.push_back({names[i], arguments.sets, arguments.reproduce_without_config});
     }
-    batch.whole_catalogue = arguments.scenarios.empty() && harness::default_service() == "raft" &&
+    batch.whole_catalogue = arguments.scenarios.empty() && harness::tests_only_lockstep() &&
                             arguments.sets.empty();
     return batch;
 }

@@ -12,6 +12,7 @@
 #include "tools/gate/failure_files.hpp"
 #include "tools/gate/gate_runs.hpp"
 #include "tools/gate/gate_totals.hpp"
+#include "harness/own_worker.hpp"
 
 #include <fmt/core.h>
 
@@ -75,7 +76,7 @@ Result<std::vector<harness::Rate>> rates_of(const GateArguments& arguments) {
         // The catalogue's rates are valid only for the service `raft` and for unchanged scenarios
         // of the catalogue. They name the scenarios as the catalogue does.
         const auto is_path = [](const std::string& name) { return !path_of(name).empty(); };
-        if (harness::default_service() != "raft" || !arguments.sets.empty() ||
+        if (!harness::tests_only_lockstep() || !arguments.sets.empty() ||
             std::any_of(arguments.scenarios.begin(), arguments.scenarios.end(), is_path))
             return std::vector<harness::Rate>();
         return harness::parse_rates(harness::catalogue_rates(), "the rates of the catalogue");
@@ -121,7 +122,7 @@ void choose_seeds(const GateArguments& arguments, harness::GatePlan& plan) {
 Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
     harness::GatePlan plan;
     plan.whole_catalogue = arguments.scenarios.empty() && arguments.sets.empty() &&
-                           harness::default_service() == "raft";
+                           harness::tests_only_lockstep();
     const std::vector<std::string> names = names_of(arguments, plan.whole_catalogue);
     auto scenarios =
         load_scenarios({plan.whole_catalogue ? names : arguments.scenarios, arguments.sets,

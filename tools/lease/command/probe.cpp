@@ -1,6 +1,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
+#include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/output.hpp"
@@ -261,7 +262,7 @@ ExitCode probe(const ProbeArguments& arguments) {
         fmt::print(stderr, "; {} connections, {} lost", harness::grouped(counts.trips),
                    harness::grouped(counts.lost));
     if (arguments.out != "-")
-        fmt::print(stderr, "\nnext: {} data {}", harness::program_name(),
+        fmt::print(stderr, "\nnext: {} data {}", harness::program_word(harness::program_name()),
                    harness::shell_path(arguments.out));
     fmt::print(stderr, "\n");
     return ExitCode::AsExpected;

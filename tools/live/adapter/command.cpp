@@ -3,6 +3,7 @@
 #include "core/base/joined.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
+#include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
 #include "tools/live/adapter/report.hpp"
 #include "tools/live/adapter/schedule.hpp"
@@ -215,7 +216,7 @@ Result<std::filesystem::path> new_results_folder(const Setup& setup) {
 
 std::string command_line_of(const Request& request) {
     const Arguments& arguments = request.arguments;
-    std::string line = harness::program_name() + " live";
+    std::string line = harness::program_word(harness::program_name()) + " live";
     if (!request.service.empty()) line += " " + harness::shell_word(request.service);
     const auto in_ms = [](Duration span) {
         return fmt::format("{}ms", span.ns / milliseconds(1).ns);

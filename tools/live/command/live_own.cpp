@@ -3,6 +3,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
+#include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/live/adapter/command.hpp"
@@ -91,9 +92,9 @@ Result<live::TestResult> run_own_test(const LiveArguments& arguments, const live
 }
 
 std::string scripted_command(const LiveArguments& arguments, std::uint64_t seed) {
-    std::string line =
-        fmt::format("{} live {} --simulate --seed {} --faults {}", harness::program_name(),
-                    arguments.service, seed, arguments.faults);
+    std::string line = fmt::format("{} live {} --simulate --seed {} --faults {}",
+                                   harness::program_word(harness::program_name()),
+                                   arguments.service, seed, arguments.faults);
     for (const auto& [option, value] : std::vector<std::pair<const char*, std::string>>{
              {"--aim", arguments.aim},
              {"--fault-for", arguments.fault_for},

@@ -4,6 +4,7 @@
 #include "harness/explore/explore_store.hpp"
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
+#include "support/text/program_word.hpp"
 #include "tools/live/adapter/advice.hpp"
 #include "tools/live/seeds/episode_repro.hpp"
 #include "tools/live/seeds/shrink_episode.hpp"
@@ -178,10 +179,11 @@ void work_out(Finding& finding, const Runner& runner, const SubjectOptions& opti
     }
     finding.repro = path.value();
     finding.doubt = replay_file(finding, runner);
-    finding.again = finding.doubt.empty()
-                        ? fmt::format("{} replay {}", harness::shell_word(harness::program_name()),
-                                      harness::shell_path(finding.repro))
-                        : "";
+    finding.again =
+        finding.doubt.empty()
+            ? fmt::format("{} replay {}", harness::program_word(harness::program_name()),
+                          harness::shell_path(finding.repro))
+            : "";
 }
 
 std::string story_text(const std::vector<StoryLine>& story, std::size_t most) {

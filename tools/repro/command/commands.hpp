@@ -37,6 +37,7 @@ struct RunArguments {
     std::string html;         ///< file for the timeline as an HTML page; empty: none
     std::string perfetto;     ///< file for the timeline as Perfetto trace events; empty: none
     bool seed_given = false;  ///< on the command line; otherwise a repro has its own seed
+    std::string break_at = {};  ///< where a debugger stops: "violation", or a simulated time
 };
 ExitCode run(const RunArguments& given);
 

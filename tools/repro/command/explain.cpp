@@ -3,6 +3,7 @@
 #include "harness/services.hpp"
 #include "properties/facts/property.hpp"
 #include "scenarios/scenario_fields.hpp"
+#include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/repro/command/commands.hpp"
@@ -131,7 +132,8 @@ ExitCode explain(const ExplainArguments& arguments) {
     for (const std::string& text : paragraphs(section_of(property.code)))
         fmt::print("\n{}\n", harness::wrapped(text, text.starts_with("- ") ? 2 : 0, width));
     if (const std::string name = scenario_that_breaks(*id); !name.empty())
-        fmt::print("\nSee a violation:  {} run {}\n", harness::program_name(), name);
+        fmt::print("\nSee a violation:  {} run {}\n",
+                   harness::program_word(harness::program_name()), name);
     return ExitCode::AsExpected;
 }
 

@@ -40,6 +40,10 @@ void add_run(CommandLine& line) {
     command->add_option("--until", arguments.until, "Ends the run at this simulated time: 12.5s")
         ->type_name("TIME");
     command
+        ->add_option("--break", arguments.break_at,
+                     "Stops in gdb: at the `violation`, or at a time")
+        ->type_name("WHERE");
+    command
         ->add_option("--budget", arguments.budget,
                      "Stops the run after this time, without a verdict: 5m")
         ->type_name("SPAN")
@@ -61,8 +65,9 @@ void add_run(CommandLine& line) {
     command->add_option("--json", arguments.json, "Writes the verdicts as JSON; - for stdout")
         ->type_name("FILE");
     command->footer(
-        "Prints what happened, in simulated time, then the verdict of each property. The\n"
-        "same seed gives the same run on every machine.\n"
+        "Prints what happened, in simulated time, then each violation, the main promises\n"
+        "that were kept, and how well the workers were served. The same seed gives the\n"
+        "same run on every machine.\n"
         "\n"
         "Examples:\n"
         "  lockstep run pause-past-lease\n"

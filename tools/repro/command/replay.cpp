@@ -5,6 +5,7 @@
 #include "harness/services.hpp"
 #include "scenarios/fault_file.hpp"
 #include "support/text/paths.hpp"
+#include "support/text/program_word.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/output.hpp"
 #include "tools/repro/command/commands.hpp"
@@ -147,7 +148,7 @@ void print_repair(const ReplayArguments& arguments, const Repro& tried, const Re
     fmt::print(
         "  {0} prevents it under these faults; without that, it fails again\n"
         "  try more seeds: {1} confirm {2} {0}\n",
-        sets, harness::shell_word(harness::program_name()), harness::shell_path(arguments.file));
+        sets, harness::program_word(harness::program_name()), harness::shell_path(arguments.file));
 }
 
 /// Prints where the events first differ from those of another run. Returns an error if the other

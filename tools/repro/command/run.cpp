@@ -1,6 +1,7 @@
 #include "harness/run.hpp"
 
 #include "core/base/joined.hpp"
+#include "harness/debugger.hpp"
 #include "harness/explore/determinism.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/isolated.hpp"
@@ -9,7 +10,7 @@
 #include "harness/history_export/writer.hpp"
 #include "harness/report/export_json.hpp"
 #include "harness/services.hpp"
-#include "harness/verdict/exercise.hpp"
+#include "harness/verdict/promises.hpp"
 #include "harness/verdict/verdict.hpp"
 #include "scenarios/resolve.hpp"
 #include "tools/cli/input.hpp"
@@ -71,13 +72,13 @@ ExitCode exit_code_of(const harness::Demands& demands, const Outcome& outcome) {
         // else can be demanded of such a run.
         const bool shown =
             !demands.violated.empty() && judgement.as_intended.size() == demands.violated.size();
-        return outcome.end == End::Cut && shown ? ExitCode::AsExpected : ExitCode::Undecided;
+        return outcome.end == End::Cut && shown && demands.held.empty() ? ExitCode::AsExpected
+                                                                        : ExitCode::Undecided;
     }
     if (!judgement.as_expected()) return ExitCode::Violated;
     if (judgement.as_intended.size() < demands.violated.size()) return ExitCode::Inconclusive;
-    return harness::progress_doubt(harness::exercise_of(outcome), demands).empty()
-               ? ExitCode::AsExpected
-               : ExitCode::Inconclusive;
+    return harness::doubt_of_run(outcome, demands).empty() ? ExitCode::AsExpected
+                                                           : ExitCode::Inconclusive;
 }
 
 /// Runs the seed again without a log, as explorations do. The log must not change the run. Returns
@@ -135,7 +136,7 @@ std::string last_line(ExitCode code, const harness::Demands& demands, const Outc
     if (code == ExitCode::AsExpected)
         return paint(Tone::Good,
                      intended.empty() ? "as expected" : harness::reproduced_text(intended));
-    const std::string doubt = harness::progress_doubt(harness::exercise_of(outcome), demands);
+    const std::string doubt = harness::doubt_of_run(outcome, demands);
     if (code == ExitCode::Inconclusive && !doubt.empty())
         return paint(Tone::Bad, "INCONCLUSIVE") + ": " + doubt;
     std::string text = paint(Tone::Bad, "NOT as expected");
@@ -254,6 +255,10 @@ ExitCode run(const RunArguments& given) {
     const auto demanded = harness::demands_of(scenario, arguments.seed);
     if (!demanded) return bad_input(demanded.error());
     const harness::Demands& demands = demanded.value();
+    if (!arguments.break_at.empty())
+        if (const auto wrong =
+                harness::stop_in_debugger(scenario, arguments.seed, arguments.break_at))
+            return bad_input({"--break: " + *wrong, {}});
     harness::RunOptions options;
     const harness::StopSignals signals;
     const auto stop = stop_when(arguments.budget);

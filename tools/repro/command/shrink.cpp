@@ -5,6 +5,7 @@
 #include "harness/services.hpp"
 #include "scenarios/fault_file.hpp"
 #include "support/text/paths.hpp"
+#include "support/text/program_word.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/repro/command/commands.hpp"
 #include "tools/repro/command/shrink_progress.hpp"
@@ -101,7 +102,8 @@ ExitCode shrink(const ShrinkArguments& arguments) {
             fmt::format("{} with seed {} does not {}; `{} explore {}` looks for a seed that does",
                         harness::printable(arguments.scenario), seed,
                         arguments.property.empty() ? "fail" : "violate " + arguments.property,
-                        harness::program_name(), harness::shell_path(arguments.scenario)),
+                        harness::program_word(harness::program_name()),
+                        harness::shell_path(arguments.scenario)),
             {}});
 
     if (why->property) {

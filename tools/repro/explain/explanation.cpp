@@ -356,6 +356,23 @@ void fill_up(Telling& t, const Causality& causes) {
     }
 }
 
+void tell_service(Telling& t, const Causality& causes) {
+    const properties::Violation& violation = t.violation;
+    // All kinds of LIN-1 get the same explanation.
+    if (has_known_kind(violation) || violation.id == PropertyId::Lin1 ||
+        !judged_by_events(violation.id)) {
+        tell_family(t);
+        if (t.by_event) blame_false_grant(t);
+    } else if (!tell_own_kind(t) && !tell_replica_kind(t)) {
+        tell_facts(t);
+    }
+    const std::string_view code = properties::code_of(violation.id);
+    if (code.starts_with("AVAIL-") || code.starts_with("LIVE-")) tell_lagging_inbox(t);
+    show_relied_on(t);
+    tell_excuse(t);
+    fill_up(t, causes);
+}
+
 std::string due_text(const Telling& t) {
     if (!t.ending.empty()) return t.ending;
     return fmt::format("{}: the time limit has passed, and the promise was not kept",
@@ -383,20 +400,9 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     out.harm = violation.evidence;
     out.cause = violation.evidence;
     if (log.size() == 0) return out;
-    // All kinds of LIN-1 get the same explanation.
-    if (has_known_kind(violation) || violation.id == PropertyId::Lin1 ||
-        !judged_by_events(violation.id)) {
-        tell_family(t);
-        if (t.by_event) blame_false_grant(t);
-    } else if (!tell_own_kind(t) && !tell_replica_kind(t)) {
-        tell_facts(t);
-    }
-    const std::string_view code = properties::code_of(violation.id);
-    if (code.starts_with("AVAIL-") || code.starts_with("LIVE-")) tell_lagging_inbox(t);
-    show_relied_on(t);
-    tell_excuse(t);
     const Causality causes(log);
-    fill_up(t, causes);
+    const WorkerFailure* of_worker = tell_worker(t);
+    if (of_worker == nullptr) tell_service(t, causes);
     for (auto& [place, step] : t.steps)
         if (step.text.empty()) step.text = words.text(place);
     t.step(t.at, Rank::Needed);
@@ -416,9 +422,10 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     }
     out.begins = out.story.front().at;
     out.harm = t.harm.empty() ? violation.evidence : t.harm;
-    out.cause = cause_of(t);
+    out.cause = of_worker != nullptr ? of_worker->cause : cause_of(t);
     out.looks_like = violation.excused_by ? excuse(t) : t.looks_like;
-    out.fencing = t.fencing;
+    // No event tells what the store of a user's worker did.
+    if (settings.workload.worker.empty()) out.fencing = t.fencing;
     out.processes = t.focus.processes;
     out.locks.assign(t.focus.locks.begin(), t.focus.locks.end());
     out.chain = chain_of(t, causes, shown.front());

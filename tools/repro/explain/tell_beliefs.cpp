@@ -75,6 +75,9 @@ private:
         if (until == nowhere)
             return fmt::format("{} believe that they hold {} from {} on", who, lock(),
                                t_.words.when(t_.at));
+        if (log_.time(until) == log_.time(t_.at))
+            return fmt::format("{} believe that they hold {} at {}", who, lock(),
+                               t_.words.when(t_.at));
         return fmt::format("{} believe that they hold {} from {} to {} ({})", who, lock(),
                            t_.words.when(t_.at), t_.words.when(until),
                            t_.words.between(t_.at, until));

@@ -130,6 +130,8 @@ void tell_liveness(Telling& telling);     ///< LIVE-x, AVAIL-1, LOCK-5
 void tell_timing(Telling& telling);       ///< TIME-x
 void tell_effort(Telling& telling);       ///< COST-x, AVAIL-2 to AVAIL-4
 void tell_objection(Telling& telling);    ///< AUDIT-1, HTTP-1, OWN-1
+/// Explains the violation if a user's worker caused it. Otherwise returns null.
+const WorkerFailure* tell_worker(Telling& telling);
 /// Explains a violation from its evidence alone. Used for all other properties, and when a family's
 /// function finds nothing to tell.
 void tell_evidence(Telling& telling);

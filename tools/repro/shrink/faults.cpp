@@ -74,7 +74,8 @@ void on_one_alone(Weaker& weaker, const Scenario& scenario) {
     const FaultKind kind =
         fault.kind == FaultKind::Swizzle ? FaultKind::Cut : FaultKind::CrashPower;
     std::vector<std::string> members;
-    if (fault.aim.name == "servers") members = servers_of(scenario);
+    if (fault.aim.name == "servers" || fault.aim.name == sim::zone_of_leader)
+        members = servers_of(scenario);
     if (fault.aim.name == "clients") members = scenario::client_names(scenario);
     if (fault.aim.name == "resources") members = scenario::resource_names(scenario);
     const auto zones = scenario::zone_members(scenario);

@@ -93,6 +93,7 @@ bool names_lost_zone(const Scenario& scenario, const sim::Fault& fault) {
     const auto lost = [&](std::string_view name) {
         if (name.starts_with('!')) name.remove_prefix(1);
         if (!name.starts_with("zone-")) return false;
+        if (name == sim::zone_of_leader) return scenario.cluster.zones == 0;
         for (std::uint32_t z = 1; z <= scenario.cluster.zones; ++z)
             if (name == fmt::format("zone-{}", z)) return false;
         return true;

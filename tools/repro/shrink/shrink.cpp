@@ -3,6 +3,7 @@
 #include "harness/built_in.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
+#include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/shrink/search.hpp"
@@ -91,7 +92,7 @@ public:
 private:
     bool over() const override {
         return (options_.budget.count() > 0 && elapsed() >= options_.budget) ||
-               (options_.stop && options_.stop());
+               tried_ >= options_.most_tries || (options_.stop && options_.stop());
     }
     std::chrono::milliseconds elapsed() const {
         return std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - begun_);
@@ -164,6 +165,7 @@ Outcome Shrinker::judge(const Trial& trial, bool to_its_end) const {
 std::optional<std::size_t> Shrinker::take_first(const std::vector<Trial>& trials, bool to_its_end) {
     IsolatedJobs child([&](std::size_t i) { return judge(trials[i], to_its_end); });
     for (std::size_t i = 0; i < trials.size() && !over(); ++i) {
+        if (!leaves_time_for(why_.kind, current_, *trials[i].scenario)) continue;
         ++tried_;
         const auto hangs_at = elapsed() + hangs_after_;
         const Outcome answer = child.run(i, [&] { return over() || elapsed() > hangs_at; });
@@ -254,7 +256,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     current_ = scenario::pinned(scenario, resolved);
     current_.repro.reset();
     // A condition may name a value that shrinking changes. So keep the expectations that apply now,
-    // without their conditions.
+    // without their conditions. Those with `held` go, because a shrunk run exercises little.
     current_.expect.clear();
     for (const std::string& code : resolved.expected_violations)
         current_.expect.push_back({code, {}, {}});

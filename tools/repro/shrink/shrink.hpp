@@ -36,6 +36,8 @@ struct ShrinkOptions {
     /// Returns true if shrinking should end now. May be absent.
     std::function<bool()> stop = nullptr;
     std::function<void(const ShrinkProgress&)> on_progress = nullptr;
+    /// Like `budget`, but counts candidates, so that the result is the same on every machine.
+    std::uint64_t most_tries = UINT64_MAX;
 };
 
 struct Shrunk {

@@ -6,6 +6,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
+#include "support/text/program_word.hpp"
 #include "tools/repro/explain/every_fault.hpp"
 #include "tools/repro/explain/last_steps.hpp"
 
@@ -72,7 +73,7 @@ void add_story(const Outcome& outcome, const scenario::Resolved& settings, const
 }
 
 std::string shrink_command(const FailureToTell& failure) {
-    std::string out = fmt::format("{} shrink {} --seed {}", shell_word(program_name()),
+    std::string out = fmt::format("{} shrink {} --seed {}", program_word(program_name()),
                                   shell_path(failure.repeat.scenario), failure.seed);
     if (failure.why.property)
         out += fmt::format(" --property {}", properties::code_of(*failure.why.property));
@@ -194,7 +195,7 @@ void tell_where(FailureFacts& facts, const std::string& path, std::uint64_t seed
     const std::string again = repeat_command({path, {}, without_config, facts.until}, seed);
     if (facts.doubt.empty()) facts.story_again = again;
     facts.look = again + " --html why.html";
-    facts.keep = fmt::format("{} accept {}", shell_word(program_name()), shell_path(path));
+    facts.keep = fmt::format("{} accept {}", program_word(program_name()), shell_path(path));
 }
 
 }  // namespace lockstep::harness

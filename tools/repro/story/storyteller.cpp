@@ -22,6 +22,9 @@ void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
     at_ = logged.at;
     process_ = logged.process;
     group_ = logged.group;
+    if (few_faults_)
+        if (std::string attempts = cut_off_.hear(logged); !attempts.empty())
+            important(std::move(attempts));
     std::visit(
         [&](const auto& what) {
             using What = std::decay_t<decltype(what)>;
@@ -89,6 +92,12 @@ std::string Storyteller::holder_of(FencingToken token) const {
     return it != grants_.end() ? names_.process(it->second.client) : "an unknown client";
 }
 
+std::string Storyteller::after_election(SessionId session) {
+    const auto renewed = renewed_.find({group_, session});
+    if (renewed == renewed_.end() || renewed->second >= elected_[group_]) return "";
+    return fmt::format(" {} after the election", span_text(at_ - elected_[group_]));
+}
+
 std::string Storyteller::with_token(FencingToken token) const {
     return rows_ ? "" : fmt::format(", token {}", token.value);
 }
@@ -108,6 +117,7 @@ std::string Storyteller::in_group(std::string text) const {
 
 void Storyteller::tell(const events::BecameLeader& e) {
     leaders_[group_] = process_;
+    elected_[group_] = at_;
     important(in_group(fmt::format("is elected leader, term {}", e.term.value)));
 }
 void Storyteller::tell(const events::SteppedDown& e) {
@@ -199,6 +209,9 @@ void Storyteller::tell(const events::Cancelled& e) {
     ordinary("cancels", fmt::format("{} cancels its request for {} ({})", client_of(e.session),
                                     names_.lock(e.lock), events::to_string(e.effect)));
 }
+void Storyteller::tell(const events::RenewalAnswered& e) {
+    renewed_[{group_, e.session}] = at_;
+}
 void Storyteller::tell(const events::SessionEnded& e) {
     std::vector<std::string> freed;
     for (const auto& [lock, token] : held_[e.session]) {
@@ -213,7 +226,8 @@ void Storyteller::tell(const events::SessionEnded& e) {
     if (e.reason == events::EndReason::Closed)
         ordinary("sessions closed", fmt::format("{} closes its session{}", who, free));
     else
-        important(fmt::format("{}'s lease expired{}", who, free));
+        important(fmt::format("{}'s lease expired{}{}", who, after_election(e.session), free));
+    renewed_.erase({group_, e.session});
     expired_line_ = taken_ + lines_.size() - 1;
 }
 /// Corrects the line about the ended session, which says that the lock is free. During a lock

@@ -4,6 +4,7 @@
 #include "harness/verdict/describe.hpp"
 #include "scenarios/world/recorder.hpp"
 #include "support/text/text.hpp"
+#include "tools/repro/story/cut_off_clients.hpp"
 
 #include <map>
 #include <set>
@@ -30,7 +31,10 @@ struct StoryLine {
 class Storyteller {
 public:
     Storyteller(const Outcome& outcome, const sim::FaultPlan& plan)
-        : names_(outcome, plan), few_faults_(plan.size() <= 5), rows_(has_rows(outcome)) {}
+        : names_(outcome, plan),
+          few_faults_(plan.size() <= 5),
+          rows_(has_rows(outcome)),
+          cut_off_(outcome) {}
 
     void hear(const LoggedEvent& logged, bool raw_too);
     /// Adds a line for a violation. Call this after all events up to its time.
@@ -76,6 +80,7 @@ private:
     void tell(const events::Refused& e);
     void tell(const events::Released& e);
     void tell(const events::Cancelled& e);
+    void tell(const events::RenewalAnswered& e);
     void tell(const events::SessionEnded& e);
     void tell(const events::DelayStarted& e);
     void tell(const events::SessionTold& e);
@@ -113,6 +118,9 @@ private:
     /// Adds the Raft group of the current event, if the run has several.
     std::string in_group(std::string text) const;
     std::string client_of(SessionId session) const;
+    /// Says how long a new leader waited before it ended a lease that it never renewed. Otherwise
+    /// "".
+    std::string after_election(SessionId session);
     std::string holder_of(FencingToken token) const;
     /// Returns ", token 3", or an empty string if the resources are rows.
     std::string with_token(FencingToken token) const;
@@ -136,6 +144,9 @@ private:
     std::set<sim::ProcessId> stopped_;
     std::size_t expired_line_ = 0;  ///< number of the line about the last ended session
     bool finishing_ = false;        ///< the run ends: servers restart to check their disks
+    CutOffClients cut_off_;
+    std::map<std::uint32_t, sim::SimTime> elected_;  ///< the latest election of each group
+    std::map<std::pair<std::uint32_t, SessionId>, sim::SimTime> renewed_;  ///< by group and session
 };
 
 }  // namespace lockstep::harness

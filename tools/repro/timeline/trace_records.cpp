@@ -228,7 +228,7 @@ private:
             TraceRecord& record =
                 add(w.at, Phase::Instant, text_of(w.fate), "write", w.resource.value);
             record.track = track_of(WriteFamily, 0);
-            record.number_name = "token";
+            if (w.token) record.number_name = "token";
             record.number = w.token.value;
             lanes_[{w.resource.value, WriteFamily}].resize(1);
         }

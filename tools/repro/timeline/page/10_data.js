@@ -117,9 +117,9 @@ const { gaps, overlaps } = run;
 
 /// What the page is about.
 const subject = run.facts ? "history" : "run";
-/// Adds the token to a text, unless the service has no tokens.
+/// Adds the token to a text, unless the service has no tokens. Zero stands for no token.
 function withToken(text, before, token) {
-  return run.tokens ? text + before + token : text;
+  return run.tokens && Number(token) !== 0 ? text + before + token : text;
 }
 
 /// Writes that were accepted although their token was too old.

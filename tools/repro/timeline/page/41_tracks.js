@@ -25,7 +25,7 @@ function drawLock(parent, row) {
   bars(parent, grants, ([, client, from, to, token, why]) =>
       [from, to, client % 2 ? "holder odd" : "holder",
        client ? [withToken(processName(client), " · token ", token), processName(client), shortName(client)] : [withToken("", "token ", token), withToken("", "#", token)],
-       lockName(row.lock) + " granted to " + (client ? processName(client) : "an unknown client") + ", token " + token + "\n" + range(from, to) +
+       withToken(lockName(row.lock) + " granted to " + (client ? processName(client) : "an unknown client"), ", token ", token) + "\n" + range(from, to) +
        (why ? "\nended: " + why : "")], row.top, 18);
   bars(parent, delaysOf.get(row.lock) || [], ([, from, to]) =>
       [from, to, "delay", ["delay"], "lock delay: nobody gets " + lockName(row.lock) + " until it ends\n" + range(from, to)], row.top + 2, 14);
@@ -66,7 +66,7 @@ function drawLease(parent, client, part, y) {
   }
   bars(parent, part.granted, ([lock, , from, to, token, why]) =>
       [from, to, "grant", "",
-       lockName(lock) + " granted to " + processName(client) + ", token " + token + "\n" + range(from, to) +
+       withToken(lockName(lock) + " granted to " + processName(client), ", token ", token) + "\n" + range(from, to) +
        (why ? "\nended: " + why : "")], top + 13, 7);
   if (!part.trouble) return;
   const say = labelLine(parent, y + 10, "gap-text", true);

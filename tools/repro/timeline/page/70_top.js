@@ -111,6 +111,7 @@ function drawLegend() {
     $("legend").append(item);
   };
   const box = (name, y = 3, height = 14) => (p) => svg(p, "rect", { x: 1, y, width: 32, height, rx: 2, class: name });
+  entry(run.grants.length, box("holder"), "in the row of a lock: the client that holds it");
   entry(run.beliefs.length, box("belief", 1, 11), "the client believes that it holds the lock");
   entry(run.grants.length, box("grant", 12, 7), "the service has granted the lock to the client");
   entry(run.beliefs.some((b) => b[6] > 1000), box("unaware", 2, 10), "the client's deadline has passed, but it does not know it yet");

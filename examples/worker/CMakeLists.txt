@@ -1,0 +1,29 @@
+cmake_minimum_required(VERSION 3.25)
+project(worker LANGUAGES CXX)
+
+set(LOCKSTEP_GIT_URL "" CACHE STRING "Build Lockstep from this repository instead of finding it")
+set(LOCKSTEP_GIT_TAG main CACHE STRING "The commit, tag or branch of that repository")
+if(LOCKSTEP_GIT_URL)
+  include(FetchContent)
+  FetchContent_Declare(lockstep GIT_REPOSITORY ${LOCKSTEP_GIT_URL} GIT_TAG ${LOCKSTEP_GIT_TAG})
+  FetchContent_MakeAvailable(lockstep)
+  # Compiles only the parts of Lockstep that the tests link.
+  set_property(DIRECTORY ${lockstep_SOURCE_DIR} PROPERTY EXCLUDE_FROM_ALL ON)
+else()
+  find_package(lockstep 0.4 REQUIRED)
+endif()
+find_package(Catch2 REQUIRED)
+find_package(rapidcheck QUIET)
+
+add_executable(tests first_test.cpp orders_test.cpp)
+target_link_libraries(tests PRIVATE lockstep::testing Catch2::Catch2WithMain)
+if(rapidcheck_FOUND)
+  target_sources(tests PRIVATE generated_test.cpp)
+  target_link_libraries(tests PRIVATE rapidcheck)
+endif()
+enable_testing()
+add_test(NAME worker COMMAND tests)
+
+# The commands need all of Lockstep, so this program is built only on request.
+add_executable(orders EXCLUDE_FROM_ALL main.cpp)
+target_link_libraries(orders PRIVATE lockstep::testing lockstep::cli)

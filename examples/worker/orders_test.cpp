@@ -1,0 +1,11 @@
+#include "catch.hpp"
+#include "orders.hpp"
+
+TEST_CASE("each order is shipped once") {
+    CHECK_THAT(orders().explore(200), lockstep::NoLostUpdate());
+}
+
+TEST_CASE("on Redis, a paused worker sets the count back") {
+    const auto runs = orders().set("service", "redis").explore(200);
+    CHECK(runs.check(lockstep::NoLostUpdate()).kind() == lockstep::CheckResult::Kind::Violated);
+}

@@ -1,0 +1,180 @@
+#include "harness/figure_meter.hpp"
+
+#include "sim/network.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace lockstep::harness {
+
+FigureMeter::FigureMeter(const scenario::Resolved& settings, const sim::World& world)
+    : world_(world), first_client_(settings.servers.size() + 1), clients_(settings.clients.size()) {
+    figures_.without_service.seed = settings.seed;
+}
+
+// Gaps in the service
+
+inline void FigureMeter::measure_gap(const Demand& demand) {
+    TimeWithoutService& longest = figures_.without_service;
+    if (!demand.unserved() || now_.ns - demand.unserved_since.ns <= longest.length.ns) return;
+    const sim::SimTime from = std::max(demand.unserved_since, std::min(started_, now_));
+    if (now_ - from <= longest.length) return;
+    longest.length = now_ - from;
+    longest.from = Duration{from.ns};
+}
+
+inline void FigureMeter::ask(Demand& demand) const {
+    if (demand.asking++ == 0 && demand.left_at != now_) demand.unserved_since = now_;
+}
+
+inline void FigureMeter::grant(Demand& demand) {
+    measure_gap(demand);
+    --demand.asking;
+    ++demand.holding;
+}
+
+inline void FigureMeter::leave(Demand& demand, bool held) {
+    if (held) {
+        --demand.holding;
+        demand.unserved_since = now_;
+        return;
+    }
+    measure_gap(demand);
+    --demand.asking;
+    demand.left_at = now_;
+}
+
+void FigureMeter::set_asking(bool& flag, bool asking) {
+    if (std::exchange(flag, asking) == asking) return;
+    if (asking)
+        ask(all_);
+    else
+        leave(all_, false);
+}
+
+// Requests
+
+inline FigureMeter::Client* FigureMeter::client_of(sim::ProcessId process) {
+    const std::size_t index = process.value - first_client_;  // wraps around for servers
+    return index < clients_.size() ? &clients_[index] : nullptr;
+}
+
+template <class Ends>
+void FigureMeter::end_requests(Client& client, Ends ends) {
+    std::vector<Request>& requests = client.requests;
+    for (std::size_t i = requests.size(); i-- > 0;) {
+        Request& request = requests[i];
+        if (!ends(request)) continue;
+        if (!request.held) ++figures_.not_granted;
+        leave(locks_[request.lock.value], request.held);
+        leave(all_, request.held);
+        request = requests.back();
+        requests.pop_back();
+    }
+}
+
+void FigureMeter::on_called(Client& client, const events::AcquireCalled& call) {
+    if (call.lock.value >= locks_.size()) locks_.resize(std::size_t{call.lock.value} + 1);
+    Demand& lock = locks_[call.lock.value];
+    ask(lock);
+    ask(all_);
+    figures_.longest_queue = std::max<std::uint64_t>(figures_.longest_queue, lock.asking);
+    client.requests.push_back({call.session, now_, call.lock});
+}
+
+void FigureMeter::on_returned(Client& client, const events::AcquireReturned& answer) {
+    const auto answered = [&](const Request& request) {
+        return request.session == answer.session && request.lock == answer.lock && !request.held;
+    };
+    const auto request = std::ranges::find_if(client.requests, answered);
+    if (request == client.requests.end()) return;
+    Demand& lock = locks_[answer.lock.value];
+    if (answer.outcome != events::AcquireOutcome::Granted) {
+        // "Somebody else has it" is service, and so the worker has not given up.
+        if (answer.outcome != events::AcquireOutcome::Held && lock.unserved() &&
+            request->called < now_)
+            set_asking(gave_up_, true);
+        return end_requests(client, answered);
+    }
+    request->held = true;
+    started_ = std::min(started_, now_);
+    grant(lock);
+    grant(all_);
+    if (gave_up_) set_asking(gave_up_, false);
+    figures_.acquires.add(now_ - request->called);
+}
+
+// Events
+
+bool FigureMeter::ignores_kind(std::size_t kind) const {
+    const auto is_any = [kind](auto... one) {
+        return ((events::Event(one).index() == kind) || ...);
+    };
+    return !is_any(events::AcquireCalled{}, events::AcquireReturned{}, events::ReleaseCalled{},
+                   events::LossTold{}, events::CloseCalled{}, events::OpenSent{},
+                   events::SessionTold{});
+}
+
+void FigureMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
+    Client* client = client_of(stamp.process);
+    if (client == nullptr) return;
+    now_ = stamp.at;
+    if (const auto* call = std::get_if<events::AcquireCalled>(&event))
+        on_called(*client, *call);
+    else if (const auto* answer = std::get_if<events::AcquireReturned>(&event))
+        on_returned(*client, *answer);
+    else if (const auto* release = std::get_if<events::ReleaseCalled>(&event))
+        end_requests(*client, [release](const Request& r) {
+            return r.held && r.session == release->session && r.lock == release->lock;
+        });
+    else
+        on_rare_event(*client, event);
+}
+
+void FigureMeter::on_rare_event(Client& client, const events::Event& event) {
+    if (const auto* loss = std::get_if<events::LossTold>(&event))
+        end_requests(client, [loss](const Request& r) {
+            return r.held && r.session == loss->session && r.lock == loss->lock;
+        });
+    else if (const auto* close = std::get_if<events::CloseCalled>(&event))
+        end_requests(client, [close](const Request& r) { return r.session == close->session; });
+    else if (std::holds_alternative<events::OpenSent>(event))
+        set_asking(client.opening, true);
+    else if (std::holds_alternative<events::SessionTold>(event))
+        set_asking(client.opening, false);
+}
+
+void FigureMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
+    now_ = stamp.at;
+    if (std::holds_alternative<sim::FaultStarted>(event)) started_ = std::min(started_, now_);
+    if (std::holds_alternative<sim::Stopping>(event)) finish();
+    Client* client = client_of(stamp.process);
+    if (client == nullptr) return;
+    if (const auto* deadline = std::get_if<sim::DeadlinePassed>(&event)) {
+        end_requests(*client, [deadline](const Request& r) {
+            return r.held && r.session.value == deadline->key;
+        });
+    } else if (std::holds_alternative<sim::ProcessStopped>(event)) {
+        end_requests(*client, [](const Request&) { return true; });
+        set_asking(client->opening, false);
+    }
+}
+
+const Figures& FigureMeter::finish() {
+    if (clients_.empty()) return figures_;
+    clients_.clear();
+    now_ = world_.now();
+    if (figures_.acquires.counts.empty()) started_ = {};  // the service never came
+    measure_gap(all_);
+    for (const Demand& lock : locks_) {
+        measure_gap(lock);
+        figures_.still_waiting += lock.asking;
+    }
+    figures_.runs = 1;
+    figures_.measured = Duration{now_.ns};
+    figures_.messages = world_.network().sent();
+    return figures_;
+}
+
+}  // namespace lockstep::harness

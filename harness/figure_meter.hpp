@@ -1,0 +1,78 @@
+#pragma once
+
+#include "harness/figures.hpp"
+#include "scenarios/resolve.hpp"
+#include "scenarios/world/recorder.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+namespace lockstep::harness {
+
+/// Measures the figures of one run. It reads only events of clients, so it fits every service.
+///
+/// A lock is without service while a worker waits for it and no worker holds it. But in a long
+/// outage, acquires time out and workers lose their sessions. So the whole service counts as absent
+/// while no worker holds any lock, and a worker waits, tries to open a session, or has given up on
+/// a free lock since the last grant.
+class FigureMeter final : public world::Observer {
+public:
+    FigureMeter(const scenario::Resolved& settings, const sim::World& world);
+
+    /// Ends the measurement, unless it ended when the workers were told to finish.
+    const Figures& finish();
+
+    void on_event(const world::Stamp& stamp, const events::Event& event) override;
+    void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
+    bool ignores_kind(std::size_t kind) const override;
+
+private:
+    /// An open acquire, or the hold that followed it.
+    struct Request {
+        SessionId session;
+        sim::SimTime called;
+        LockId lock;
+        bool held = false;
+    };
+    struct Client {
+        std::vector<Request> requests;
+        bool opening = false;
+    };
+    /// The demand for one lock, or for all locks.
+    struct Demand {
+        std::uint32_t asking = 0;
+        std::uint32_t holding = 0;
+        sim::SimTime unserved_since;
+        /// When the last worker stopped asking. A retry at that instant continues the gap.
+        sim::SimTime left_at = sim::SimTime::never();
+
+        bool unserved() const { return asking > 0 && holding == 0; }
+    };
+
+    Client* client_of(sim::ProcessId process);
+    void on_called(Client& client, const events::AcquireCalled& call);
+    void on_returned(Client& client, const events::AcquireReturned& answer);
+    void on_rare_event(Client& client, const events::Event& event);
+    template <class Ends>
+    void end_requests(Client& client, Ends ends);
+    void set_asking(bool& flag, bool asking);
+
+    void ask(Demand& demand) const;
+    void grant(Demand& demand);
+    void leave(Demand& demand, bool held);
+    void measure_gap(const Demand& demand);
+
+    const sim::World& world_;
+    const std::size_t first_client_;
+    std::vector<Client> clients_;  ///< empty after the measurement
+    std::vector<Demand> locks_;    ///< by LockId
+    Demand all_;
+    bool gave_up_ = false;
+    sim::SimTime now_;
+    /// The first grant or fault. Until then the cluster only starts, which is no outage.
+    sim::SimTime started_ = sim::SimTime::never();
+    Figures figures_;
+};
+
+}  // namespace lockstep::harness

@@ -1,0 +1,193 @@
+#include "harness/own_worker.hpp"
+
+#include "core/base/hash.hpp"
+#include "core/base/joined.hpp"
+#include "harness/built_in.hpp"
+#include "harness/services.hpp"
+#include "scenarios/operations.hpp"
+#include "scenarios/scenario_fields.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+
+namespace lockstep::harness {
+namespace {
+
+constexpr int locks_of_workers = 4'096;
+
+/// A user's worker decides all this by itself.
+constexpr std::array<std::string_view, 4> keys_of_workloads{
+    "workload.kind", "workload.mistake", "resource.kind", "cluster.rude_clients"};
+
+std::string value_after(const std::vector<std::string>& sets, const std::string& key,
+                        std::string value) {
+    for (const std::string& set : sets)
+        if (set.starts_with(key + "=")) value = set.substr(key.size() + 1);
+    return value;
+}
+
+std::string default_of(std::string_view key) {
+    return scenario::value_of(scenario::Scenario(), key).value_or("");
+}
+
+void reset_key(scenario::Scenario& scenario, std::string_view key) {
+    std::erase_if(scenario.draws, [&](const auto& choice) { return choice.key == key; });
+    (void)scenario::set_value(scenario, key, default_of(key));
+}
+
+/// Keeps the cluster and the faults. Drops what was meant for Lockstep's own workloads.
+void keep_only_the_world(scenario::Scenario& scenario) {
+    for (const std::string_view key : keys_of_workloads) reset_key(scenario, key);
+    for (const char* key : {"cluster.sessions", "workload.served_within", "lease.hold_max",
+                            "limits.locks_per_session"})
+        reset_key(scenario, key);
+    std::erase_if(scenario.draws, [](const auto& choice) { return choice.key == "cluster.locks"; });
+    scenario.expect.clear();
+    scenario.required_marks.clear();
+    scenario.minimum_share.clear();
+}
+
+/// Drops what a model cannot do, so that one setting is enough to change the service.
+void fit_to_service(scenario::Scenario& scenario, const std::string& service) {
+    const ServiceEntry* entry = find_service(service);
+    if (entry == nullptr || service == scenario.service || scenario::may_be_own_service(service))
+        return;
+    const std::uint32_t servers = scenario.cluster.servers;
+    for (const char* key : {"cluster.servers", "cluster.zones", "cluster.mixed_settings",
+                            "lease.lock_delay", "lease.checkpoint_every"})
+        reset_key(scenario, key);
+    scenario.cluster.servers =
+        std::clamp(servers, entry->face.least_servers, entry->face.most_servers);
+}
+
+/// No time passes between two calls of a worker, so a fault at a random time never strikes there.
+void draw_faults_between_calls(scenario::Resolved& run, const scenario::Swarm& swarm) {
+    using enum sim::FaultKind;
+    constexpr std::array kinds{Pause, Pause, CrashKill, Cut};
+    constexpr std::uint64_t most_faults = 4;
+    Prng draws(hash_words(run.seed, hash_name("faults between calls")));
+    const Duration takeover = run.ttl + run.lock_delay + run.recovery;
+    for (std::uint64_t left = draws.below(most_faults + 1); left > 0; --left) {
+        sim::Fault fault;
+        fault.kind = kinds.at(draws.below(kinds.size()));
+        fault.aim.by = sim::Aim::By::Trigger;
+        // Most mistakes need a fault just before a write.
+        const std::size_t point = draws.below(2) == 0
+                                      ? static_cast<std::size_t>(workloads::Point::BeforeWrite)
+                                      : draws.below(scenario::point_names.size());
+        fault.trigger = sim::Trigger{sim::Trigger::On::Point,
+                                     scenario::point_names.at(point),
+                                     {},
+                                     1 + static_cast<std::uint32_t>(draws.below(3))};
+        if (fault.kind == Cut && draws.below(2) == 0) {  // the request arrives, but not its answer
+            fault.peers = {"resources"};
+            fault.direction = sim::Direction::In;
+        }
+        fault.duration = std::min(draws.between(takeover, takeover * 2), run.faults_for);
+        fault.start = draws.between(Duration(), run.faults_for - fault.duration);
+        if (swarm.kinds.empty() || std::ranges::count(swarm.kinds, fault.kind) > 0)
+            run.plan.push_back(std::move(fault));
+    }
+}
+
+}  // namespace
+
+std::list<OwnWorker>& own_workers() {
+    static std::list<OwnWorker> all;
+    return all;
+}
+
+const OwnWorker* own_worker(std::string_view name) {
+    const auto found = std::ranges::find(own_workers(), name, &OwnWorker::name);
+    return found == own_workers().end() ? nullptr : &*found;
+}
+
+std::vector<CatalogueFile> scenarios_of_workers() {
+    std::vector<CatalogueFile> files;
+    for (const OwnWorker& worker : own_workers())
+        if (!worker.scenario.empty()) files.push_back({"workers", worker.name, worker.scenario});
+    return files;
+}
+
+bool tests_only_lockstep() {
+    return default_service() == "raft" && own_workers().empty();
+}
+
+bool is_worker_mark(const scenario::Scenario& scenario, const std::string& mark) {
+    const OwnWorker* worker = own_worker(scenario.workload.worker);
+    // A repro must stay readable after the user has renamed a promise.
+    return worker != nullptr && (scenario.repro || std::ranges::count(worker->marks, mark) > 0);
+}
+
+void fit_to_worker(scenario::Scenario& scenario, const CatalogueFile* embedded,
+                   const std::vector<std::string>& sets) {
+    if (scenario.repro) return;
+    std::string& name = scenario.workload.worker;
+    const std::vector<CatalogueFile> added = scenarios_of_workers();
+    // The other embedded files belong to commands such as `compare`.
+    if (name.empty() && !added.empty() && (embedded == nullptr || embedded->folder == "catalogue"))
+        name = added.front().name;
+    name = value_after(sets, "workload.worker", name);
+    const OwnWorker* worker = own_worker(name);
+    if (worker == nullptr) return;
+    if (embedded != nullptr) keep_only_the_world(scenario);
+    if (embedded != nullptr || scenario.name == name)
+        fit_to_service(scenario, value_after(sets, "service", scenario.service));
+    for (const std::string& mark : worker->marks)
+        if (std::ranges::count(scenario.required_marks, mark) == 0)
+            scenario.required_marks.push_back(mark);
+}
+
+std::optional<scenario::Objection> check_worker(const scenario::Scenario& scenario) {
+    const std::string& name = scenario.workload.worker;
+    if (name.empty()) return std::nullopt;
+    if (own_worker(name) == nullptr) {
+        std::vector<std::string> names;
+        for (const OwnWorker& worker : own_workers()) names.push_back(worker.name);
+        return {
+            {"workload.worker",
+             fmt::format("found \"{0}\", but this program has {1}; use the program that calls "
+                         "add_workload(\"{0}\", ...)",
+                         name, names.empty() ? "no worker of its own" : "only " + joined(names))}};
+    }
+    if (is_adversary(scenario.service))
+        return {{"service", "the adversary runs no workers; use a scenario such as chaos"}};
+    for (const std::string_view key : keys_of_workloads) {
+        const bool drawn = std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0;
+        if (drawn || scenario::value_of(scenario, key) != default_of(key))
+            return {{fmt::format("{}{}", drawn ? "draw." : "", key),
+                     "leave it out, because it is only for Lockstep's own workloads"}};
+    }
+    return std::nullopt;
+}
+
+void resolve_for_worker(scenario::Resolved& resolved, const scenario::Scenario& scenario) {
+    static const std::vector<std::string> locks = [] {
+        std::vector<std::string> names;
+        for (int i = 1; i <= locks_of_workers; ++i)
+            names.push_back(fmt::format("{}{:04}", numbered_lock, i));
+        return names;
+    }();
+    resolved.locks = locks;
+    if (scenario.swarm) draw_faults_between_calls(resolved, *scenario.swarm);
+}
+
+bool is_judged_with_worker(properties::PropertyId id) {
+    using enum properties::PropertyId;
+    if (id == Live5) return true;  // the scenario states this limit
+    const std::string_view code = properties::code_of(id);
+    return id != Wake2 && id != Lock5 && !code.starts_with("AVAIL") && !code.starts_with("LIVE") &&
+           !code.starts_with("TIME") && !code.starts_with("COST");
+}
+
+bool leaves_time_for(std::string_view kind, const scenario::Scenario& from,
+                     const scenario::Scenario& to) {
+    if (from.workload.worker.empty() || !kind.starts_with(at_end_kind)) return true;
+    return to.cluster.clients == from.cluster.clients && to.run.faults_for == from.run.faults_for &&
+           to.run.budget == from.run.budget && to.run.quiet == from.run.quiet &&
+           to.workload.think == from.workload.think;
+}
+
+}  // namespace lockstep::harness

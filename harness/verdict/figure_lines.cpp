@@ -1,0 +1,56 @@
+#include "harness/verdict/figure_lines.hpp"
+
+#include "support/text/text.hpp"
+
+#include <fmt/core.h>
+
+namespace lockstep::harness {
+namespace {
+
+/// "0.025", "1.3", "1,204"
+std::string thousandths_text(std::uint64_t milli) {
+    if (milli < 1'000) return fmt::format("0.{:03}", milli);
+    if (milli >= 100'000) return grouped((milli + 500) / 1'000);
+    const std::uint64_t tenths = (milli + 50) / 100;
+    return fmt::format("{}.{}", tenths / 10, tenths % 10);
+}
+
+std::string grant_figures(const Figures& figures) {
+    if (figures.grants() == 0) return "none";
+    return fmt::format("{}, or {} a second; {} messages for each, with heartbeats and renewals",
+                       grouped(figures.grants()),
+                       thousandths_text(figures.milli_grants_per_second()),
+                       thousandths_text(figures.milli_messages_per_grant()));
+}
+
+std::string acquire_figures(const Figures& figures) {
+    std::string text;
+    const auto p50 = figures.acquires.percentile(50);
+    const auto p99 = figures.acquires.percentile(99);
+    if (p50 && p99) text = fmt::format("p50 {}, p99 {}; ", span_text(*p50), span_text(*p99));
+    text += "longest queue " + grouped(figures.longest_queue);
+    if (figures.not_granted > 0)
+        text += fmt::format("; {} not granted", grouped(figures.not_granted));
+    if (figures.still_waiting > 0)
+        text += fmt::format("; {} still waiting at the end", grouped(figures.still_waiting));
+    return text;
+}
+
+std::string downtime_figures(const Figures& figures) {
+    const TimeWithoutService& longest = figures.without_service;
+    if (longest.length == Duration{}) return "no time without service";
+    return fmt::format("longest time without service {} ({}from {})", span_text(longest.length),
+                       figures.runs > 1 ? fmt::format("seed {}, ", longest.seed) : "",
+                       seconds_text(longest.from.ns));
+}
+
+}  // namespace
+
+std::vector<FigureLine> figure_lines(const Figures& figures) {
+    if (figures.runs == 0) return {};
+    return {{"grants", grant_figures(figures)},
+            {"acquires", acquire_figures(figures)},
+            {"downtime", downtime_figures(figures)}};
+}
+
+}  // namespace lockstep::harness

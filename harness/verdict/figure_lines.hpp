@@ -1,0 +1,18 @@
+#pragma once
+
+#include "harness/figures.hpp"
+
+#include <string>
+#include <vector>
+
+namespace lockstep::harness {
+
+struct FigureLine {
+    const char* label;
+    std::string text;
+};
+
+/// Describes the figures for people. Returns no lines if nothing was measured.
+std::vector<FigureLine> figure_lines(const Figures& figures);
+
+}  // namespace lockstep::harness

@@ -1,0 +1,161 @@
+#include "harness/verdict/promises.hpp"
+
+#include "core/base/joined.hpp"
+#include "harness/marks.hpp"
+#include "harness/verdict/exercise.hpp"
+#include "support/text/text.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+
+namespace lockstep::harness {
+namespace {
+
+using properties::PropertyId;
+
+bool run_reached(const Outcome& outcome, Mark mark) {
+    const std::string_view name = to_string(mark);
+    return std::ranges::any_of(outcome.marks, [name](const MarkCount& count) {
+        return count.reached > 0 && count.mark == name;
+    });
+}
+
+/// What must happen in a run before a promise means anything.
+struct PromiseRisk {
+    std::string_view words;
+    bool (*arose)(const Outcome&) = nullptr;
+};
+
+constexpr PromiseRisk risk_of_rivals{
+    "two workers that want the same lock", [](const Outcome& outcome) {
+        return outcome.figures.runs > 0 && outcome.exercise.weakness != Weakness::NoRival;
+    }};
+// The first of them may get the lock at once.
+constexpr PromiseRisk risk_of_queue{
+    "three workers that wait for one lock",
+    [](const Outcome& outcome) { return outcome.figures.longest_queue >= 3; }};
+constexpr PromiseRisk risk_of_late_write{
+    "a write that arrives after a newer token",
+    [](const Outcome& outcome) { return run_reached(outcome, Mark::StaleWriteRefused); }};
+constexpr PromiseRisk risk_of_minority{
+    "a leader that loses its majority", [](const Outcome& outcome) {
+        return run_reached(outcome, Mark::QuorumLost) ||
+               run_reached(outcome, Mark::RenewalAtDeposedLeader);
+    }};
+// In stored results without figures, the power cuts at the end of each run reached marks.
+constexpr PromiseRisk risk_of_outage{
+    "a new leader or a restart of a server", [](const Outcome& outcome) {
+        return run_reached(outcome, Mark::LeaderChanged) ||
+               (outcome.figures.runs > 0 && run_reached(outcome, Mark::ServerRestarted));
+    }};
+
+struct MainPromise {
+    PropertyId id;
+    std::string_view words;
+    PromiseRisk risk = {};
+};
+
+constexpr std::array main_promises{
+    MainPromise{PropertyId::Belief1, "mutual exclusion", risk_of_rivals},
+    MainPromise{PropertyId::Grant1, "no lost grant"},
+    MainPromise{PropertyId::Fence2, "no lost update", risk_of_rivals},
+    MainPromise{PropertyId::Fence1, "late writes are refused", risk_of_late_write},
+    MainPromise{PropertyId::Lock3, "no lease expires early"},
+    MainPromise{PropertyId::Wake1, "no herd", risk_of_queue},
+    MainPromise{PropertyId::Quorum1, "a minority grants nothing", risk_of_minority},
+    MainPromise{PropertyId::Avail1, "a majority serves", risk_of_outage},
+};
+
+PromiseRisk risk_to(PropertyId id) {
+    const auto promise = std::ranges::find(main_promises, id, &MainPromise::id);
+    return promise == main_promises.end() ? PromiseRisk{} : promise->risk;
+}
+
+const PropertyTally& verdicts_on(const Tally& tally, PropertyId id) {
+    return tally.properties()[static_cast<std::size_t>(id)];
+}
+
+std::uint64_t runs_that_broke(const Tally& tally, PropertyId id) {
+    return verdicts_on(tally, id).violated + verdicts_on(tally, id).excused;
+}
+
+/// BELIEF-1 can hold although two workers act at once. Nobody would call that mutual exclusion.
+bool exclusion_failed(const Tally& tally) {
+    using enum PropertyId;
+    return std::ranges::any_of(std::array{Lock1, Grant1, Lin1, Act1, Fence1, Fence2},
+                               [&](PropertyId id) { return runs_that_broke(tally, id) > 0; });
+}
+
+}  // namespace
+
+bool shows_promise(const Outcome& outcome, const properties::Report& report) {
+    if (outcome.end != End::Finished || report.verdict != properties::Verdict::Held ||
+        report.excusable)
+        return false;
+    const PromiseRisk risk = risk_to(report.id);
+    return risk.arose == nullptr || risk.arose(outcome);
+}
+
+std::vector<HeldPromise> held_promises(const Tally& tally) {
+    std::vector<HeldPromise> held;
+    const auto add = [&](PropertyId id, std::string_view words) {
+        const std::uint64_t runs = verdicts_on(tally, id).shown;
+        if (runs > 0 && runs_that_broke(tally, id) == 0 &&
+            std::ranges::count(held, id, &HeldPromise::id) == 0)
+            held.push_back({id, words, runs});
+    };
+    for (const MainPromise& promise : main_promises)
+        if (promise.id != PropertyId::Belief1 || !exclusion_failed(tally))
+            add(promise.id, promise.words);
+    for (const PropertyId id : tally.demands().held) add(id, properties::describe(id).name);
+    return held;
+}
+
+std::string held_text(const Tally& tally) {
+    std::vector<std::string> parts;
+    for (const auto& [id, words, runs] : held_promises(tally)) {
+        std::string note(properties::code_of(id));
+        if (runs < tally.runs())
+            note += fmt::format(", exercised in {} run{}", grouped(runs), runs == 1 ? "" : "s");
+        parts.push_back(fmt::format("{} ({})", words, note));
+    }
+    return joined(parts);
+}
+
+std::vector<std::string> held_doubts(const Tally& tally) {
+    std::vector<std::string> doubts;
+    if (tally.runs() == 0) return doubts;
+    for (const PropertyId id : tally.demands().held) {
+        const PropertyTally& verdicts = verdicts_on(tally, id);
+        if (verdicts.violated > 0 && !tally.demands().expects(id)) continue;
+        if (verdicts.shown > 0 && runs_that_broke(tally, id) == 0) continue;
+        std::string why = "it was not exercised";
+        if (verdicts.violated > 0)
+            why = "it was violated, as another [[expect]] intends";
+        else if (verdicts.excused > 0)
+            why = "it was violated after a fault broke one of its assumptions";
+        else if (verdicts.held > 0 && verdicts.judged == 0)
+            why = "a fault broke one of its assumptions";
+        else if (verdicts.judged > 0 && risk_to(id).arose != nullptr)
+            why += fmt::format(": that needs {}", risk_to(id).words);
+        doubts.push_back(
+            fmt::format("{} is expected to hold, but {}", properties::code_of(id), why));
+    }
+    return doubts;
+}
+
+Tally tally_of_run(const Outcome& outcome, const Demands& demands) {
+    Tally tally("", demands);
+    tally.add(outcome);
+    return tally;
+}
+
+std::string doubt_of_run(const Outcome& outcome, const Demands& demands) {
+    std::string doubt = progress_doubt(exercise_of(outcome), demands);
+    if (!doubt.empty() || outcome.end != End::Finished) return doubt;
+    return joined(held_doubts(tally_of_run(outcome, demands)), "; ");
+}
+
+}  // namespace lockstep::harness

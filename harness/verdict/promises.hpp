@@ -1,0 +1,36 @@
+#pragma once
+
+#include "harness/verdict/tally.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// Decides which promises a report may call kept.
+namespace lockstep::harness {
+
+/// True if the run finished, judged the property, and kept it. A main promise must also have been
+/// at risk: QUORUM-1 checks every answer, but says nothing of a minority unless there was one.
+bool shows_promise(const Outcome& outcome, const properties::Report& report);
+
+struct HeldPromise {
+    properties::PropertyId id;
+    std::string_view words;  ///< "mutual exclusion"
+    std::uint64_t runs;      ///< that showed it
+};
+
+/// Returns the main and the demanded promises that some run showed, and that no run broke.
+std::vector<HeldPromise> held_promises(const Tally& tally);
+/// "mutual exclusion (BELIEF-1), no herd (WAKE-1, exercised in 3 runs)"; "" if there is none.
+std::string held_text(const Tally& tally);
+
+/// Returns a sentence for each property of Demands::held that the runs did not show. Leaves out
+/// unexpected violations, which are failures.
+std::vector<std::string> held_doubts(const Tally& tally);
+
+Tally tally_of_run(const Outcome& outcome, const Demands& demands);
+/// Returns why a single run did not exercise what it must, or "".
+std::string doubt_of_run(const Outcome& outcome, const Demands& demands);
+
+}  // namespace lockstep::harness

@@ -1,0 +1,39 @@
+#include "support/text/program_word.hpp"
+
+#include "support/text/text.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <string_view>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace lockstep::harness {
+namespace {
+
+bool shell_finds(const std::string& name, const std::string& file) {
+    const char* path = std::getenv("PATH");
+    struct stat wanted{};
+    if (path == nullptr || ::stat(file.c_str(), &wanted) != 0) return false;
+    for (std::string_view rest = path; !rest.empty();) {
+        const std::string_view folder = rest.substr(0, rest.find(':'));
+        rest.remove_prefix(std::min(folder.size() + 1, rest.size()));
+        const std::string candidate = std::string(folder.empty() ? "." : folder) + "/" + name;
+        struct stat found{};
+        if (::stat(candidate.c_str(), &found) == 0 && S_ISREG(found.st_mode) &&
+            ::access(candidate.c_str(), X_OK) == 0)
+            return found.st_dev == wanted.st_dev && found.st_ino == wanted.st_ino;
+    }
+    return false;
+}
+
+}  // namespace
+
+std::string program_word(const std::string& name) {
+    const std::string started = program_invocation_name;
+    const bool needs_folder = started.ends_with("/" + name) && !shell_finds(name, started);
+    return shell_word(needs_folder ? started : name);
+}
+
+}  // namespace lockstep::harness

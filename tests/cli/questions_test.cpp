@@ -1,0 +1,117 @@
+// The scenarios in questions/ each ask something that the plain output must answer.
+#include "tests/cli/program.hpp"
+
+#include <initializer_list>
+#include <string>
+
+namespace lockstep::test::program::questions {
+
+std::string file_of(const std::string& question) {
+    return std::string(places::test_dir) + "/cli/questions/" + question + ".toml";
+}
+
+void expect(const Answer& answer, int code, std::initializer_list<const char*> said,
+            std::initializer_list<const char*> unsaid = {}) {
+    INFO(answer.out);
+    CHECK(answer.code == code);
+    for (const char* text : said)
+        if (!says(answer, text)) FAIL_CHECK("missing: " << text);
+    for (const char* text : unsaid)
+        if (says(answer, text)) FAIL_CHECK("unexpected: " << text);
+}
+
+Answer ask(const std::string& question, const std::string& options = "") {
+    return lockstep_says("run " + file_of(question) + " " + options);
+}
+
+TEST_CASE("questions: do 500 waiters cause a herd") {
+    expect(ask("herd500"), 0,
+           {"no herd (WAKE-1)", "longest queue 500", "still waiting at the end"});
+}
+
+TEST_CASE("questions: what does the loss of a zone cost") {
+    expect(ask("zones"), 0, {"a majority serves", "longest time without service"});
+    for (const std::string seed : {"1", "2", "3", "4"})
+        expect(ask("zones", "--set 'fault[1].aim=zone-of-leader' --seed " + seed), 0,
+               {"is elected leader, term 2", " s (from 10."});
+}
+
+TEST_CASE("questions: do leases start again on a new leader") {
+    expect(ask("timers"), 0,
+           {"lease expired 10.0", "s after the election", "no lease expires early",
+            "without service 16."});
+}
+
+TEST_CASE("questions: does a minority grant nothing") {
+    expect(ask("minority"), 0,
+           {"a minority grants nothing (QUORUM-1)", "others (except leader, worker-a)",
+            "got no grant while cut off from 3 of 5 servers", "requests for a session"},
+           {"!leader"});
+}
+
+TEST_CASE("questions: are 1000 workers served", "[long]") {
+    expect(ask("fleet"), 0, {"a second;", " ms, p99 ", "longest queue"}, {"not granted"});
+}
+
+TEST_CASE("questions: a promise that was broken or never at risk is not named") {
+    expect(lockstep_says("run calm --set cluster.clients=2"), 0,
+           {"mutual exclusion", "no lost grant", "no lost update"},
+           {"no herd", "a minority", "a majority serves", "late writes", "expires early"});
+    expect(lockstep_says("run calm --set cluster.clients=1"), 0, {},
+           {"mutual exclusion", "no lost update"});
+    expect(lockstep_says("run calm --until 20s"), 3, {"p99"}, {"no lost grant"});
+    expect(lockstep_says("run pause-past-lease --set resource.fencing=none"), 0, {"no lost grant"},
+           {"mutual exclusion", "no lost update"});
+}
+
+TEST_CASE("questions: a scenario can demand that a property is exercised") {
+    const Folder folder;
+    folder.write("s.toml",
+                 "run.faults_for = '5s'\nworkload.kind = 'herd'\n[[expect]]\nheld = 'WAKE-1'\n");
+    const char* const doubt = "WAKE-1 is expected to hold, but it was not exercised";
+    for (const std::string command :
+         {"run s.toml", "explore s.toml --seeds 2 --no-out", "gate s.toml --seeds 2 --corpus 1"}) {
+        expect(folder.lockstep_says(command), 4, {doubt});
+        expect(folder.lockstep_says(command + " --set cluster.clients=4"), 0, {}, {doubt});
+    }
+    expect(folder.lockstep_says("run s.toml --json -"), 4, {doubt, R"("as_expected": false)"});
+    expect(folder.lockstep_says("run s.toml --set 'expect[1].when=cluster.clients=4'"), 0, {});
+    expect(folder.lockstep_says("run s.toml --set 'expect[1].held=WAKE-9'"), 2, {"expect[1].held"});
+    for (const std::string shard : {"1/2", "2/2"})
+        expect(folder.lockstep_says("explore s.toml --seeds 4 --out r --shard " + shard), 0, {});
+    expect(folder.lockstep_says("merge r"), 4, {doubt});
+}
+
+TEST_CASE("questions: a property that was expected to hold fails and shrinks like any other") {
+    const Folder folder;
+    folder.write("s.toml",
+                 "service = 'none'\nworkload.kind = 'herd'\n[[expect]]\nheld = 'FENCE-2'\n");
+    expect(folder.lockstep_says("run s.toml"), 1, {}, {"expected to hold"});
+    folder.lockstep_says("shrink s.toml --seed 1 --out r.toml");
+    expect(folder.lockstep_says("replay r.toml"), 1, {"FENCE-2"});
+}
+
+TEST_CASE("questions: workers and shards give the same figures") {
+    const Folder folder;
+    const auto figures = [&](const std::string& command) {
+        const std::string json = folder.lockstep_says(command + " --json -").out;
+        const auto from = json.find(R"("kept")");
+        REQUIRE(json.find("acquire_p99_ns", from) != std::string::npos);
+        return json.substr(from, json.find(R"("doubts")", from) - from);
+    };
+    const std::string explore = "explore " + file_of("zones") + " --seeds 6 ";
+    const std::string alone = figures(explore + "--jobs 1 --no-out");
+    CHECK(figures(explore + "--jobs 3 --no-out") == alone);
+    folder.lockstep_says(explore + "--out r --shard 2/2");
+    folder.lockstep_says(explore + "--out r --shard 1/2");
+    CHECK(figures("merge r") == alone);
+}
+
+TEST_CASE("questions: a printed command keeps the folder of a program outside PATH") {
+    const Folder folder;
+    std::filesystem::create_symlink(places::program, folder.path() + "/lockstep");
+    expect(shell("cd " + folder.path() + " && PATH=/nowhere ./lockstep run calm"), 0,
+           {"reproduce  ./lockstep run calm"});
+}
+
+}  // namespace lockstep::test::program::questions

@@ -1,0 +1,23 @@
+// A user's program whose worker writes without a token, unless REPAIRED is set. Without arguments,
+// it is a test without a framework.
+#include "tests/testing/workers.hpp"
+
+#include <cstdlib>
+#include <iostream>
+
+int main(int argc, char** argv) {
+    const bool repaired = std::getenv("REPAIRED") != nullptr;
+    const std::int64_t goal = std::getenv("UNREACHABLE") != nullptr ? -1 : 3;
+    const auto test = lockstep::Test("chaos")
+                          .workers(3, lockstep::test::workers::write_without_token(repaired))
+                          .sometimes("goal", [=](const lockstep::State& s) {
+                              return s.value("balance") == goal;
+                          });
+    if (argc > 1) {
+        lockstep::add_workload("bank", test);
+        return lockstep::cli_main(argc, argv);
+    }
+    const auto result = test.explore(100).check(lockstep::NoLostUpdate());
+    std::cout << result;
+    return result ? 0 : 1;
+}

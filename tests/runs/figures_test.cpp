@@ -1,0 +1,165 @@
+#include "harness/figures.hpp"
+
+#include "harness/verdict/promises.hpp"
+#include "tests/harness/fixtures.hpp"
+#include "tests/support/catch.hpp"
+#include "tests/support/scenario_text.hpp"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace lockstep::harness::figure_tests {
+
+/// One acquire of a trace. What did not happen has the time at which the workers stopped.
+struct Turn {
+    LockId lock;
+    sim::SimTime called;
+    sim::SimTime granted;
+    sim::SimTime released;
+};
+
+struct Trace {
+    std::vector<Turn> turns;
+    std::uint64_t messages = 0;
+    sim::SimTime end;
+};
+
+/// For runs in which each client has one worker, and each acquire succeeds.
+Trace trace_of(const Outcome& outcome) {
+    const auto stop = std::ranges::find_if(outcome.log, [](const LoggedEvent& logged) {
+        return std::get_if<sim::Stopping>(std::get_if<sim::WorldEvent>(&logged.what)) != nullptr;
+    });
+    Trace trace{{}, 0, stop->at};
+    std::map<sim::ProcessId, std::size_t> latest;
+    for (auto it = outcome.log.begin(); it != stop; ++it) {
+        const auto* message = std::get_if<MessageLine>(&it->what);
+        if (message != nullptr && !message->is_note) ++trace.messages;
+        const auto* event = std::get_if<events::Event>(&it->what);
+        if (const auto* call = std::get_if<events::AcquireCalled>(event)) {
+            latest[it->process] = trace.turns.size();
+            trace.turns.push_back({call->lock, it->at, trace.end, trace.end});
+        }
+        if (std::get_if<events::GrantTold>(event) != nullptr)
+            trace.turns[latest[it->process]].granted = it->at;
+        if (std::get_if<events::ReleaseCalled>(event) != nullptr)
+            trace.turns[latest[it->process]].released = it->at;
+    }
+    return trace;
+}
+
+std::uint64_t longest_queue_in(const Trace& trace) {
+    std::ptrdiff_t longest = 0;
+    for (const Turn& turn : trace.turns)
+        longest = std::max(longest, std::ranges::count_if(trace.turns, [&](const Turn& other) {
+                               return other.lock == turn.lock && other.called <= turn.called &&
+                                      turn.called < other.granted;
+                           }));
+    return static_cast<std::uint64_t>(longest);
+}
+
+/// Looks back from each grant of the only lock, to the release before it or the oldest open call.
+Duration longest_gap_in(Trace trace) {
+    std::ranges::sort(trace.turns, {}, &Turn::granted);
+    Duration longest;
+    for (auto turn = trace.turns.begin() + 1; turn != trace.turns.end(); ++turn) {
+        const auto oldest = std::ranges::min_element(turn, trace.turns.end(), {}, &Turn::called);
+        longest = std::max(longest, turn->granted - std::max(oldest->called, (turn - 1)->released));
+    }
+    return longest;
+}
+
+std::int64_t two_digits_up(Duration exact) {
+    std::int64_t unit = 1'000;
+    while (exact.ns > unit * 100) unit *= 10;
+    return (exact.ns + unit - 1) / unit * unit;
+}
+
+TEST_CASE("figures: they equal a count from the trace") {
+    const std::string crash = "fault = [{kind='crash-kill', aim='leader', at='10s', for='5s'}]";
+    for (const std::string& text :
+         {crash, std::string("service = 'lockstepd'"), std::string("service = 'etcd'")}) {
+        INFO(text);
+        RunOptions options;
+        options.keep_log = options.keep_messages = true;
+        const Outcome outcome =
+            run(test::scenario_from("cluster.clients = 5\n" + text), 1, options);
+        REQUIRE(outcome.end == End::Finished);
+        const Figures& figures = outcome.figures;
+        const Trace trace = trace_of(outcome);
+        std::vector<Duration> waits;
+        for (const Turn& turn : trace.turns)
+            if (turn.granted < trace.end) waits.push_back(turn.granted - turn.called);
+        std::ranges::sort(waits);
+        REQUIRE(waits.size() > 100);
+        CHECK(figures.grants() == waits.size());
+        CHECK(figures.not_granted == 0);
+        CHECK(figures.still_waiting == trace.turns.size() - waits.size());
+        CHECK(figures.measured.ns == trace.end.ns);
+        CHECK(figures.messages == trace.messages);
+        for (const std::size_t percent : {50U, 99U})
+            CHECK(figures.acquires.percentile(percent).value_or(Duration{}).ns ==
+                  two_digits_up(waits[(waits.size() * percent - 1) / 100]));
+        CHECK(figures.longest_queue == longest_queue_in(trace));
+        CHECK(figures.without_service.length.ns == longest_gap_in(trace).ns);
+    }
+}
+
+TEST_CASE("figures: an outage counts although waits and sessions end in it") {
+    const std::string outage =
+        "fault = [{kind='restart-all', aim='servers', at='10s', for='45s'}]\n";
+    for (const char* text :
+         {"", "workload.wait_max = '1s'", "cluster.locks = 50", "service = 'lockstepd'",
+          "workload = {kind='election', hold='100s'}"}) {
+        INFO(text);
+        const Duration longest =
+            run(test::scenario_from(outage + text), 1).figures.without_service.length;
+        // A holder may work for one more lease, and the new leader waits for one.
+        CHECK(longest.ns > seconds(45 - 12).ns);
+        CHECK(longest.ns < seconds(45 + 12 + 5).ns);
+    }
+}
+
+TEST_CASE("figures: sums and rates") {
+    Figures first{1, seconds(1), 10, {}, 0, 0, 2, {seconds(1), seconds(5), 1}};
+    Figures second{1, seconds(2), 15, {}, 0, 0, 7, {seconds(1), seconds(9), 2}};
+    first.acquires.add(microseconds(1'001));
+    second.acquires.add(Duration::max());
+    const Figures sum = Figures(first) += second;
+    CHECK(sum == (second += first));
+    CHECK(sum.milli_grants_per_second() == 667);
+    CHECK(sum.milli_messages_per_grant() == 12'500);
+    CHECK(sum.acquires.percentile(50) == microseconds(1'100));
+    CHECK(sum.acquires.counts.size() == Latencies::buckets);
+    CHECK(sum.longest_queue == 7);
+}
+
+TEST_CASE("figures: one excused violation takes a promise away") {
+    constexpr auto id = properties::PropertyId::Grant1;
+    Demands demands;
+    demands.held = {id};
+    Outcome outcome = test::held_outcome(1);
+    Tally tally = tally_of_run(outcome, demands);
+    CHECK(tally.doubts().empty());
+    test::report_of(outcome, id).excusable = true;
+    CHECK_FALSE(doubt_of_run(outcome, demands).empty());
+    tally.add(outcome);
+    CHECK(held_text(tally).starts_with("no lost grant (GRANT-1, exercised in 1 run)"));
+    test::report_of(outcome, id).verdict = properties::Verdict::Excused;
+    tally.add(outcome);
+    CHECK(held_text(tally).find("GRANT-1") == std::string::npos);
+    CHECK(tally.doubts().size() == 1);
+}
+
+TEST_CASE("figures: an invalid scenario is a crash without figures") {
+    scenario::Scenario invalid;
+    invalid.cluster.servers = 0;
+    const Outcome outcome = run(invalid, 1);
+    CHECK(outcome.end == End::Crashed);
+    CHECK(outcome.end_detail.find("cluster.servers") != std::string::npos);
+    CHECK(outcome.figures.runs == 0);
+}
+
+}  // namespace lockstep::harness::figure_tests

@@ -1,0 +1,67 @@
+// Starts the program of tests/planted/own_worker.cpp.
+#include "tests/cli/program.hpp"
+
+#include <string>
+
+namespace lockstep::test::program {
+namespace {
+
+class Bank : public Folder {
+public:
+    /// `before` stands before the program. Returns the output.
+    std::string expect(int code, const std::string& before, const std::string& arguments,
+                       const std::string& phrase) const {
+        const Answer answer = shell("cd " + path() + " && " + before + " " + places::build_dir +
+                                    "/tests/own_worker " + arguments);
+        INFO(before << " own_worker " << arguments << "\n" << answer.out);
+        CHECK(answer.code == code);
+        CHECK(says(answer, phrase));
+        return answer.out;
+    }
+};
+
+}  // namespace
+
+TEST_CASE("commands: the printed line repeats a test's failure", "[long]") {
+    const Bank bank;
+    const std::string report = bank.expect(1, "", "", "\nLOCKSTEP_SEED=");
+    const std::string line = report.substr(report.rfind("LOCKSTEP_SEED="));
+    CHECK(says(shell(line), report));
+    CHECK(shell("REPAIRED=1 " + line).code == 0);
+    bank.expect(1, "LOCKSTEP_SEED=x", "", "expected a whole number");
+}
+
+TEST_CASE("commands: explore and gate test the program's worker and its promises", "[long]") {
+    const Bank bank;
+    bank.expect(1, "", "explore --seeds 50 --no-shrink --no-out", "FENCE-2");
+    bank.expect(0, "REPAIRED=1", "explore --seeds 30 --no-out", "bank");
+    bank.expect(4, "REPAIRED=1 UNREACHABLE=1", "explore --seeds 30 --no-out", "promise-goal");
+    bank.expect(1, "", "gate --budget 20s", "FENCE-");
+    bank.expect(0, "REPAIRED=1", "gate --seeds 5", "passed");
+    bank.expect(4, "REPAIRED=1 UNREACHABLE=1", "gate --seeds 5", "promise-goal");
+}
+
+TEST_CASE("commands: a repro names its worker, and another program refuses it") {
+    const Bank bank;
+    bank.expect(0, "", "shrink pause-past-lease --seed 1 --out r.toml", "no fencing token");
+    CHECK(bank.read("r.toml").find("worker = \"bank\"") != std::string::npos);
+    bank.expect(1, "", "replay r.toml", "FAILS AGAIN");
+    bank.expect(0, "REPAIRED=1", "replay r.toml", "HELD");
+    refuses("replay " + bank.path() + "/r.toml", "add_workload(\"bank\"");
+    refuses("run calm --break soon", "expected `violation`");
+    refuses("run calm --break 1s", "no debugger");
+}
+
+TEST_CASE("commands: gdb stops at the violation or at a time, and shows the workers", "[long]") {
+    if (!says(shell("gdb -batch -ex run true"), "exited normally"))
+        return skipped("no working gdb");
+    const std::string gdb = std::string("gdb -batch -x ") + places::source_dir +
+                            "/script/gdb/lockstep.py -ex run -ex lockstep-fibers --args";
+    const Bank bank;
+    const std::string stop = bank.expect(0, "LOCKSTEP_BREAK=violation " + gdb, "", "SIGTRAP");
+    CHECK(stop.find("balance = std::optional") != std::string::npos);
+    bank.expect(0, gdb, "run pause-past-lease --break violation", "time: the store accepted");
+    bank.expect(0, gdb, "run calm --break 5s", "stopped at 5.0");
+}
+
+}  // namespace lockstep::test::program

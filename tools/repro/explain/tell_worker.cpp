@@ -1,0 +1,56 @@
+// Explains the failure of a user's worker. Its judge has named the notes that matter.
+#include "tools/repro/explain/telling.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace lockstep::harness {
+namespace {
+
+Place place_of_note(const Chronicle& log, const WorkerFailure::Note& note) {
+    for (Place place = log.last_by(note.at) + 1; place-- > 0 && log.time(place) == note.at;) {
+        const auto* line = std::get_if<MessageLine>(&log.at(place).what);
+        if (line != nullptr && log.process(place) == note.process && line->text == note.text)
+            return place;
+    }
+    return nowhere;
+}
+
+/// Adds how the worker got or gave up its last lock before the place. Returns where that was.
+Place show_last_hold(Telling& t, Place before) {
+    for (Place place = before; place-- > 0;) {
+        if (t.log.process(place) != t.log.process(before)) continue;
+        const auto* grant = t.log.event<events::GrantTold>(place);
+        if (grant == nullptr && !t.log.event<events::ReleaseCalled>(place) &&
+            !t.log.event<events::LossTold>(place))
+            continue;
+        t.step(place, Rank::Linked);
+        if (grant != nullptr) t.focus.locks.insert(grant->lock);
+        return place;
+    }
+    return before;
+}
+
+}  // namespace
+
+const WorkerFailure* tell_worker(Telling& t) {
+    const std::vector<WorkerFailure>& all = t.log.outcome().worker_failures;
+    const auto failure = std::ranges::find(all, t.violation.id, &WorkerFailure::id);
+    if (failure == all.end()) return nullptr;
+    const Place last = place_of_note(t.log, failure->notes.back());
+    if (last == nowhere) return nullptr;
+    t.at = last;
+    t.by_event = true;
+    Place first = last;
+    for (const WorkerFailure::Note& note : failure->notes) {
+        const Place place = place_of_note(t.log, note);
+        if (place == nowhere) continue;
+        t.step(place, Rank::Needed, note.text);
+        t.about(note.process);
+        first = std::min(first, show_last_hold(t, place));
+    }
+    t.troubles(t.focus.processes, first, last, Rank::Linked);
+    return &*failure;
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,316 @@
+// Runs a user's function on the fiber of one of Lockstep's workers.
+#include "scenarios/world/payloads.hpp"
+#include "sim/fiber.hpp"
+#include "tools/testing/application.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <exception>
+#include <stdexcept>
+#include <utility>
+
+namespace lockstep::own {
+namespace {
+
+using workloads::Point;
+
+/// A crash must not unwind a destructor, so this one cannot wait for the service. The worker sends
+/// the release at its next call. No simulated time passes until then.
+class SimulatedGrant final : public Lock::Grant {
+public:
+    SimulatedGrant(std::shared_ptr<Hold> hold, world::LockClient& client)
+        : hold_(std::move(hold)), client_(client) {}
+    ~SimulatedGrant() override { hold_->released = true; }
+    bool held() override { return !hold_->lost && client_.may_act(hold_->id); }
+
+private:
+    std::shared_ptr<Hold> hold_;
+    world::LockClient& client_;  ///< valid until the hold is lost
+};
+
+wire::ResourceRequest message_for(const Request& request) {
+    const LockId number(request.number);
+    const FencingToken token(request.token);
+    if (request.kind == Request::Kind::Read) return wire::Read{number, token, 0};
+    if (request.kind == Request::Kind::Call) return wire::Call{number, token, 0, 0, 0};
+    return wire::Write{number, token, 1, 0, 0, 0};
+}
+
+std::string token_text(Token token) {
+    return token == no_token ? "without a token" : fmt::format("with token {}", token);
+}
+
+/// One life of one worker.
+class SimulatedWorker final : Worker, Locks, Store {
+public:
+    SimulatedWorker(Application& application, workloads::Worker& base)
+        : app_(application),
+          base_(base),
+          id_(base.process.id()),
+          doing_(application.activities.emplace_back(Activity{id_})),
+          life_(static_cast<std::uint32_t>(application.activities.size())) {
+        base.locks.on_lost([&doing = doing_](LockId lock, FencingToken token, events::LossReason) {
+            for (const auto& hold : doing.holds)
+                if (hold->id == lock && hold->order == token) hold->lost = true;
+        });
+    }
+    ~SimulatedWorker() override { end_life(); }
+    void run();
+
+private:
+    Locks& locks() override { return *this; }
+    Store& store() override { return *this; }
+    const std::string& name() const override { return base_.process.name(); }
+    std::chrono::steady_clock::time_point now() const override {
+        return std::chrono::steady_clock::time_point(
+            std::chrono::nanoseconds(base_.process.now().ns));
+    }
+    std::chrono::system_clock::time_point wall_clock() const override {
+        // The finest unit that all standard libraries have.
+        return std::chrono::system_clock::time_point(
+            std::chrono::microseconds(base_.process.wall().ns / 1'000));
+    }
+    std::uint64_t random(std::uint64_t count) override {
+        if (count == 0) throw std::invalid_argument("random(0): expected at least 1");
+        return base_.prng.below(count);
+    }
+    std::string new_id() override { return std::to_string(++app_.ids); }
+    bool stopping() const override { return base_.stopping; }
+    void check(std::string_view promise, bool holds) override {
+        if (!doing_.over) app_.promises.on_check(id_, promise, holds);
+    }
+    void note(std::string_view text) override {
+        if (!doing_.over) app_.promises.remember(app_.journal.note(id_, std::string(text)));
+    }
+    std::any& shared_slot(const std::type_info& type) override { return app_.promises.share(type); }
+    void sleep(std::chrono::nanoseconds time) override {
+        const Duration span = std::clamp(Duration{time.count()}, {}, scenario::limits::longest);
+        blocking([&] { base_.process.sleep(span); });
+    }
+
+    std::optional<Lock> acquire(std::string_view lock, std::chrono::nanoseconds wait) override;
+    Answer call(std::string_view effect, std::string_view idempotency_key) override;
+    const std::any* get(std::string_view key, Token token) override;
+    Answer put(std::string_view key, std::any value, Token token, Writing how) override;
+    Answer flush() override;
+
+    void blocking(const std::function<void()>& work);
+    void send_releases();
+    void end_life();
+    Request& begin(Request::Kind kind, std::string_view key, Token token);
+    Answer await(const Request& request);
+    void await_async_writes();
+
+    Application& app_;
+    workloads::Worker& base_;
+    const sim::ProcessId id_;
+    Activity& doing_;
+    const std::uint32_t life_;
+    std::map<Token, const Hold*> released_;
+    std::map<std::string, const Request*> known_;  ///< where it last learned each key's value
+    std::vector<Request*> async_writes_;           ///< not awaited yet
+    Answer async_answer_;                          ///< of those awaited since the last flush
+};
+
+void SimulatedWorker::run() {
+    const std::vector<Test::Turn>& turns = app_.plan->turns;
+    const Test::Turn turn = turns[(id_.value - app_.settings.servers.size() - 1) % turns.size()];
+    try {
+        for (bool more = base_.next_turn(); more; blocking([&] { more = base_.next_turn(); })) {
+            turn(*this);
+            flush();
+        }
+    } catch (const AssertionFailed&) {
+        throw;
+    } catch (const std::exception& thrown) {
+        // The user's code may have turned a crash into an exception of its own.
+        if (doing_.over) return;
+        app_.promises.on_exception(id_, thrown.what());
+    }
+    for (const auto& hold : doing_.holds) hold->released = true;
+    send_releases();
+    base_.locks.close();
+}
+
+void SimulatedWorker::end_life() {
+    doing_.over = true;
+    for (const auto& hold : doing_.holds) hold->lost = true;
+}
+
+/// Does the work of a call in which time may pass.
+void SimulatedWorker::blocking(const std::function<void()>& work) {
+    if (std::uncaught_exceptions() > 0) return;  // a fiber cannot wait while it is unwound
+    try {
+        if (doing_.over) base_.process.yield();  // throws the crash that the user's code has caught
+        app_.promises.on_pause(id_);
+        send_releases();
+        work();
+    } catch (const sim::FiberKilled&) {
+        end_life();
+        throw;
+    }
+}
+
+void SimulatedWorker::send_releases() {
+    for (std::size_t i = doing_.holds.size(); i-- > 0;) {
+        const Hold* hold = doing_.holds[i].get();
+        if (!hold->released) continue;
+        doing_.holds[i]->lost = true;
+        doing_.holds.erase(doing_.holds.begin() + static_cast<std::ptrdiff_t>(i));
+        released_[hold->order.value] = hold;
+        for (Request* write : async_writes_)
+            write->released_early = std::ranges::all_of(write->holds, &Hold::released);
+        base_.release(hold->id);
+    }
+}
+
+std::optional<Lock> SimulatedWorker::acquire(std::string_view lock, std::chrono::nanoseconds wait) {
+    std::optional<Lock> granted;
+    blocking([&] {
+        const LockId id = app_.lock_named(lock);
+        for (const auto& hold : doing_.holds) {
+            if (hold->id != id) continue;
+            if (!hold->lost && base_.locks.may_act(id))
+                throw std::logic_error(fmt::format(
+                    "acquire(\"{}\"): this worker still holds that lock; release it first", lock));
+            hold->released = true;
+        }
+        send_releases();
+        base_.have_session();
+        Duration limit = std::max(Duration{wait.count()}, Duration());
+        if (limit > scenario::limits::longest) limit = Duration::max();
+        if (!doing_.holds.empty() && limit == Duration::max()) {
+            doing_.waits_for = id;
+            doing_.wait = app_.journal.note(id_, fmt::format("waits for {} while it holds {}", lock,
+                                                             doing_.holds.back()->lock));
+        }
+        const world::Acquired answer = base_.ask(id, limit);
+        doing_.waits_for = {};
+        if (!answer.granted()) return;
+        const auto hold = std::make_shared<Hold>(Hold{std::string(lock), id, answer.token});
+        app_.holds.push_back(hold);
+        doing_.holds.push_back(hold);
+        granted.emplace(app_.settings.has_tokens ? answer.token.value : no_token,
+                        std::make_unique<SimulatedGrant>(hold, base_.locks));
+    });
+    return granted;
+}
+
+Request& SimulatedWorker::begin(Request::Kind kind, std::string_view key, Token token) {
+    base_.at(kind == Request::Kind::Read ? Point::BeforeRead : Point::BeforeWrite);
+    Request& request = app_.requests.emplace_back();
+    request.kind = kind;
+    request.number = static_cast<std::uint32_t>(app_.requests.size());
+    request.sender = life_;
+    request.key = key;
+    request.token = token;
+    for (const auto& hold : doing_.holds)
+        if (hold->order.value == token) request.holds.push_back(hold.get());
+    if (!request.holds.empty()) return request;
+    if (const auto former = released_.find(token); former != released_.end()) {
+        request.holds = {former->second};
+        request.released_early = true;
+    } else {
+        for (const auto& hold : doing_.holds) request.holds.push_back(hold.get());
+    }
+    return request;
+}
+
+Answer SimulatedWorker::await(const Request& request) {
+    const Duration patience = app_.settings.workload.request_timeout.value_or(app_.settings.ttl);
+    if (!base_.resources.deliver(base_.guarded.front(), message_for(request), patience)) {
+        app_.promises.remember(
+            app_.journal.note(id_, fmt::format("gets no answer about {} in time", request.key)),
+            request.key);
+        return {.timed_out = true};
+    }
+    if (request.accepted != true) return {.refused = true};
+    if (request.kind == Request::Kind::Read || request.basis != nullptr)
+        known_[request.key] = &request;
+    return {};
+}
+
+void SimulatedWorker::await_async_writes() {
+    for (const Request* write : std::exchange(async_writes_, {})) {
+        const Answer answer = await(*write);
+        async_answer_.refused |= answer.refused;
+        async_answer_.timed_out |= answer.timed_out;
+    }
+}
+
+Answer SimulatedWorker::flush() {
+    blocking([&] { await_async_writes(); });
+    return std::exchange(async_answer_, {});
+}
+
+const std::any* SimulatedWorker::get(std::string_view key, Token token) {
+    const std::any* value = nullptr;
+    blocking([&] {
+        await_async_writes();
+        Request& read = begin(Request::Kind::Read, key, token);
+        read.at_worker =
+            app_.journal.note(id_, fmt::format("asks for {} {}", key, token_text(token)));
+        if (!await(read)) return;
+        read.at_worker = app_.journal.note(
+            id_,
+            fmt::format("reads {} {}", key_and_value(read.key, read.value), token_text(token)));
+        app_.promises.remember(read.at_worker, read.key);
+        value = &read.value;
+    });
+    return value;
+}
+
+Answer SimulatedWorker::put(std::string_view key, std::any value, Token token, Writing how) {
+    Answer answer{.refused = true};
+    blocking([&] {
+        if (how != Writing::Async) await_async_writes();
+        Request& write = begin(Request::Kind::Write, key, token);
+        write.value = std::move(value);
+        if (how != Writing::Overwrite) write.basis = known_[write.key];
+        write.at_worker = app_.journal.note(
+            id_,
+            fmt::format("writes {} {}", key_and_value(write.key, write.value), token_text(token)));
+        if (how == Writing::Async) {
+            base_.process.send_value(base_.guarded.front(), message_for(write));
+            async_writes_.push_back(&write);
+        } else {
+            answer = await(write);
+            if (answer && how == Writing::Overwrite) known_[write.key] = &write;
+        }
+        base_.at(Point::AfterWrite);
+    });
+    return answer;
+}
+
+Answer SimulatedWorker::call(std::string_view effect, std::string_view idempotency_key) {
+    Answer answer{.refused = true};
+    blocking([&] {
+        Request& request = begin(Request::Kind::Call, effect, no_token);
+        request.idempotency_key = idempotency_key;
+        request.at_worker = app_.journal.note(
+            id_, idempotency_key.empty()
+                     ? fmt::format("calls \"{}\" without an idempotency key", effect)
+                     : fmt::format("calls \"{}\" with the key \"{}\"", effect, idempotency_key));
+        answer = await(request);
+        base_.at(Point::AfterWrite);
+    });
+    return answer;
+}
+
+class UsersWorkload final : public workloads::Workload {
+public:
+    explicit UsersWorkload(Application& application) : application_(application) {}
+    void run(workloads::Worker& worker) override { SimulatedWorker(application_, worker).run(); }
+
+private:
+    Application& application_;
+};
+
+}  // namespace
+
+std::unique_ptr<workloads::Workload> Application::make_worker() {
+    return std::make_unique<UsersWorkload>(*this);
+}
+
+}  // namespace lockstep::own
