@@ -40,6 +40,9 @@ void Majority::on(const Stamp& stamp, const Regrouped& e) {
 
 void Majority::on(const Stamp& stamp, const sim::ProcessStarted&) {
     nodes_[stamp.process].up = true;
+    for (const sim::ProcessId server : servers_)
+        if (Trouble* inward = links_.find({server, stamp.process}))
+            inward->receiver_returned = true;
     changed(stamp, nodes_[stamp.process]);
 }
 
@@ -92,6 +95,7 @@ void Majority::on(const Stamp& stamp, const sim::LinkTroubled& e) {
         trouble.slow |= !e.cut;
     } else {
         links_.erase(link);
+        if (Trouble* back = links_.find({e.peer, stamp.process})) back->receiver_returned = true;
     }
     const bool from_server = is_server(stamp.process);
     const bool to_server = is_server(e.peer);
@@ -136,7 +140,12 @@ bool Majority::in_touch(sim::ProcessId server, events::ServerSet voters) {
     for (const sim::ProcessId other : servers_) {
         const Trouble* trouble = links_.find({other, server});
         const bool old_answers = trouble != nullptr && trouble->slow;
-        if (old_answers || (!nodes_[other].stopped() && !cut(server, other))) heard |= only(other);
+        // A black hole swallows only new messages. Delayed ones and late copies still arrive.
+        const Trouble* outward = links_.find({server, other});
+        const bool old_questions = outward != nullptr && trouble == nullptr &&
+                                   (outward->slow || outward->receiver_returned);
+        const bool answers = !nodes_[other].stopped() && (old_questions || !cut(server, other));
+        if (old_answers || answers) heard |= only(other);
     }
     const Set all = set_of(voters);
     return servers_.empty() || std::popcount(heard & all) * 2 > std::popcount(all);

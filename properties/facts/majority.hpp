@@ -106,6 +106,9 @@ private:
         bool cut = false;  ///< no message comes through
         /// Some messages may have been delayed for long since the trouble began.
         bool slow = false;
+        /// The receiver has become able to answer since the trouble began. A late copy may then
+        /// get the answer that its original never got.
+        bool receiver_returned = false;
     };
 
     static Set bit(const Node& node) { return node.place == 0 ? 0 : Set{1} << (node.place - 1); }

@@ -18,8 +18,11 @@ void SnapshotCosts::on(const Stamp& stamp, const events::SnapshotSent& e) {
         std::max(context_.majority.since(), context_.leadership.timing_since());
     // The leader may not have the peer's last acknowledgements yet, so only a long tail is judged.
     const std::uint64_t behind = std::max(e.index, peer.durable).value - peer.durable.value;
+    // The steady period says nothing about removed servers. One of them may just have resumed.
+    Majority& majority = context_.majority;
+    const bool healthy = majority.complete() && majority.has(stamp.process) && majority.has(e.peer);
     // A new server needs a snapshot in any case.
-    if (sound_ && peer.durable && !setup.lossy && context_.majority.complete() &&
+    if (sound_ && peer.durable && !setup.lossy && healthy &&
         stamp.at > later(steady, setup.live1_bound()) && behind + 1'000 < setup.tail_entries)
         context_.ledger.object(PropertyId::Cost1, "snapshot-to-healthy-server", stamp, [&] {
             return fmt::format(

@@ -56,6 +56,23 @@ void removes_n3(Story& story, bool too_early) {
     changes(story, 2, {n1, n2});
 }
 
+TEST_CASE("properties: COST-1 does not take a removed server for a steady one") {
+    const auto verdict = [](sim::ProcessId from, sim::ProcessId to) {
+        Setup setup = changing();
+        setup.tail_entries = 10'000;
+        Story story(setup);
+        removes_n3(story, false);
+        commit(story, 2);
+        story.by(n1, applies(1, 1)).by(to, durable(1, 1)).by(n3, sim::Paused{});
+        story.at(seconds(30)).by(n3, sim::Resumed{});
+        story.by(from, events::SnapshotSent{to, LogIndex(2), Term(1)});
+        return story.end(PropertyId::Cost1).verdict;
+    };
+    CHECK(verdict(n1, n2) == Verdict::Violated);
+    CHECK(verdict(n3, n2) == Verdict::Held);
+    CHECK(verdict(n1, n3) == Verdict::Held);
+}
+
 TEST_CASE("properties: a leader changes one member at a time") {
     objects("change-before-own-commit", removes_n3);
     objects("two-changes-at-once", [](Story& s, bool bad) {

@@ -278,6 +278,32 @@ TEST_CASE("properties: TIME-8 counts who can answer a leader") {
         story.at(seconds(90));
         CHECK(story.end(Time8).verdict == Verdict::NotExercised);
     }
+    SECTION("the other still answers heartbeats that were delayed before a black hole") {
+        const bool delayed = GENERATE(false, true);
+        if (delayed) story.by(n1, sim::LinkTroubled{n3, true, false});
+        story.by(n1, sim::LinkTroubled{n3, true, true}).at(seconds(10) + at_most + tick);
+        CHECK(story.end(Time8).verdict == (delayed ? Verdict::NotExercised : Verdict::Violated));
+    }
+    SECTION("the other returns, and may answer late copies of heartbeats that it missed") {
+        const bool heard = GENERATE(false, true);
+        story.by(n3, sim::ProcessStopped{}).by(n1, sim::LinkTroubled{n3, true, true});
+        if (!heard) story.by(n3, sim::LinkTroubled{n1, true, true});
+        story.by(n3, sim::ProcessStarted{2}).at(seconds(10) + at_most + tick);
+        CHECK(story.end(Time8).verdict == (heard ? Verdict::NotExercised : Verdict::Violated));
+    }
+    SECTION("the other's answers were lost, and it may answer late copies") {
+        story.by(n3, sim::LinkTroubled{n1, true, true}).by(n1, sim::LinkTroubled{n3, true, true});
+        story.by(n3, sim::LinkTroubled{n1, false, false}).at(seconds(10) + at_most + tick);
+        CHECK(story.end(Time8).verdict == Verdict::NotExercised);
+    }
+    SECTION("the other cannot answer the delayed heartbeats") {
+        story.by(n1, sim::LinkTroubled{n3, true, false}).by(n1, sim::LinkTroubled{n3, true, true});
+        const bool stopped = GENERATE(false, true);
+        if (stopped) story.by(n3, sim::ProcessStopped{});
+        if (!stopped) story.by(n3, sim::LinkTroubled{n1, true, true});
+        story.at(seconds(10) + at_most + tick);
+        CHECK(story.end(Time8).verdict == Verdict::Violated);
+    }
     SECTION("the leader stands still meanwhile") {
         story.by(n3, sim::ProcessStopped{}).by(n1, sim::Paused{}).at(seconds(20));
         story.by(n1, sim::Resumed{}).at(seconds(20) + at_most);
