@@ -78,6 +78,23 @@ TEST_CASE("lockstepd: a connection over datagrams that ends is a reset") {
     CHECK(outcome.reports.at(static_cast<std::size_t>(PropertyId::Cost1)).violations == 0);
 }
 
+TEST_CASE("lockstepd: a silent connection that a server gives up is a reset") {
+    // The network itself never notices a black hole.
+    const bool connections = GENERATE(false, true);
+    const std::string text = std::string(R"(
+service = "lockstepd"
+fault = [{kind = "black-hole", aim = "n1", peers = ["servers"], at = "5s", for = "20s"}]
+network.server_links = "ordered"
+service_settings.connections = )") +
+                             (connections ? "true" : "false");
+    const auto silent =
+        scenario::parse_scenario(text, "test.toml", {"raft", harness::check_service});
+    REQUIRE(silent);
+    const harness::Outcome outcome =
+        harness::run(silent.value(), 1, {.until = sim::SimTime() + seconds(20)});
+    CHECK((times(outcome, Mark::ConnectionReset) > 0) == connections);
+}
+
 TEST_CASE("lockstepd: without faults, each kind of client is served and loses no lock") {
     const std::string client = GENERATE("keys", "no-keys", "session");
     const harness::Outcome outcome =
