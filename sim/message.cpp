@@ -66,7 +66,7 @@ enum Draw : std::uint64_t {
 constexpr std::uint32_t astray_ppm = 250'000;
 constexpr Duration longest_detour = seconds(10);
 
-std::uint64_t draw(std::uint64_t luck, Draw what) {
+[[gnu::always_inline]] inline std::uint64_t draw(std::uint64_t luck, Draw what) {
     return spread(luck ^ (what << 32));
 }
 

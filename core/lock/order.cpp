@@ -38,7 +38,7 @@ Order read_order(Reader& in) {
     return order;
 }
 
-std::optional<Order> decode_order(std::span<const std::byte> bytes) {
+[[gnu::flatten]] std::optional<Order> decode_order(std::span<const std::byte> bytes) {
     Reader in(bytes);
     Order order = read_order(in);
     if (!in.done()) return std::nullopt;

@@ -137,7 +137,7 @@ void LeaderSide::follow(LocalTime now) {
     effects_.replies.clear();
 }
 
-void LeaderSide::note(const events::Event& event, LocalTime now) {
+[[gnu::always_inline]] inline void LeaderSide::note(const events::Event& event, LocalTime now) {
     const raft::Replica& replica = server_.replica();
     tenures_.note(event, table(), replica.leads() ? replica.term() : Term(), now);
     if (const auto* opened = std::get_if<events::SessionOpened>(&event))

@@ -64,7 +64,10 @@ struct Node::Parts {
     void check_address(std::uint32_t number, Now now);
     void deliver(Letter&& letter, Now now, Effects& effects);
     /// Ends each step of the node. Passes letters on until none is left, and answers calls.
-    void settle(Now now, Effects& effects);
+    [[gnu::always_inline]] void settle(Now now, Effects& effects) {
+        if (!mail.empty() || !gateway.finished.empty()) pass_on(now, effects);
+    }
+    void pass_on(Now now, Effects& effects);
     void post(const Letter& letter, Effects& effects);
     void hand_over(Now now, Effects& effects);
     std::string trouble() const;
@@ -85,12 +88,12 @@ void Node::Parts::collect(std::uint32_t number, Now now, Effects& effects) {
     Group& group = groups[number];
     group.leader_side.follow(now.local);
     for (const raft::Send& send : group.effects.to_peers)
-        effects.frames.push_back({send.to, writer.frame_of(send, number)});
+        effects.frames.emplace_back(send.to, writer.frame_of(send, number));
     for (raft::Persist& persist : group.effects.persist)
-        effects.writes.push_back({number, std::move(persist)});
+        effects.writes.emplace_back(number, std::move(persist));
     for (const events::Event& event : group.effects.events) {
         if (std::holds_alternative<events::MembersChanged>(event)) group.address_checked = false;
-        effects.reports.push_back({number, event});
+        effects.reports.emplace_back(number, event);
     }
     group.effects.clear();
 
@@ -130,7 +133,7 @@ void Node::Parts::deliver(Letter&& letter, Now now, Effects& effects) {
                letter.content);
 }
 
-void Node::Parts::settle(Now now, Effects& effects) {
+void Node::Parts::pass_on(Now now, Effects& effects) {
     while (!mail.empty()) {
         sorting.swap(mail);
         for (Letter& letter : sorting) {

@@ -210,7 +210,7 @@ void encode(const Message& message, Writer& out) {
     std::visit([&](const auto& m) { put(m, out); }, message);
 }
 
-bool decode(Reader& in, Message& message) {
+[[gnu::flatten]] bool decode(Reader& in, Message& message) {
     constexpr auto kinds = std::variant_size_v<Message>;
     const std::size_t kind = in.u8();
     return decode_kind(in, kind, message, std::make_index_sequence<kinds>()) && !in.failed();

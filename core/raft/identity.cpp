@@ -16,7 +16,7 @@ Identity read_identity_after_version(Reader& in) {
     return {in.u64(), in.id<NodeId>(), in.u32(), in.u32()};
 }
 
-std::string read_identity(Reader& in, const Identity& own, Identity& found) {
+[[gnu::flatten]] std::string read_identity(Reader& in, const Identity& own, Identity& found) {
     const std::uint32_t version = in.u32();
     if (!in.failed() && version != format_version)
         return fmt::format(

@@ -285,10 +285,12 @@ std::int64_t Schedule::over_by(const Lock& lock, std::int64_t horizon) const {
 
 bool Schedule::covers(const Schedule& other) const {
     if (holds() != other.holds() || locks_.size() != other.locks_.size()) return false;
-    for (std::size_t i = 0; i < sessions_.size(); ++i)
-        if (sessions_[i].end > other.sessions_[i].end ||
-            sessions_[i].latest < other.sessions_[i].latest)
-            return false;
+    for (std::size_t left = sessions_.size(); left > 0; --left) {
+        const Session& mine = sessions_[tight_session_];
+        const Session& its = other.sessions_[tight_session_];
+        if (mine.end > its.end || mine.latest < its.latest) return false;
+        if (++tight_session_ == sessions_.size()) tight_session_ = 0;
+    }
     for (std::size_t i = 0; i < locks_.size(); ++i) {
         const Lock& mine = locks_[i];
         const Lock& its = other.locks_[i];

@@ -309,6 +309,9 @@ private:
     std::vector<std::uint32_t> due_;
     Misfit misfit_;
     bool raised_lasting_ = false;
+    /// The slot at which covers() begins. The session that decided one comparison mostly decides
+    /// the next one, too.
+    mutable std::size_t tight_session_ = 0;
 };
 
 }  // namespace lockstep::properties::lin

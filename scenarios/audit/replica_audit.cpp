@@ -73,7 +73,7 @@ void ReplicaAudit::stepped() {
     if (!leader->asked.empty()) context_ = leader->asked.back().context;
 }
 
-void ReplicaAudit::check_disk() const {
+[[gnu::always_inline]] inline void ReplicaAudit::check_disk() const {
     const bool same = hard_ == replica_.stored().hard && last_ == replica_.last_index() &&
                       base_ == replica_.log().base_index();
     LOCKSTEP_DEMAND("disk-and-memory-agree", same,

@@ -5,8 +5,10 @@
 #include <fmt/core.h>
 
 #include <array>
+#include <charconv>
 #include <cstdint>
 #include <exception>
+#include <memory>
 #include <simdjson.h>
 #include <span>
 #include <stdexcept>
@@ -71,7 +73,11 @@ FencingToken token_in(Element object) {
 std::int64_t unix_ms_in(const std::string& text) {
     if (text.size() != 24) return 0;
     const auto at = [&](std::size_t from, std::size_t digits) {
-        return std::stoll(text.substr(from, digits));
+        std::int64_t number = 0;
+        const char* const end = text.data() + from + digits;
+        if (std::from_chars(text.data() + from, end, number).ptr != end)
+            throw std::runtime_error(fmt::format("{} is not a time", text));
+        return number;
     };
     constexpr std::array days_before{0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334};
     const std::int64_t month = at(5, 2);
@@ -135,13 +141,10 @@ void read_success(Verb verb, Element body, Answer& answer) {
                 token_in(verb == Verb::List ? member_in<Element>(lock, "holder") : lock));
 }
 
-}  // namespace
-
-Answer read_answer(Verb verb, int status, std::string_view body) {
+Answer parse_answer(simdjson::dom::parser& parser, Verb verb, int status, std::string_view body) {
     Answer answer{status};
     if (verb == Verb::Crowd) return answer;
     try {
-        simdjson::dom::parser parser;
         const Element parsed = parser.parse(body.empty() ? "" : body.data(), body.size());
         const char* verdict = verdict_of(verb);
         // After 504, the call may or may not have taken effect.
@@ -161,12 +164,26 @@ Answer read_answer(Verb verb, int status, std::string_view body) {
     return answer;
 }
 
+}  // namespace
+
+Answer read_answer(Verb verb, int status, std::string_view body) {
+    simdjson::dom::parser parser;
+    return parse_answer(parser, verb, status, body);
+}
+
+struct AnswerCache::Parser {
+    simdjson::dom::parser json;
+};
+
+AnswerCache::AnswerCache() : parser_(std::make_unique<Parser>()) {}
+AnswerCache::~AnswerCache() = default;
+
 const Answer& AnswerCache::read(Verb verb, int status, std::string_view body) {
     const std::uint64_t hash =
         hash_bytes(std::as_bytes(std::span(body)), static_cast<std::uint64_t>(verb));
     Slot& slot = slots_[hash % slots_.size()];
     if (!slot.answer || slot.verb != verb || slot.answer->status != status || slot.body != body) {
-        slot.answer = read_answer(verb, status, body);
+        slot.answer = parse_answer(parser_->json, verb, status, body);
         slot.verb = verb;
         slot.body = body;
     }

@@ -31,7 +31,7 @@ std::string body_of(const Call& call, const std::string& members, Prng& prng) {
             return fmt::format(R"({{"note":{{"clientId":[1,"}}"]}}{},"clientId":"{}"}})", members,
                                call.client);
         default:
-            return fmt::format(R"({{"clientId":"{}"{}}})", call.client, members);
+            return R"({"clientId":")" + call.client + '"' + members + '}';
     }
 }
 

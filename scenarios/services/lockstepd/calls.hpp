@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -125,16 +126,21 @@ Answer read_answer(Verb verb, int status, std::string_view body);
 /// refusals and releases have a body that came before.
 class AnswerCache {
 public:
+    AnswerCache();
+    ~AnswerCache();
+
     /// Returns what read_answer would. The result is valid until the next call.
     const Answer& read(Verb verb, int status, std::string_view body);
 
 private:
+    struct Parser;
     struct Slot {
         Verb verb = Verb::Health;
         std::string body;
         std::optional<Answer> answer;
     };
     std::vector<Slot> slots_ = std::vector<Slot>(128);  ///< by the hash of the body
+    std::unique_ptr<Parser> parser_;                    ///< keeps its buffers between bodies
 };
 
 /// True if `body`, an answer to GET /cluster, says what the node knows.

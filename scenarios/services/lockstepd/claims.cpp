@@ -101,11 +101,11 @@ bool Claims::is_open(AskId ask, SessionId number) const {
 
 void Claims::take(const node::Effects::Write& write) {
     for (const raft::Entry& entry : write.persist.entries) {
-        const std::pair place(entry.index, entry.term);
-        if (entry.kind != raft::EntryKind::Command || entries_.contains(place)) continue;
-        const auto order = lock::decode_order(entry.command.bytes());
-        entries_.emplace(
-            place, order ? Entry{order->key, lock_called(order->name.text()), true} : Entry());
+        if (entry.kind != raft::EntryKind::Command) continue;
+        const auto [known, is_new] = entries_[entry.term].try_emplace(entry.index);
+        if (!is_new) continue;
+        if (const auto order = lock::decode_order(entry.command.bytes()))
+            known->second = {order->key, lock_called(order->name.text()), true};
     }
 }
 
@@ -161,7 +161,7 @@ void Claims::take(const sim::Process& server, const node::Effects::Report& repor
 
 void Claims::on(const events::Applied& e) {
     source_.first = appliers_[source_.group].first(e);
-    source_.entry = entries_[{e.index, e.term}];
+    source_.entry = entries_[e.term][e.index];
     pass(e);
 }
 

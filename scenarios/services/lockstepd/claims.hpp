@@ -175,7 +175,7 @@ private:
     std::vector<Lock> locks_;  ///< by id
     std::map<SessionId, Session> sessions_;
     /// Of all logs. Indices differ between groups (Groups::first_index).
-    std::map<std::pair<LogIndex, Term>, Entry> entries_;
+    std::map<Term, std::map<LogIndex, Entry>> entries_;
     /// By group, and by the number that the table has given the lock.
     std::map<std::pair<std::uint32_t, LockId>, LockId> lock_of_number_;
     std::map<std::uint64_t, AskId> ask_of_key_;

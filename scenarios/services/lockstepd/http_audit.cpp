@@ -34,7 +34,7 @@ HttpAudit::HttpAudit(Scene& scene)
 node::CallId HttpAudit::sent(sim::ProcessId caller, const Call& call) {
     if (call.verb == Verb::Close) ++close_calls_[call.session];
     last_call_ = last_call_.next();
-    calls_.emplace(last_call_, Record{call, caller, last_call_});
+    calls_.try_emplace(last_call_, call, caller, last_call_);
     return last_call_;
 }
 
@@ -114,7 +114,7 @@ void HttpAudit::stepped(const sim::Process& server, LocalTime wake_at, bool tick
     const auto [due, id] = *open.begin();
     // A coarse timer fires late, so a call can be overdue. The node must then ask for a tick now.
     const bool answered_in_time =
-        wake_at <= std::max(due, server.now()) && (!ticked || due > server.now());
+        (wake_at <= due || wake_at <= server.now()) && (!ticked || due > server.now());
     if (answered_in_time) return;
     judge(server.id(), [call = id] {
         LOCKSTEP_DEMAND("answer-comes-in-time", false,
@@ -132,7 +132,8 @@ std::optional<HttpAudit::Record> HttpAudit::answered(const sim::Process& server,
                         "it answers call {}, which is not open there", given.call.value);
     });
     if (!one_answer) return std::nullopt;
-    Record record = std::move(calls_.extract(found).mapped());
+    auto extracted = calls_.extract(found);
+    Record& record = extracted.mapped();
     record.answered = server.true_now();
     if (crowded()) crowded_at_ = server.true_now();
     servers_[server.id().value].open.erase({record.due, record.id});
@@ -157,7 +158,7 @@ std::optional<HttpAudit::Record> HttpAudit::answered(const sim::Process& server,
         if (scene_.weather.disks_honest())
             check_content(record, answer, server.now() - record.began);
     });
-    return record;
+    return std::move(record);
 }
 
 std::string HttpAudit::told(const Record& record, const Answer& answer) const {

@@ -72,7 +72,7 @@ void NodeAudit::check_reply(const node::Effects::Frame& frame) {
 }
 
 /// The correction is a change of members, so it has the time of one.
-void NodeAudit::check_address(std::uint32_t number) {
+[[gnu::always_inline]] inline void NodeAudit::check_address(std::uint32_t number) {
     Group& group = groups_[number];
     const raft::Membership& members = replica(number).members();
     if (group.members.changed(replica(number))) {

@@ -234,7 +234,7 @@ void NodeServer::report(node::Node& node, bool ticked) {
             audit_->after(std::span(effects_.frames).subspan(before.frames),
                           std::span(effects_.writes).subspan(before.writes));
         });
-    follow_members(node);
+    if (seen_.reports > before.reports) follow_members(node);  // each commit is reported
     while (seen_.answers < effects_.answers.size()) take(node, effects_.answers[seen_.answers++]);
     const LocalTime wake_at = node.wake_at();
     scene_.audit.stepped(process_, wake_at, ticked);
