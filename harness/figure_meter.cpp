@@ -15,13 +15,17 @@ FigureMeter::FigureMeter(const scenario::Resolved& settings, const sim::World& w
 
 // Gaps in the service
 
-inline void FigureMeter::measure_gap(const Demand& demand) {
+inline void FigureMeter::measure_since(sim::SimTime since) {
     TimeWithoutService& longest = figures_.without_service;
-    if (!demand.unserved() || now_.ns - demand.unserved_since.ns <= longest.length.ns) return;
-    const sim::SimTime from = std::max(demand.unserved_since, std::min(started_, now_));
+    if (now_.ns - since.ns <= longest.length.ns) return;
+    const sim::SimTime from = std::max(since, std::min(started_, now_));
     if (now_ - from <= longest.length) return;
     longest.length = now_ - from;
     longest.from = Duration{from.ns};
+}
+
+inline void FigureMeter::measure_gap(const Demand& demand) {
+    if (demand.unserved()) measure_since(demand.unserved_since);
 }
 
 inline void FigureMeter::ask(Demand& demand) const {
@@ -53,7 +57,19 @@ void FigureMeter::set_asking(bool& flag, bool asking) {
         leave(all_, false);
 }
 
+void FigureMeter::give_up(Demand& lock) {
+    if (lock.holding > 0) return;
+    set_asking(gave_up_, true);
+    lock.failing_since = std::min(lock.failing_since, lock.unserved() ? lock.unserved_since : now_);
+    measure_since(lock.failing_since);
+}
+
 // Requests
+
+inline FigureMeter::Demand& FigureMeter::demand_for(LockId lock) {
+    if (lock.value >= locks_.size()) locks_.resize(std::size_t{lock.value} + 1);
+    return locks_[lock.value];
+}
 
 inline FigureMeter::Client* FigureMeter::client_of(sim::ProcessId process) {
     const std::size_t index = process.value - first_client_;  // wraps around for servers
@@ -75,8 +91,7 @@ void FigureMeter::end_requests(Client& client, Ends ends) {
 }
 
 void FigureMeter::on_called(Client& client, const events::AcquireCalled& call) {
-    if (call.lock.value >= locks_.size()) locks_.resize(std::size_t{call.lock.value} + 1);
-    Demand& lock = locks_[call.lock.value];
+    Demand& lock = demand_for(call.lock);
     ask(lock);
     ask(all_);
     figures_.longest_queue = std::max<std::uint64_t>(figures_.longest_queue, lock.asking);
@@ -92,13 +107,12 @@ void FigureMeter::on_returned(Client& client, const events::AcquireReturned& ans
     Demand& lock = locks_[answer.lock.value];
     if (answer.outcome != events::AcquireOutcome::Granted) {
         // "Somebody else has it" is service, and so the worker has not given up.
-        if (answer.outcome != events::AcquireOutcome::Held && lock.unserved() &&
-            request->called < now_)
-            set_asking(gave_up_, true);
+        if (answer.outcome != events::AcquireOutcome::Held && request->called < now_) give_up(lock);
         return end_requests(client, answered);
     }
     request->held = true;
     started_ = std::min(started_, now_);
+    lock.failing_since = sim::SimTime::never();
     grant(lock);
     grant(all_);
     if (gave_up_) set_asking(gave_up_, false);
@@ -113,7 +127,7 @@ bool FigureMeter::ignores_kind(std::size_t kind) const {
     };
     return !is_any(events::AcquireCalled{}, events::AcquireReturned{}, events::ReleaseCalled{},
                    events::LossTold{}, events::CloseCalled{}, events::OpenSent{},
-                   events::SessionTold{});
+                   events::SessionTold{}, events::SessionAwaited{});
 }
 
 void FigureMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
@@ -143,6 +157,11 @@ void FigureMeter::on_rare_event(Client& client, const events::Event& event) {
         set_asking(client.opening, true);
     else if (std::holds_alternative<events::SessionTold>(event))
         set_asking(client.opening, false);
+    else if (const auto* wait = std::get_if<events::SessionAwaited>(&event);
+             wait != nullptr && wait->given_up) {
+        ++figures_.not_granted;  // no AcquireCalled reports this acquire
+        give_up(demand_for(wait->lock));
+    }
 }
 
 void FigureMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {

@@ -15,7 +15,8 @@ namespace lockstep::harness {
 /// A lock is without service while a worker waits for it and no worker holds it. But in a long
 /// outage, acquires time out and workers lose their sessions. So the whole service counts as absent
 /// while no worker holds any lock, and a worker waits, tries to open a session, or has given up on
-/// a free lock since the last grant.
+/// a free lock since the last grant. Other shards may go on serving, so a lock is also without
+/// service from one such failed acquire to the next.
 class FigureMeter final : public world::Observer {
 public:
     FigureMeter(const scenario::Resolved& settings, const sim::World& world);
@@ -46,11 +47,14 @@ private:
         sim::SimTime unserved_since;
         /// When the last worker stopped asking. A retry at that instant continues the gap.
         sim::SimTime left_at = sim::SimTime::never();
+        /// The start of the gap in which a worker first gave up, since the lock's last grant.
+        sim::SimTime failing_since = sim::SimTime::never();
 
         bool unserved() const { return asking > 0 && holding == 0; }
     };
 
     Client* client_of(sim::ProcessId process);
+    Demand& demand_for(LockId lock);
     void on_called(Client& client, const events::AcquireCalled& call);
     void on_returned(Client& client, const events::AcquireReturned& answer);
     void on_rare_event(Client& client, const events::Event& event);
@@ -61,7 +65,9 @@ private:
     void ask(Demand& demand) const;
     void grant(Demand& demand);
     void leave(Demand& demand, bool held);
+    void give_up(Demand& lock);
     void measure_gap(const Demand& demand);
+    void measure_since(sim::SimTime since);
 
     const sim::World& world_;
     const std::size_t first_client_;

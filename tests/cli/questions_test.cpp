@@ -26,14 +26,20 @@ Answer ask(const std::string& question, const std::string& options = "") {
 
 TEST_CASE("questions: do 500 waiters cause a herd") {
     expect(ask("herd500"), 0,
-           {"no herd (WAKE-1)", "longest queue 500", "still waiting at the end"});
+           {"no herd (WAKE-1)", "longest queue 499", "still waiting at the end"});
 }
 
 TEST_CASE("questions: what does the loss of a zone cost") {
     expect(ask("zones"), 0, {"a majority serves", "longest time without service"});
     for (const std::string seed : {"1", "2", "3", "4"})
         expect(ask("zones", "--set 'fault[1].aim=zone-of-leader' --seed " + seed), 0,
-               {"is elected leader, term 2", " s (from 10."});
+               {"is elected leader, term 2", "s (from 10."});
+}
+
+TEST_CASE("questions: other shards do not hide the outage of one") {
+    const std::string json = lockstep_says("run one-shard-stops --json -").out;
+    const std::string key = R"("longest_ns":)";
+    CHECK(std::stoll(json.substr(json.find(key) + key.size())) > 10'000'000'000);
 }
 
 TEST_CASE("questions: do leases start again on a new leader") {

@@ -19,6 +19,7 @@ struct Turn {
     sim::SimTime called;
     sim::SimTime granted;
     sim::SimTime released;
+    bool failed = false;  ///< if so, `granted` is the time of the failure
 };
 
 struct Trace {
@@ -27,25 +28,29 @@ struct Trace {
     sim::SimTime end;
 };
 
-/// For runs in which each client has one worker, and each acquire succeeds.
+/// For runs in which no worker crashes or loses a lock.
 Trace trace_of(const Outcome& outcome) {
     const auto stop = std::ranges::find_if(outcome.log, [](const LoggedEvent& logged) {
         return std::get_if<sim::Stopping>(std::get_if<sim::WorldEvent>(&logged.what)) != nullptr;
     });
     Trace trace{{}, 0, stop->at};
-    std::map<sim::ProcessId, std::size_t> latest;
+    std::map<SessionId, std::size_t> latest;
     for (auto it = outcome.log.begin(); it != stop; ++it) {
         const auto* message = std::get_if<MessageLine>(&it->what);
         if (message != nullptr && !message->is_note) ++trace.messages;
         const auto* event = std::get_if<events::Event>(&it->what);
         if (const auto* call = std::get_if<events::AcquireCalled>(event)) {
-            latest[it->process] = trace.turns.size();
+            latest[call->session] = trace.turns.size();
             trace.turns.push_back({call->lock, it->at, trace.end, trace.end});
         }
-        if (std::get_if<events::GrantTold>(event) != nullptr)
-            trace.turns[latest[it->process]].granted = it->at;
-        if (std::get_if<events::ReleaseCalled>(event) != nullptr)
-            trace.turns[latest[it->process]].released = it->at;
+        if (const auto* grant = std::get_if<events::GrantTold>(event))
+            trace.turns[latest[grant->session]].granted = it->at;
+        if (const auto* release = std::get_if<events::ReleaseCalled>(event))
+            trace.turns[latest[release->session]].released = it->at;
+        const auto* answer = std::get_if<events::AcquireReturned>(event);
+        if (answer == nullptr || answer->outcome == events::AcquireOutcome::Granted) continue;
+        trace.turns[latest[answer->session]].failed = true;
+        trace.turns[latest[answer->session]].granted = it->at;
     }
     return trace;
 }
@@ -61,6 +66,7 @@ std::uint64_t longest_queue_in(const Trace& trace) {
 }
 
 /// Looks back from each grant of the only lock, to the release before it or the oldest open call.
+/// No acquire may have failed.
 Duration longest_gap_in(Trace trace) {
     std::ranges::sort(trace.turns, {}, &Turn::granted);
     Duration longest;
@@ -91,19 +97,22 @@ TEST_CASE("figures: they equal a count from the trace") {
         const Trace trace = trace_of(outcome);
         std::vector<Duration> waits;
         for (const Turn& turn : trace.turns)
-            if (turn.granted < trace.end) waits.push_back(turn.granted - turn.called);
+            if (!turn.failed && turn.granted < trace.end)
+                waits.push_back(turn.granted - turn.called);
         std::ranges::sort(waits);
         REQUIRE(waits.size() > 100);
         CHECK(figures.grants() == waits.size());
-        CHECK(figures.not_granted == 0);
-        CHECK(figures.still_waiting == trace.turns.size() - waits.size());
+        const auto failed =
+            static_cast<std::size_t>(std::ranges::count(trace.turns, true, &Turn::failed));
+        CHECK(figures.not_granted == failed);
+        CHECK(figures.still_waiting == trace.turns.size() - waits.size() - failed);
         CHECK(figures.measured.ns == trace.end.ns);
         CHECK(figures.messages == trace.messages);
         for (const std::size_t percent : {50U, 99U})
             CHECK(figures.acquires.percentile(percent).value_or(Duration{}).ns ==
                   two_digits_up(waits[(waits.size() * percent - 1) / 100]));
         CHECK(figures.longest_queue == longest_queue_in(trace));
-        CHECK(figures.without_service.length.ns == longest_gap_in(trace).ns);
+        if (failed == 0) CHECK(figures.without_service.length.ns == longest_gap_in(trace).ns);
     }
 }
 
