@@ -30,6 +30,8 @@ foreach(library libfccp libpcre2 libseccomp libsimdjson)
   install(FILES /usr/share/doc/${library}-dev/copyright RENAME ${library}.copyright TYPE DOC OPTIONAL)
 endforeach()
 install(DIRECTORY docs TYPE DOC)
+# docs/performance.md links to this page.
+install(FILES tests/mutants/harmless.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/tests/mutants)
 # The manual links to the examples, but many containers leave out the folder of documents.
 foreach(folder ${CMAKE_INSTALL_DATADIR}/lockstep ${CMAKE_INSTALL_DOCDIR})
   install(DIRECTORY examples DESTINATION ${folder} USE_SOURCE_PERMISSIONS
