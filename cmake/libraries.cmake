@@ -61,14 +61,16 @@ function(lockstep_unity_files variable name max_files)
   set(${variable} ${outputs} PARENT_SCOPE)
 endfunction()
 
-# lockstep_library(NAME [COLD | HOT] [NO_PRECOMPILED] FOLDERS ... [LINKS ...] [HEADERS_OF ...]): makes the
-# target lockstep::NAME of all sources directly in FOLDERS, except main.cpp.
+# lockstep_library(NAME [COLD | HOT] [NO_PRECOMPILED] FOLDERS ... [LINKS ...] [HEADERS_OF ...]
+# [APART ...]): makes the target lockstep::NAME of all sources directly in FOLDERS, except main.cpp.
 #   COLD            a run spends no time here, so builds that must be quick optimise less
 #   HOT             a run spends most time here, so the release build optimises more
 #   NO_PRECOMPILED  does not use the precompiled headers, and so does not wait for them
 #   HEADERS_OF      libraries of headers that only the sources need, so users need not install them
+#   APART           sources that form a unit of their own, because they need other headers
 function(lockstep_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 given "COLD;HOT;NO_PRECOMPILED" "" "FOLDERS;LINKS;HEADERS_OF")
+  cmake_parse_arguments(PARSE_ARGV 1 given "COLD;HOT;NO_PRECOMPILED" "" "FOLDERS;LINKS;HEADERS_OF;APART")
+  set_property(SOURCE ${given_APART} PROPERTY UNITY_GROUP apart)
   set(sources "")
   foreach(folder IN LISTS given_FOLDERS)
     get_filename_component(folder ${folder} ABSOLUTE)

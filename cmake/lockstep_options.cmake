@@ -35,6 +35,12 @@ if(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   endif()
 endif()
 
+# This linker is twice as fast as the usual one, and the tests link two dozen programs.
+find_program(LOCKSTEP_GOLD ld.gold)
+if(LOCKSTEP_QUICK_BUILD AND LOCKSTEP_GOLD)
+  add_link_options(-fuse-ld=gold)
+endif()
+
 # Makes file names in messages start at the root of the checkout.
 list(APPEND own_options -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 find_program(LOCKSTEP_CCACHE ccache)

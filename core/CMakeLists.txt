@@ -21,7 +21,12 @@ state_machine(lock HOT LINKS lockstep::wire)
 state_machine(client LINKS lockstep::wire)
 state_machine(resource LINKS lockstep::wire)
 state_machine(server HOT LINKS lockstep::raft lockstep::lock)
-state_machine(node LINKS lockstep::server HEADERS_OF nlohmann_json::nlohmann_json)
+# These do not include the replica, so an edit of it spares them.
+set(without_replica admission ask backup gateway greeting links parse rations send_queue steps
+  target tenures views)
+list(TRANSFORM without_replica REPLACE "(.+)" "node/\\1.cpp")
+state_machine(node APART ${without_replica}
+  LINKS lockstep::server HEADERS_OF nlohmann_json::nlohmann_json)
 state_machine(holder LINKS lockstep::base)
 
 lockstep_umbrella(core lockstep::base lockstep::events lockstep::wire lockstep::raft lockstep::lock

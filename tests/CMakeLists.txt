@@ -2,6 +2,7 @@
 find_package(Catch2 REQUIRED)
 find_package(rapidcheck REQUIRED)
 
+add_library(test_defaults OBJECT support/defaults.cpp)
 add_library(places STATIC support/places.cpp)
 target_link_libraries(places PRIVATE lockstep_options)
 target_compile_definitions(places PRIVATE
@@ -24,7 +25,7 @@ function(lockstep_tests name sources)
   if(LOCKSTEP_UNITY)
     lockstep_unity_files(units ${name} 60 ${sources})
   endif()
-  add_executable(${name} ${units} ${PROJECT_SOURCE_DIR}/tests/support/defaults.cpp)
+  add_executable(${name} ${units} $<TARGET_OBJECTS:test_defaults>)
   target_link_libraries(${name} PRIVATE ${ARGN} places Catch2::Catch2WithMain)
   # Optimising the tests takes more time than it saves. The code that they test stays optimised.
   target_compile_options(${name} PRIVATE -O0 $<$<BOOL:${LOCKSTEP_QUICK_BUILD}>:-g0>)
@@ -60,7 +61,7 @@ endfunction()
 
 file(GLOB_RECURSE all_sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER all_sources EXCLUDE REGEX
-  "/tests/(bench|support|fuzz|planted|released|serve|raft_kit|sandbox)/")
+  "/tests/(bench|support|fuzz|manual|planted|released|serve|raft_kit|sandbox)/")
 
 # take_sources(VARIABLE FOLDERS): moves the sources in these folders from all_sources to VARIABLE.
 macro(take_sources variable folders)
@@ -119,6 +120,8 @@ endif()
 tool_tests(adapter live adapter)
 tool_tests(cli "cli|guest|mutants" shrink timeline services_lockstepd)
 # All other tests are about whole runs.
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS scenarios/*.cpp)
+set_source_files_properties(${sources} PROPERTIES UNITY_GROUP scenarios)
 tool_tests(runs "[a-z_]+" gate services_lockstepd)
 
 add_test(NAME tests_lease.browser
@@ -155,6 +158,7 @@ target_link_libraries(own_worker PRIVATE lockstep::testing lockstep::cli)
 add_dependencies(tests_testing own_worker)
 
 include(raft_kit/tests.cmake)
+include(manual/tests.cmake)
 
 file(GLOB released_sources CONFIGURE_DEPENDS released/*_test.cpp)
 lockstep_tests(tests_released "${released_sources}" lockstep::repro lockstep::services_lockstepd)

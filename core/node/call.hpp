@@ -4,7 +4,6 @@
 #include "core/node/config.hpp"
 #include "core/node/effects.hpp"
 #include "core/node/http.hpp"
-#include "core/server/server.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -15,6 +14,10 @@
 #include <vector>
 
 /// The mapping between HTTP and what the gateway does: parse.cpp one way, render.cpp the other.
+namespace lockstep::server {
+class Server;
+}
+
 namespace lockstep::node {
 
 enum class Verb : std::uint8_t {

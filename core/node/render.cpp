@@ -1,5 +1,6 @@
 #include "core/node/backup.hpp"
 #include "core/node/call.hpp"
+#include "core/server/server.hpp"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>

@@ -6,10 +6,9 @@ target_compile_options(lockstep_logs PRIVATE ${lockstep_no_line_numbers})
 
 # The advice and its page are compiled apart from the model, which must be fast.
 file(GLOB reports CONFIGURE_DEPENDS advice/*.cpp page/*.cpp)
-set_source_files_properties(${reports} PROPERTIES UNITY_GROUP reports)
-set_source_files_properties(${PROJECT_BINARY_DIR}/unity/lease_reports.cpp
+set_source_files_properties(${PROJECT_BINARY_DIR}/unity/lease_apart.cpp
   PROPERTIES COMPILE_OPTIONS "${lockstep_rarely_run}")
-lockstep_library(lease FOLDERS model advice page LINKS lockstep::logs lockstep::plot
+lockstep_library(lease FOLDERS model advice page APART ${reports} LINKS lockstep::logs lockstep::plot
   HEADERS_OF nlohmann_json::nlohmann_json)
 target_compile_options(lockstep_lease PRIVATE ${lockstep_no_line_numbers})
 target_compile_definitions(lockstep_lease PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")

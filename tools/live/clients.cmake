@@ -12,7 +12,7 @@ set(with_clients lockstep_live)
 if(LOCKSTEP_STATIC)
   # The linker prefers these objects to those of lockstep::live.
   get_target_property(live_sources lockstep_live SOURCES)
-  add_executable(lockstep-live ../tools/program/main.cpp ${live_sources})
+  add_executable(lockstep-live ../program/main.cpp ${live_sources})
   target_link_libraries(lockstep-live PRIVATE lockstep::cli nlohmann_json::nlohmann_json)
   target_compile_definitions(lockstep_live PRIVATE LOCKSTEP_CLIENTS_ELSEWHERE)
   set(with_clients lockstep-live)

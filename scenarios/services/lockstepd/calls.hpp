@@ -3,8 +3,9 @@
 #include "core/base/prng.hpp"
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
+#include "core/node/config.hpp"
+#include "core/node/effects.hpp"
 #include "core/node/http.hpp"
-#include "core/node/node.hpp"
 #include "scenarios/resolve.hpp"
 
 #include <cstddef>
@@ -17,6 +18,10 @@
 #include <vector>
 
 /// HTTP calls as a client writes and reads them. Nothing here shares code with core/node.
+namespace lockstep::node {
+class Node;
+}
+
 namespace lockstep::services::lockstepd {
 
 /// All calls that may get the same grant: one acquire, or all with one Idempotency-Key.

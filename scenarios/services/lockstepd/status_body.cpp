@@ -1,4 +1,5 @@
 // Compares the body of GET /cluster with what a node knows.
+#include "core/node/node.hpp"
 #include "scenarios/services/lockstepd/calls.hpp"
 
 #include <fmt/core.h>
