@@ -65,7 +65,7 @@ void fit_to_service(scenario::Scenario& scenario, const std::string& service) {
 /// No time passes between two calls of a worker, so a fault at a random time never strikes there.
 void draw_faults_between_calls(scenario::Resolved& run, const scenario::Swarm& swarm) {
     using enum sim::FaultKind;
-    constexpr std::array kinds{Pause, Pause, CrashKill, Cut};
+    constexpr std::array kinds{Pause, Pause, CrashKill, Cut, Delay};
     constexpr std::uint64_t most_faults = 4;
     Prng draws(hash_words(run.seed, hash_name("faults between calls")));
     const Duration takeover = run.ttl + run.lock_delay + run.recovery;
@@ -84,6 +84,11 @@ void draw_faults_between_calls(scenario::Resolved& run, const scenario::Swarm& s
         if (fault.kind == Cut && draws.below(2) == 0) {  // the request arrives, but not its answer
             fault.peers = {"resources"};
             fault.direction = sim::Direction::In;
+        }
+        if (fault.kind == Delay) {  // the lock changes hands while the request is on its way
+            fault.peers = {"resources"};
+            fault.direction = sim::Direction::Out;
+            fault.amount = draws.between(milliseconds(10), std::min(takeover * 2, seconds(60)));
         }
         fault.duration = std::min(draws.between(takeover, takeover * 2), run.faults_for);
         fault.start = draws.between(Duration(), run.faults_for - fault.duration);

@@ -42,8 +42,9 @@ TEST_CASE("mistakes: the advice names what let a late write through") {
     CHECK_THAT(paused.run(1), all_three());
     expect(paused.set("resource.fencing", "none").run(1).check(NoLostUpdate()), Violated,
            {"resource.fencing"});
-    expect(paused.set("service", "redis").run(1).check(MutualExclusion()), Violated,
-           {"redis has no fencing tokens", "account"});
+    const Runs on_redis = paused.set("service", "redis").run(1);
+    expect(on_redis.check(MutualExclusion()), Violated, {"both believe that they hold account"});
+    expect(on_redis.check(NoLostUpdate()), Violated, {"redis has no fencing tokens"});
 }
 
 TEST_CASE("mistakes: one key under two locks loses updates") {
@@ -80,6 +81,48 @@ TEST_CASE("mistakes: a leader may keep its lock for ever, and overwrite what it 
     const auto elected = [](const State& s) { return !s.value<std::string>("leader").empty(); };
     expect(Test("calm").workers(1, lead).at_end("elected", elected).run(1).check(NoViolation()),
            Violated, {"me.stopping()"});
+}
+
+TEST_CASE("mistakes: retries with a time limit do not hide a deadlock") {
+    for (const bool lets_go : {false, true}) {
+        const auto turn = [=](Worker& me) {
+            const bool forwards = me.name() == "worker-a";
+            auto first = me.locks().acquire(forwards ? "a" : "b");
+            me.sleep(1s);
+            while (!me.locks().acquire(forwards ? "b" : "a", 2s) && !lets_go) me.sleep(100ms);
+        };
+        expect(Test("calm").workers(2, turn).run(1).check(NoViolation()), lets_go ? Held : Violated,
+               {});
+    }
+}
+
+TEST_CASE("mistakes: a worker that starts with a reset loses updates") {
+    const auto turn = [first = true](Worker& me) mutable {
+        if (auto lock = me.locks().acquire("account"); lock && first)
+            me.store().write("balance", 0, lock->token());
+        first = false;
+        write_without_token(true)(me);
+    };
+    const Test test =
+        Test("calm").workers(1, turn).fault("kind=crash-kill aim=worker-a at=9s for=1s");
+    expect(test.run(1).check(NoLostUpdate()), Violated, {"since its start"});
+}
+
+TEST_CASE("mistakes: a lock that is dropped at once guards nothing") {
+    const auto turn = [](Worker& me) {
+        if (me.locks().acquire("leader")) me.store().overwrite("leader", me.name());
+    };
+    expect(Test("calm").workers(4, turn).run(1).check(MutualExclusion()), NotExercised,
+           {"in a variable"});
+}
+
+TEST_CASE("mistakes: a worker's own status needs no token") {
+    const auto turn = [](Worker& me) {
+        auto lock = me.locks().acquire("leader");
+        me.store().read("status/worker-a");
+        me.store().overwrite("status/" + me.name(), 1);
+    };
+    CHECK_THAT(Test("pause-past-lease").workers(2, turn).run(1), MutualExclusion());
 }
 
 TEST_CASE("mistakes: one setting changes the service", "[long]") {

@@ -71,6 +71,12 @@ TEST_CASE("promises: a worker's checks and exceptions fail the test") {
     };
     CHECK_THAT(under_lock([](Worker& me) { me.check("fine", true); }).run(1), Holds("fine"));
     expect(judged(under_lock([](Worker& me) { me.check("fine", false); })), Violated, {"\"fine\""});
+    expect(judged(under_lock([](Worker&) { throw 1; })), Violated, {"not derived"});
+    expect(judged(under_lock([](Worker& me) {
+               while (!me.stopping()) {
+               }
+           })),
+           Violated, {"never waits"});
     expect(judged(under_lock([](Worker&) { throw std::runtime_error("no funds"); })), Violated,
            {"worker-a throws an exception: no funds"});
     expect(judged(under_lock([](Worker& me) { auto again = me.locks().acquire("job"); })), Violated,

@@ -61,6 +61,22 @@ std::vector<const Activity*> cycle_among(const std::vector<const Activity*>& wai
     return {};
 }
 
+void add_marks(const std::deque<Request>& requests, std::vector<harness::MarkCount>& marks) {
+    std::uint64_t all = 0;
+    std::uint64_t locked = 0;
+    std::uint64_t refused = 0;
+    for (const Request& request : requests) {
+        if (request.kind == Request::Kind::Read) continue;
+        ++all;
+        if (!request.holds.empty()) ++locked;
+        if (request.accepted == false) ++refused;
+    }
+    for (harness::MarkCount& mark : marks)
+        if (mark.mark == to_string(harness::Mark::StaleWriteRefused)) mark.reached = refused;
+    marks.push_back({wrote_mark, all});
+    marks.push_back({wrote_under_lock_mark, locked});
+}
+
 }  // namespace
 
 Application::Application(std::shared_ptr<const Plan> test, const scenario::Resolved& resolved,
@@ -116,8 +132,8 @@ bool Application::finds_deadlock() {
     harness::WorkerFailure failure{
         PropertyId::Live4,
         "The workers take these locks in different orders. Each renews its lease while it waits, "
-        "so "
-        "no lease expires. Take the locks in one order everywhere, or give acquire() a time limit.",
+        "so no lease expires. Take the locks in one order everywhere. Or limit the second wait, "
+        "and release the first lock if it fails.",
         {}};
     std::vector<std::string> waits;
     for (const Activity* one : cycle) {
@@ -164,12 +180,7 @@ void Application::report(harness::Outcome& outcome) const {
         if (one.first) name_locks_in(one.first->evidence);
     for (harness::LoggedEvent& logged : outcome.log)
         if (auto* line = std::get_if<harness::MessageLine>(&logged.what)) name_locks_in(line->text);
-    for (harness::MarkCount& mark : outcome.marks)
-        if (mark.mark == to_string(harness::Mark::StaleWriteRefused))
-            mark.reached =
-                static_cast<std::uint64_t>(std::ranges::count_if(requests, [](const Request& one) {
-                    return one.kind == Request::Kind::Write && one.accepted == false;
-                }));
+    add_marks(requests, outcome.marks);
     journal.report(outcome);
     promises.report(outcome);
 }

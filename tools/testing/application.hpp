@@ -15,13 +15,18 @@
 
 namespace lockstep::own {
 
+// Marks that say whether the locks have guarded anything.
+inline constexpr const char* wrote_mark = "worker-wrote";
+inline constexpr const char* wrote_under_lock_mark = "worker-wrote-under-lock";
+
 /// What one life of one worker is doing.
 struct Activity {
     sim::ProcessId process;
     bool over = false;
     /// The latest grant of each lock, until the service has been asked to release it.
     std::vector<std::shared_ptr<Hold>> holds = {};
-    LockId waits_for = {};  ///< without a time limit, and while it holds another lock
+    /// It has asked for this lock in vain while it held another, and done no work since.
+    LockId waits_for = {};
     Note wait = {};
 };
 

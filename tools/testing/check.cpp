@@ -1,6 +1,7 @@
 // Decides whether runs have kept the promises that a test asks about.
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
+#include "tools/testing/application.hpp"
 #include "tools/testing/exploration.hpp"
 
 #include <fmt/core.h>
@@ -42,7 +43,8 @@ std::string doubt_about(const Exploration& runs, const std::string& name) {
     const std::vector<PropertyId> ids = properties_behind(name);
     if (name == no_violation) return "";
     if (ids.empty())
-        return runs.marks.contains(mark_of_promise(name))
+        return runs.marks.contains(mark_of_promise(name)) ||
+                       runs.marks.contains(mark_of_check(name))
                    ? ""
                    : fmt::format("no run reached a promise called \"{}\"; check its spelling",
                                  name);
@@ -50,6 +52,10 @@ std::string doubt_about(const Exploration& runs, const std::string& name) {
         return "no two workers ever wanted one lock at the same time, so mutual exclusion could "
                "not "
                "fail. Add a worker, or hold the lock for longer";
+    if (name == mutual_exclusion && runs.marks.contains(wrote_mark) &&
+        !runs.marks.contains(wrote_under_lock_mark))
+        return "no worker held a lock while it wrote. Keep the result of acquire() in a variable "
+               "until the work is done";
     if (runs.judged.contains(ids.front())) return "";
     if (ids.front() == PropertyId::Fence2)
         return "no update could have been lost. That needs a key that two workers use, and that "
@@ -106,13 +112,11 @@ CheckResult Runs::check(const Promise& promise) const {
     using enum CheckResult::Kind;
     own::Exploration& runs = *exploration_;
     std::vector<std::string> names = promise.names_;
-    if (runs.invalid.empty()) {
-        const auto demands = harness::demands_of(runs.scenario, 1);
-        for (const auto id : demands.value().held) names.emplace_back(properties::code_of(id));
-    }
+    for (const auto id : runs.must_hold) names.emplace_back(properties::code_of(id));
     auto* failure = runs.find([&](const own::Exploration::Failure& one) {
         return std::ranges::any_of(names, std::bind_front(own::breaks, one));
     });
+    if (failure == nullptr && runs.invalid.empty()) runs.stop_in_first_run();
     if (!runs.invalid.empty()) return own::saying(Invalid, "INVALID: " + runs.invalid);
     if (failure != nullptr)
         return {Violated, [all = exploration_, failure] { return all->report_of(*failure); }};

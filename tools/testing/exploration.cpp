@@ -37,16 +37,21 @@ Exploration::Exploration(std::shared_ptr<const Plan> test, std::uint64_t first_s
       seeds_(seeds),
       shrinks_(shrinks),
       command_(command_of_this_test()) {
-    auto loaded = KnownPlan(plan).load();
-    if (loaded)
+    const KnownPlan known(plan);
+    if (auto loaded = known.load()) {
         scenario = std::move(loaded).value();
-    else
+        must_hold = harness::demands_of(scenario, first_seed).value().held;
+    } else {
         invalid = harness::error_text(loaded.error());
+    }
     // A test has no such option.
     if (const auto at = invalid.find("--set "); at != std::string::npos) invalid.erase(at, 6);
     if (shrinks) take_seed_from_environment();
     if (seeds_ == 0) invalid = "explore(0): expected at least one seed";
-    if (find([](const Failure&) { return true; }) != nullptr || !invalid.empty()) return;
+    find([](const Failure&) { return true; });
+}
+
+void Exploration::stop_in_first_run() {
     const KnownPlan known(plan);
     invalid = stop_if_asked(scenario, first_seed_, {});
 }

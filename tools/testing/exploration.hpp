@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace lockstep::own {
 
@@ -35,10 +36,13 @@ public:
     /// Runs further seeds until one fails as `counts` says. Returns that failure, or null.
     Failure* find(const std::function<bool(const Failure&)>& counts);
     const std::string& report_of(Failure& failure);
+    /// Obeys LOCKSTEP_BREAK if there is no failure to stop in.
+    void stop_in_first_run();
 
     const std::shared_ptr<const Plan> plan;
     scenario::Scenario scenario;
-    std::string invalid;  ///< why the runs mean nothing; usually empty
+    std::string invalid;                            ///< why the runs mean nothing; usually empty
+    std::vector<properties::PropertyId> must_hold;  ///< as the scenario expects
     bool seed_was_given = false;
 
     // What the runs so far have exercised.

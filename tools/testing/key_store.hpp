@@ -23,6 +23,7 @@ struct Hold {
     FencingToken order;     ///< the token, or the grant's number if the service has no tokens
     bool released = false;  ///< by the user's code
     bool lost = false;
+    bool given_up = false;  ///< it was released before it was lost
 };
 
 /// One request to the store or the outside service. Its messages carry only its number.
@@ -42,9 +43,13 @@ struct Request {
     // Only for the judge.
     std::vector<const Hold*> holds;  ///< the grant of its token, or else all that the worker has
     const Request* basis = nullptr;  ///< of a write: where its worker last learned the value
-    bool released_early = false;     ///< its worker released the lock without awaiting the answer
+    bool overwrites = false;
+    bool after_failed_read = false;
+    const Hold* former_hold = nullptr;  ///< without `holds`: the last one of this turn
+    bool released_early = false;  ///< its worker released the lock without awaiting the answer
     Note at_worker;
     Note at_store;
+    Note unanswered;  ///< how the worker went on without the answer, if it did
 };
 
 /// Returns "balance = 3", or the key alone for a value that is neither a number nor a text.

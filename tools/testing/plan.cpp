@@ -1,6 +1,7 @@
 // Turns the calls of Test into a scenario.
 #include "tools/testing/plan.hpp"
 
+#include "core/base/hash.hpp"
 #include "core/base/joined.hpp"
 #include "harness/built_in.hpp"
 #include "harness/own_worker.hpp"
@@ -61,7 +62,11 @@ void add_promise(Plan& plan, StatedPromise promise) {
 }  // namespace
 
 std::string mark_of_promise(std::string_view name) {
-    return "promise-" + world::fingerprint_words(name, true);
+    std::string words = "promise " + std::string(name);
+    // Marks have only Latin letters.
+    if (std::ranges::any_of(name, [](unsigned char letter) { return letter > 127; }))
+        words += fmt::format(" {:x}", hash_name(words.c_str()));
+    return world::fingerprint_words(words, true);
 }
 
 KnownPlan::KnownPlan(std::shared_ptr<const Plan> plan) : plan_(std::move(plan)) {

@@ -21,6 +21,10 @@ struct StatedPromise {
 
 /// Returns the mark that a run reaches when it exercises the promise of this name.
 std::string mark_of_promise(std::string_view name);
+/// The same for a Worker::check.
+inline std::string mark_of_check(const std::string& name) {
+    return "checked: " + name;
+}
 
 /// All that a user has told a Test.
 struct Plan {

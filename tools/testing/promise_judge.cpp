@@ -88,7 +88,7 @@ void PromiseJudge::on_no_end(sim::ProcessId worker, Duration waited) {
 
 void PromiseJudge::on_check(sim::ProcessId worker, std::string_view promise, bool holds) {
     journal_.checked(PropertyId::Own1);
-    if (!exercised_.contains(promise)) exercised_.emplace(promise);
+    if (!checked_.contains(promise)) checked_.emplace(promise);
     if (holds) return;
     sight_ = {};
     object(kind_of_promise(promise), worker, fmt::format("breaks the promise \"{}\"", promise),
@@ -151,6 +151,7 @@ void PromiseJudge::object(std::string kind, sim::ProcessId process, const std::s
 }
 
 void PromiseJudge::report(harness::Outcome& outcome) const {
+    for (const std::string& name : checked_) outcome.marks.push_back({mark_of_check(name), 1});
     for (const std::string& name : exercised_) outcome.marks.push_back({mark_of_promise(name), 1});
 }
 

@@ -61,6 +61,7 @@ private:
     Journal& journal_;
     std::vector<Remembered> past_;
     std::set<std::string, std::less<>> exercised_;
+    std::set<std::string, std::less<>> checked_;
     std::set<std::type_index> shared_by_workers_;
     bool broken_ = false;
     mutable std::map<std::type_index, std::any> shared_;

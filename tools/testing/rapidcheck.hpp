@@ -43,7 +43,7 @@ inline rc::Gen<Changes> lease(std::chrono::milliseconds shortest = std::chrono::
         between(shortest.count(), longest.count()), between(3, 6));
 }
 
-/// One fault that hits one of `aims`. It is over before `end`, unless it waits for a write.
+/// One fault that hits one of `aims`, or stalls the work of the holder. It is over before `end`.
 inline rc::Gen<std::string> fault(const std::vector<std::string>& aims, std::chrono::seconds end) {
     static constexpr std::array kinds{"pause",
                                       "cut",
@@ -54,14 +54,15 @@ inline rc::Gen<std::string> fault(const std::vector<std::string>& aims, std::chr
                                       "loss chance=30%",
                                       "disk-stall",
                                       "stall-fiber strand=0",
-                                      "stall-fiber strand=1",
+                                      "stall-fiber strand=1 aim=holder",
                                       "clock-step step=30s"};
     const std::int64_t half_ms = end.count() * 500;
     return rc::gen::apply(
         [aims](std::int64_t kind, std::int64_t aim, std::int64_t at, std::int64_t lasts) {
-            return std::string("kind=") + kinds.at(static_cast<std::size_t>(kind)) +
-                   " aim=" + aims.at(static_cast<std::size_t>(aim)) + " at=" + std::to_string(at) +
-                   "ms for=" + std::to_string(lasts) + "ms";
+            std::string keys = std::string("kind=") + kinds.at(static_cast<std::size_t>(kind));
+            if (keys.find(" aim=") == std::string::npos)
+                keys += " aim=" + aims.at(static_cast<std::size_t>(aim));
+            return keys + " at=" + std::to_string(at) + "ms for=" + std::to_string(lasts) + "ms";
         },
         between(0, std::ssize(kinds) - 1), between(0, std::ssize(aims) - 1), between(0, half_ms),
         between(1, half_ms));

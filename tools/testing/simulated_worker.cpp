@@ -6,7 +6,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cxxabi.h>
 #include <exception>
+#include <set>
 #include <stdexcept>
 #include <utility>
 
@@ -15,18 +17,37 @@ namespace {
 
 using workloads::Point;
 
+/// Ends a loop that polls without waiting. Simulated time would never pass in it.
+void count_poll(std::uint64_t& polls) {
+    constexpr std::uint64_t most_polls = 100'000;
+    if (++polls > most_polls)
+        throw std::logic_error(
+            "this loop never waits, so no simulated time passes; add me.sleep()");
+}
+
+/// True in a handler of the exception with which Catch2 or RapidCheck ends a test.
+bool framework_throws() {
+    const std::string_view type = abi::__cxa_current_exception_type()->name();
+    return type.starts_with("N5Catch") || type.starts_with("N2rc");
+}
+
 /// A crash must not unwind a destructor, so this one cannot wait for the service. The worker sends
 /// the release at its next call. No simulated time passes until then.
 class SimulatedGrant final : public Lock::Grant {
 public:
-    SimulatedGrant(std::shared_ptr<Hold> hold, world::LockClient& client)
-        : hold_(std::move(hold)), client_(client) {}
+    SimulatedGrant(std::shared_ptr<Hold> hold, world::LockClient& client, std::uint64_t& polls)
+        : hold_(std::move(hold)), client_(client), polls_(polls) {}
     ~SimulatedGrant() override { hold_->released = true; }
-    bool held() override { return !hold_->lost && client_.may_act(hold_->id); }
+    bool held() override {
+        count_poll(hold_->lost ? polls_after_loss_ : polls_);
+        return !hold_->lost && client_.may_act(hold_->id);
+    }
 
 private:
     std::shared_ptr<Hold> hold_;
     world::LockClient& client_;  ///< valid until the hold is lost
+    std::uint64_t& polls_;       ///< likewise
+    std::uint64_t polls_after_loss_ = 0;
 };
 
 wire::ResourceRequest message_for(const Request& request) {
@@ -63,10 +84,12 @@ private:
     Store& store() override { return *this; }
     const std::string& name() const override { return base_.process.name(); }
     std::chrono::steady_clock::time_point now() const override {
+        count_poll(polls_);
         return std::chrono::steady_clock::time_point(
             std::chrono::nanoseconds(base_.process.now().ns));
     }
     std::chrono::system_clock::time_point wall_clock() const override {
+        count_poll(polls_);
         // The finest unit that all standard libraries have.
         return std::chrono::system_clock::time_point(
             std::chrono::microseconds(base_.process.wall().ns / 1'000));
@@ -76,7 +99,10 @@ private:
         return base_.prng.below(count);
     }
     std::string new_id() override { return std::to_string(++app_.ids); }
-    bool stopping() const override { return base_.stopping; }
+    bool stopping() const override {
+        count_poll(polls_);
+        return base_.stopping;
+    }
     void check(std::string_view promise, bool holds) override {
         if (!doing_.over) app_.promises.on_check(id_, promise, holds);
     }
@@ -96,30 +122,41 @@ private:
     Answer flush() override;
 
     void blocking(const std::function<void()>& work);
+    bool next_turn();
     void send_releases();
     void end_life();
     Request& begin(Request::Kind kind, std::string_view key, Token token);
-    Answer await(const Request& request);
-    void await_async_writes();
+    Answer await(Request& request);
+    void await_async_writes(std::optional<std::string_view> key = {});
 
     Application& app_;
     workloads::Worker& base_;
     const sim::ProcessId id_;
     Activity& doing_;
     const std::uint32_t life_;
+    mutable std::uint64_t polls_ = 0;  ///< since time could last pass
+    const Hold* given_up_in_turn_ = nullptr;
+    std::set<std::string> unread_;  ///< the keys whose last read has failed
     std::map<Token, const Hold*> released_;
     std::map<std::string, const Request*> known_;  ///< where it last learned each key's value
     std::vector<Request*> async_writes_;           ///< not awaited yet
     Answer async_answer_;                          ///< of those awaited since the last flush
 };
 
+bool SimulatedWorker::next_turn() {
+    bool more = false;
+    blocking([&] { more = base_.next_turn(); });
+    return more;
+}
+
 void SimulatedWorker::run() {
     const std::vector<Test::Turn>& turns = app_.plan->turns;
     const Test::Turn turn = turns[(id_.value - app_.settings.servers.size() - 1) % turns.size()];
     try {
-        for (bool more = base_.next_turn(); more; blocking([&] { more = base_.next_turn(); })) {
+        while (next_turn()) {
             turn(*this);
             flush();
+            given_up_in_turn_ = nullptr;
         }
     } catch (const AssertionFailed&) {
         throw;
@@ -127,6 +164,9 @@ void SimulatedWorker::run() {
         // The user's code may have turned a crash into an exception of its own.
         if (doing_.over) return;
         app_.promises.on_exception(id_, thrown.what());
+    } catch (...) {
+        if (doing_.over || framework_throws()) throw;
+        app_.promises.on_exception(id_, "its type is not derived from std::exception");
     }
     for (const auto& hold : doing_.holds) hold->released = true;
     send_releases();
@@ -143,6 +183,7 @@ void SimulatedWorker::blocking(const std::function<void()>& work) {
     if (std::uncaught_exceptions() > 0) return;  // a fiber cannot wait while it is unwound
     try {
         if (doing_.over) base_.process.yield();  // throws the crash that the user's code has caught
+        polls_ = 0;
         app_.promises.on_pause(id_);
         send_releases();
         work();
@@ -154,13 +195,20 @@ void SimulatedWorker::blocking(const std::function<void()>& work) {
 
 void SimulatedWorker::send_releases() {
     for (std::size_t i = doing_.holds.size(); i-- > 0;) {
-        const Hold* hold = doing_.holds[i].get();
+        Hold* hold = doing_.holds[i].get();
         if (!hold->released) continue;
-        doing_.holds[i]->lost = true;
+        hold->given_up = !hold->lost && base_.locks.may_act(hold->id);
+        hold->lost = true;
+        if (hold->given_up) given_up_in_turn_ = hold;
+        doing_.waits_for = {};
         doing_.holds.erase(doing_.holds.begin() + static_cast<std::ptrdiff_t>(i));
         released_[hold->order.value] = hold;
-        for (Request* write : async_writes_)
-            write->released_early = std::ranges::all_of(write->holds, &Hold::released);
+        for (Request* write : async_writes_) {
+            if (!hold->given_up || std::ranges::count(write->holds, hold) == 0) continue;
+            write->released_early = true;
+            write->unanswered = app_.journal.note(
+                id_, fmt::format("releases {} without waiting for its write", hold->lock));
+        }
         base_.release(hold->id);
     }
 }
@@ -180,19 +228,19 @@ std::optional<Lock> SimulatedWorker::acquire(std::string_view lock, std::chrono:
         base_.have_session();
         Duration limit = std::max(Duration{wait.count()}, Duration());
         if (limit > scenario::limits::longest) limit = Duration::max();
-        if (!doing_.holds.empty() && limit == Duration::max()) {
+        if (!doing_.holds.empty() && doing_.waits_for != id) {
             doing_.waits_for = id;
             doing_.wait = app_.journal.note(id_, fmt::format("waits for {} while it holds {}", lock,
                                                              doing_.holds.back()->lock));
         }
         const world::Acquired answer = base_.ask(id, limit);
-        doing_.waits_for = {};
         if (!answer.granted()) return;
+        doing_.waits_for = {};
         const auto hold = std::make_shared<Hold>(Hold{std::string(lock), id, answer.token});
         app_.holds.push_back(hold);
         doing_.holds.push_back(hold);
         granted.emplace(app_.settings.has_tokens ? answer.token.value : no_token,
-                        std::make_unique<SimulatedGrant>(hold, base_.locks));
+                        std::make_unique<SimulatedGrant>(hold, base_.locks, polls_));
     });
     return granted;
 }
@@ -205,34 +253,41 @@ Request& SimulatedWorker::begin(Request::Kind kind, std::string_view key, Token 
     request.sender = life_;
     request.key = key;
     request.token = token;
+    if (kind != Request::Kind::Read) doing_.waits_for = {};
     for (const auto& hold : doing_.holds)
         if (hold->order.value == token) request.holds.push_back(hold.get());
     if (!request.holds.empty()) return request;
     if (const auto former = released_.find(token); former != released_.end()) {
         request.holds = {former->second};
-        request.released_early = true;
+        request.released_early = former->second->given_up;
     } else {
         for (const auto& hold : doing_.holds) request.holds.push_back(hold.get());
+        if (request.holds.empty()) request.former_hold = given_up_in_turn_;
     }
     return request;
 }
 
-Answer SimulatedWorker::await(const Request& request) {
+Answer SimulatedWorker::await(Request& request) {
     const Duration patience = app_.settings.workload.request_timeout.value_or(app_.settings.ttl);
     if (!base_.resources.deliver(base_.guarded.front(), message_for(request), patience)) {
-        app_.promises.remember(
-            app_.journal.note(id_, fmt::format("gets no answer about {} in time", request.key)),
-            request.key);
+        request.unanswered =
+            app_.journal.note(id_, fmt::format("gets no answer about {} in time", request.key));
+        app_.promises.remember(request.unanswered, request.key);
         return {.timed_out = true};
     }
     if (request.accepted != true) return {.refused = true};
-    if (request.kind == Request::Kind::Read || request.basis != nullptr)
+    if (request.kind == Request::Kind::Read || request.basis != nullptr || request.overwrites)
         known_[request.key] = &request;
     return {};
 }
 
-void SimulatedWorker::await_async_writes() {
-    for (const Request* write : std::exchange(async_writes_, {})) {
+/// A worker sees its own writes, so a request first waits for those of its key.
+void SimulatedWorker::await_async_writes(std::optional<std::string_view> key) {
+    for (Request* write : std::exchange(async_writes_, {})) {
+        if (key && write->key != *key) {
+            async_writes_.push_back(write);
+            continue;
+        }
         const Answer answer = await(*write);
         async_answer_.refused |= answer.refused;
         async_answer_.timed_out |= answer.timed_out;
@@ -247,11 +302,13 @@ Answer SimulatedWorker::flush() {
 const std::any* SimulatedWorker::get(std::string_view key, Token token) {
     const std::any* value = nullptr;
     blocking([&] {
-        await_async_writes();
+        await_async_writes(key);
         Request& read = begin(Request::Kind::Read, key, token);
         read.at_worker =
             app_.journal.note(id_, fmt::format("asks for {} {}", key, token_text(token)));
+        unread_.insert(read.key);
         if (!await(read)) return;
+        unread_.erase(read.key);
         read.at_worker = app_.journal.note(
             id_,
             fmt::format("reads {} {}", key_and_value(read.key, read.value), token_text(token)));
@@ -264,10 +321,12 @@ const std::any* SimulatedWorker::get(std::string_view key, Token token) {
 Answer SimulatedWorker::put(std::string_view key, std::any value, Token token, Writing how) {
     Answer answer{.refused = true};
     blocking([&] {
-        if (how != Writing::Async) await_async_writes();
+        if (how != Writing::Async) await_async_writes(key);
         Request& write = begin(Request::Kind::Write, key, token);
         write.value = std::move(value);
-        if (how != Writing::Overwrite) write.basis = known_[write.key];
+        write.overwrites = how == Writing::Overwrite;
+        write.after_failed_read = unread_.contains(write.key);
+        if (!write.overwrites) write.basis = known_[write.key];
         write.at_worker = app_.journal.note(
             id_,
             fmt::format("writes {} {}", key_and_value(write.key, write.value), token_text(token)));
@@ -276,7 +335,6 @@ Answer SimulatedWorker::put(std::string_view key, std::any value, Token token, W
             async_writes_.push_back(&write);
         } else {
             answer = await(write);
-            if (answer && how == Writing::Overwrite) known_[write.key] = &write;
         }
         base_.at(Point::AfterWrite);
     });

@@ -22,10 +22,12 @@ void UpdateJudge::on_decided(const Request& request, bool took_effect) {
     History& history = keys_[request.key];
     history.users.insert(request.at_worker.process);
     if (request.accepted != true) return judge_refusal(request, history);
+    if (took_effect) history.writers.insert(request.at_worker.process);
     judge_holder(request, history);
     if (!took_effect) return;
     judge_basis(request, history);
     history.writes.push_back(&request);
+    if (request.basis != nullptr) history.last_update = &request;
 }
 
 void UpdateJudge::judge_call(const Request& call, bool took_effect) {
@@ -51,7 +53,7 @@ void UpdateJudge::judge_call(const Request& call, bool took_effect) {
                      "call can take effect although its worker crashes or gets no answer. Pass the "
                      "same key with each attempt. If these are two effects, name them differently.",
                      keyless ? "without an" : "with another"),
-         {first.at_worker, first.at_store, call.at_worker, call.at_store}});
+         {first.at_worker, first.at_store, first.unanswered, call.at_worker, call.at_store}});
 }
 
 void UpdateJudge::judge_refusal(const Request& write, const History& history) {
@@ -67,17 +69,22 @@ void UpdateJudge::judge_refusal(const Request& write, const History& history) {
              fmt::format("{} released {} before its write was confirmed. Wait for write() or "
                          "flush() while you hold the lock.",
                          who(write), hold->lock),
-             {write.at_worker, next->second.request->at_worker, write.at_store}});
+             {write.at_worker, write.unanswered, next->second.request->at_worker, write.at_store}});
     }
 }
 
 void UpdateJudge::judge_holder(const Request& request, History& history) {
-    for (const Hold* hold : request.holds) {
-        Use& latest = history.latest[hold->id];
-        if (hold->order >= latest.grant) latest = {hold->order, &request};
-        if (request.kind != Request::Kind::Write) continue;
-        if (history.users.size() > 1) journal_.checked(PropertyId::Fence1);
-        if (latest.request == &request) continue;
+    for (const Hold* hold : request.holds)
+        if (Use& latest = history.latest[hold->id]; hold->order >= latest.grant)
+            latest = {hold->order, &request};
+    if (request.kind != Request::Kind::Write) return;
+    // A key that only one worker writes, such as its own status, needs no lock.
+    if ((request.token == no_token ? history.writers : history.users).size() < 2) return;
+    for (const Hold* hold :
+         request.former_hold ? std::vector{request.former_hold} : request.holds) {
+        journal_.checked(PropertyId::Fence1);
+        const Use& latest = history.latest[hold->id];
+        if (hold->order >= latest.grant) continue;
         const Request& newer = *latest.request;
         journal_.object(
             "stale-write",
@@ -86,28 +93,40 @@ void UpdateJudge::judge_holder(const Request& request, History& history) {
                         who(request), request.key, hold->lock, who(newer)),
             {PropertyId::Fence1,
              why_not_refused(request, newer),
-             {request.at_worker, newer.at_worker, request.at_store}});
+             {request.at_worker, request.unanswered, newer.at_worker, request.at_store}});
     }
 }
 
 void UpdateJudge::judge_basis(const Request& write, const History& history) {
-    if (write.basis == nullptr) return;
+    // A write without any read does harm only to a key whose value builds on earlier ones.
+    if (write.overwrites || (write.basis == nullptr && history.last_update == nullptr)) return;
     if (history.users.size() > 1) journal_.checked(PropertyId::Fence2);
-    const auto unseen = std::span(history.writes).subspan(write.basis->version);
+    const auto unseen = std::span(history.writes)
+                            .subspan(write.basis != nullptr ? write.basis->version
+                                                            : history.last_update->version - 1);
     const auto found = std::ranges::find_if(
         unseen, [&](const Request* other) { return other->sender != write.sender; });
     if (found == unseen.end()) return;
     const Request& lost = **found;
-    journal_.object(
-        "lost-update",
-        fmt::format("{}'s update of {} is lost: {} overwrote it without having read it", who(lost),
-                    write.key, who(write)),
-        {PropertyId::Fence2,
-         why_lost(write, lost),
-         {write.basis->at_worker, lost.at_worker, lost.at_store, write.at_worker, write.at_store}});
+    journal_.object("lost-update",
+                    fmt::format("{}'s update of {} is lost: {} overwrote it without having read it",
+                                who(lost), write.key, who(write)),
+                    {PropertyId::Fence2,
+                     why_lost(write, lost),
+                     {write.basis != nullptr ? write.basis->at_worker : Note(), lost.at_worker,
+                      lost.at_store, write.at_worker, write.at_store}});
 }
 
 std::string UpdateJudge::why_lost(const Request& write, const Request& lost) const {
+    if (write.after_failed_read)
+        return fmt::format(
+            "{} wrote although its read of {} had failed. End the turn if read() returns nothing.",
+            who(write), write.key);
+    if (write.basis == nullptr)
+        return fmt::format(
+            "{} had not read {} since its start. Read it first. If the old value does not matter, "
+            "call overwrite().",
+            who(write), write.key);
     for (const Request* one : {&write, &lost})
         if (one->holds.empty())
             return fmt::format(
@@ -135,7 +154,7 @@ std::string UpdateJudge::why_lost(const Request& write, const Request& lost) con
 
 std::string UpdateJudge::why_not_refused(const Request& late, const Request& newer) const {
     const std::string what =
-        late.released_early
+        late.released_early || late.former_hold != nullptr
             ? fmt::format("{} released the lock before its write was confirmed. ", who(late))
             : fmt::format("{}'s write arrived after the lock had been granted again. ", who(late));
     if (!settings_.has_tokens)

@@ -28,7 +28,9 @@ private:
     struct History {
         std::vector<const Request*> writes;
         std::set<sim::ProcessId> users;
-        std::map<LockId, Use> latest;  ///< the use under the latest grant of each lock
+        std::set<sim::ProcessId> writers;
+        const Request* last_update = nullptr;  ///< the last write that had a basis
+        std::map<LockId, Use> latest;          ///< the use under the latest grant of each lock
     };
 
     void judge_call(const Request& call, bool took_effect);

@@ -16,7 +16,7 @@ Place place_of_note(const Chronicle& log, const WorkerFailure::Note& note) {
     return nowhere;
 }
 
-/// Adds how the worker got or gave up its last lock before the place. Returns where that was.
+/// Adds the worker's last grant before the place, and its end. Returns the place of the grant.
 Place show_last_hold(Telling& t, Place before) {
     for (Place place = before; place-- > 0;) {
         if (t.log.process(place) != t.log.process(before)) continue;
@@ -25,7 +25,8 @@ Place show_last_hold(Telling& t, Place before) {
             !t.log.event<events::LossTold>(place))
             continue;
         t.step(place, Rank::Linked);
-        if (grant != nullptr) t.focus.locks.insert(grant->lock);
+        if (grant == nullptr) continue;
+        t.focus.locks.insert(grant->lock);
         return place;
     }
     return before;
