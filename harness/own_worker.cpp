@@ -65,9 +65,13 @@ void fit_to_service(scenario::Scenario& scenario, const std::string& service) {
 /// No time passes between two calls of a worker, so a fault at a random time never strikes there.
 void draw_faults_between_calls(scenario::Resolved& run, const scenario::Swarm& swarm) {
     using enum sim::FaultKind;
-    constexpr std::array kinds{Pause, Pause, CrashKill, Cut, Delay};
-    constexpr std::uint64_t most_faults = 4;
+    constexpr std::array kinds{Pause, Pause, CrashKill, Cut, Delay, Loss};
+    constexpr std::array lost{"call", "call", "write", "read", "call-reply", "write-reply"};
+    constexpr std::uint64_t most_faults = 5;
     Prng draws(hash_words(run.seed, hash_name("faults between calls")));
+    const auto whole_ms = [&](Duration least, Duration most) {
+        return milliseconds(draws.between(least, most).ns / million);
+    };
     const Duration takeover = run.ttl + run.lock_delay + run.recovery;
     for (std::uint64_t left = draws.below(most_faults + 1); left > 0; --left) {
         sim::Fault fault;
@@ -88,10 +92,16 @@ void draw_faults_between_calls(scenario::Resolved& run, const scenario::Swarm& s
         if (fault.kind == Delay) {  // the lock changes hands while the request is on its way
             fault.peers = {"resources"};
             fault.direction = sim::Direction::Out;
-            fault.amount = draws.between(milliseconds(10), std::min(takeover * 2, seconds(60)));
+            fault.amount = whole_ms(milliseconds(10), std::min(takeover * 2, seconds(60)));
         }
-        fault.duration = std::min(draws.between(takeover, takeover * 2), run.faults_for);
-        fault.start = draws.between(Duration(), run.faults_for - fault.duration);
+        if (fault.kind == Loss) {  // one kind of request fails, and all else goes on
+            fault.peers = {"resources"};
+            fault.message = lost.at(draws.below(lost.size()));
+            fault.ppm = million;
+        }
+        fault.duration = std::min(whole_ms(takeover, takeover * 2), run.faults_for);
+        // A worker may have only a few jobs, which it does at once.
+        if (draws.below(3) > 0) fault.start = whole_ms(Duration(), run.faults_for - fault.duration);
         if (swarm.kinds.empty() || std::ranges::count(swarm.kinds, fault.kind) > 0)
             run.plan.push_back(std::move(fault));
     }

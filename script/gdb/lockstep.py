@@ -79,7 +79,7 @@ SAVED_SIZE = 0x40
 
 
 # Frames that every fiber has on its stack. They are not shown.
-MACHINERY = re.compile(r"^#\d+ +(0x\w+ in )?(std::|boost::|lockstep::sim::|make_fcontext|\?\?)")
+MACHINERY = re.compile(r"^#\d+ +(0x\w+ in )?(std::|boost::|lockstep::(sim|own|world|workloads|services|kv)::|make_fcontext|\?\?)")
 
 
 class Fibers(gdb.Command):
@@ -99,7 +99,7 @@ class Fibers(gdb.Command):
 
     def show(self, saved):
         if saved == 0:
-            print("  running, or ended\n")
+            print("  has ended, or is running now: then `backtrace full` shows it\n")
             return
         if gdb.selected_inferior().architecture().name() != "i386:x86-64":
             print("  stacks can be shown only on x86-64\n")
@@ -135,4 +135,5 @@ class Fibers(gdb.Command):
 
 
 gdb.printing.register_pretty_printer(None, printers(), replace=True)
+gdb.execute("set print inferior-events off")  # shrinking starts many processes
 Fibers()

@@ -128,7 +128,7 @@ TEST_CASE("mistakes: a worker's own status needs no token") {
 TEST_CASE("mistakes: one setting changes the service", "[long]") {
     const Test test = Test("chaos").workers(3, write_without_token(true));
     for (const char* service : {"lockstepd", "etcd", "zookeeper"})
-        CHECK_THAT(test.set("service", service).explore(30), NoLostUpdate());
+        CHECK_THAT(test.set("service", service).explore(30), MutualExclusion() && NoLostUpdate());
     for (const char* service : {"redis", "redlock", "kubernetes"})
         CHECK(test.set("service", service).explore(200).check(NoLostUpdate()).kind() == Violated);
 }

@@ -32,6 +32,22 @@ TEST_CASE("promises: each kind can hold and fail, whatever the matcher asks") {
     expect(judged(test.sometimes("in debt", balance_below(0))), NotExercised, {"in debt"});
 }
 
+TEST_CASE("promises: a call can fail while the lock is held, and the story shows it", "[long]") {
+    const auto turn = [](Worker& me) {
+        auto lock = me.locks().acquire("jobs");
+        if (!lock) return;
+        auto done = me.store().read("done", lock->token());
+        if (!done || *done == 8) return;
+        const std::string job = "job " + std::to_string(*done);
+        me.call(job, job);
+        me.store().write("done", *done + 1, lock->token());
+    };
+    const auto all_ran = [](const State& s) { return s.value("done") <= std::ssize(s.effects()); };
+    expect(
+        Test("chaos").workers(3, turn).at_end("all ran", all_ran).explore(100).check(NoViolation()),
+        Violated, {"gets no answer about job"});
+}
+
 TEST_CASE("promises: what no run exercised does not pass") {
     const Test test = short_calm().workers(2, write_without_token(true));
     const auto misspelt = [](const State& s) { return s.value("balanse") >= 0; };

@@ -117,7 +117,8 @@ const Request& Application::on_arrival(sim::ProcessId at, std::uint32_t number) 
                                          key_and_value(request.key, request.value), sender));
     if (request.kind != Request::Kind::Read) promises.remember(request.at_store, request.key);
     updates_.on_decided(request, took_effect);
-    if (took_effect) promises.on_change(at);
+    if (took_effect) promises.on_change();
+    if (request.kind == Request::Kind::Write && !took_effect) promises.on_trouble(at);
     return request;
 }
 
@@ -181,6 +182,9 @@ void Application::report(harness::Outcome& outcome) const {
     for (harness::LoggedEvent& logged : outcome.log)
         if (auto* line = std::get_if<harness::MessageLine>(&logged.what)) name_locks_in(line->text);
     add_marks(requests, outcome.marks);
+    if (settings.fencing == scenario::Fencing::Fenced &&
+        std::ranges::any_of(requests, [](const Request& one) { return one.token != no_token; }))
+        outcome.marks.push_back({fenced_mark, 1});
     journal.report(outcome);
     promises.report(outcome);
 }

@@ -16,6 +16,7 @@
 namespace lockstep::own {
 
 // Marks that say whether the locks have guarded anything.
+inline constexpr const char* fenced_mark = "worker-used-token";
 inline constexpr const char* wrote_mark = "worker-wrote";
 inline constexpr const char* wrote_under_lock_mark = "worker-wrote-under-lock";
 

@@ -32,8 +32,11 @@ std::vector<PropertyId> properties_behind(std::string_view name) {
     return {};
 }
 
-bool breaks(const Exploration::Failure& failure, const std::string& name) {
+bool breaks(const Exploration& runs, const Exploration::Failure& failure, const std::string& name) {
     const auto& id = failure.why.property;
+    // A paused holder of etcd still believes in its lock. Under fencing, only its writes count.
+    if (name == mutual_exclusion && id == PropertyId::Belief1 && runs.marks.contains(fenced_mark))
+        return false;
     if (!id || std::ranges::count(properties_behind(name), *id) > 0) return true;
     return !failure.expected &&
            (name == no_violation || id == PropertyId::Own1 || failure.why.kind == "deadlock");
@@ -57,6 +60,7 @@ std::string doubt_about(const Exploration& runs, const std::string& name) {
         return "no worker held a lock while it wrote. Keep the result of acquire() in a variable "
                "until the work is done";
     if (runs.judged.contains(ids.front())) return "";
+    if (name == mutual_exclusion && runs.judged.contains(PropertyId::Fence1)) return "";
     if (ids.front() == PropertyId::Fence2)
         return "no update could have been lost. That needs a key that two workers use, and that "
                "one "
@@ -114,7 +118,8 @@ CheckResult Runs::check(const Promise& promise) const {
     std::vector<std::string> names = promise.names_;
     for (const auto id : runs.must_hold) names.emplace_back(properties::code_of(id));
     auto* failure = runs.find([&](const own::Exploration::Failure& one) {
-        return std::ranges::any_of(names, std::bind_front(own::breaks, one));
+        return std::ranges::any_of(
+            names, [&](const std::string& name) { return own::breaks(runs, one, name); });
     });
     if (failure == nullptr && runs.invalid.empty()) runs.stop_in_first_run();
     if (!runs.invalid.empty()) return own::saying(Invalid, "INVALID: " + runs.invalid);
@@ -122,6 +127,7 @@ CheckResult Runs::check(const Promise& promise) const {
         return {Violated, [all = exploration_, failure] { return all->report_of(*failure); }};
     if (const std::string doubt = own::doubt_about(runs, names); !doubt.empty())
         return own::saying(NotExercised, "NOT EXERCISED: " + doubt);
+    for (const own::StatedPromise& stated : runs.plan->promises) names.push_back(stated.name);
     return own::saying(Held, "held: " + joined(names));
 }
 

@@ -7,8 +7,10 @@
 namespace lockstep::own {
 
 void wrong_type(std::string_view key) {
-    throw std::invalid_argument(fmt::format(
-        "{} was written with another type; name that type, as in read<std::string>(...)", key));
+    throw std::invalid_argument(
+        fmt::format("{} was written with another type than this read names. Without a type, a read "
+                    "expects a whole number",
+                    key));
 }
 
 std::string key_and_value(const std::string& key, const std::any& value) {

@@ -36,6 +36,7 @@ std::vector<std::string> PromiseJudge::keys() const {
 
 const std::vector<std::string>& PromiseJudge::effects() const {
     sight_.more_than_keys = true;
+    sight_.effects = true;
     sight_.used |= !store_.effects().empty();
     return store_.effects();
 }
@@ -60,17 +61,24 @@ std::any& PromiseJudge::share(const std::type_info& type) {
     return shared_[type];
 }
 
-void PromiseJudge::on_change(sim::ProcessId store) {
-    for (const StatedPromise& promise : plan_.promises)
-        if (promise.when != When::AtEnd) judge(promise, store);
+void PromiseJudge::on_trouble(sim::ProcessId process) {
+    const auto last = std::find_if(past_.rbegin(), past_.rend(), [&](const Remembered& one) {
+        return one.note.process == process;
+    });
+    if (last != past_.rend()) last->troubled = true;
 }
 
-void PromiseJudge::on_pause(sim::ProcessId worker) {
-    if (!shared_by_workers_.empty()) on_change(worker);
+void PromiseJudge::on_change() {
+    for (const StatedPromise& promise : plan_.promises)
+        if (promise.when != When::AtEnd) judge(promise);
+}
+
+void PromiseJudge::on_pause() {
+    if (!shared_by_workers_.empty()) on_change();
 }
 
 void PromiseJudge::on_end() {
-    for (const StatedPromise& promise : plan_.promises) judge(promise, {});
+    for (const StatedPromise& promise : plan_.promises) judge(promise);
 }
 
 bool PromiseJudge::waits_for_end() const {
@@ -101,7 +109,7 @@ void PromiseJudge::on_exception(sim::ProcessId worker, std::string_view what) {
            "The exception left the worker's function. Catch it there, if it is expected.");
 }
 
-void PromiseJudge::judge(const StatedPromise& promise, sim::ProcessId process) {
+void PromiseJudge::judge(const StatedPromise& promise) {
     const bool sometimes = promise.when == When::Sometimes;
     if (broken_ || (sometimes && exercised_.contains(promise.name))) return;
     sight_ = {};
@@ -118,19 +126,20 @@ void PromiseJudge::judge(const StatedPromise& promise, sim::ProcessId process) {
     if (sight_.used) journal_.checked(PropertyId::Own1);
     if (holds) return;
     const bool at_end = promise.when == When::AtEnd;
-    object(
-        std::string(at_end ? harness::at_end_kind : "") + kind_of_promise(promise.name), process,
-        fmt::format("{}breaks the promise \"{}\"", process ? "" : "the final state ", promise.name),
-        sight_text());
+    object(std::string(at_end ? harness::at_end_kind : "") + kind_of_promise(promise.name), {},
+           fmt::format("{}breaks the promise \"{}\"", at_end ? "the final state " : "this state ",
+                       promise.name),
+           sight_text());
 }
 
 std::string PromiseJudge::sight_text() const {
     std::vector<std::string> seen;
-    for (const std::string& key : sight_.keys)
-        if (seen.size() < keys_in_a_cause) seen.push_back(key_and_value(key, get(key)));
+    for (const bool written : {true, false})
+        for (const std::string& key : sight_.keys)
+            if (get(key).has_value() == written && seen.size() < keys_in_a_cause)
+                seen.push_back(key_and_value(key, get(key)));
     if (seen.size() < sight_.keys.size()) seen.emplace_back("more keys");
-    if (sight_.more_than_keys && !store_.effects().empty())
-        seen.push_back(fmt::format("effects: {}", store_.effects().size()));
+    if (sight_.effects) seen.push_back(fmt::format("effects: {}", store_.effects().size()));
     if (seen.empty()) return "The condition was false. To see more, call me.note() in the worker.";
     return fmt::format("The condition was false for {}.", joined(seen));
 }
@@ -141,10 +150,14 @@ void PromiseJudge::object(std::string kind, sim::ProcessId process, const std::s
     harness::WorkerFailure failure{
         PropertyId::Own1, std::move(cause), {journal_.note(process, text)}};
     const bool only_keys = !sight_.more_than_keys && !sight_.keys.empty();
-    for (auto at = past_.rbegin(); at != past_.rend() && failure.notes.size() <= notes_in_a_story;
-         ++at)
-        if (!only_keys || at->key.empty() || sight_.keys.contains(at->key))
-            failure.notes.push_back(at->note);
+    // The mistake often lies long before the broken promise, where a fault has hit a worker.
+    for (const bool troubled : {true, false}) {
+        const std::size_t room = troubled ? notes_in_a_story / 2 : notes_in_a_story;
+        for (auto at = past_.rbegin(); at != past_.rend() && failure.notes.size() <= room; ++at)
+            if (at->troubled == troubled &&
+                (troubled || !only_keys || at->key.empty() || sight_.keys.contains(at->key)))
+                failure.notes.push_back(at->note);
+    }
     std::ranges::reverse(failure.notes);
     journal_.object(std::move(kind), process ? journal_.name(process) + " " + text : text,
                     std::move(failure));

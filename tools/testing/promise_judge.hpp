@@ -21,9 +21,11 @@ public:
 
     /// Keeps a note for the story of a broken promise.
     void remember(const Note& note, const std::string& key = {}) { past_.push_back({note, key}); }
-    void on_change(sim::ProcessId store);
+    /// The last note of this process was followed by a crash, or tells of a failed request.
+    void on_trouble(sim::ProcessId process);
+    void on_change();
     /// The code of a worker has run, and may have changed what is shared.
-    void on_pause(sim::ProcessId worker);
+    void on_pause();
     void on_end();
     /// The worker does not finish, so the promises about the end cannot be judged.
     void on_no_end(sim::ProcessId worker, Duration waited);
@@ -38,11 +40,13 @@ private:
     struct Remembered {
         Note note;
         std::string key;  ///< empty if the note is not about a key
+        bool troubled = false;
     };
     /// What the promise that is being judged has looked at.
     struct Sight {
         std::set<std::string> keys;
         bool more_than_keys = false;
+        bool effects = false;
         bool used = false;  ///< a worker has used some of it, so the promise could have failed
     };
 
@@ -51,7 +55,7 @@ private:
     const std::any& get(std::string_view key) const override;
     std::any& shared_slot(const std::type_info& type) const override;
 
-    void judge(const StatedPromise& promise, sim::ProcessId process);
+    void judge(const StatedPromise& promise);
     std::string sight_text() const;
     void object(std::string kind, sim::ProcessId process, const std::string& text,
                 std::string cause);

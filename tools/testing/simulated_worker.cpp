@@ -184,10 +184,11 @@ void SimulatedWorker::blocking(const std::function<void()>& work) {
     try {
         if (doing_.over) base_.process.yield();  // throws the crash that the user's code has caught
         polls_ = 0;
-        app_.promises.on_pause(id_);
+        app_.promises.on_pause();
         send_releases();
         work();
     } catch (const sim::FiberKilled&) {
+        app_.promises.on_trouble(id_);
         end_life();
         throw;
     }
@@ -273,6 +274,7 @@ Answer SimulatedWorker::await(Request& request) {
         request.unanswered =
             app_.journal.note(id_, fmt::format("gets no answer about {} in time", request.key));
         app_.promises.remember(request.unanswered, request.key);
+        app_.promises.on_trouble(id_);
         return {.timed_out = true};
     }
     if (request.accepted != true) return {.refused = true};

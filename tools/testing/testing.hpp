@@ -75,8 +75,9 @@ private:
 
 inline namespace promises {
 
-/// No two workers believe that they hold one lock, tokens rise, and the store accepts no write of
-/// an earlier holder after a later holder has used the key.
+/// The service grants a lock only when it is free, tokens rise, and the store accepts no write of
+/// an earlier holder after a later holder has used the key. Unless your workers use fencing tokens,
+/// no two of them may even believe that they hold one lock.
 struct MutualExclusion : Promise {
     MutualExclusion();
 };
