@@ -63,7 +63,8 @@ std::size_t times_in(const std::string& text, const std::string& part) {
     return times;
 }
 
-TEST_CASE("crash: run tells the story so far, and each bug has a fingerprint of its own") {
+TEST_CASE("crash: run tells the story so far, and each bug has a fingerprint of its own",
+          "[long]") {
     const Bench bench;
     const std::vector<std::pair<std::string, std::string>> bugs{
         {"entry", "(Segmentation fault) in read_entry()"},
@@ -104,7 +105,7 @@ TEST_CASE("crash: run tells the story so far, and each bug has a fingerprint of 
     CHECK(bench.crashing("", "run s.toml").code == 0);
 }
 
-TEST_CASE("crash: a run that is too long for a log still gets its story") {
+TEST_CASE("crash: a run that is too long for a log still gets its story", "[long]") {
     const Bench bench;
     const Answer run = bench.crashing("CRASH=vote CRASH_AFTER=7000",
                                       "run s.toml --set run.faults_for=2h --json r.json");
@@ -114,7 +115,7 @@ TEST_CASE("crash: a run that is too long for a log still gets its story") {
     CHECK(bench.json("r.json")["events"] > 250'000);
 }
 
-TEST_CASE("crash: regressions cannot damage the processes of later runs") {
+TEST_CASE("crash: regressions cannot damage the processes of later runs", "[long]") {
     const Bench bench;
     std::filesystem::create_directory(bench.path() + "/kept");
     REQUIRE(bench.crashing("CRASH=entry", "shrink s.toml --for 1ms --out kept/a.toml").code == 0);
@@ -153,7 +154,8 @@ TEST_CASE("crash: digest names the run, and goes on") {
     CHECK(bench.read("out") == healthy);
 }
 
-TEST_CASE("crash: a repro replays with its story, also with the fingerprint of version 0.2.0") {
+TEST_CASE("crash: a repro replays with its story, also with the fingerprint of version 0.2.0",
+          "[long]") {
     const Bench bench;
     REQUIRE(bench.crashing("CRASH=entry", "shrink s.toml --for 1ms --out r.toml").code == 0);
     const Answer replay = bench.crashing("CRASH=entry", "replay r.toml --events e.jsonl");
@@ -203,7 +205,7 @@ TEST_CASE("crash: a crash that does not repeat alone blames no seed, and is not 
     CHECK(says(run, "the seed does not crash in a fresh process"));
 }
 
-TEST_CASE("crash: a frequent crash does not hide a rare one in an exploration") {
+TEST_CASE("crash: a frequent crash does not hide a rare one in an exploration", "[long]") {
     const Bench bench;
     const Answer explored = bench.crashing(
         "CRASH=entry CRASH_RARE=vote",
@@ -221,7 +223,7 @@ TEST_CASE("crash: a frequent crash does not hide a rare one in an exploration") 
     CHECK(scenario["failure_kinds"][1]["seed"] == 120);
 }
 
-TEST_CASE("crash: a known frequent crash does not let a rare one pass the gate") {
+TEST_CASE("crash: a known frequent crash does not let a rare one pass the gate", "[long]") {
     const Bench bench;
     bench.know(entry_crash);
     const Answer gate =
@@ -247,7 +249,8 @@ for = "4s"
 when = { point = "before-write" }
 )";
 
-TEST_CASE("crash: explore keeps, shrinks and explains what a run violated before it crashed") {
+TEST_CASE("crash: explore keeps, shrinks and explains what a run violated before it crashed",
+          "[long]") {
     const std::string bug = GENERATE("entry", "vanish");
     const std::string late = "CRASH_AFTER=10 CRASH=" + bug;
     const Bench bench;
@@ -272,7 +275,8 @@ TEST_CASE("crash: explore keeps, shrinks and explains what a run violated before
     CHECK(says(replayed, "FENCE-2/lost-update"));
 }
 
-TEST_CASE("crash: a known or pre-existing crash does not let an earlier violation pass the gate") {
+TEST_CASE("crash: a known or pre-existing crash does not let an earlier violation pass the gate",
+          "[long]") {
     const Bench bench;
     bench.write("s.toml", loses_update);
     const std::string late = "CRASH_AFTER=10 CRASH=entry";
@@ -300,7 +304,7 @@ TEST_CASE("crash: a regression fails if it crashes after its intended violation"
                "FAILS OTHERWISE  " + entry_crash));
 }
 
-TEST_CASE("crash: known.toml and baselines of version 0.2.0 name only the signal") {
+TEST_CASE("crash: known.toml and baselines of version 0.2.0 name only the signal", "[long]") {
     const Bench bench;
     const std::string gate = "gate s.toml --corpus 0 --seeds 2 --jobs 1 --no-shrink";
     bench.write("old", "#!/bin/sh\nkill -SEGV $$\n");

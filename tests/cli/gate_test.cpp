@@ -45,7 +45,7 @@ TEST_CASE("gate: values that are set are those of its runs, and of the commands 
     CHECK(says(from_file, again));
 }
 
-TEST_CASE("gate: rates of the catalogue are not asked of scenarios that were changed") {
+TEST_CASE("gate: rates of the catalogue are not asked of scenarios that were changed", "[long]") {
     const Folder folder;
     const std::string few = "--seeds 15 --corpus 15 --jobs 1 --no-shrink ";
     CHECK(says(folder.lockstep_says("gate chaos " + few), "(needs more runs)"));

@@ -87,7 +87,8 @@ TEST_CASE("lease-answer: crashes, deploys and today's setting count", "[long]") 
     expect_words(folder, unsafe + "30s/25s/4s --drift 10%", "30/25/4 s, is not safe");
 }
 
-TEST_CASE("lease-answer: a lease outside the list is named only if it is clearly better") {
+TEST_CASE("lease-answer: a lease outside the list is named only if it is clearly better",
+          "[long]") {
     const Folder folder;
     const std::string lease = daily_pause;
     expect_words(folder, lease + "--lease 5s,10s", "Try --lease 22s");
@@ -138,7 +139,7 @@ TEST_CASE("lease-answer: the fullest answers fit on one screen, with their warni
                  "skipped pauses: empty fields");
 }
 
-TEST_CASE("lease-answer: no option is ignored in silence") {
+TEST_CASE("lease-answer: no option is ignored in silence", "[long]") {
     const Folder folder;
     folder.write("gc.log",
                  "[100.0s][info][gc] GC(1) Pause Young 5.0ms\n[3700.0s][info][gc] GC(2) Pause "

@@ -10,7 +10,7 @@ TEST_CASE("long-runs: the story is the same with and without a log", "[long]") {
     CHECK(streamed.out == lockstep_says(run + " --history /dev/null").out);
 }
 
-TEST_CASE("long-runs: memory does not grow with simulated time") {
+TEST_CASE("long-runs: memory does not grow with simulated time", "[long]") {
     const Answer answer = shell("ulimit -d 200000; " + std::string(places::program) +
                                 " run calm --set run.faults_for=70m");
     INFO(answer.out);

@@ -109,7 +109,8 @@ TEST_CASE("cli: a gate passes, and one without faults is not to be trusted") {
     CHECK(says(unknown, "known.toml:2: found \"NONE-1/a\""));
 }
 
-TEST_CASE("cli: a gate tells what fails, writes its repro, and lets pass what the baseline has") {
+TEST_CASE("cli: a gate tells what fails, writes its repro, and lets pass what the baseline has",
+          "[long]") {
     const Folder folder;
     // No operation is through within a millisecond.
     std::string text =

@@ -159,7 +159,7 @@ TEST_CASE("cli: a signal ends a run and digests with a word, and exports tell wh
     }
 }
 
-TEST_CASE("cli: what the machine has no room for is no mistake of the program") {
+TEST_CASE("cli: what the machine has no room for is no mistake of the program", "[long]") {
     const Answer files = shell("ulimit -n 10; " + std::string(places::program) +
                                " explore calm --seeds 40 --jobs 40 --no-out");
     CHECK(files.code == 3);

@@ -162,7 +162,7 @@ TEST_CASE("recorders: Go") {
     records(go);
 }
 
-TEST_CASE("recorders: the workers that use them are valid programs") {
+TEST_CASE("recorders: the workers that use them are valid programs", "[long]") {
     struct Worker {
         const char* language;
         const char* installed;

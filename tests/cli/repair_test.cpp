@@ -56,7 +56,7 @@ TEST_CASE("repair: an old repro fails again, even if its release named another c
     answers(folder.lockstep_says("replay r.toml"), 1, {"FAILS AGAIN"});
 }
 
-TEST_CASE("repair: two leaders of Redis are named as the cause") {
+TEST_CASE("repair: two leaders of Redis are named as the cause", "[long]") {
     const Folder folder;
     answers(folder.lockstep_says("shrink redis-failover-trouble --seed 3 --property BELIEF-1 "
                                  "--set service_settings.appendfsync=everysec "

@@ -54,7 +54,7 @@ std::vector<std::string> steps_of(const Folder& folder, const std::string& argum
     return Told(why == std::string::npos ? out : "FAIL s" + out.substr(why)).steps;
 }
 
-TEST_CASE("truthful: the command beside a story shows the run of that story") {
+TEST_CASE("truthful: the command beside a story shows the run of that story", "[long]") {
     const Folder folder;
     folder.write("s.toml", unfenced);
     const auto original = steps_of(folder, "run s.toml --seed 1");

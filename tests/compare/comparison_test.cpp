@@ -30,7 +30,7 @@ bool has(const std::string& text, const std::string& part) {
 
 }  // namespace
 
-TEST_CASE("compare: one and two workers give the same table") {
+TEST_CASE("compare: one and two workers give the same table", "[long]") {
     const compare::Question question{
         {"postgres", "raft"}, {"no-faults", "clock-rates", "everything"}, {}};
     const std::string one = compare::comparison_json(compared(question, 3, 1), {});
@@ -71,7 +71,8 @@ TEST_CASE("compare: the command of a bad cell reproduces the harm") {
                     harness::run(trial.experiment.at(sample.strength), sample.seed).digest)));
 }
 
-TEST_CASE("compare: each bad cell has an explanation, and its settings repair the worst harm") {
+TEST_CASE("compare: each bad cell has an explanation, and its settings repair the worst harm",
+          "[long]") {
     const bool all = std::getenv("LOCKSTEP_LONG_TESTS") != nullptr;
     const Comparison comparison =
         compared(all ? compare::Question{} : compare::Question{{"raft", "redis"}, {}, {}}, 1);

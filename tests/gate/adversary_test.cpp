@@ -87,7 +87,7 @@ TEST_CASE("gate: with too little random search, it is undecided") {
     CHECK(folder.lockstep_says(gate + "--adversary-seeds 5").code == 0);
 }
 
-TEST_CASE("gate: the adversary is a stage of the default gate, unless --seeds is given") {
+TEST_CASE("gate: the adversary is a stage of the default gate, unless --seeds is given", "[long]") {
     const auto first_stage = [](const std::string& options) {
         const program::Folder folder;
         folder.lockstep_says("gate --budget 1ms --twice 0 --json g.json " + options);

@@ -126,7 +126,7 @@ std::pair<std::uint64_t, Fingerprint> failing_seed(const Scenario& scenario) {
 
 }  // namespace
 
-TEST_CASE("written: a repro keeps whatever a swarm draws, with every service") {
+TEST_CASE("written: a repro keeps whatever a swarm draws, with every service", "[long]") {
     for (const std::string& service : all_services())
         for (const bool patterns : {false, true})
             for (std::uint64_t seed = 1; seed <= 6; ++seed)

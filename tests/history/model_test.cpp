@@ -289,7 +289,7 @@ constexpr std::uint64_t model_runs = 1'000;
 
 }  // namespace
 
-TEST_CASE("histories: a service that is right is not accused, whatever its clients do") {
+TEST_CASE("histories: a service that is right is not accused, whatever its clients do", "[long]") {
     Prng prng(1);
     int late = 0;
     int found = 0;

@@ -97,7 +97,7 @@ TEST_CASE("histories: what real servers did") {
     }
 }
 
-TEST_CASE("histories: the models break the promises that the real servers broke") {
+TEST_CASE("histories: the models break the promises that the real servers broke", "[long]") {
     constexpr std::uint64_t seeds = 10;
     for (const Recorded& recorded : all_recorded) {
         const auto scenario = harness::load_scenario(recorded.name, {}).value();

@@ -163,7 +163,7 @@ double lease_at(const nlohmann::json& report, const char* list, const char* inde
 
 }  // namespace
 
-TEST_CASE("lease-cheapest: no listed lease is cheaper than the recommended one") {
+TEST_CASE("lease-cheapest: no listed lease is cheaper than the recommended one", "[long]") {
     const std::uint64_t teams = std::getenv("LOCKSTEP_LONG_TESTS") != nullptr ? 60 : 18;
     std::uint64_t wrong_leases_ruled_out = 0;
     std::uint64_t better_leases_named = 0;

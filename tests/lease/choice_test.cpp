@@ -6,7 +6,7 @@ namespace lockstep::test::lease_choice {
 using lease_program::Advice;
 using lease_program::Cases;
 
-TEST_CASE("lease-choice: ten minutes of log keep the setting, or give the usual one") {
+TEST_CASE("lease-choice: ten minutes of log keep the setting, or give the usual one", "[long]") {
     const Cases cases;
     const std::string log = "--pauses gc-ten-minutes.log ";
     for (const char* now : {"15s/10s/2s", "137s/107s/26s", "8s/5s/1s"}) {
@@ -32,7 +32,8 @@ TEST_CASE("lease-choice: ten minutes of log keep the setting, or give the usual 
     CHECK(cases.lease(log + "--want 'losses < 1/month'").says("The closest is 15/"));
 }
 
-TEST_CASE("lease-choice: a log of less than a day may be one incident, and gives no rate") {
+TEST_CASE("lease-choice: a log of less than a day may be one incident, and gives no rate",
+          "[long]") {
     const Cases cases;
     cases.write("two.csv",
                 "start,end\n2026-03-01 10:00:00,2026-03-01 10:01:30\n"
@@ -174,7 +175,7 @@ TEST_CASE("lease-choice: an equal or hardly better setting is no reason for a ch
     CHECK_FALSE(cases.lease(known + "30s/29s/10s").keeps());
 }
 
-TEST_CASE("lease-choice: the seed does not decide") {
+TEST_CASE("lease-choice: the seed does not decide", "[long]") {
     const Cases cases;
     for (int seed = 1; seed <= 10; ++seed) {
         const std::string rare =
@@ -303,7 +304,7 @@ TEST_CASE("lease-choice: a target for short outages does not make longer ones fr
     CHECK(advice.lease_s() > 90);
 }
 
-TEST_CASE("lease-choice: a long span does not keep the search from short leases") {
+TEST_CASE("lease-choice: a long span does not keep the search from short leases", "[long]") {
     const Advice advice = Cases().lease(
         "--pauses '1/day x 100ms' --outages 0 --crashes 5/day --loss-cost 10s --span 540d "
         "--preset kubernetes --now 15s/10s/2s");

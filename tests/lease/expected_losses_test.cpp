@@ -64,7 +64,8 @@ TEST_CASE("lease-expected: each client loses as many leases as the formulas say"
         }
 }
 
-TEST_CASE("lease-expected: takeovers, refused writes and double belief are as simulated") {
+TEST_CASE("lease-expected: takeovers, refused writes and double belief are as simulated",
+          "[long]") {
     std::vector<Setting> settings{own_client(seconds(15))};
     settings.reserve(1 + lease::presets().size());
     for (const lease::Preset& preset : lease::presets()) settings.push_back(preset.setting);

@@ -33,7 +33,7 @@ TEST_CASE("lease: a stop costs the lease as often as the closed form says") {
     require_agreement(lease::compare_closed_form(3), 13);
 }
 
-TEST_CASE("lease: a takeover takes the lease less the age of the last renewal") {
+TEST_CASE("lease: a takeover takes the lease less the age of the last renewal", "[long]") {
     require_agreement(lease::compare_takeover(3), 9);
 }
 
@@ -45,7 +45,7 @@ TEST_CASE("lease: Kubernetes' rule of skew and OpenShift's choice come out") {
     require_agreement(lease::compare_kubernetes(3), 11);
 }
 
-TEST_CASE("lease: one long stop costs short leases for sure, and long ones never") {
+TEST_CASE("lease: one long stop costs short leases for sure, and long ones never", "[long]") {
     const auto comparison = lease::compare_longest_stop(
         with_one_long_stop(), {seconds(15), seconds(20), seconds(26)}, 3, 150);
     require_agreement(comparison, 3);
@@ -55,7 +55,7 @@ TEST_CASE("lease: one long stop costs short leases for sure, and long ones never
     CHECK(comparison.rows[2].ours == 0);
 }
 
-TEST_CASE("lease: the service reduced to its leases does what the whole cluster does") {
+TEST_CASE("lease: the service reduced to its leases does what the whole cluster does", "[long]") {
     require_agreement(lease::compare_fidelities(3, seconds(6 * 3'600)), 12);
 }
 

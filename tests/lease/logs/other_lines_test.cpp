@@ -137,7 +137,7 @@ TEST_CASE("data: a pattern reads the time and the length") {
     });
 }
 
-TEST_CASE("data: a pattern that cannot work is refused") {
+TEST_CASE("data: a pattern that cannot work is refused", "[long]") {
     const std::string long_line = std::string(2'000'000, '7') + " lag 2s";
     expect_outcomes({
         {"lag 2", "1: '2' has no unit", with_pattern(R"(lag (\d+))")},

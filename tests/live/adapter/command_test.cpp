@@ -67,7 +67,7 @@ void require_results(const std::vector<ToyCase>& cases) {
 
 }  // namespace
 
-TEST_CASE("adapter: wrong clients fail, and correct ones pass") {
+TEST_CASE("adapter: wrong clients fail, and correct ones pass", "[long]") {
     if (!has_toy()) return;
     require_results({
         {"adapter", "calm,holder-paused,holder-cut-off,late-release,server-restarted", "passed"},
@@ -113,7 +113,7 @@ TEST_CASE("adapter: correct clients pass all other situations", "[long]") {
     });
 }
 
-TEST_CASE("adapter: a failure is reported for people and for CI, and can be expected") {
+TEST_CASE("adapter: a failure is reported for people and for CI, and can be expected", "[long]") {
     if (!has_toy()) return;
     const Folder folder;
     // With this TTL, no stall of the machine matters.

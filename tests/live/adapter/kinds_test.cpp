@@ -93,7 +93,7 @@ Answer live_with_starts(const Folder& folder, const std::string& first,
 
 }  // namespace
 
-TEST_CASE("adapter-kinds: semaphores, readers and files are judged by their own rules") {
+TEST_CASE("adapter-kinds: semaphores, readers and files are judged by their own rules", "[long]") {
     require_lock_results({
         {"redis", "semaphore", "calm", "passed", "--permits 2"},
         {"redis", "semaphore one-too-many", "calm", "two-holders", "--permits 2"},
@@ -276,7 +276,7 @@ TEST_CASE("adapter-kinds: a slow start is tried again", "[long]") {
     CHECK(says(answer, "2 passed"));
 }
 
-TEST_CASE("adapter-kinds: finished results outlive a later trial that does not work") {
+TEST_CASE("adapter-kinds: finished results outlive a later trial that does not work", "[long]") {
     if (!can_run_python()) return;
     for (const bool is_nonsense : {false, true}) {
         const Folder folder;
@@ -293,7 +293,7 @@ TEST_CASE("adapter-kinds: finished results outlive a later trial that does not w
     }
 }
 
-TEST_CASE("adapter-kinds: a failure that does not repeat is marked, and still fails") {
+TEST_CASE("adapter-kinds: a failure that does not repeat is marked, and still fails", "[long]") {
     if (!can_run_python()) return;
     const Folder folder;
     const Answer answer = live_with_starts(folder, "[ $n = 4 ] && LOCK_FILE=$PWD/other", "calm");
@@ -304,7 +304,7 @@ TEST_CASE("adapter-kinds: a failure that does not repeat is marked, and still fa
           false);
 }
 
-TEST_CASE("adapter-kinds: the job of a wrapper is the program that has handed over") {
+TEST_CASE("adapter-kinds: the job of a wrapper is the program that has handed over", "[long]") {
     const Folder folder;
     folder.write("first", "#!/bin/bash\ntouch " + folder.path() + "/used\nexec -a \"$0\" " +
                               places::program + "\n");

@@ -23,7 +23,8 @@ bool can_test(const std::string& service) {
 
 }  // namespace
 
-TEST_CASE("live: a client that was cut off or paused writes too late, unless it is careful") {
+TEST_CASE("live: a client that was cut off or paused writes too late, unless it is careful",
+          "[long]") {
     if (!can_test("redis")) return;
     const Folder folder;
     const std::string test = "live redis --aim holder --fault-for 2s --ttl 1s --run-for 3s";
@@ -40,7 +41,7 @@ TEST_CASE("live: a client that was cut off or paused writes too late, unless it 
     CHECK(careful.out.find("; none overwrote") != std::string::npos);
 }
 
-TEST_CASE("live: etcd serves clients, and goes on while its leader is paused") {
+TEST_CASE("live: etcd serves clients, and goes on while its leader is paused", "[long]") {
     if (!can_test("etcd")) return;
     const Folder folder;
     const Answer answer = folder.lockstep_says("live etcd --careful --run-for 5s --fault-for 2s");
@@ -50,7 +51,7 @@ TEST_CASE("live: etcd serves clients, and goes on while its leader is paused") {
     CHECK(answer.out.find("; none overwrote") != std::string::npos);
 }
 
-TEST_CASE("live: a client that is cut off from ZooKeeper loses its lock in time") {
+TEST_CASE("live: a client that is cut off from ZooKeeper loses its lock in time", "[long]") {
     if (!can_test("zookeeper")) return;
     const Folder folder;
     const Answer answer =
@@ -62,7 +63,8 @@ TEST_CASE("live: a client that is cut off from ZooKeeper loses its lock in time"
     CHECK(answer.out.find("; none overwrote") != std::string::npos);
 }
 
-TEST_CASE("live: without checks, the store is to blame for a late write of a careful client") {
+TEST_CASE("live: without checks, the store is to blame for a late write of a careful client",
+          "[long]") {
     if (!can_test("redis")) return;
     const Folder folder;
     const Answer answer = folder.lockstep_says(
@@ -83,7 +85,7 @@ TEST_CASE("live: the model, too, pauses a careful holder between its check and i
     CHECK(says(answer, "NoLostUpdate  broken in 1 of 1  in 100 of 100"));
 }
 
-TEST_CASE("live: a service that runs already is asked before it is written to") {
+TEST_CASE("live: a service that runs already is asked before it is written to", "[long]") {
     if (!can_test("redis")) return;
     const Folder folder;
     // Redis refuses a port that is in use. Then this server ends, and the next port is tried.
@@ -113,7 +115,7 @@ TEST_CASE("live: a service that runs already is asked before it is written to") 
     CHECK(done.out.find("theirs") != std::string::npos);
 }
 
-TEST_CASE("live: nothing remains after kill -9") {
+TEST_CASE("live: nothing remains after kill -9", "[long]") {
     if (!can_test("redis")) return;
     const Folder folder;
     // The test's own temporary folder shows what the command leaves behind.

@@ -68,7 +68,8 @@ constexpr const char* first_failure = "--seeds 20 --fail-fast --jobs 1 --json a.
 
 }  // namespace
 
-TEST_CASE("seeds: shards and jobs give the same digests, and passing seeds leave no files") {
+TEST_CASE("seeds: shards and jobs give the same digests, and passing seeds leave no files",
+          "[long]") {
     if (!can_explore_redis()) return;
     const LockProject project;
     const Answer answer =
@@ -90,7 +91,7 @@ TEST_CASE("seeds: shards and jobs give the same digests, and passing seeds leave
     CHECK(std::filesystem::is_empty(project.path() + "/tmp"));
 }
 
-TEST_CASE("seeds: a repro fails again, and replay names a changed program") {
+TEST_CASE("seeds: a repro fails again, and replay names a changed program", "[long]") {
     if (!can_explore_redis()) return;
     const LockProject project;
     REQUIRE(project.explore(wrong_lock, std::string(first_failure) + " --no-shrink").code == 1);
@@ -128,7 +129,7 @@ TEST_CASE("seeds: the same programs never count as repaired", "[long]") {
     CHECK(says(lucky, "the environment variables differ"));
 }
 
-TEST_CASE("seeds: a change that only makes a failure rarer is no repair") {
+TEST_CASE("seeds: a change that only makes a failure rarer is no repair", "[long]") {
     if (!can_explore_redis()) return;
     // No client of this seed has a limit for its wait.
     const Answer again = replay_with_bug_only_if("'LOCK_WAIT_MS' in os.environ");

@@ -140,7 +140,7 @@ TEST_CASE("timeline-page: texts without end do not make it larger than a megabyt
     CHECK(page_of(made.run(), {much, much, {}, {}}).size() < megabyte);
 }
 
-TEST_CASE("timeline-page: the program writes it, with its explanation") {
+TEST_CASE("timeline-page: the program writes it, with its explanation", "[long]") {
     const program::Folder folder;
     const auto answer = folder.lockstep_says(
         "run pause-between-check-and-write --set resource.fencing=none --html page.html --perfetto "
@@ -168,7 +168,7 @@ std::string with_trap(std::string page) {
     return page.replace(page.find("<script type"), 0, trap);
 }
 
-TEST_CASE("timeline-page: its script runs without an error where there is a browser") {
+TEST_CASE("timeline-page: its script runs without an error where there is a browser", "[long]") {
     if (program::shell("command -v chromium").code != 0) return;
     const program::Folder folder;
     HandMade guest;  // says nothing but what its clients were told

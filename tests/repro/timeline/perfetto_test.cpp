@@ -154,7 +154,7 @@ std::size_t count(const json& trace, const std::string& phase) {
         events.begin(), events.end(), [&](const json& event) { return event["ph"] == phase; }));
 }
 
-TEST_CASE("perfetto: traces of runs with every kind of trouble follow the format") {
+TEST_CASE("perfetto: traces of runs with every kind of trouble follow the format", "[long]") {
     const std::vector<std::tuple<std::string, std::uint64_t, std::vector<std::string>>> runs{
         {"chaos", 3, {}},
         {"storm", 2, {}},
