@@ -141,8 +141,7 @@ public:
 
     const std::optional<Objection>& objection() const;
     /// True if the calls of unknown outcome may have happened in too many ways to try them all.
-    /// Then an explanation may exist that was not tried. If none of the tried explanations is left,
-    /// nothing more is judged.
+    /// Then an explanation may exist that was not tried, and nothing more is judged.
     bool gave_up() const;
     /// How many answers were explained so far.
     std::uint64_t explained() const;

@@ -157,7 +157,11 @@ void History::Judge::judge_refusal(const Refusal& refusal) {
     tries = 0;
     for (Schedule& schedule : schedules) explain(std::move(schedule), {refusal}, out);
     schedules = std::move(out);
-    if (schedules.empty()) object(*failed);
+    // A search that has given up can reach no verdict, so it ends here, without an objection.
+    if (gave_up)
+        done = true;
+    else if (schedules.empty())
+        object(*failed);
     failed.reset();
 }
 
