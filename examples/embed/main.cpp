@@ -4,7 +4,7 @@
 #include <iostream>
 #include <utility>
 
-using namespace lockstep;
+using namespace lockstep;  // NOLINT(google-build-using-namespace)
 
 int main() {
     const NodeId server_id(1);

@@ -7,5 +7,5 @@ TEST_CASE("each order is shipped once") {
 
 TEST_CASE("on Redis, a paused worker sets the count back") {
     const auto runs = orders().set("service", "redis").explore(200);
-    CHECK(runs.check(lockstep::NoLostUpdate()).kind() == lockstep::CheckResult::Kind::Violated);
+    CHECK((runs.check(lockstep::NoLostUpdate()).kind() == lockstep::CheckResult::Kind::Violated));
 }

@@ -1,6 +1,6 @@
 // The outline that docs/test-your-raft.md shows. This file only has to compile.
 #include <lockstep/raft_kit.hpp>
-using namespace lockstep::raft_kit;
+using namespace lockstep::raft_kit;  // NOLINT(google-build-using-namespace)
 
 struct Mine : Server {
     explicit Mine(Host& host);  // keep it; use it from start() on

@@ -8,7 +8,8 @@ namespace lockstep::harness {
 namespace {
 
 Place place_of_note(const Chronicle& log, const WorkerFailure::Note& note) {
-    for (Place place = log.last_by(note.at) + 1; place-- > 0 && log.time(place) == note.at;) {
+    for (Place place = log.last_by(note.at) + 1; place-- > 0;) {
+        if (log.time(place) != note.at) break;
         const auto* line = std::get_if<MessageLine>(&log.at(place).what);
         if (line != nullptr && log.process(place) == note.process && line->text == note.text)
             return place;
