@@ -3,11 +3,11 @@
 #include "core/base/hash.hpp"
 #include "harness/built_in.hpp"
 #include "harness/explore/determinism.hpp"
+#include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "tools/gate/seed_order.hpp"
 #include "tools/gate/turns.hpp"
-#include "harness/own_worker.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,7 @@
 #include "harness/explore/explore.hpp"
 
 #include "harness/explore/explore_store.hpp"
+#include "harness/own_worker.hpp"
 #include "harness/report/batch.hpp"
 #include "harness/report/explore_about.hpp"
 #include "harness/run.hpp"
@@ -12,7 +13,6 @@
 #include "tools/gate/command/batch_files.hpp"
 #include "tools/gate/command/commands.hpp"
 #include "tools/gate/command/explore_failures.hpp"
-#include "harness/own_worker.hpp"
 
 #include <fmt/core.h>
 
@@ -110,8 +110,8 @@ Result<harness::Batch> empty_batch(const ExploreArguments& arguments,
         batch.tallies.emplace_back(scenarios[i].name, std::move(demands).value());
         batch.repeats.push_back({names[i], arguments.sets, arguments.reproduce_without_config});
     }
-    batch.whole_catalogue = arguments.scenarios.empty() && harness::tests_only_lockstep() &&
-                            arguments.sets.empty();
+    batch.whole_catalogue =
+        arguments.scenarios.empty() && harness::tests_only_lockstep() && arguments.sets.empty();
     return batch;
 }
 

@@ -2,6 +2,7 @@
 
 #include "harness/catalogue.hpp"
 #include "harness/explore/stop_signals.hpp"
+#include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
@@ -12,7 +13,6 @@
 #include "tools/gate/failure_files.hpp"
 #include "tools/gate/gate_runs.hpp"
 #include "tools/gate/gate_totals.hpp"
-#include "harness/own_worker.hpp"
 
 #include <fmt/core.h>
 
@@ -121,8 +121,8 @@ void choose_seeds(const GateArguments& arguments, harness::GatePlan& plan) {
 
 Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
     harness::GatePlan plan;
-    plan.whole_catalogue = arguments.scenarios.empty() && arguments.sets.empty() &&
-                           harness::tests_only_lockstep();
+    plan.whole_catalogue =
+        arguments.scenarios.empty() && arguments.sets.empty() && harness::tests_only_lockstep();
     const std::vector<std::string> names = names_of(arguments, plan.whole_catalogue);
     auto scenarios =
         load_scenarios({plan.whole_catalogue ? names : arguments.scenarios, arguments.sets,

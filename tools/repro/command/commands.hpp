@@ -33,10 +33,10 @@ struct RunArguments {
     std::string json;    ///< file for the verdicts as JSON; "-": standard output
     std::string budget;  ///< maximum wall time, "5m"; empty: no limit
     std::string until;   ///< simulated time at which the run is cut off, "12.5s"; empty: at its end
-    std::string history;      ///< file for the history of the run; empty: none
-    std::string html;         ///< file for the timeline as an HTML page; empty: none
-    std::string perfetto;     ///< file for the timeline as Perfetto trace events; empty: none
-    bool seed_given = false;  ///< on the command line; otherwise a repro has its own seed
+    std::string history;        ///< file for the history of the run; empty: none
+    std::string html;           ///< file for the timeline as an HTML page; empty: none
+    std::string perfetto;       ///< file for the timeline as Perfetto trace events; empty: none
+    bool seed_given = false;    ///< on the command line; otherwise a repro has its own seed
     std::string break_at = {};  ///< where a debugger stops: "violation", or a simulated time
 };
 ExitCode run(const RunArguments& given);
