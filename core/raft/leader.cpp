@@ -19,6 +19,31 @@ std::span<const Entry> within(std::span<const Entry> entries, std::size_t most_b
     return entries;
 }
 
+/// The first entries of a backlog that the peer's link has room for. A probe gets at least one.
+[[gnu::noinline]] std::span<const Entry> paced(std::span<const Entry> entries, Peer& peer,
+                                               std::uint64_t round, const Config& config,
+                                               LocalTime now) {
+    constexpr std::size_t entry_heading = 3;
+    if (peer.mode() == Peer::Mode::Probe)
+        return within(entries, std::min(config.max_append_bytes, Pace::first_burst));
+    Pace& pace = peer.pace();
+    if (now - pace.sent_at() >= config.election_min)
+        pace = Pace();  // the link may have changed
+    else if (pace.has_arrived(peer.match(), peer.round_acked()))
+        pace.end_burst(now, config.election_min);
+    if (pace.room() == 0) {
+        pace.hold_back();
+        return {};
+    }
+    entries = within(entries, config.max_append_bytes);
+    std::size_t count = 0;
+    std::size_t bytes = 0;
+    while (count < entries.size() && bytes < pace.room())
+        bytes += entries[count++].command.size() + entry_heading;
+    pace.sent(bytes, entries[count - 1].index, round, now);
+    return entries.first(count);
+}
+
 }  // namespace
 
 /// Returns the peer if its answer belongs to this leader's term, and nullptr otherwise. Records
@@ -56,13 +81,10 @@ void Replica::handle(NodeId from, const SnapshotReply& reply, Step& s) {
     Peer* peer = answering_peer(from, reply.term, reply.round, s);
     if (peer == nullptr) return;
     auto& leader = std::get<Leader>(role_);
-    if (!reply.incomplete) {
+    if (reply.incomplete)
+        continue_snapshot(leader, *peer, reply, s);
+    else
         agree(leader, *peer, reply.index, s);
-    } else if (peer->took_bytes(reply.incomplete, reply.bytes, s.now)) {
-        // The next commit may wait for this snapshot. A new leader would begin it again at byte 0.
-        leader.advanced_at = s.now;
-        send_piece(leader, *peer, s);
-    }
     count_round(leader, s);
 }
 
@@ -111,8 +133,11 @@ void Replica::send_log(Leader& leader, Peer& peer, Step& s) {
             send_snapshot(leader, peer, s);
             return;
         }
-        const auto entries = within(log_.entries_from(peer.next(), config_.max_entries_per_append),
-                                    config_.max_append_bytes);
+        auto entries = log_.entries_from(peer.next(), config_.max_entries_per_append);
+        if (peer.next() < log_.last_index()) {
+            entries = paced(entries, peer, leader.round, config_, s.now);
+            if (entries.empty()) return;
+        }
         send_append(leader, peer, prev, entries, s);
         if (probes)
             peer.sent_probe();
@@ -153,10 +178,11 @@ LogIndex Replica::needed_from(LogIndex compacted, LocalTime now) const {
 bool Replica::send_snapshot(Leader& leader, Peer& peer, Step& s) {
     if (!peer.listens() || !answers(peer, s.now)) return false;
     // After a lost piece, finish the older snapshot if the log still follows it.
-    const LogIndex begun = peer.bytes_taken() > 0 ? peer.sending().index : LogIndex();
+    const LogIndex begun = delivered_to(peer) != nullptr ? peer.sending().index : LogIndex();
     const bool resumes = begun > peer.match() && begun >= log_.oldest_index();
     peer.sent_snapshot(Snapshot(resumes ? peer.sending() : stored_.snapshot), s.now);
     const LogIndex index = peer.sending().index;
+    peer.pace() = Pace();
     send_piece(leader, peer, s);
     s.out.events.emplace_back(events::SnapshotSent{peer.id(), index, term()});
     return true;

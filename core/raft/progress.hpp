@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/assert.hpp"
+#include "core/raft/pace.hpp"
 #include "core/raft/types.hpp"
 
 #include <algorithm>
@@ -57,6 +58,7 @@ public:
     LocalTime heard_at() const { return heard_at_; }
     /// True if the peer has answered since its last snapshot and since the last reset of its link.
     bool listens() const { return listens_; }
+    Pace& pace() { return pace_; }
 
     /// match() rose while `round` was the newest round.
     void matched_in(std::uint64_t round) { matched_in_ = round; }
@@ -195,6 +197,7 @@ private:
     InflightWindow window_;
     Snapshot sending_;               ///< in Snapshot: the whole snapshot
     std::uint64_t bytes_taken_ = 0;  ///< of its state
+    Pace pace_;
 };
 
 }  // namespace lockstep::raft

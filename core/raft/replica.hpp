@@ -109,6 +109,13 @@ private:
         LocalTime now;
         Effects& out;
     };
+    /// In `term`, the peer acknowledged the first `bytes` of this replica's snapshot up to `index`.
+    struct Delivered {
+        NodeId peer;
+        Term term;
+        LogIndex index;
+        std::uint64_t bytes;
+    };
 
     // replica.cpp: calls from outside, term and vote, time, disk
     void begin(LocalTime now);
@@ -195,7 +202,9 @@ private:
     void take_over(LogIndex leaders_last, Step& s);
 
     // pieces.cpp
-    void send_piece(const Leader& leader, const Peer& peer, Step& s);
+    void send_piece(const Leader& leader, Peer& peer, Step& s);
+    void continue_snapshot(Leader& leader, Peer& peer, const SnapshotReply& reply, Step& s);
+    const Delivered* delivered_to(const Peer& peer) const;
     bool take_piece(NodeId from, SnapshotRequest& request, Step& s);
 
     const Config config_;
@@ -224,7 +233,9 @@ private:
     struct {
         std::pair<Term, LogIndex> source;  ///< the leader's term, and the snapshot's index
         Blob::Builder bytes;
-    } incoming_;  ///< the pieces of a snapshot
+        NodeId sender;
+    } incoming_;                        ///< the pieces of a snapshot
+    std::vector<Delivered> delivered_;  ///< at most one for each peer; outlasts a term
 };
 
 }  // namespace lockstep::raft
