@@ -23,6 +23,19 @@ void note_link_problem(std::set<std::string>& noted, std::string text, LinkEffec
 
 }  // namespace
 
+LinkSettings link_settings_for(Duration election_max) {
+    LinkSettings settings;
+    // A link lasts through each silence that Raft tolerates. The limit is never below its default,
+    // because the other end may send signs of life only at the default rate.
+    settings.silence_limit = std::max(settings.silence_limit, election_max);
+    // A dial that was lost in a cut must not hold up many elections. It needs four round trips.
+    settings.dial_limit = std::min(settings.silence_limit, election_max * 2);
+    settings.crossing = settings.dial_limit / 2;
+    settings.sweep_every = std::min(settings.sweep_every, settings.dial_limit / 8);
+    settings.redial_after = std::min(settings.redial_after, settings.dial_limit / 16);
+    return settings;
+}
+
 Links::Links(Hello own, LinkSettings settings, const AddressBook& logged)
     : own_(std::move(own)), settings_(settings), logged_(logged) {
     LOCKSTEP_ASSERT(own_.member && !own_.receiver, "member={} receiver={}", own_.member.value,
@@ -293,9 +306,10 @@ void Links::sweep(LocalTime now, LinkEffects& effects) {
     const bool searches = sweeps_++ % sweeps_per_search == 0;
     for (auto next = links_.begin(); next != links_.end();) {
         Link& link = (next++)->second;
-        if (now >= link.heard + settings_.silence_limit) {
+        const bool dialing = link.dialed && link.stage != Stage::Open;
+        if (now >= link.heard + (dialing ? settings_.dial_limit : settings_.silence_limit)) {
             // Another address may be just as silent, so the frames would never be given up.
-            if (link.dialed && link.stage != Stage::Open && !peers_.at(link.member).queue.empty())
+            if (dialing && !peers_.at(link.member).queue.empty())
                 drop_frames(link.member, peers_.at(link.member), effects);
             close(link, "it does not answer", effects);
         } else if (link.stage == Stage::Open && !is_busy(link.id)) {
@@ -310,6 +324,11 @@ NodeId Links::member_of(LinkId id) const {
     const auto found = links_.find(id);
     const bool greeted = found != links_.end() && found->second.stage != Stage::Greeting;
     return greeted ? found->second.member : NodeId();
+}
+
+std::string Links::announced_on(LinkId id) const {
+    const auto found = peers_.find(member_of(id));
+    return found != peers_.end() ? found->second.announced : std::string();
 }
 
 bool Links::is_busy(LinkId id) const {

@@ -26,7 +26,11 @@ struct LinkSettings {
     Duration crossing = seconds(1);
     std::size_t max_links = 128;  ///< limits the connections that others open
     QueueLimits queue{};
+    Duration dial_limit = seconds(2);  ///< until the dialed member has greeted
 };
+
+/// The settings for a server whose longest election timeout is `election_max`.
+LinkSettings link_settings_for(Duration election_max);
 
 /// What the driver must do, in the order of these members. It must then clear this object.
 struct LinkEffects {
@@ -107,6 +111,8 @@ public:
     bool has(LinkId id) const { return links_.contains(id); }
     /// The member at the other end. Zero until it has greeted.
     NodeId member_of(LinkId id) const;
+    /// The address in that member's greeting. Empty until it has greeted.
+    std::string announced_on(LinkId id) const;
     /// True if frames wait until the link has fewer unsent bytes.
     bool is_busy(LinkId id) const;
     std::size_t connected() const;

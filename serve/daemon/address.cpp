@@ -83,6 +83,13 @@ Result<HostPort> parse_host_port(std::string_view text) {
     return HostPort{std::string(host), port};
 }
 
+void SocketAddress::set_port(std::uint16_t port) {
+    if (storage.ss_family == AF_INET)
+        reinterpret_cast<sockaddr_in*>(&storage)->sin_port = htons(port);
+    else
+        reinterpret_cast<sockaddr_in6*>(&storage)->sin6_port = htons(port);
+}
+
 bool SocketAddress::is_loopback() const {
     if (const auto four = ipv4_of(*this)) return *four >> 24 == 127;
     const in6_addr six = ipv6_of(*this);

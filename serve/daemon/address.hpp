@@ -28,6 +28,7 @@ struct SocketAddress {
 
     sockaddr* get() { return reinterpret_cast<sockaddr*>(&storage); }
     const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&storage); }
+    void set_port(std::uint16_t port);
     bool is_loopback() const;
     bool is_wildcard() const;  ///< 0.0.0.0 or ::
     std::string text() const;

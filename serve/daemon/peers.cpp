@@ -13,13 +13,21 @@ namespace {
 constexpr Duration lookup_polled_every = milliseconds(5);
 constexpr Duration dialer_kept_for = seconds(60);
 
+node::LinkSettings peer_link_settings(std::size_t max_links, Duration election_max) {
+    node::LinkSettings settings = node::link_settings_for(election_max);
+    settings.max_links = max_links;
+    return settings;
+}
+
 }  // namespace
 
-Peers::Peers(Owner& owner, Loop& loop, Hello own, const TlsContext* tls, std::size_t max_links)
+Peers::Peers(Owner& owner, Loop& loop, Hello own, const TlsContext* tls, std::size_t max_links,
+             Duration election_max)
     : owner_(owner),
       loop_(loop),
       tls_(tls),
-      links_(std::move(own), {.max_links = max_links}, owner) {}
+      settings_(peer_link_settings(max_links, election_max)),
+      links_(std::move(own), settings_, owner) {}
 
 void Peers::add(node::LinkId id, std::unique_ptr<Stream> stream, bool upgrading) {
     stream->on_ready([this, id] { attend(id); });
@@ -66,10 +74,20 @@ std::string Peers::take_input(node::LinkId id, Socket& socket) {
             report_resets();
             if (const std::string why = owner_.on_frame(payload); !why.empty())
                 warnings_.log(fmt::format("refused a message of member {}: {}", member.value, why));
+        } else if (!member && socket.address.empty()) {
+            note_caller(id, socket);
         }
         socket.stream->consume(size);
     }
     return {};
+}
+
+void Peers::note_caller(node::LinkId id, Socket& socket) {
+    socket.address = links_.announced_on(id);
+    if (socket.address.empty()) return;
+    auto& [dialer, used] = dialers_[socket.address];
+    used = boot_time();
+    dialer.note_caller(socket.address, socket.stream->remote());
 }
 
 void Peers::flush(LocalTime now) {
@@ -81,14 +99,28 @@ void Peers::flush(LocalTime now) {
 }
 
 LocalTime Peers::wake_at() const {
-    return std::min(links_.wake_at(), resolving_.empty() ? LocalTime::never() : resolve_at_);
+    return std::min(
+        {links_.wake_at(), sweep_at_, resolving_.empty() ? LocalTime::never() : resolve_at_});
 }
 
 void Peers::sweep(LocalTime now) {
-    links_.sweep(now, effects_);
-    carry_out();
+    if (now < sweep_at_) return;
+    sweep_at_ = now + settings_.sweep_every;
+    // A dialer knows where its host was, so it must outlast the link, and a pause of this process.
+    const auto keep = [&](const std::string& address) {
+        if (const auto found = dialers_.find(address); found != dialers_.end())
+            found->second.second = now;
+    };
+    for (const auto& [id, socket] : sockets_) keep(socket.address);
+    for (const auto& [member, address] : owner_.addresses()) keep(address);
     std::erase_if(dialers_,
                   [now](const auto& entry) { return now > entry.second.second + dialer_kept_for; });
+    for (auto& [address, entry] : dialers_) {
+        const auto waits = [&](const auto& dial) { return dial.second.address == address; };
+        if (std::ranges::none_of(resolving_, waits)) entry.first.collect();
+    }
+    links_.sweep(now, effects_);
+    carry_out();
 }
 
 void Peers::report_resets() {
@@ -129,6 +161,7 @@ void Peers::dial(const node::LinkEffects::Dial& dial) {
     }
     stream.value()->output() += upgrade_request(dial.address);
     add(dial.link, std::move(stream).value(), true);
+    sockets_.at(dial.link).address = dial.address;
 }
 
 void Peers::write() {

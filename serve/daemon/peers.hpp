@@ -28,16 +28,17 @@ public:
     };
 
     /// `tls` is for dialing, and may be null. `max_links` limits the connections that others open.
-    Peers(Owner& owner, Loop& loop, Hello own, const TlsContext* tls, std::size_t max_links);
+    Peers(Owner& owner, Loop& loop, Hello own, const TlsContext* tls, std::size_t max_links,
+          Duration election_max);
 
     /// Takes a connection after its request for the upgrade.
     void adopt(std::unique_ptr<Stream> stream);
     void queue(NodeId to, const Blob& frame) { links_.queue(to, frame); }
     /// Sends the queued frames with one system call for each member, and dials where it must.
     void flush(LocalTime now);
-    /// The latest time for the next flush().
+    /// The latest time for the next sweep() and flush().
     LocalTime wake_at() const;
-    /// See Links::sweep.
+    /// See Links::sweep. Does nothing before a sweep is due.
     void sweep(LocalTime now);
     std::size_t connected() const { return links_.connected(); }
 
@@ -46,11 +47,13 @@ private:
         std::unique_ptr<Stream> stream;
         bool upgrading = false;  ///< the answer to the request for the upgrade is still to come
         bool written = false;    ///< since the stream's last flush
+        std::string address{};   ///< that was dialed, or that the other end has announced
     };
 
     void add(node::LinkId id, std::unique_ptr<Stream> stream, bool upgrading);
     void attend(node::LinkId id);
     std::string take_input(node::LinkId id, Socket& socket);
+    void note_caller(node::LinkId id, Socket& socket);
     void report_resets();
     void carry_out();
     void dial(const node::LinkEffects::Dial& dial);
@@ -59,7 +62,9 @@ private:
     Owner& owner_;
     Loop& loop_;
     const TlsContext* tls_;
+    const node::LinkSettings settings_;
     node::Links links_;
+    LocalTime sweep_at_;
     node::LinkEffects effects_;
     node::LinkEffects leaving_;  ///< the effects that are being carried out
     std::map<node::LinkId, Socket> sockets_;

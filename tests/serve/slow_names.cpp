@@ -15,6 +15,7 @@ extern "C" int getaddrinfo(const char* name, const char* service, const addrinfo
     const char* const folder = std::getenv("NAMES");
     if (folder == nullptr || name == nullptr || !std::string_view(name).ends_with(".test"))
         return real(name, service, hints, found);
+    if (hints != nullptr && (hints->ai_flags & AI_NUMERICHOST) != 0) return EAI_NONAME;
     if (access((std::string(folder) + "/slow").c_str(), F_OK) == 0) sleep(5);
     std::string address;
     std::ifstream(std::string(folder) + "/address") >> address;

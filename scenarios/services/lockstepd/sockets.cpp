@@ -8,18 +8,13 @@
 namespace lockstep::services::lockstepd {
 namespace {
 
-/// The times keep their proportion to the election timeouts, which most runs make short.
 node::LinkSettings link_settings(const Scene& scene) {
     const scenario::Resolved& settings = scene.settings;
     const std::size_t bytes = send_queue.in(settings);
     const node::QueueLimits real;
-    const Duration silence = std::max(settings.election_max * 2, scene.times.request * 4) +
-                             settings.server_link.per_kib * 4;
-    return {.sweep_every = silence / 8,
-            .silence_limit = silence,
-            .redial_after = settings.heartbeat,
-            .crossing = silence / 2,
-            .queue = {bytes, std::min(bytes / 4, real.window), std::min(bytes / 16, real.small)}};
+    node::LinkSettings links = node::link_settings_for(settings.election_max);
+    links.queue = {bytes, std::min(bytes / 4, real.window), std::min(bytes / 16, real.small)};
+    return links;
 }
 
 node::Hello greeting_of(const node::Config& config) {

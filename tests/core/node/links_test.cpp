@@ -232,4 +232,11 @@ TEST_CASE("links: a greeting that is cut off, too long or of a later version is 
     CHECK_FALSE(reads(node::encode_hello({7, 1, NodeId(2), "b:1\r\n"}).text()));
 }
 
+TEST_CASE("links: the time limits follow the election timeout") {
+    CHECK(node::link_settings_for(seconds(20)).silence_limit == seconds(20));
+    CHECK(node::link_settings_for(seconds(20)).sweep_every == node::LinkSettings().sweep_every);
+    CHECK(node::link_settings_for(milliseconds(100)).silence_limit == seconds(2));
+    CHECK(node::link_settings_for(milliseconds(100)).dial_limit == milliseconds(200));
+}
+
 }  // namespace lockstep::test
