@@ -1,5 +1,6 @@
 #include "serve/daemon/callers.hpp"
 
+#include "core/node/target.hpp"
 #include "serve/common/time.hpp"
 #include "serve/daemon/peer_protocol.hpp"
 #include "support/text/text.hpp"
@@ -24,6 +25,15 @@ constexpr std::size_t least_unread_room = std::size_t{8} << 20;
 
 std::string_view path_of(std::string_view target) {
     return target.substr(0, target.find('?'));
+}
+
+/// True for the calls that can keep their connection for long.
+bool can_wait(std::string_view method, std::string_view path) {
+    const auto target = node::parse_target(path);
+    if (!target || target->segments.size() != 3 || target->segments[0] != "locks") return false;
+    const std::string& action = target->segments[2];
+    if (method == "GET") return action == "watch";
+    return method == "POST" && (action == "acquire" || action == "campaign");
 }
 
 }  // namespace
@@ -54,6 +64,7 @@ void Callers::attend(std::uint64_t id) {
 }
 
 void Callers::answer(node::CallId call, const node::Response& response) {
+    forced_releases_.on_answer(call, response);
     const auto open = calls_.extract(call);
     if (!open) return;
     Connection& connection = connections_.at(open.mapped());
@@ -160,7 +171,7 @@ void Callers::take_request(Connection& connection) {
                                                        "the request has an Origin header"));
     if (path == peer_path) return upgrade(connection);
     if (path == "/metrics" && role != node::Role::Stranger) return serve_metrics(connection);
-    if (spare && request_.method == "POST" && path.ends_with("/acquire"))
+    if (spare && can_wait(request_.method, path))
         return refuse(connection, node::error_response(503,
                                                        "the server has too many connections; "
                                                        "try again, or raise --max-connections"));
@@ -169,8 +180,10 @@ void Callers::take_request(Connection& connection) {
     connection.called = boot_time();
     connection.call = node::CallId(++last_number_);
     calls_.emplace(connection.call, connection.id);
-    owner_.on_request(connection.call, {request_.method, request_.target, request_.body,
-                                        request_.idempotency_key, role});
+    const node::Request request{request_.method, request_.target, request_.body,
+                                request_.idempotency_key, role};
+    forced_releases_.on_request(connection.call, request, *connection.stream);
+    owner_.on_request(connection.call, request);
 }
 
 void Callers::upgrade(Connection& connection) {

@@ -4,6 +4,7 @@
 #include "core/node/effects.hpp"
 #include "core/node/http.hpp"
 #include "serve/daemon/certificates.hpp"
+#include "serve/daemon/forced_releases.hpp"
 #include "serve/daemon/http_request.hpp"
 #include "serve/daemon/http_response.hpp"
 #include "serve/daemon/logging.hpp"
@@ -22,8 +23,8 @@ namespace lockstep::serve {
 
 struct CallerLimits {
     std::size_t connections = 16'384;
-    /// Connections beyond the limit. Each may make one call, but no acquire. A new one replaces the
-    /// oldest, so that peers, renewals and releases always get in.
+    /// Connections beyond the limit. Each may make one call, but none that can wait. A new one
+    /// replaces the oldest, so that peers, renewals and releases always get in.
     std::size_t spare = 256;
     Duration request_timeout = seconds(5);  ///< to send a whole request, or to take its answer
     Duration idle_timeout = seconds(120);
@@ -100,6 +101,7 @@ private:
     std::size_t unread_bytes_ = 0;
     HttpRequest request_;  ///< the last one that was parsed
     RareWarnings refusals_;
+    ForcedReleases forced_releases_;
 };
 
 }  // namespace lockstep::serve

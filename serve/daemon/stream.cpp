@@ -132,6 +132,15 @@ bool Stream::shake_hands() {
     return problem_.empty();
 }
 
+std::string Stream::subject() const {
+    const X509* const certificate = tls_ ? SSL_get0_peer_certificate(tls_.get()) : nullptr;
+    if (certificate == nullptr) return {};
+    std::array<char, 512> text{};
+    X509_NAME_oneline(X509_get_subject_name(certificate), text.data(),
+                      static_cast<int>(text.size()));
+    return text.data();
+}
+
 bool Stream::trust_is_stale() const {
     return context_ != nullptr && !shaking_ && !finished_ &&
            authorities_ != context_->authorities();

@@ -56,6 +56,8 @@ public:
     /// receive() or flush() checks it again, and fails if it is no longer trusted.
     bool trust_is_stale() const;
     CertifiedRole role() const { return role_; }
+    /// The subject of the other side's certificate. Empty if it has shown none.
+    std::string subject() const;
     const SocketAddress& remote() const { return remote_; }
 
 private:
