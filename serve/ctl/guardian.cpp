@@ -2,6 +2,7 @@
 
 #include "serve/common/time.hpp"
 #include "serve/ctl/failure.hpp"
+#include "serve/ctl/guardian_start.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/own_process.hpp"
 #include "support/posix/process_tree.hpp"
@@ -9,7 +10,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <csignal>
 #include <exception>
 #include <sys/socket.h>
@@ -22,14 +22,9 @@ namespace lockstep::ctl {
 Guardian::Guardian(const Job& job, const Waker& waker) : waker_(waker) {
     become_reaper();
     spared_ = posix::signal_descendants(0).found;
-    std::array<int, 2> ends{};
-    checked(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()), "socketpair");
-    socket_ = posix::Descriptor(ends[0]);
-    posix::Descriptor other_end(ends[1]);
-    process_ = checked(fork(), "fork");
-    if (process_ != 0) return;
-    socket_.close();
-    run_guardian(job, std::move(other_end));
+    StartedGuardian started = start_guardian(job);
+    process_ = started.process;
+    socket_ = std::move(started.socket);
 }
 
 Guardian::~Guardian() {
