@@ -69,11 +69,12 @@ std::vector<std::size_t> swarm_subjects(const GatePlan& plan) {
     return own.empty() ? others : own;
 }
 
-/// Swarms with patterns reach more than the others, so they get most of the seeds.
+/// A run behind HTTP costs about twice as much, and finds fewer bugs in a second
+/// (docs/performance.md). With half of the seeds, these swarms still get half of the time.
 SeedOrder swarm_order(const GatePlan& plan, std::uint64_t first_seed) {
     SeedOrder order{{}, first_seed, plan.swarm_seeds};
     for (const std::size_t i : swarm_subjects(plan))
-        (plan.scenarios[i].swarm->patterns ? order.major : order.minor).push_back(i);
+        (plan.scenarios[i].service == "lockstepd" ? order.minor : order.major).push_back(i);
     if (order.major.empty()) std::swap(order.major, order.minor);
     return order;
 }

@@ -10,7 +10,7 @@ namespace lockstep::harness {
 /// whenever the budget ends the stage.
 struct SeedOrder {
     /// A minor scenario gets one seed for this many seeds of a major one.
-    static constexpr std::uint64_t major_weight = 5;
+    static constexpr std::uint64_t major_weight = 2;
 
     std::vector<std::size_t> major;
     std::uint64_t first_seed = 1;

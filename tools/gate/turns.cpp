@@ -6,7 +6,7 @@ namespace {
 constexpr std::int64_t random_weight = 60;
 /// The adversary's part of `random_weight`. It finds a bug within seconds or hardly ever, and only
 /// the swarms run the clients, the connections and real timing.
-constexpr std::int64_t adversary_weight = 20;
+constexpr std::int64_t adversary_weight = 15;
 constexpr std::int64_t needed_weight = 40;
 /// Further seeds of a scenario with listed faults seldom show anything new.
 constexpr std::int64_t optional_weight = 6;
