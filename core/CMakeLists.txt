@@ -22,8 +22,8 @@ state_machine(client LINKS lockstep::wire)
 state_machine(resource LINKS lockstep::wire)
 state_machine(server HOT LINKS lockstep::raft lockstep::lock)
 # These do not include the replica, so an edit of it spares them.
-set(without_replica admission ask backup gateway greeting links parse rations send_queue steps
-  target tenures views)
+set(without_replica admission ask backup gateway greeting links parse rations releases render
+  send_queue steps target tenures views watches watching)
 list(TRANSFORM without_replica REPLACE "(.+)" "node/\\1.cpp")
 state_machine(node APART ${without_replica}
   LINKS lockstep::server HEADERS_OF nlohmann_json::nlohmann_json)

@@ -29,7 +29,7 @@ paths:
       tags: [locks]
       summary: Take a lock, or wait for it
       parameters: [$ref: "#/components/parameters/IdempotencyKey"]
-      requestBody:
+      requestBody: &acquireBody
         required: true
         content:
           application/json:
@@ -48,8 +48,18 @@ paths:
                   description: |
                     How long to wait in the FIFO queue. Closing the connection leaves the queue.
                     The maximum is the server's --wait-max, by default one hour.
+                keepPlace:
+                  type: boolean
+                  default: false
+                  description: Stay in the queue if the connection closes. Needs an Idempotency-Key.
+                value: {$ref: "#/components/schemas/Value"}
+                atLeastMs:
+                  type: integer
+                  minimum: 0
+                  default: 0
+                  description: The grant and its session do not expire for so long. At most --lease-max.
             example: {clientId: worker-7, leaseDurationMs: 30000}
-      responses:
+      responses: &acquireAnswers
         "200":
           description: The caller holds the lock. In a session, validForMs covers this lock alone.
           content:
@@ -71,8 +81,45 @@ paths:
         "401": {$ref: "#/components/responses/NoCertificate"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "429": {$ref: "#/components/responses/Limit"}
+        "501": {$ref: "#/components/responses/NotUpgraded"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/Unknown"}
+        4XX: {$ref: "#/components/responses/BadHttp"}
+
+  /locks/{resourceKey}/campaign:
+    parameters: [$ref: "#/components/parameters/resourceKey"]
+    post:
+      operationId: campaign
+      tags: [locks]
+      summary: The same as acquire
+      description: A server before 0.4.0 ignores value and atLeastMs in an acquire, but answers 404 here.
+      parameters: [$ref: "#/components/parameters/IdempotencyKey"]
+      requestBody: *acquireBody
+      responses: *acquireAnswers
+
+  /locks/{resourceKey}/watch:
+    parameters: [$ref: "#/components/parameters/resourceKey"]
+    get:
+      operationId: watch
+      tags: [locks]
+      summary: Wait until the lock has another holder
+      description: Monitors may call this, too. No answer is older than an earlier one of any server.
+      parameters:
+        - name: fencingToken
+          in: query
+          description: Of the holder that the caller saw last; 0 for nobody.
+          schema: {type: integer, format: int64, minimum: 0, default: 0}
+        - {name: waitMs, in: query, description: At most --wait-max., schema: {type: integer, minimum: 0, default: 30000}}
+      responses:
+        "200":
+          description: The holder has changed, or waitMs is over. The answer has no times and no waiters.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Lock", required: [changed]}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/NoCertificate"}
+        "501": {$ref: "#/components/responses/NotUpgraded"}
+        "503": {$ref: "#/components/responses/Unavailable"}
         4XX: {$ref: "#/components/responses/BadHttp"}
 
   /locks/{resourceKey}/renew:
@@ -329,6 +376,11 @@ paths:
       operationId: closeSession
       tags: [sessions]
       summary: Close a session, and release its locks
+      parameters:
+        - name: afterAtLeast
+          in: query
+          description: Answer at once, but end the session only when the atLeastMs of its grants are over.
+          schema: {type: boolean, default: false}
       requestBody: {$ref: "#/components/requestBodies/Owner"}
       responses:
         "200":
@@ -341,6 +393,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Refusal", required: [closed]}
+        "501": {$ref: "#/components/responses/NotUpgraded"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/NoCertificate"}
         "413": {$ref: "#/components/responses/TooLarge"}
@@ -576,6 +629,7 @@ components:
     TooLarge: {description: The body has more than 4096 bytes., content: *refusal}
     Limit: {description: "There are too many locks, sessions or waiters.", content: *refusal}
     BadHttp: {description: "The request is malformed, too large or too slow, or has an Origin header.", content: *refusal}
+    NotUpgraded: {description: "Nothing was done, because a member may run a release before 0.4.0.", content: *refusal}
     Unavailable:
       description: |
         Nothing was done. The server has no leader, is overloaded or is stopping, or the cluster
@@ -602,6 +656,7 @@ components:
       minLength: 1
       maxLength: 256
       description: A label of at most 256 bytes, without control characters. It authenticates nobody.
+    Value: {type: string, maxLength: 1024, description: "Up to 1,024 bytes of UTF-8, without control characters."}
     SessionId: {type: string, minLength: 1}
     Lease:
       type: integer
@@ -639,6 +694,7 @@ components:
       properties:
         resourceKey: {$ref: "#/components/schemas/ResourceKey"}
         held: {type: boolean}
+        changed: {type: boolean, description: Only in the answer to a watch.}
         holder:
           type: object
           description: A leader of release 0.2.0 gives only the required members.
@@ -656,6 +712,8 @@ components:
               $ref: "#/components/schemas/Count"
               description: The time left of the lease, counted from when the caller sent the call.
             revoked: {type: boolean}
+            value: {$ref: "#/components/schemas/Value"}
+            atLeastMs: {$ref: "#/components/schemas/Count", description: What is left of the acquire's atLeastMs.}
         waiterCount: {$ref: "#/components/schemas/Count"}
         waiters:
           type: array

@@ -5,6 +5,7 @@
 #include "core/base/flat_map.hpp"
 #include "core/base/hash_map.hpp"
 #include "core/base/strong.hpp"
+#include "core/base/time.hpp"
 #include "core/base/tree_map.hpp"
 #include "core/lock/freezable.hpp"
 
@@ -19,6 +20,12 @@ struct Keyed {
     LockId lock;
 };
 
+/// What an acquire has attached to its wait or grant.
+struct Extras {
+    Blob value;
+    Duration at_least;  ///< at most so much is left of the grant's minimum time
+};
+
 /// The labels and keys of the sessions that orders have opened. A part of the table's state.
 class Callers {
 public:
@@ -26,6 +33,8 @@ public:
         Blob label;
         bool shared = false;                  ///< opened by Order::Kind::Open
         FlatMap<LockId, std::uint64_t> keys;  ///< one for each Keyed of the session
+        FlatMap<LockId, Extras> extras{};     ///< of some of these
+        bool closing = false;                 ///< see Order::Kind::CloseLater
     };
 
     /// Returns nullptr if the session is over, or if no order has opened it.
@@ -36,14 +45,23 @@ public:
     /// Zero if empty().
     std::uint64_t hash() const { return sum_; }
     std::size_t size() const { return callers_.size(); }
+    /// With the bytes of values.
     std::uint64_t label_bytes() const { return label_bytes_; }
+    /// Returns nullptr if there are none.
+    const Extras* extras_of(Keyed what) const;
+    /// True if this object has ever had extras. That is not a part of the state.
+    bool has_had_extras() const { return has_had_extras_; }
 
     void add(SessionId session, const Blob& label, bool shared);
     /// Also forgets the session's keys. Does nothing for an unknown session.
     void remove(SessionId session);
     /// Replaces an earlier key of `what`. The session must have been added, and the key be unused.
     void set_key(Keyed what, std::uint64_t key);
+    /// Also forgets the extras.
     void forget_key(Keyed what);
+    /// `what` must have a key.
+    void set_extras(Keyed what, Extras extras);
+    void set_closing(SessionId session);
 
     void encode(Writer& out) const;
     /// Accepts any bytes. Returns false unless they are what encode() writes for some callers.
@@ -68,11 +86,13 @@ public:
 
 private:
     static void encode_one(SessionId session, const Caller& caller, Writer& out);
+    void subtract(Keyed what, const Extras& extras);
 
     Freezable<TreeMap, SessionId, Caller> callers_;
     HashMap<std::uint64_t, Keyed> keyed_;  ///< copied from `callers_`
     std::uint64_t sum_ = 0;
     std::uint64_t label_bytes_ = 0;
+    bool has_had_extras_ = false;
 };
 
 }  // namespace lockstep::lock

@@ -6,11 +6,13 @@ namespace lockstep::lock {
 namespace {
 
 constexpr std::uint8_t order_mark = 0x81;
+constexpr std::uint8_t extended_order_mark = 0x82;
 
 }  // namespace
 
 void encode(const Order& order, Writer& out) {
-    out.u8(order_mark);
+    const bool extended = order.is_extended();
+    out.u8(extended ? extended_order_mark : order_mark);
     out.u8(static_cast<std::uint8_t>(order.kind));
     out.blob(order.caller);
     out.u64(order.key);
@@ -20,12 +22,17 @@ void encode(const Order& order, Writer& out) {
     out.duration(order.ttl);
     out.boolean(order.waits);
     out.id(order.via);
+    if (!extended) return;
+    out.blob(order.value);
+    out.duration(order.at_least);
 }
 
 Order read_order(Reader& in) {
-    if (in.u8() != order_mark) in.fail();
+    const std::uint8_t mark = in.u8();
+    const bool extended = mark == extended_order_mark;
+    if (!extended && mark != order_mark) in.fail();
     Order order;
-    order.kind = in.enumerator<Order::Kind>(static_cast<std::size_t>(Order::Kind::Release) + 1);
+    order.kind = in.enumerator<Order::Kind>(static_cast<std::size_t>(Order::Kind::CloseLater) + 1);
     order.caller = in.blob();
     order.key = in.u64();
     order.name = in.blob();
@@ -34,6 +41,11 @@ Order read_order(Reader& in) {
     order.ttl = in.duration();
     order.waits = in.boolean();
     order.via = in.id<NodeId>();
+    if (extended) {
+        order.value = in.blob();
+        order.at_least = in.duration();
+    }
+    if (extended != order.is_extended() || order.at_least.ns < 0) in.fail();
     if (order.ttl.ns < 0 || order.name.size() > wire::max_lock_name) in.fail();
     return order;
 }

@@ -24,6 +24,9 @@ struct Order {
         Withdraw = 3,  ///< ends the wait of the acquire with `key`; a grant stays
         Abandon = 4,   ///< the same, but also releases a grant, of which nobody may have been told
         Release = 5,   ///< uses `name` and `token`
+        /// At most `at_least` is left of the minimum time of the grant of `name` and `token`.
+        CountDown = 6,
+        CloseLater = 7,  ///< a Close that waits for the minimum times of the session's grants
     };
 
     Kind kind = Kind::Acquire;
@@ -37,6 +40,12 @@ struct Order {
     Duration ttl{};
     bool waits = false;  ///< join the queue if the lock is taken
     NodeId via{};        ///< the server that took the call; it counts as the session's client
+    Blob value{};        ///< the grant of an Acquire carries it
+    /// The minimum time of that grant: leaders do not let its session expire for so long.
+    Duration at_least{};
+
+    /// Releases before 0.4.0 cannot read such an order.
+    bool is_extended() const { return kind > Kind::Release || !value.empty() || at_least.ns != 0; }
 };
 
 /// The first byte of the encoding begins no Command and no Configure.

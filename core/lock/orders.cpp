@@ -1,5 +1,7 @@
 #include "core/lock/table.hpp"
 
+#include <algorithm>
+
 /// Carries out orders with the commands of table.cpp. The index of an order's entry serves as its
 /// nonce, its request number and its mark, so a session keeps the answer of one order only.
 namespace lockstep::lock {
@@ -21,6 +23,10 @@ void Table::apply(const Order& order, LogIndex index, Outcome& out) {
             return withdraw_for(order, out);
         case Order::Kind::Release:
             return release_for(order, out);
+        case Order::Kind::CountDown:
+            return count_down(order, out);
+        case Order::Kind::CloseLater:
+            return close_later(shared_session(order), out);
     }
 }
 
@@ -89,10 +95,12 @@ void Table::acquire_for(const Order& order, Outcome& out) {
     if (!id && !order.session) return;  // too many sessions
     const RequestSeq seq(applied_.value);
     on(Acquire{id, seq, seq, lock, !order.waits, order.name}, out);
-    if (out.answer.status == AnswerStatus::Granted || out.answer.status == AnswerStatus::Queued)
+    if (out.answer.status == AnswerStatus::Granted || out.answer.status == AnswerStatus::Queued) {
         callers_.set_key({id, lock}, order.key);
-    else if (!order.session)
+        if (order.is_extended()) callers_.set_extras({id, lock}, {order.value, order.at_least});
+    } else if (!order.session) {
         forget_lock({id, lock}, out);
+    }
 }
 
 void Table::withdraw_for(const Order& order, Outcome& out) {
@@ -117,6 +125,27 @@ void Table::release_for(const Order& order, Outcome& out) {
     const RequestSeq seq(applied_.value);
     on(Release{id, seq, seq, lock, order.token}, out);
     forget_lock({id, lock}, out);
+}
+
+void Table::count_down(const Order& order, Outcome& out) {
+    const LockId lock = number_of(order.name);
+    const Extras* extras = extras_of(lock);
+    if (extras == nullptr || token_of(lock) != order.token) return;
+    const SessionId id = holder(lock);
+    callers_.set_extras({id, lock}, {extras->value, std::min(extras->at_least, order.at_least)});
+    if (callers_.find(id)->closing) close_later(id, out);
+}
+
+void Table::close_later(SessionId id, Outcome& out) {
+    const auto must_last = [&](const auto& item) {
+        return item.second.at_least.ns > 0 && holder(item.first) == id;
+    };
+    if (!id || std::ranges::none_of(callers_.find(id)->extras, must_last))
+        return on(Close{id, RequestSeq(applied_.value)}, out);
+    callers_.set_closing(id);
+    out.answer.operation = events::Operation::Close;
+    out.answer.status = AnswerStatus::Ok;
+    out.answer.session = id;
 }
 
 /// Call this when the session neither holds the lock nor waits for it any more.

@@ -198,6 +198,8 @@ public:
     }
 
     const Callers& callers() const { return callers_; }
+    /// Those of the lock's grant, or nullptr.
+    const Extras* extras_of(LockId lock) const { return callers_.extras_of({holder(lock), lock}); }
     /// The client that opened the session, or zero if the session is over.
     NodeId client_of(SessionId session) const;
     // These three return zero unless the session has the order's caller.
@@ -316,6 +318,8 @@ private:
     void acquire_for(const Order& order, Outcome& out);
     void withdraw_for(const Order& order, Outcome& out);
     void release_for(const Order& order, Outcome& out);
+    void count_down(const Order& order, Outcome& out);
+    void close_later(SessionId id, Outcome& out);
     void answer_repeat(const Order& order, SessionId id, Outcome& out) const;
     void forget_lock(Keyed what, Outcome& out);
 

@@ -12,6 +12,7 @@ namespace {
 /// wrong token must not use up the holder's share.
 std::uint64_t crowd_of(const Intent& intent) {
     if (intent.verb == Verb::Acquire || intent.verb == Verb::Show) return intent.name.hash();
+    if (intent.verb == Verb::Watch) return 0;  // all watchers together leave room for acquires
     const SessionId session = intent.sessions.empty() ? SessionId() : intent.sessions.front();
     return hash_words(intent.name.hash(), intent.caller.hash(), intent.token.value, session.value,
                       static_cast<std::uint64_t>(intent.verb));
@@ -23,7 +24,7 @@ std::optional<Ending::Kind> Gateway::refuse(const Intent& intent) const {
     if (stopping_) return Ending::Kind::Stopping;
     const Verb verb = intent.verb;
     const bool can_wait = verb == Verb::Acquire || verb == Verb::OpenSession ||
-                          verb == Verb::Show || verb == Verb::List;
+                          verb == Verb::Show || verb == Verb::List || verb == Verb::Watch;
     const auto crowd = crowds_.empty() ? crowds_.end() : crowds_.find(crowd_of(intent));
     const std::uint64_t share = std::max<std::uint64_t>(config_.calls_max / 2, 8);
     const bool full = open() - waiting() >= config_.calls_max * (can_wait ? 1 : 2) ||
@@ -45,6 +46,7 @@ void Gateway::leave_crowd(Call& call) {
 
 Gateway::Lane* Gateway::lane_of(const Call& call) {
     if (call.intent.verb == Verb::Show) return &shows_;
+    if (call.intent.verb == Verb::Watch) return &new_watches_;
     return call.intent.verb == Verb::List ? &lists_ : nullptr;
 }
 
@@ -62,6 +64,14 @@ void Gateway::fill(Lane& lane, LocalTime now) {
         for (Part& part : call.parts) part.due = now;
         set_alarm(call, now);
     }
+}
+
+void Gateway::leave_lane(const Call& call, LocalTime now) {
+    Lane* lane = lane_of(call);
+    if (lane == nullptr) return;
+    lane->asking.erase(call.id);
+    lane->deferred.erase(call.id);
+    fill(*lane, now);
 }
 
 void Gateway::on_too_large(Call& call, Part& part, LocalTime now) {

@@ -36,6 +36,15 @@ void put(const raft::Message& message, Writer& out) {
 
 constexpr std::uint8_t extended_reply = 0x80;  ///< added to the status
 
+/// What follows a lock in such a reply. No lock has extras before all members run 0.4.0.
+enum class Details : std::uint8_t { None, Times, TimesAndExtras };
+
+Details details_of(const LockView& lock) {
+    if (!lock.times) return Details::None;
+    return lock.value.empty() && lock.times->at_least.ns == 0 ? Details::Times
+                                                              : Details::TimesAndExtras;
+}
+
 std::string extension_of(const Ask& ask) {
     std::string text{static_cast<char>(ask.kind), static_cast<char>(ask.order.kind)};
     for (unsigned shift = 0; shift < 64; shift += 8) text += static_cast<char>(ask.room >> shift);
@@ -47,7 +56,7 @@ bool read_extension(Ask& ask) {
     const std::string text = std::exchange(ask.change.address, {});
     Reader in(std::as_bytes(std::span(text)));
     ask.kind = get_enum(Ask::Kind::MayChange, in);
-    ask.order.kind = get_enum(lock::Order::Kind::Release, in);
+    ask.order.kind = get_enum(lock::Order::Kind::CloseLater, in);
     for (unsigned shift = 0; shift < 64; shift += 8) ask.room |= std::uint64_t{in.u8()} << shift;
     return !in.failed() && !ask.changes_members();
 }
@@ -105,12 +114,15 @@ void put(const Reply& reply, Writer& out) {
         out.varint(lock.waiting);
         out.varint(lock.waiters.size());
         for (const std::string& waiter : lock.waiters) out.text(waiter);
-        if (extended) out.boolean(lock.times.has_value());
+        if (extended) put_enum(details_of(lock), out);
         if (!lock.times) continue;
         out.duration(lock.times->held_for);
         out.duration(lock.times->left);
         out.boolean(lock.times->exact);
         out.boolean(lock.times->revoked);
+        if (details_of(lock) == Details::Times) continue;
+        out.text(lock.value);
+        out.duration(lock.times->at_least);
     }
     if (extended) out.varint(reply.needs);
 }
@@ -135,9 +147,13 @@ void get(Reader& in, Reply& reply) {
         lock.waiting = in.varint();
         for (std::size_t waiters = in.count(); waiters > 0 && !in.failed(); --waiters)
             lock.waiters.push_back(in.text());
-        if (!extended || !in.boolean()) continue;
+        const Details details = extended ? get_enum(Details::TimesAndExtras, in) : Details::None;
+        if (details == Details::None) continue;
         lock.times = {in.duration(), checked_ttl(in.duration(), in), in.boolean(), in.boolean()};
         if (lock.times->held_for.ns < 0) in.fail();
+        if (details == Details::Times) continue;
+        lock.value = in.text();
+        lock.times->at_least = checked_ttl(in.duration(), in);
     }
     if (extended) reply.needs = in.varint();
     if (reply.needs > UINT32_MAX) in.fail();

@@ -25,8 +25,10 @@ struct Ask {
         /// Does the acquire `order` still wait, or does it hold the lock? Renews the lease of a
         /// holder, and of a waiter with a private session.
         Await,
-        Show,      ///< the lock `order.name`
-        List,      ///< `limit` locks that begin with `order.name` and come after `after`
+        Show,  ///< the lock `order.name`
+        /// `limit` locks that begin with `order.name` and come after `after`. For a limit of zero,
+        /// the reply's token is the last applied index, or zero from a release before 0.4.0.
+        List,
         Position,  ///< the highest token so far
         Change,
         Join,  ///< adds a learner at `change.address`, with an id that the leader chooses
@@ -63,6 +65,7 @@ struct LockView {
         Duration left;
         bool exact = false;
         bool revoked = false;
+        Duration at_least{};  ///< what is left of the minimum time
     };
 
     std::string name;
@@ -72,6 +75,7 @@ struct LockView {
     std::uint64_t waiting = 0;
     std::vector<std::string> waiters{};
     std::optional<Times> times{};  ///< of the holder, in reads
+    std::string value{};           ///< of the grant; travels only beside `times`
 };
 
 /// A leader that stops leading drops its open asks without a reply.

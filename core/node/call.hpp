@@ -1,9 +1,11 @@
 #pragma once
 
+#include "core/lock/table.hpp"
 #include "core/node/ask.hpp"
 #include "core/node/config.hpp"
 #include "core/node/effects.hpp"
 #include "core/node/http.hpp"
+#include "core/raft/members.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -14,10 +16,6 @@
 #include <vector>
 
 /// The mapping between HTTP and what the gateway does: parse.cpp one way, render.cpp the other.
-namespace lockstep::server {
-class Server;
-}
-
 namespace lockstep::node {
 
 enum class Verb : std::uint8_t {
@@ -37,6 +35,7 @@ enum class Verb : std::uint8_t {
     Transfer,
     Backup,
     Revoke,
+    Watch,
     Move,  ///< the node's own call, to correct its address
 };
 
@@ -55,8 +54,15 @@ struct Intent {
     NodeId member{};
     std::string address{};
     std::optional<std::uint32_t> group{};
-    bool immediately = false;  ///< a revocation does not wait for the lease
-    bool partial = false;      ///< see Ask::takes_partial
+    bool immediately = false;   ///< a revocation does not wait for the lease
+    bool partial = false;       ///< see Ask::takes_partial
+    bool keeps_place = false;   ///< in the queue, if the caller hangs up
+    bool closes_later = false;  ///< see lock::Order::Kind::CloseLater
+    Blob value{};
+    Duration at_least{};
+
+    /// See lock::Order::is_extended.
+    bool is_extended() const { return closes_later || !value.empty() || at_least.ns > 0; }
 };
 
 /// How a call ended.
@@ -76,6 +82,16 @@ struct Ending {
     bool partial = false;
 };
 
+/// What one member knows about a group.
+struct GroupStatus {
+    NodeId leader;
+    Term term;
+    LogIndex committed;
+    LogIndex stored;
+    const raft::Membership& members;
+    const lock::Table& table;
+};
+
 /// Returns the refusal unless the request is valid and its role allows it.
 std::variant<Intent, Response> parse(const Request& request, const Config& config);
 
@@ -83,7 +99,7 @@ Response render(const Intent& intent, const Ending& ending, const Config& config
 /// Like error_response, but with the call's name and with `"acquired":false` or the like.
 Response refusal(Verb verb, int status, std::string_view message);
 Response render_health(std::string_view trouble);
-Response render_status(const Config& config, std::span<const server::Server* const> groups,
+Response render_status(const Config& config, std::span<const GroupStatus> groups,
                        Duration quiet_for = {});
 
 }  // namespace lockstep::node

@@ -4,6 +4,7 @@
 #include "core/server/config.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -35,7 +36,10 @@ struct Config {
     /// With so many calls open, the node refuses all but renewals and releases. With twice as
     /// many, it refuses those too. Acquires that wait in a queue count against `waiting_max` alone.
     std::uint64_t calls_max = 2'048;
-    std::uint64_t waiting_max = 10'000;
+    std::uint64_t waiting_max = 10'000;  ///< watches count, too
+    /// Empty: all members run this release. Otherwise the node asks them, and this is what
+    /// Node::is_upgraded() last said before the restart.
+    std::optional<bool> was_upgraded{};
 
     raft::Identity identity(std::uint32_t group) const { return {cluster, self, group, groups}; }
 };

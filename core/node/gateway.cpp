@@ -19,6 +19,7 @@ Gateway::Gateway(const Config& config, Prng prng, std::vector<Letter>& mail)
       prng_(prng),
       mail_(mail),
       views_(config.groups),
+      watches_(config.groups),
       rations_(config.calls_max * shared_room, std::max<std::uint64_t>(config.calls_max / 8, 2)),
       last_ask_(prng_.next() / 2) {}
 
@@ -61,6 +62,8 @@ void Gateway::on_reply(Reply reply, LocalTime now) {
         on_too_large(call, part, now);
     else if (call.intent.verb == Verb::Revoke)
         on_revoke_reply(call, part, now);
+    else if (call.intent.verb == Verb::Watch)
+        on_watch_reply(call, part, now);
     else if (call.checking)
         on_check_reply(call, part, now);
     else if (call.intent.verb == Verb::Acquire)
@@ -88,6 +91,7 @@ void Gateway::on_hangup(CallId id, LocalTime now) {
     const auto found = calls_.find(id);
     if (found == calls_.end() || found->second.intent.wait.ns == 0) return;
     found->second.hung_up = true;
+    found->second.place_stays |= found->second.intent.keeps_place;
     end_wait(found->second, now);
 }
 
@@ -95,6 +99,7 @@ void Gateway::stop(LocalTime now) {
     stopping_ = true;
     for (auto next = calls_.begin(); next != calls_.end();) {
         Call& call = (next++)->second;
+        call.place_stays |= !call.intent.idempotency_key.empty() && now < call.wait_until;
         if (call.intent.verb == Verb::Move)
             finish(call, Ending::Kind::Stopping, now);
         else if (call.intent.wait.ns > 0)
@@ -103,6 +108,7 @@ void Gateway::stop(LocalTime now) {
 }
 
 void Gateway::end_wait(Call& call, LocalTime now) {
+    if (call.intent.verb == Verb::Watch) return finish(call, Ending::Kind::Stopping, now);
     call.wait_until = std::min(call.wait_until, now);
     if (call.resting) wake(call, now);
     advance(call, now);
@@ -139,6 +145,7 @@ void Gateway::tick(LocalTime now) {
 
 /// Does what is due, and then either finishes the call or sets its alarm to a later time.
 void Gateway::advance(Call& call, LocalTime now) {
+    if (call.watches_from) return watch(call, now);
     if (call.resting && call.parts.front().due <= now) wake(call, now);
     follow_members(call, now);
     if (call.checking && !call.end && std::ranges::all_of(call.parts, &Part::done)) {
@@ -220,7 +227,8 @@ void Gateway::forget_sendings(Part& part) {
 
 Ending::Kind Gateway::giving_up(const Call& call, Ending::Kind unless_acted) const {
     const Verb verb = call.intent.verb;
-    if (verb == Verb::Show || verb == Verb::List || verb == Verb::Backup || call.checking)
+    if (verb == Verb::Show || verb == Verb::List || verb == Verb::Watch || verb == Verb::Backup ||
+        call.checking)
         return unless_acted;
     const bool sent = std::ranges::any_of(
         call.parts, [](const Part& part) { return !part.unanswered.empty() || part.doubt; });
@@ -243,11 +251,8 @@ void Gateway::finish(Call& call, Ending::Kind kind, LocalTime now) {
     end_ration(call, now);
     alarms_.erase({call.alarm, id});
     waiters_.erase({call.key, id});
-    if (Lane* lane = lane_of(call)) {
-        lane->asking.erase(id);
-        lane->deferred.erase(id);
-        fill(*lane, now);
-    }
+    if (call.watches_from) watches_[call.parts.front().group].remove(id);
+    leave_lane(call, now);
     finished.push_back({id, std::move(call.intent), std::move(ending)});
     calls_.erase(id);
 }

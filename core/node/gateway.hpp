@@ -5,11 +5,13 @@
 #include "core/node/ask.hpp"
 #include "core/node/call.hpp"
 #include "core/node/rations.hpp"
+#include "core/node/watches.hpp"
 
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -27,6 +29,7 @@ public:
         NodeId leader;
         Term term;
         const raft::Membership* committed = nullptr;  ///< valid until the replica's next step
+        const lock::Table* table = nullptr;
     };
     struct Finished {
         CallId id;
@@ -39,6 +42,9 @@ public:
 
     /// Call this at the start, and after each step of the group's replica.
     void follow(std::uint32_t group, const View& view, LocalTime now);
+    bool is_watched(std::uint32_t group) const { return !watches_[group].empty(); }
+    /// If is_watched(), call this before follow(), with the events of the step.
+    void on_events(std::uint32_t group, std::span<const events::Event> events, LocalTime now);
     void begin(CallId id, Intent intent, LocalTime now);
     void on_reply(Reply reply, LocalTime now);
     void on_wake(Wake wake, LocalTime now);
@@ -99,6 +105,8 @@ private:
         bool checking = false;     ///< its asks so far have changed nothing
         bool no_place = false;     ///< it may not wait, because too many calls do
         bool grant_stays = false;  ///< the leader would not take the grant back
+        bool place_stays = false;  ///< the call ends, but a repeat will go on with its wait
+        LogIndex watches_from{};   ///< the leader has told a watch that it has applied this entry
         Ration ration = Ration::None;
         std::optional<std::uint64_t> crowd{};  ///< in which it is counted
         std::optional<Ending::Kind> end{};
@@ -123,6 +131,7 @@ private:
     Lane* lane_of(const Call& call);
     bool is_deferred(const Call& call);
     void fill(Lane& lane, LocalTime now);
+    void leave_lane(const Call& call, LocalTime now);
     void on_too_large(Call& call, Part& part, LocalTime now);
     void seek_room(Call& call, LocalTime now);
     void end_ration(Call& call, LocalTime now);
@@ -139,6 +148,10 @@ private:
     void end_wait(Call& call, LocalTime now);
     void finish(Call& call, Ending::Kind kind, LocalTime now);
     Ending::Kind giving_up(const Call& call, Ending::Kind unless_acted) const;
+
+    // watching.cpp
+    void on_watch_reply(Call& call, Part& part, LocalTime now);
+    void watch(Call& call, LocalTime now);
 
     // steps.cpp
     void plan(Call& call, LocalTime now);
@@ -162,12 +175,15 @@ private:
     Prng prng_;
     std::vector<Letter>& mail_;
     std::vector<View> views_;
+    std::vector<Watches> watches_;  ///< by group
     std::map<CallId, Call> calls_;
     std::map<std::uint64_t, std::pair<CallId, std::size_t>> asked_;  ///< each unanswered sending
     TreeMap<std::pair<LocalTime, CallId>, std::monostate> alarms_;
-    std::set<std::pair<std::uint64_t, CallId>> waiters_;  ///< calls that were queued, by their key
+    std::set<std::pair<std::uint64_t, CallId>>
+        waiters_;  ///< calls that were queued or watch, by their key
     Lane shows_;
     Lane lists_;
+    Lane new_watches_;
     std::map<std::uint64_t, std::uint64_t> crowds_;  ///< how many calls ask for the same thing
     Rations rations_;
     std::uint64_t last_ask_;  ///< begins at random, so that no reply to an earlier life matches

@@ -8,9 +8,10 @@
 /// An HTTP call without its transport. docs/openapi.yaml describes the calls.
 namespace lockstep::node {
 
-inline constexpr std::size_t max_body = 4'096;  ///< in bytes, like the next two
+inline constexpr std::size_t max_body = 4'096;  ///< in bytes, like the next three
 inline constexpr std::size_t max_client_id = 256;
 inline constexpr std::size_t max_idempotency_key = 256;
+inline constexpr std::size_t max_value = 1'024;
 
 /// What the caller's credentials allow. The driver checks the credentials.
 enum class Role : std::uint8_t {

@@ -88,6 +88,7 @@ void LeaderSide::on_ask(NodeId from, Ask ask, LocalTime now) {
 }
 
 void LeaderSide::follow(LocalTime now) {
+    if (minimum_times_.is_needed()) follow_minimum_times(now);
     quiet_.follow(server_, now, effects_);
     const bool has_news =
         !effects_.events.empty() || !effects_.decisions.empty() || !effects_.replies.empty();
@@ -99,6 +100,12 @@ void LeaderSide::follow(LocalTime now) {
     taking_ = 0;
     confirming_.clear();
     waiting_.clear();
+}
+
+/// This comes before any other step of the server, in which a lease could expire.
+[[gnu::noinline]] void LeaderSide::follow_minimum_times(LocalTime now) {
+    for (const events::Event& event : effects_.events) minimum_times_.note(event, now);
+    minimum_times_.attend(now);
 }
 
 [[gnu::noinline]] void LeaderSide::take_effects(LocalTime now) {
@@ -141,7 +148,7 @@ void LeaderSide::follow(LocalTime now) {
     const raft::Replica& replica = server_.replica();
     tenures_.note(event, table(), replica.leads() ? replica.term() : Term(), now);
     if (const auto* opened = std::get_if<events::SessionOpened>(&event))
-        revocations_.note(opened->session);
+        revocations_.note(opened->session, now);
 }
 
 /// The waiters of a hot lock may all leave at once. They do not take the room of acquires.
@@ -304,9 +311,9 @@ void LeaderSide::add_times(LockView& view, LocalTime now) {
     const LockId lock = table().number_of(std::string_view(view.name));
     const Tenures::Tenure& tenure = tenures_.of({lock, view.token});
     const auto revoked = revocations_.end_of(view.name);
-    const LocalTime end = server_.serves() ? server_.lease_end(table().holder(lock)) : now;
+    const LocalTime end = server_.serves() ? server_.promised_end(table().holder(lock), now) : now;
     view.times = {now - tenure.since, time_until(std::min(end, revoked.value_or(end)), now),
-                  tenure.exact, revoked.has_value()};
+                  tenure.exact, revoked.has_value(), minimum_times_.left({lock, view.token}, now)};
 }
 
 Reply LeaderSide::look_up(NodeId from, const Ask& ask) {
@@ -315,6 +322,7 @@ Reply LeaderSide::look_up(NodeId from, const Ask& ask) {
         reply.locks.push_back(show_lock(table(), ask.order.name.text()));
     } else if (ask.kind == Ask::Kind::List) {
         reply.locks = list_locks(table(), ask.order.name.text(), ask.after, ask.limit);
+        if (ask.limit == 0) reply.token = FencingToken(table().applied().value);
     } else if (ask.kind == Ask::Kind::Position) {
         reply.token = FencingToken(table().applied().value);
         reply.ttl = longest_promise(table(), config_.server);

@@ -2,6 +2,7 @@
 
 #include "core/node/ask.hpp"
 #include "core/node/config.hpp"
+#include "core/node/minimum_times.hpp"
 #include "core/node/quiet_time.hpp"
 #include "core/node/revocations.hpp"
 #include "core/node/tenures.hpp"
@@ -33,7 +34,8 @@ public:
           server_(server),
           effects_(effects),
           mail_(mail),
-          revocations_(config.self, server, effects) {}
+          revocations_(config.self, server, effects),
+          minimum_times_(server, effects) {}
 
     void on_ask(NodeId from, Ask ask, LocalTime now);
     /// Call this after each step of the server, also after on_ask(). It takes the replies and
@@ -55,6 +57,7 @@ private:
         Ask ask;
     };
 
+    void follow_minimum_times(LocalTime now);
     void take_effects(LocalTime now);
     void note(const events::Event& event, LocalTime now);
     void order(NodeId from, const Ask& ask, LocalTime now);
@@ -83,6 +86,7 @@ private:
     std::vector<Letter>& mail_;
     Tenures tenures_;
     Revocations revocations_;
+    MinimumTimes minimum_times_;
     QuietTime quiet_;
 
     Term term_;                    ///< in which this node leads, or zero; then the rest is empty

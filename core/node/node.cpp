@@ -5,12 +5,14 @@
 #include "core/node/call.hpp"
 #include "core/node/gateway.hpp"
 #include "core/node/leader_side.hpp"
+#include "core/node/releases.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <deque>
 #include <functional>
+#include <set>
 #include <utility>
 
 namespace lockstep::node {
@@ -62,6 +64,7 @@ struct Node::Parts {
     /// Call this after each step of a group's server.
     void collect(std::uint32_t number, Now now, Effects& effects);
     void check_address(std::uint32_t number, Now now);
+    void follow_members(Now now);
     void deliver(Letter&& letter, Now now, Effects& effects);
     /// Ends each step of the node. Passes letters on until none is left, and answers calls.
     [[gnu::always_inline]] void settle(Now now, Effects& effects) {
@@ -76,6 +79,7 @@ struct Node::Parts {
     std::vector<Letter> mail;  ///< to any member, including this one
     std::vector<Letter> sorting;
     Gateway gateway;
+    Releases releases{config, mail};
     std::deque<Group> group_storage;  ///< a group cannot move
     /// Every step looks up its group several times, which is slow in a deque.
     std::vector<std::reference_wrapper<Group>> groups;
@@ -92,16 +96,30 @@ void Node::Parts::collect(std::uint32_t number, Now now, Effects& effects) {
     for (raft::Persist& persist : group.effects.persist)
         effects.writes.emplace_back(number, std::move(persist));
     for (const events::Event& event : group.effects.events) {
-        if (std::holds_alternative<events::MembersChanged>(event)) group.address_checked = false;
+        if (std::holds_alternative<events::MembersChanged>(event)) {
+            group.address_checked = false;
+            follow_members(now);
+        }
         effects.reports.emplace_back(number, event);
     }
+    if (gateway.is_watched(number)) gateway.on_events(number, group.effects.events, now.local);
     group.effects.clear();
 
     const raft::Replica& replica = group.server.replica();
     gateway.follow(number,
-                   {replica.leader(), replica.term(), &replica.members_at(replica.commit_index())},
+                   {replica.leader(), replica.term(), &replica.members_at(replica.commit_index()),
+                    &group.server.table()},
                    now.local);
     if (!group.address_checked) check_address(number, now);
+}
+
+void Node::Parts::follow_members(Now now) {
+    if (!config.was_upgraded.has_value()) return;
+    std::set<NodeId> members;
+    for (const Group& group : groups)
+        for (const raft::Member& member : group.server.replica().members().members)
+            members.insert(member.id);
+    releases.follow(members, now.local);
 }
 
 void Node::Parts::check_address(std::uint32_t number, Now now) {
@@ -124,10 +142,14 @@ void Node::Parts::deliver(Letter&& letter, Now now, Effects& effects) {
                        collect(letter.group, now, effects);
                    },
                    [&](Ask& ask) {
+                       if (Releases::is_question(ask)) return releases.answer(letter.peer);
                        group.leader_side.on_ask(letter.peer, std::move(ask), now.local);
                        collect(letter.group, now, effects);
                    },
-                   [&](Reply& reply) { gateway.on_reply(std::move(reply), now.local); },
+                   [&](Reply& reply) {
+                       if (reply.id == 0) return releases.on_reply(letter.peer, reply);
+                       gateway.on_reply(std::move(reply), now.local);
+                   },
                    [&](Wake& wake) { gateway.on_wake(wake, now.local); },
                },
                letter.content);
@@ -194,6 +216,7 @@ Node::Node(Config config, std::vector<raft::Stored> stored, Prng prng, Now now, 
             own, number, std::move(stored[number]), Prng(prng.next()), start, parts_->mail));
         parts_->collect(number, now, effects);
     }
+    parts_->follow_members(now);
     tick(now, effects);
 }
 
@@ -207,10 +230,15 @@ void Node::on_request(CallId call, const Request& request, Now now, Effects& eff
     } else if (intent->verb == Verb::Health) {
         effects.answers.push_back({call, render_health(parts_->trouble())});
     } else if (intent->verb == Verb::Status) {
-        std::vector<const server::Server*> servers;
-        servers.reserve(config().groups);
-        for (const Parts::Group& group : parts_->groups) servers.push_back(&group.server);
-        effects.answers.push_back({call, render_status(config(), servers, quiet_for(now.local))});
+        std::vector<GroupStatus> groups;
+        for (const Parts::Group& group : parts_->groups) {
+            const raft::Replica& own = group.server.replica();
+            groups.push_back({own.leader(), own.term(), own.commit_index(), own.durable_index(),
+                              own.members(), group.server.table()});
+        }
+        effects.answers.push_back({call, render_status(config(), groups, quiet_for(now.local))});
+    } else if (auto refused = parts_->releases.refuse(*intent, now.local)) {
+        effects.answers.push_back({call, *std::move(refused)});
     } else {
         parts_->gateway.begin(call, std::move(*intent), now.local);
         parts_->settle(now, effects);
@@ -237,6 +265,7 @@ void Node::on_link_reset(NodeId peer, Now now, Effects& effects) {
         group.server.step(server::LinkReset{peer}, now.local, group.effects);
         parts_->collect(number, now, effects);
     }
+    parts_->releases.on_link_reset(peer, now.local);
     parts_->gateway.on_link_reset(peer, now.local);
     parts_->settle(now, effects);
 }
@@ -256,12 +285,14 @@ void Node::tick(Now now, Effects& effects) {
         parts_->collect(number, now, effects);
     }
     if (parts_->hand_over_at <= now.local) parts_->hand_over(now, effects);
+    if (parts_->releases.wake_at() <= now.local) parts_->releases.tick(now.local);
     parts_->gateway.tick(now.local);
     parts_->settle(now, effects);
 }
 
 LocalTime Node::wake_at() const {
     LocalTime first = std::min(parts_->gateway.wake_at(), parts_->hand_over_at);
+    first = std::min(first, parts_->releases.wake_at());
     for (const Parts::Group& group : parts_->groups)
         first = std::min(first, group.server.wake_at());
     return first;
@@ -318,6 +349,16 @@ Duration Node::quiet_for(LocalTime now) const {
     for (const Parts::Group& group : parts_->groups)
         longest = std::max(longest, group.leader_side.quiet_time().left(now));
     return longest;
+}
+
+bool Node::is_upgraded() const {
+    return parts_->releases.is_upgraded();
+}
+
+bool Node::has_extended_log() const {
+    return std::ranges::any_of(parts_->groups, [](const Parts::Group& group) {
+        return group.server.table().callers().has_had_extras();
+    });
 }
 
 std::uint64_t Node::key_of(CallId call) const {

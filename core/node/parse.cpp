@@ -35,6 +35,9 @@ constexpr std::array routes{
     Route{"POST", {"sessions"}, Verb::OpenSession, Role::Client},
     Route{"POST", {"sessions", "*", "renew"}, Verb::RenewSession, Role::Client},
     Route{"DELETE", {"sessions", "*"}, Verb::CloseSession, Role::Client},
+    // Releases before 0.4.0 ignore the newer members of an acquire, but they refuse this route.
+    Route{"POST", {"locks", "*", "campaign"}, Verb::Acquire, Role::Client},
+    Route{"GET", {"locks", "*", "watch"}, Verb::Watch, Role::Client},
     Route{"GET", {"health"}, Verb::Health, Role::Stranger},
     Route{"GET", {"cluster"}, Verb::Status, Role::Admin},
     Route{"POST", {"cluster", "members"}, Verb::Join, Role::Admin},
@@ -255,6 +258,10 @@ void read_acquire(const Config& config, Fields& fields, Intent& intent) {
             "the resource key may not be . or .., because HTTP clients and proxies drop these from "
             "a path; choose another key");
     if (fields.has("waitMs")) intent.wait = fields.span("waitMs", Duration(), config.wait_max);
+    if (fields.has("value")) intent.value = blob_of(fields.text("value", max_value, 0));
+    if (fields.has("atLeastMs"))
+        intent.at_least = fields.span("atLeastMs", Duration(), config.server.ttl_max);
+    intent.keeps_place = fields.flag("keepPlace");
     if (!fields.has("sessionId")) {
         intent.ttl = read_lease(config, fields);
         return;
@@ -262,6 +269,13 @@ void read_acquire(const Config& config, Fields& fields, Intent& intent) {
     intent.sessions = read_sessions(fields.text("sessionId", max_body), config, fields);
     if (fields.has("leaseDurationMs"))
         fields.complain("a lock in a session has the session's lease; leave out leaseDurationMs");
+}
+
+void read_watch(const Config& config, Fields& fields, Intent& intent) {
+    if (fields.has("fencingToken"))
+        intent.token = FencingToken(fields.number("fencingToken", 0, UINT64_MAX));
+    intent.wait = fields.has("waitMs") ? fields.span("waitMs", Duration(), config.wait_max)
+                                       : std::min(seconds(30), config.wait_max);
 }
 
 void read_list(Fields& fields, Intent& intent) {
@@ -290,6 +304,8 @@ void read_fields(const std::vector<std::string>& path, const Config& config, Fie
                 intent.token = FencingToken(fields.number("fencingToken", 1, UINT64_MAX));
             intent.immediately = fields.flag("immediately");
             return;
+        case Verb::Watch:
+            return read_watch(config, fields, intent);
         case Verb::List:
             return read_list(fields, intent);
         case Verb::OpenSession:
@@ -297,8 +313,10 @@ void read_fields(const std::vector<std::string>& path, const Config& config, Fie
             return;
         case Verb::RenewSession:
             intent.partial = fields.flag("partial");
-            [[fallthrough]];
+            intent.sessions = read_sessions(path[1], config, fields);
+            return;
         case Verb::CloseSession:
+            intent.closes_later = fields.flag("afterAtLeast");
             intent.sessions = read_sessions(path[1], config, fields);
             return;
         case Verb::Join:
@@ -348,7 +366,7 @@ std::variant<Intent, Response> parse(const Request& request, const Config& confi
     if (request.role == Role::Stranger && (!known || route->role != Role::Stranger))
         return error_response(401, "this call needs a client certificate of the cluster's CA");
     if (!known) return no_such_call(*target);
-    constexpr std::array reads{Verb::Show, Verb::List, Verb::Health, Verb::Status};
+    constexpr std::array reads{Verb::Show, Verb::Watch, Verb::List, Verb::Health, Verb::Status};
     if (request.role == Role::Monitor && std::ranges::count(reads, route->verb) == 0)
         return refusal(route->verb, 403,
                        fmt::format("OU=monitor may only look; this call needs OU={}",
@@ -363,6 +381,9 @@ std::variant<Intent, Response> parse(const Request& request, const Config& confi
     read_fields(target->segments, config, fields, intent);
     if (request.idempotency_key.size() > max_idempotency_key)
         fields.complain(fmt::format("Idempotency-Key has over {} bytes", max_idempotency_key));
+    if (intent.keeps_place && request.idempotency_key.empty())
+        fields.complain(
+            "keepPlace needs the header Idempotency-Key, by which a repeat finds the place");
     if (!fields.complaint().empty()) return refusal(route->verb, 400, fields.complaint());
     intent.idempotency_key = request.idempotency_key;
     return intent;

@@ -1,6 +1,5 @@
 #include "core/node/backup.hpp"
 #include "core/node/call.hpp"
-#include "core/server/server.hpp"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -41,6 +40,7 @@ Naming naming(Verb verb) {
         {"transfer", "done"},
         {"backup"},
         {"revoke", "revoked"},
+        {"watch"},
         {"move"},
     }};
     return names[static_cast<std::size_t>(verb)];
@@ -143,6 +143,7 @@ ObjectText describe(const LockView& lock, Now now) {
         holder.add_text("clientId", lock.holder);
         holder.add_number("fencingToken", lock.token.value);
         holder.add_ms("leaseDurationMs", lock.ttl);
+        if (!lock.value.empty()) holder.add_text("value", lock.value);
     }
     if (lock.times) {
         holder.add_text("heldSince", timestamp(now.unix_ms - lock.times->held_for.ns / million));
@@ -150,6 +151,7 @@ ObjectText describe(const LockView& lock, Now now) {
         holder.add_flag("heldForIsExact", lock.times->exact);
         holder.add_ms("remainingMs", lock.times->left);
         holder.add_flag("revoked", lock.times->revoked);
+        if (lock.times->at_least.ns > 0) holder.add_ms("atLeastMs", lock.times->at_least);
     }
     if (lock.token || lock.times) body.add_json("holder", holder.close());
     body.add_number("waiterCount", lock.waiting);
@@ -220,6 +222,10 @@ Response success(const Intent& intent, const Ending& ending, const Config& confi
             break;
         case Verb::Show:
             add_shown(ending, now, body);
+            break;
+        case Verb::Watch:
+            body = describe(ending.replies.front().locks.front(), now);
+            body.add_flag("changed", ending.replies.front().locks.front().token != intent.token);
             break;
         case Verb::List:
             add_locks(intent, ending, now, body);
@@ -305,6 +311,9 @@ std::pair<int, std::string> why_refused(Verb verb, const Reply& reply) {
                                      "--address HOST:PORT",
                                      reply.member.value)};
         case Reply::Status::OldLeader:
+            if (verb == Verb::Watch)
+                return {501,
+                        "the lock's leader runs a release before 0.4.0; upgrade all members first"};
             return {409,
                     "the lock's leader runs an older release, which cannot revoke a lock and wait "
                     "for its lease; upgrade all members first"};
@@ -378,23 +387,22 @@ Response render_health(std::string_view trouble) {
     return {200, "{\"healthy\":true}\n", {}, naming(Verb::Health).call};
 }
 
-Response render_status(const Config& config, std::span<const server::Server* const> groups,
+Response render_status(const Config& config, std::span<const GroupStatus> groups,
                        Duration quiet_for) {
     Body list = Body::array();
-    for (const server::Server* server : groups) {
-        const raft::Replica& replica = server->replica();
-        const lock::Table& table = server->table();
+    for (const GroupStatus& group : groups) {
+        const lock::Table& table = group.table;
         Body members = Body::array();
-        for (const raft::Member& member : replica.members().members)
+        for (const raft::Member& member : group.members.members)
             members.push_back(
                 {{"id", member.id.value}, {"address", member.address}, {"voter", member.votes}});
         const bool quiet = bool(table.number_of(quiet_lock));
         list.push_back({{"group", list.size()},
-                        {"leader", replica.leader().value},
-                        {"term", replica.term().value},
-                        {"commitIndex", replica.commit_index().value},
+                        {"leader", group.leader.value},
+                        {"term", group.term.value},
+                        {"commitIndex", group.committed.value},
                         {"appliedIndex", table.applied().value},
-                        {"storedIndex", replica.durable_index().value},
+                        {"storedIndex", group.stored.value},
                         {"locks", table.size() - table.session_count() - (quiet ? 1 : 0)},
                         {"sessions", table.session_count()},
                         {"quiet", quiet},

@@ -52,15 +52,15 @@ lock::Order Revocations::order_for(lock::Order::Kind kind, SessionId session) co
             .via = self_};
 }
 
-void Revocations::note(SessionId session) {
+void Revocations::note(SessionId session, LocalTime now) {
     if (!term_ || !server_.serves()) return;
     if (const auto grant = grant_of(session))
-        revoked_[*grant] = {session, server_.lease_end(holder_of(*grant))};
+        revoked_[*grant] = {session, server_.promised_end(holder_of(*grant), now)};
 }
 
 /// The wait begins again, so each marker needs a full lease, too.
 void Revocations::take_over(LocalTime now) {
-    server_.table().callers().for_each([this](SessionId session) { note(session); });
+    server_.table().callers().for_each([&](SessionId session) { note(session, now); });
     for (const auto& [grant, revocation] : revoked_)
         server_.step(server::ClientRequest{server_.table().client_of(revocation.marker),
                                            wire::KeepAlive{revocation.marker, SendingNo()}},

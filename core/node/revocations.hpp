@@ -25,7 +25,7 @@ public:
     /// Returns the order that revokes the grant, if it lasts. A repeat gets the same marker.
     lock::Order marker_for(const Blob& name, FencingToken token) const;
     /// Call this for each session that has been opened.
-    void note(SessionId session);
+    void note(SessionId session, LocalTime now);
     /// Call this after each step of the server. It may step the server again.
     void attend(LocalTime now);
 

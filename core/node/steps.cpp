@@ -15,8 +15,9 @@ using OrderKind = lock::Order::Kind;
 /// A repeat must be the same call. So with another lock, caller, lease or session it is a new one.
 std::uint64_t hash_of_key(const Intent& intent) {
     const SessionId session = intent.sessions.empty() ? SessionId() : intent.sessions.front();
-    const std::uint64_t rest =
+    std::uint64_t rest =
         hash_words(intent.name.hash(), intent.caller.hash(), intent.ttl.ns, session.value);
+    if (intent.is_extended()) rest = hash_words(rest, intent.value.hash(), intent.at_least.ns);
     return hash_bytes(std::as_bytes(std::span(intent.idempotency_key)), rest);
 }
 
@@ -49,7 +50,7 @@ void Gateway::plan(Call& call, LocalTime now) {
 void Gateway::add_parts(Call& call, LocalTime now) {
     const Verb verb = call.intent.verb;
     std::optional<std::uint32_t> only = call.intent.group;
-    if (verb <= Verb::Show || verb == Verb::Revoke)
+    if (verb <= Verb::Show || verb == Verb::Revoke || verb == Verb::Watch)
         only = wire::group_of(call.intent.name.text(), config_.groups);
     // See spread_change().
     if (verb == Verb::Join || (verb == Verb::Remove && !call.checking)) only = 0;
@@ -68,7 +69,7 @@ Ask Gateway::first_ask(const Call& call, std::uint32_t group) const {
         const SessionId session = intent.sessions.empty() ? SessionId() : intent.sessions[group];
         return Ask{.kind = kind,
                    .order = {order, intent.caller, call.key, intent.name, session, intent.token,
-                             intent.ttl, false, config_.self},
+                             intent.ttl, false, config_.self, intent.value, intent.at_least},
                    .after = intent.after,
                    // One more shows whether the list goes on.
                    .limit = intent.partial ? 2 : intent.limit + 1};
@@ -90,12 +91,15 @@ Ask Gateway::first_ask(const Call& call, std::uint32_t group) const {
         case Verb::List:
         case Verb::Revoke:  // the first lock that begins with the name
             return about_locks(Ask::Kind::List);
+        case Verb::Watch:
+            return {.kind = Ask::Kind::List};
         case Verb::OpenSession:
             return about_locks(Ask::Kind::Order, OrderKind::Open);
         case Verb::RenewSession:
             return about_locks(Ask::Kind::RenewSession);
         case Verb::CloseSession:
-            return about_locks(Ask::Kind::Order, OrderKind::Close);
+            return about_locks(Ask::Kind::Order,
+                               intent.closes_later ? OrderKind::CloseLater : OrderKind::Close);
         case Verb::Join:
             return about_members(Ask::Kind::Join, ChangeKind::AddLearner);
         case Verb::Promote:
@@ -121,7 +125,8 @@ void Gateway::next_ask(Part& part, Ask::Kind kind, LocalTime due) {
 void Gateway::on_not_now(Call& call, Part& part, LocalTime now) {
     const Verb verb = call.intent.verb;
     const bool overloaded = part.last.status == Reply::Status::Overloaded;
-    const bool yields = verb == Verb::Acquire || verb == Verb::Show || verb == Verb::List;
+    const bool yields =
+        verb == Verb::Acquire || verb == Verb::Show || verb == Verb::List || verb == Verb::Watch;
     if (part.last.status == Reply::Status::Quiet)
         call.end = giving_up(call, Ending::Kind::Answered);
     else if (overloaded && yields && !call.acted)
@@ -183,6 +188,8 @@ void Gateway::wake(Call& call, LocalTime now) {
         call.woken = true;
     else if (now < call.wait_until)
         ask_about_wait(call, Ask::Kind::Await, OrderKind::Acquire, now);
+    else if (call.place_stays)
+        call.end = Ending::Kind::Unknown;
     else
         ask_about_wait(call, Ask::Kind::Order, OrderKind::Withdraw, now);
 }

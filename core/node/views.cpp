@@ -15,11 +15,17 @@ std::string label_of(const lock::Table& table, SessionId session) {
 
 LockView summary(const lock::Table& table, std::string_view name, LockId lock) {
     const SessionId holder = table.holder(lock);
-    return {std::string(name), label_of(table, holder), table.token_of(lock), table.ttl_of(holder),
-            table.waiters(lock)};
+    LockView view{std::string(name), label_of(table, holder), table.token_of(lock),
+                  table.ttl_of(holder), table.waiters(lock)};
+    if (const lock::Extras* extras = table.extras_of(lock)) view.value = extras->value.text();
+    return view;
 }
 
 }  // namespace
+
+LockView show_holder(const lock::Table& table, std::string_view name) {
+    return summary(table, name, table.number_of(name));
+}
 
 LockView show_lock(const lock::Table& table, std::string_view name) {
     const LockId lock = table.number_of(name);
@@ -55,7 +61,7 @@ std::vector<LockView> locks_of(const lock::Table& table, SessionId session) {
 std::size_t bytes_of(const std::vector<LockView>& locks) {
     std::size_t bytes = 0;
     for (const LockView& lock : locks) {
-        bytes += bytes_beside_names + lock.name.size() + lock.holder.size();
+        bytes += bytes_beside_names + lock.name.size() + lock.holder.size() + lock.value.size();
         for (const std::string& waiter : lock.waiters) bytes += bytes_beside_names + waiter.size();
     }
     return bytes;

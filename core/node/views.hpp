@@ -12,6 +12,8 @@ namespace lockstep::node {
 
 inline constexpr std::size_t max_listed = 1'000;  ///< locks of a list, and waiters of a lock
 
+/// Counts the waiters, but does not name them.
+LockView show_holder(const lock::Table& table, std::string_view name);
 LockView show_lock(const lock::Table& table, std::string_view name);
 /// In the order of the names. Counts the waiters, but does not name them.
 std::vector<LockView> list_locks(const lock::Table& table, std::string_view prefix,

@@ -9,6 +9,7 @@
 #include "core/server/timers.hpp"
 #include "core/wire/messages.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <optional>
@@ -132,6 +133,14 @@ public:
     /// No leader has promised the session a lease beyond this time. This server must serve.
     LocalTime lease_end(SessionId id) const {
         return leading_ ? leading_->leases.due(id) : LocalTime::never();
+    }
+    /// Like lease_end(), but without the time that move_lease_end() has added to a full lease.
+    LocalTime promised_end(SessionId id, LocalTime now) const {
+        return std::min(lease_end(id), now + table_.ttl_of(id));
+    }
+    /// Lets the lease end at `end`, but not before promised_end(). Only this leader knows of it.
+    void move_lease_end(SessionId id, LocalTime end, LocalTime now) {
+        if (leading_) leading_->leases.move(id, std::max(end, promised_end(id, now)));
     }
     /// Asserts that a leader's timers and routes fit its table. Reads the whole table.
     void check_invariants() const;

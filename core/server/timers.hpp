@@ -37,6 +37,14 @@ public:
         LOCKSTEP_ASSERT(timer != nullptr && !timer->taken, "running={}", running_.size());
         timer->due = std::max(timer->due, end_of(timer->span, from));
     }
+    /// Gives a timer another due time, earlier or later. Does nothing if it is taken or has ended.
+    void move(const Key& key, LocalTime due) {
+        Timer* timer = running_.find(key);
+        if (timer == nullptr || timer->taken) return;
+        alarms_.erase({timer->alarm, key});
+        timer->due = timer->alarm = due;
+        alarms_[{due, key}];
+    }
     void end(const Key& key) {
         if (const Timer* timer = running_.find(key)) alarms_.erase({timer->alarm, key});
         running_.erase(key);

@@ -41,7 +41,7 @@ Daemon::Daemon(const DataFolder& folder, DaemonSettings settings)
                     settings_.connecting.get()),
       callers_(*this, metrics_, settings_.callers, certificates_),
       peers_(*this, loop_, hello_of(settings_.node), settings_.connecting.get(),
-             settings_.peer_links),
+             settings_.peer_links, settings_.node.server.raft.election_max),
       crew_(loop_) {
     terminate_.enable(true);
     interrupt_.enable(true);
@@ -122,8 +122,18 @@ bool Daemon::turn(bool batch_done) {
         step([this](node::Now now) { node_->leave(now, effects_); });
     }
     carry_out();
+    mark_folder();
     news_.look_at(*node_, metrics_);
     return !left_ || (!node_->has_left() && boot_time() < stop_at_);
+}
+
+void Daemon::mark_folder() {
+    if (const bool upgraded = node_->is_upgraded(); std::exchange(upgraded_, upgraded) != upgraded)
+        folder_.note_upgraded(upgraded);
+    if (!raised_version_ && node_->has_extended_log()) {
+        folder_.raise_version();
+        raised_version_ = true;
+    }
 }
 
 // After SIGCONT, the wait ends without a look at the sockets. But renewals and heartbeats that have
@@ -140,12 +150,12 @@ void Daemon::wait() {
 void Daemon::run_timers() {
     const LocalTime now = boot_time();
     if (now >= node_->wake_at()) step([this](node::Now at) { node_->tick(at, effects_); });
+    peers_.sweep(now);
     if (now < sweep_at_) return;
     sweep_at_ = now + sweep_every;
     const node::Config& config = settings_.node;
     certificates_.sweep(config.address.empty() ? node_->address_of(config.self) : config.address);
     callers_.sweep(now);
-    peers_.sweep(now);
     listener_->resume();
     folder_.check_exists();
 }

@@ -64,6 +64,7 @@ private:
     void run_timers();
     void write_logs();
     void carry_out();
+    void mark_folder();
 
     const DataFolder& folder_;
     DaemonSettings settings_;
@@ -84,6 +85,8 @@ private:
     std::unique_ptr<Listener> listener_;
     LocalTime sweep_at_;
     LocalTime stop_at_ = LocalTime::never();
+    bool upgraded_ = settings_.node.was_upgraded.value_or(false);
+    bool raised_version_ = false;
     bool left_ = false;  ///< Node::leave was called
     Crew crew_;          ///< its threads end before all that they use
 };

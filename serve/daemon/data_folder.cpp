@@ -29,6 +29,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* identity_name = "identity";
 constexpr const char* unfinished_identity = "identity.new";
+constexpr const char* upgraded_name = "upgraded";
 
 /// Creates the folder and its parents, and makes their names durable.
 void create_folders(const fs::path& path, mode_t mode) {
@@ -152,6 +153,25 @@ void DataFolder::fill(const raft::Identity& identity, const raft::Stored& first)
     folder_.sync_names();
     folder_.rename(unfinished_identity, identity_name);
     folder_.sync_names();
+}
+
+// Only one byte changes, so a crash cannot tear the file.
+void DataFolder::raise_version() const {
+    const std::string text = identity_text(identity(), folder_version);
+    const File file = folder_.open(identity_name, O_WRONLY);
+    file.write_at(0, std::as_bytes(std::span(text)));
+    file.sync_data();
+}
+
+bool DataFolder::was_upgraded() const {
+    return folder_.has(upgraded_name);
+}
+
+void DataFolder::note_upgraded(bool upgraded) const {
+    if (upgraded)
+        folder_.open(upgraded_name, O_WRONLY | O_CREAT);
+    else if (was_upgraded())
+        folder_.remove(upgraded_name);
 }
 
 void DataFolder::check_exists() const {

@@ -26,6 +26,11 @@ public:
     void fill(const raft::Identity& identity, const raft::Stored& first) const;
     /// The identity of group 0.
     raft::Identity identity() const;
+    /// Gives the folder the newest version, which earlier releases refuse.
+    void raise_version() const;
+    /// These two keep node::Config::was_upgraded. If a crash loses it, the members are asked again.
+    bool was_upgraded() const;
+    void note_upgraded(bool upgraded) const;
     /// Throws if somebody has removed the folder: all later grants would be lost.
     void check_exists() const;
     const File& files() const { return folder_; }

@@ -13,8 +13,6 @@
 namespace lockstep::serve {
 namespace {
 
-constexpr std::uint32_t folder_version = 1;
-
 /// Removes a line from `text`, and returns its number. Returns zero if it is not "NAME NUMBER".
 template <class Number>
 Number take_line(std::string_view& text, std::string_view name, int base = 10) {
@@ -30,8 +28,8 @@ Number take_line(std::string_view& text, std::string_view name, int base = 10) {
 
 }  // namespace
 
-std::string identity_text(const raft::Identity& identity) {
-    return fmt::format("lockstep-data {}\ncluster {:016x}\nmember {}\nshards {}\n", folder_version,
+std::string identity_text(const raft::Identity& identity, std::uint32_t version) {
+    return fmt::format("lockstep-data {}\ncluster {:016x}\nmember {}\nshards {}\n", version,
                        identity.cluster, identity.member.value, identity.groups);
 }
 
@@ -40,15 +38,15 @@ Result<raft::Identity> parse_identity(std::string_view text) {
     const auto version = take_line<std::uint32_t>(rest, "lockstep-data ");
     if (version > folder_version)
         return failure(
-            fmt::format("has format version {}, but this program reads only version {}; run the "
-                        "release that wrote it",
+            fmt::format("has format version {}, but this program reads only versions 1 to {}; run "
+                        "the release that wrote it",
                         version, folder_version));
     raft::Identity identity;
     identity.cluster = take_line<std::uint64_t>(rest, "cluster ", 16);
     identity.member = NodeId(take_line<std::uint32_t>(rest, "member "));
     identity.groups = take_line<std::uint32_t>(rest, "shards ");
-    if (text != identity_text(identity) || !identity.member || identity.groups == 0 ||
-        identity.groups > node::max_groups)
+    if (version == 0 || text != identity_text(identity, version) || !identity.member ||
+        identity.groups == 0 || identity.groups > node::max_groups)
         return failure(
             "is damaged; expected four lines: lockstep-data, cluster, member and shards");
     return identity;

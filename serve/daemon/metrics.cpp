@@ -194,7 +194,7 @@ std::string Metrics::text(const node::Node& node, std::size_t connections, std::
     all.set("lockstep_connections", "Open HTTP connections.", connections);
     all.set("lockstep_connected_peers", "Members that this server is connected with.", peers);
     all.set("lockstep_open_calls", "Calls without an answer yet.", node.open_calls());
-    all.set("lockstep_waiting_calls", "Acquires that wait for a lock.", node.waiting_calls());
+    all.set("lockstep_waiting_calls", "Acquires and watches that wait.", node.waiting_calls());
     all.set("lockstep_uneven_members", "Members that belong to, or vote in, only some shards.",
             uneven_members(node));
     for (std::uint32_t group = 0; group < node.config().groups; ++group) {

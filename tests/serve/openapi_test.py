@@ -81,12 +81,13 @@ class Interface(unittest.TestCase):
         self.bodies = {"acquire": self.lease, "renew": grant, "release": grant, "openSession": self.lease,
                        "renewSession": {"clientId": "me"}, "closeSession": {"clientId": "me"},
                        "addLearner": {"address": Cluster(self, size=0).new_server().address},
-                       "transferLeadership": {"member": 2}}
+                       "transferLeadership": {"member": 2}, "campaign": self.lease}
         with concurrent.futures.ThreadPoolExecutor() as pool:
             slow = pool.submit(self.without_majority)
             self.locks_and_sessions()
             self.members()
             self.refusals()
+            self.elections()
             slow.result()
         documented = {(name, status) for name, (*_, operation) in OPERATIONS.items()
                       for status in operation["responses"]}
@@ -119,6 +120,23 @@ class Interface(unittest.TestCase):
         self.call(server, "closeSession", 409, owner, sessionId=session)
         self.call(server, "renewSession", 409, owner, sessionId=session)
         self.assertFalse(self.call(server, "showLock", 200)["held"])
+
+    def elections(self):
+        cluster = Cluster(self)
+        server, body = cluster[0], self.lease | {"value": "v", "atLeastMs": 600_000}
+        self.call(server, "campaign", 200, body)
+        self.call(server, "campaign", 409, body)
+        for name in ("watch", "showLock"):
+            self.assertEqual(self.call(server, name, 200)["holder"]["value"], "v")
+        # As after an upgrade that one member has missed.
+        cluster.join()
+        server.stop()
+        (server.data / "upgraded").unlink()
+        server.start().settled("GET", "/locks/a/watch")
+        for name in ("acquire", "campaign"):
+            self.call(server, name, 501, body)
+        self.assertIn("member 2", self.call(server, "watch", 501)["error"])
+        self.call(server, "closeSession", 501, {"clientId": "me"}, {"afterAtLeast": "true"})
 
     def members(self):
         cluster = Cluster(self)

@@ -1,0 +1,170 @@
+// Values, watches, minimum times and kept places: what members before 0.4.0 cannot do.
+#include "core/node/releases.hpp"
+#include "tests/core/node/nodes.hpp"
+#include "tests/support/catch.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace lockstep::test::leader_election {
+namespace {
+
+std::string watch_of(std::uint64_t seen, int wait_ms = 600'000) {
+    return "/locks/a/watch?fencingToken=" + std::to_string(seen) +
+           "&waitMs=" + std::to_string(wait_ms);
+}
+
+bool is_held(Nodes& nodes, std::string_view name = "a") {
+    return bool(nodes.table().token_of(nodes.table().number_of(name)));
+}
+
+std::string open_session(Nodes& nodes, int lease_ms) {
+    return nodes.call(1, "POST", "/sessions", wanting("me", lease_ms)).body.at("sessionId");
+}
+
+}  // namespace
+
+TEST_CASE("node: a watch tells of each holder with its value, and costs no entry") {
+    Nodes nodes(3);
+    const std::uint32_t at = GENERATE(1, 2, 3);
+    const LogIndex before = nodes.table().applied();
+    CHECK(nodes.call(at, "GET", watch_of(0, 500)).body.at("changed") == false);
+    auto watch = nodes.begin(at, "GET", watch_of(0));
+    nodes.pass(seconds(60));
+    CHECK(nodes.table().applied() == before);
+
+    const auto first = nodes.call(1, "POST", "/locks/a/acquire?value=x", wanting("one", 2'000));
+    CHECK(nodes.await(watch).body.at("holder").at("value") == "x");
+    watch = nodes.begin(at, "GET", watch_of(first.token()));
+    const auto second =
+        nodes.call(1, "POST", "/locks/a/campaign?value=y", wanting("two", 9'000, 9'000));
+    nodes.pass(milliseconds(500));
+    REQUIRE(nodes.answered(watch));
+    CHECK(nodes.await(watch).body.at("holder").at("fencingToken") == second.token());
+    CHECK(nodes.call(at, "GET", "/locks/a").body.at("holder").at("value") == "y");
+}
+
+TEST_CASE("node: a member that is behind names no older holder, and gets values in a snapshot") {
+    Nodes nodes(3, [](node::Config& config) {
+        config.server.snapshot_every = 1;
+        config.server.raft.max_tail_entries = 0;
+    });
+    const std::uint32_t leader = nodes.leader();
+    const std::uint32_t behind = nodes.follower();
+    const auto first = nodes.call(leader, "POST", "/locks/a/acquire", wanting("one"));
+    const auto resting = nodes.begin(behind, "GET", watch_of(first.token()));
+    nodes.pass(seconds(1));
+    nodes.isolate(behind);
+    nodes.call(leader, "DELETE", "/locks/a", holding("one", first.token()));
+    const auto second = nodes.call(leader, "POST", "/locks/a/acquire?value=y", wanting("two"));
+    CHECK(nodes.call(behind, "GET", watch_of(second.token())).status == 503);
+    REQUIRE(nodes.answered(resting));
+    CHECK(nodes.await(resting).status == 503);
+    nodes.heal();
+    CHECK(nodes.call(behind, "GET", watch_of(first.token())).body.at("holder").at("value") == "y");
+}
+
+TEST_CASE("node: watchers count against the limits, and leave room for holders") {
+    Nodes nodes(3, [](node::Config& config) {
+        config.waiting_max = 50;
+        config.calls_max = 32;
+    });
+    const std::uint32_t at = nodes.follower();
+    const std::uint64_t token = nodes.call(at, "POST", "/locks/a/acquire", wanting("one")).token();
+    std::vector<node::CallId> watches;
+    for (; watches.size() < 60; nodes.pass(milliseconds(50)))
+        watches.push_back(nodes.begin(at, "GET", watch_of(token)));
+    CHECK(nodes.at(at).waiting_calls() == 50);
+    CHECK(nodes.await(watches.back()).status == 503);
+    CHECK(nodes.call(at, "POST", "/locks/a/renew", holding("one", token)).status == 200);
+    CHECK(nodes.call(at, "POST", "/locks/b/acquire", wanting("two")).status == 200);
+    nodes.hang_up(at, watches.front());
+    CHECK(nodes.at(at).waiting_calls() == 49);
+    nodes.leave(at);
+    CHECK(nodes.at(at).open_calls() == 0);
+}
+
+TEST_CASE("node: a minimum time outlasts the lease, and an election does not begin it again") {
+    Nodes nodes(3);
+    const int lease_ms = GENERATE(1'000, 600'000);
+    const std::string session = open_session(nodes, lease_ms);
+    nodes.call(1, "POST", "/locks/a/acquire?clientId=me&atLeastMs=60000&sessionId=" + session);
+    if (lease_ms > 60'000)
+        CHECK(nodes.call(1, "DELETE", "/sessions/" + session + "?clientId=me&afterAtLeast=true")
+                  .status == 200);
+    nodes.pass(seconds(40));
+
+    // A member that restarts finds the time that is left in the table.
+    Writer snapshot;
+    nodes.table().encode(snapshot);
+    const lock::Table copy = lock::Table::decode(snapshot.bytes()).value_or(lock::Table());
+    REQUIRE(copy.state_hash() == nodes.table().state_hash());
+    const Duration left = copy.extras_of(copy.number_of(std::string_view("a")))->at_least;
+    CHECK((left >= seconds(19) && left <= seconds(23)));
+
+    nodes.isolate(nodes.leader());
+    nodes.pass(milliseconds(19'500));
+    CHECK(is_held(nodes));
+    nodes.pass(seconds(1));
+    CHECK(!is_held(nodes));
+}
+
+TEST_CASE("node: a revocation ends a minimum time within the lease, also for other locks") {
+    Nodes nodes(3);
+    const std::string in_session = "clientId=me&sessionId=" + open_session(nodes, 2'000);
+    nodes.call(1, "POST", "/locks/a/acquire?atLeastMs=3000000&" + in_session);
+    nodes.call(1, "POST", "/locks/b/acquire?" + in_session);
+    nodes.pass(seconds(10));
+    CHECK(nodes.call(nodes.follower(), "GET", "/locks/a").body.at("holder").at("atLeastMs") >
+          2'980'000);
+    CHECK(nodes.call(1, "POST", "/locks/a/revoke").status == 200);
+    nodes.pass(milliseconds(2'500));
+    CHECK(!is_held(nodes));
+    nodes.pass(milliseconds(2'500));
+    CHECK(!is_held(nodes, "b"));
+}
+
+TEST_CASE("node: a wait with a key keeps its place after a shutdown, or a hang-up with keepPlace") {
+    Nodes nodes(3);
+    const std::uint32_t leader = nodes.leader();
+    const bool hangs_up = GENERATE(false, true);
+    const std::string path = hangs_up ? "/locks/a/acquire?keepPlace=true" : "/locks/a/acquire";
+    const auto held = nodes.call(leader, "POST", "/locks/a/acquire", wanting("holder"));
+    const auto first =
+        nodes.begin(nodes.follower(), "POST", path, wanting("one", 9'000, 20'000), "k");
+    nodes.pass(seconds(1));
+    const auto second = nodes.begin(leader, "POST", path, wanting("two", 9'000, 20'000), "l");
+    hangs_up ? nodes.hang_up(nodes.follower(), first) : nodes.leave(nodes.follower());
+    CHECK(nodes.await(first).status == 504);
+    nodes.pass(seconds(1));
+    const auto repeat = nodes.begin(leader, "POST", path, wanting("one", 9'000, 20'000), "k");
+    nodes.call(leader, "DELETE", "/locks/a", holding("holder", held.token()));
+    CHECK(nodes.await(repeat).status == 200);
+    CHECK(!nodes.answered(second));
+}
+
+TEST_CASE("node: a value is refused until all members have proved to be upgraded") {
+    const node::Config config{.self = NodeId(1), .was_upgraded = false};
+    std::vector<node::Letter> mail;
+    node::Releases releases(config, mail);
+    const LocalTime later = LocalTime() + seconds(60);
+    const auto status = [&](LocalTime now) {
+        const node::Intent intent{.verb = node::Verb::Acquire, .value = node::blob_of("x")};
+        return releases.refuse(intent, now).value_or(node::Response{200, ""}).status;
+    };
+    releases.follow({NodeId(1), NodeId(2)}, {});
+    releases.answer(NodeId(1));
+    CHECK(status({}) == 503);
+    CHECK(status(later) == 501);
+    releases.on_reply(NodeId(2), {});
+    CHECK(status({}) == 501);
+    CHECK(!releases.refuse({node::Verb::Acquire}, later));
+    releases.answer(NodeId(2));
+    releases.on_link_reset(NodeId(2), later);
+    CHECK(status(later) == 200);
+    releases.on_reply(NodeId(2), {});  // it was rolled back
+    CHECK(status(later) == 501);
+}
+
+}  // namespace lockstep::test::leader_election
