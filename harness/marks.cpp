@@ -133,6 +133,7 @@ constexpr std::array<Text, mark_count> texts{{
     {"http-lock-revoked", "a server took a lock from its holder at an operator's request"},
     {"http-large-answer", "a renewal or read listed many long names"},
     {"http-bystander-served", "a call succeeded while one lock or session crowded its server"},
+    {"http-watch-woken", "a watch that was waiting told of a lock's next holder"},
 }};
 
 }  // namespace

@@ -114,8 +114,9 @@ enum class Mark : std::uint8_t {
     HttpLockRevoked,
     HttpLargeAnswer,
     HttpBystanderServed,
+    HttpWatchWoken,
 };
-inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::HttpBystanderServed) + 1;
+inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::HttpWatchWoken) + 1;
 
 /// Returns the mark's name in scenarios and output (`stale-write-refused`), and a one-line
 /// explanation.

@@ -7,7 +7,7 @@ if(toml11_VERSION VERSION_GREATER_EQUAL 4)
   target_compile_options(lockstep_scenario PRIVATE ${no_false_warning})
 endif()
 lockstep_library(audit FOLDERS audit LINKS lockstep::server lockstep::client lockstep::resource)
-target_compile_options(lockstep_audit PRIVATE ${no_false_warning})
+target_compile_options(lockstep_audit PRIVATE ${no_false_warning} ${lockstep_no_line_numbers})
 lockstep_library(world HOT FOLDERS world LINKS lockstep::scenario lockstep::audit)
 lockstep_library(workloads FOLDERS workloads LINKS lockstep::world)
 
@@ -27,7 +27,8 @@ lockstep_library(services_adversary FOLDERS services/adversary HEADERS_OF nlohma
   LINKS lockstep::services_raft lockstep::node)
 
 # The models of other services. Each is compiled apart, because they use the same names.
-lockstep_library(services_kv FOLDERS services/kv LINKS lockstep::world)
+lockstep_library(services_kv FOLDERS services/kv APART services/kv/consensus.cpp
+  LINKS lockstep::world)
 set(models redis redlock zookeeper etcd consul chubby consumers none kubernetes dynamodb postgres)
 foreach(model IN LISTS models)
   lockstep_library(services_${model} FOLDERS services/${model} LINKS lockstep::services_kv)

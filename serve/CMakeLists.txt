@@ -1,7 +1,22 @@
-# lockstepd and lockstepctl. They link shared libraries in every preset, so that OpenSSL gets the
-# system's security updates.
+# lockstepd, lockstepctl and the client library. They link shared libraries in every preset, so that
+# OpenSSL gets the system's security updates.
 set(CMAKE_FIND_LIBRARY_SUFFIXES .so)
 find_package(OpenSSL 3 QUIET)
+if(OpenSSL_FOUND)
+  lockstep_library(lock_client NO_PRECOMPILED COLD FOLDERS common client
+    LINKS lockstep::text lockstep::holder lockstep::posix OpenSSL::SSL CURL::libcurl Threads::Threads
+    HEADERS_OF nlohmann_json::nlohmann_json)
+  target_include_directories(lockstep_lock_client INTERFACE
+    $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
+  # Whoever has built the program can install.
+  if(LOCKSTEP_INSTALL)
+    add_dependencies(lockstep lockstep_lock_client)
+  endif()
+endif()
+if(NOT PROJECT_IS_TOP_LEVEL)
+  return()
+endif()
+
 find_package(spdlog QUIET)
 find_library(LOCKSTEP_EVENT event_core)
 find_library(LOCKSTEP_PROMETHEUS prometheus-cpp-core)
@@ -38,11 +53,9 @@ function(serve_program name folder)
 endfunction()
 
 add_compile_definitions(LOCKSTEP_VERSION="${PROJECT_VERSION}")
-serve_library(common lockstep::text nlohmann_json::nlohmann_json OpenSSL::SSL CURL::libcurl
-  Threads::Threads)
-serve_library(daemon serve_common lockstep::node ${LOCKSTEP_EVENT} ${LOCKSTEP_PROMETHEUS}
-  spdlog::spdlog Boost::headers Threads::Threads)
-serve_library(ctl serve_common lockstep::holder lockstep::posix Threads::Threads)
+serve_library(daemon lockstep::lock_client lockstep::node ${LOCKSTEP_EVENT} ${LOCKSTEP_PROMETHEUS}
+  nlohmann_json::nlohmann_json spdlog::spdlog Boost::headers Threads::Threads)
+serve_library(ctl lockstep::lock_client nlohmann_json::nlohmann_json)
 target_compile_options(serve_ctl PRIVATE ${lockstep_rarely_run})
 serve_program(lockstepd daemon)
 serve_program(lockstepctl ctl)

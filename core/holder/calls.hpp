@@ -5,27 +5,41 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
-/// What passes between a Holder and the code that drives it.
+/// What passes between the state machines of this folder and the code that drives them.
 namespace lockstep::holder {
 
 using CallId = Strong<struct HolderCallTag, std::uint64_t>;
 
-/// One call of docs/http.md. The driver adds the names of the lock and of the client.
+/// One call of docs/http.md. The driver adds the name of the client. It sends each acquire with
+/// `keepPlace`, and each renewal of a session with `partial`.
 struct Call {
-    enum class Verb : std::uint8_t { OpenSession, RenewSession, CloseSession, Acquire, Renew };
+    enum class Verb : std::uint8_t {
+        OpenSession,
+        RenewSession,
+        CloseSession,
+        Acquire,
+        Renew,
+        Release,
+        Watch,
+    };
 
-    CallId id;
+    CallId id{};
     Verb verb = Verb::OpenSession;
     std::size_t server = 0;  ///< below Terms::servers
     Duration patience{};     ///< then the driver hangs up, and reports that no answer came
     std::string session{};
-    Duration lease{};      ///< OpenSession
-    Duration wait{};       ///< Acquire
-    std::string key{};     ///< Acquire: the Idempotency-Key
-    FencingToken token{};  ///< Renew
+    std::string lock{};
+    Duration lease{};             ///< OpenSession
+    Duration wait{};              ///< Acquire and Watch
+    std::string key{};            ///< Acquire: the Idempotency-Key
+    std::string value{};          ///< Acquire
+    Duration at_least{};          ///< Acquire
+    FencingToken token{};         ///< Renew, Release and Watch
+    bool after_at_least = false;  ///< CloseSession
 };
 
 struct Answer {
@@ -38,29 +52,58 @@ struct Answer {
         NotSent,         ///< no connection
         BadCertificate,  ///< of either side
         WaitTooLong,     ///< 400 because of the server's --wait-max
+        Unsupported,     ///< a member runs a release that cannot do this
         Rejected,        ///< any other answer; a repeat would get it, too
     };
 
     Kind kind = Kind::Silence;
     // Only with Yes:
     std::string session{};  ///< OpenSession
-    FencingToken token{};   ///< Acquire; for RenewSession, the grant that the session has, if any
+    FencingToken token{};   ///< Acquire; for Watch, the holder's, if there is one
     Duration valid_for{};   ///< Acquire and the renewals
+    std::map<std::string, FencingToken> locks{};  ///< RenewSession
+    std::string holder{};                         ///< Watch, like the next
+    std::string value{};
+
+    bool decides() const { return kind == Kind::Yes || kind == Kind::No; }
+};
+
+/// Why a request has failed, or a lock is lost.
+enum class Setback : std::uint8_t {
+    None,
+    Busy,         ///< the lock was still held at the end of the wait
+    Unavailable,  ///< no server served us
+    Rejected,     ///< the last answer says why
+    Unsupported,  ///< likewise
+    TooSlow,      ///< the leases were used up before their answers came
+    Interrupted,
+    RenewalRefused,
+    RenewalTimedOut,
 };
 
 enum class Notice : std::uint8_t {
-    StartJob,     ///< with token() and schedule()
+    StartJob,     ///< only from a Holder, like the next two; with token() and schedule()
     Extended,     ///< schedule() has moved
     KillJob,      ///< at once; then call on_job_end()
     Queued,       ///< the lock is taken, and the wait goes on
-    ServerHangs,  ///< the answer just given was the last chance of its server
+    ServerHangs,  ///< the answer just given came from the server of a waiting call
     StillTrying,  ///< no server has served us for Terms::timeout; comes once for each outage
 };
 
 struct Effects {
+    std::vector<CallId> hang_ups;  ///< carry them out before `calls`
     std::vector<Call> calls;
-    std::vector<CallId> hang_ups;  ///< carry them out after `calls`
     std::vector<Notice> notices;
+};
+
+/// A state machine that makes calls. Its driver calls tick() first, and again at wake_at(). It
+/// gives each call one answer, unless the machine hangs up.
+class Machine {
+public:
+    virtual ~Machine() = default;
+    virtual void tick(LocalTime now, Effects& effects) = 0;
+    virtual void on_answer(CallId id, const Answer& answer, LocalTime now, Effects& effects) = 0;
+    virtual LocalTime wake_at() const = 0;
 };
 
 }  // namespace lockstep::holder

@@ -9,7 +9,7 @@ namespace lockstep::holder {
 /// What happens when, unless a renewal succeeds before.
 struct Schedule {
     LocalTime renew;
-    LocalTime terminate;  ///< SIGTERM
+    LocalTime terminate;  ///< the lock counts as lost, and a job gets SIGTERM
     LocalTime kill;       ///< SIGKILL
     LocalTime end;        ///< from now on, another client may hold the lock
 };

@@ -15,7 +15,7 @@ endif()
 find_package(Catch2 REQUIRED)
 find_package(rapidcheck QUIET)
 
-add_executable(tests first_test.cpp orders_test.cpp)
+add_executable(tests first_test.cpp deposit_test.cpp orders_test.cpp)
 target_link_libraries(tests PRIVATE lockstep::testing Catch2::Catch2WithMain)
 if(rapidcheck_FOUND)
   target_sources(tests PRIVATE generated_test.cpp)
@@ -23,6 +23,14 @@ if(rapidcheck_FOUND)
 endif()
 enable_testing()
 add_test(NAME worker COMMAND tests)
+
+# For real servers. Lockstep has this target if it was built with libcurl and OpenSSL.
+if(TARGET lockstep::lock_client)
+  add_executable(deposit deposit.cpp)
+  target_link_libraries(deposit PRIVATE lockstep::lock_client)
+  add_executable(election election.cpp)
+  target_link_libraries(election PRIVATE lockstep::lock_client)
+endif()
 
 # The commands need all of Lockstep, so this program is built only on request.
 add_executable(orders EXCLUDE_FROM_ALL main.cpp)

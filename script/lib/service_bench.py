@@ -1,6 +1,9 @@
 """Measures three lockstepd beside three etcd. Both sync to disk, use no TLS, and are called at their leader."""
 import argparse
+import http.client
 import json
+import re
+import resource
 import select
 import shutil
 import signal
@@ -8,18 +11,20 @@ import socket
 import subprocess
 import sys
 import time
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
+from functools import partial
 from pathlib import Path
 from statistics import median
 
 from real_cluster import Cluster, Etcd, Failure, Json, Lockstepd, Server, call, wait_for
 
 ROOT = Path(__file__).resolve().parents[2]
-PARTS = ("pairs", "held", "memory", "waiters", "failover", "soak")
+PARTS = ("pairs", "watchers", "renewals", "held", "memory", "waiters", "failover", "soak")
 HELD = 250_000 - 64  # with the locks of the clients, the default limit
 MOST_MEGABYTES = 1_000  # docs/service.md
-# For each number of clients: the pairs in one round, and the highest share of etcd's processor time.
-LOADS = {1: (1_000, 1 / 4), 8: (4_000, 1 / 4), 64: (12_000, 1 / 3)}
+LOADS = {1: 1_000, 8: 4_000, 64: 12_000}  # for each number of clients: the pairs in one round
+SHARE = 1 / 4  # of etcd's processor time, at most
+RENEWALS = r'lockstep_requests_total\{call="renew.*'
 Figures = dict[str, float]
 
 
@@ -63,20 +68,20 @@ class Bench:
         """The two take turns, so that other work on the machine hits both."""
         for cluster in clusters:
             self.load(cluster, 8, 500)  # warms it up
-        for clients, (pairs, share) in LOADS.items():
+        for clients, pairs in LOADS.items():
             rounds = [[self.load(cluster, clients, pairs) for cluster in clusters]
                       for _ in range(self.arguments.rounds)]
             self.row(f"{title}, {clients} client{'s' * (clients > 1)}")
             self.compare_rows([{name: median(one[side][name] for one in rounds) for name in rounds[0][side]}
-                               for side in (0, 1)], share)
+                               for side in (0, 1)])
 
-    def compare_rows(self, sides: list[Figures], share: float, judge_slowest: bool = False) -> None:
+    def compare_rows(self, sides: list[Figures], judge_slowest: bool = False) -> None:
         ours, etcd = sides
 
         def cells(name: str, digits: int) -> list[str]:
             return [f"{ours[name]:.{digits}f}", f"{etcd[name]:.{digits}f}", f"{ours[name] / etcd[name]:.2f}"]
         self.row("  processor ms per pair, all servers", *cells("cpu_ms", 3),
-                 self.verdict(ours["cpu_ms"] <= share * etcd["cpu_ms"], f"at most {share:.2f}"))
+                 self.verdict(ours["cpu_ms"] <= SHARE * etcd["cpu_ms"], f"at most {SHARE:.2f}"))
         self.row("  p99 of a pair, ms", *cells("p99_ms", 2), self.verdict(ours["p99_ms"] < etcd["p99_ms"], "below 1"))
         self.row("  slowest pair, ms", *cells("max_ms", 1),
                  self.verdict(ours["max_ms"] <= 2 * etcd["max_ms"], "at most 2") if judge_slowest else "")
@@ -85,6 +90,40 @@ class Bench:
     def pairs(self) -> None:
         with ExitStack() as stack:
             self.compare(self.both(stack), "no other locks")
+
+    def watchers(self) -> None:
+        """Only lockstepd has them. Half watch one held lock, and the others a free lock each."""
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+        with ExitStack() as stack:
+            clusters = self.both(stack)
+            servers = clusters[0].servers
+            token = call(servers[0].port, "POST", "/locks/boss/acquire",
+                         {"clientId": "boss", "leaseDurationMs": 3_600_000})[1]["fencingToken"]
+            for server in servers:
+                wait_for("a watch", partial(takes_watches, server))
+            for number in range(1_000):
+                target = f"boss/watch?fencingToken={token}&" if number % 2 else f"free-{number}/watch?"
+                connection = stack.enter_context(socket.create_connection(("127.0.0.1", servers[number % 3].port)))
+                connection.sendall(f"GET /locks/{target}waitMs=3600000 HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n".encode())
+            self.compare(clusters, "1,000 idle watchers")
+            left = sum(metric(server, "lockstep_waiting_calls") for server in servers)
+            self.row("  watchers that still wait", str(left), "", "", self.verdict(left == 1_000, "all"))
+
+    def renewals(self) -> None:
+        """Each client has a server to itself, which counts its calls."""
+        cluster = self.ours()
+        with cluster, ExitStack() as stack:
+            clients = [stack.enter_context(subprocess.Popen(
+                [self.arguments.build / "bench/bench_many_locks", f"127.0.0.1:{server.port}", locks],
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE)) for server, locks in zip(cluster.servers, ("1", "1000"))]
+            if not all(client.stdout and client.stdout.readline() for client in clients):
+                raise Failure("a client got no locks")
+            before = [metric(server, RENEWALS) for server in cluster.servers[:2]]
+            time.sleep(20)
+            one, many = (metric(server, RENEWALS) - first for server, first in zip(cluster.servers, before))
+        good = one > 0 and abs(many - one) <= 1 and not any(client.returncode for client in clients)
+        self.row("renewals in 20 s, for 1 and 1,000 locks", str(one), str(many), "",
+                 self.verdict(good, "as many, give or take one"))
 
     def held(self) -> None:
         with ExitStack() as stack:
@@ -95,7 +134,7 @@ class Bench:
             # So large a table gets a snapshot only every 250,000 pairs, which a short round may miss.
             self.row("the same, across three snapshots")
             term = term_of(clusters[0])
-            self.compare_rows([self.load(cluster, 64, 3 * HELD + 10_000) for cluster in clusters], LOADS[64][1], True)
+            self.compare_rows([self.load(cluster, 64, 3 * HELD + 10_000) for cluster in clusters], True)
             self.elections_row(clusters[0], term)
             ours, etcd = (max(server.megabytes("VmHWM") for server in cluster.servers) for cluster in clusters)
             self.row("  peak memory of a server, MB", f"{ours:.0f}", f"{etcd:.0f}", f"{ours / etcd:.2f}")
@@ -191,6 +230,18 @@ class Bench:
                            for part in (samples[quarter:2 * quarter], samples[-quarter:]))
             self.row(f"  most {title} of a server, MB", f"{early:.2f}", f"{late:.2f}", f"{late / early:.2f}",
                      self.verdict(late <= 1.1 * early, "at most 1.10"))
+
+
+def takes_watches(server: Server) -> bool:
+    return call(server.port, "GET", "/locks/boss/watch")[0] == 200
+
+
+def metric(server: Server, pattern: str) -> int:
+    """The sum of the series whose names and labels match."""
+    with closing(http.client.HTTPConnection("127.0.0.1", server.port, timeout=10)) as connection:
+        connection.request("GET", "/metrics")
+        text = connection.getresponse().read().decode()
+    return sum(int(float(value)) for value in re.findall(rf"^{pattern} (\S+)$", text, re.MULTILINE))
 
 
 def shard_of(server: Server) -> Json:

@@ -24,6 +24,7 @@ struct Options {
     std::optional<std::string> wait;
     std::optional<std::string> grace;
     std::optional<std::string> at_least;
+    std::string value;
     bool skip_if_held = false;
     std::optional<std::string> client_id;
     std::vector<std::string> command;
@@ -42,6 +43,8 @@ int run_under_lock(const Options& options);
 
 Exit show_status(const Options& options);
 void show_locks(const Options& options);
+/// Ends only by an exception or a signal.
+void watch_lock(const Options& options);
 void release_lock(const Options& options);
 void add_member(const Options& options);
 void remove_member(const Options& options);

@@ -26,8 +26,8 @@ Json all_locks(Service& service, const std::string& prefix) {
 }
 
 /// In whole tenths of a second.
-std::string time_left(const Json& body) {
-    return harness::span_text(milliseconds(body.at("remainingMs").get<std::int64_t>() / 100 * 100));
+std::string time_left(const Json& body, const char* name = "remainingMs") {
+    return harness::span_text(milliseconds(body.at(name).get<std::int64_t>() / 100 * 100));
 }
 
 /// A leader of release 0.2.0 names no times.
@@ -59,6 +59,9 @@ std::string locks_text(const Json& locks) {
                        {waiters},
                        {holder->contains("remainingMs") ? time_left(*holder) : "-"},
                        {since_text(*holder)}});
+            if (holder->contains("value")) table.note({"value: " + text(holder->at("value"))});
+            if (holder->contains("atLeastMs"))
+                table.note({"left of --at-least: " + time_left(*holder, "atLeastMs")});
             if (holder->value("revoked", false)) table.note({"revoked: it cannot be renewed"});
         } else {
             table.row({{name}, {"(free)"}, {"-"}, {"-"}, {waiters}, {"-"}, {"-"}});

@@ -1,5 +1,6 @@
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/failure.hpp"
+#include "serve/ctl/guardian_start.hpp"
 #include "serve/ctl/output.hpp"
 
 #include <CLI/CLI.hpp>
@@ -79,6 +80,7 @@ void add_lock_command(CLI::App& app, Options& options) {
     lock.add_flag(
         "--skip-if-held", options.skip_if_held,
         "Exit with 0 and print nothing if the lock is held; makes 0 the default of --wait");
+    lock.add_option("--value", options.value, "What `watch` shows, such as the leader's address");
     add_text(lock, "--client-id", options.client_id, "The holder's label (default HOST:PID)");
     lock.footer(std::string("The job gets LOCKSTEP_FENCING_TOKEN and LOCKSTEP_LOCK. It is stopped "
                             "with all its children\nbefore the lease can end. For --server and "
@@ -93,6 +95,10 @@ void add_other_commands(CLI::App& app, Options& options) {
     CLI::Option* const name = locks.add_option("NAME", options.name, "Only this lock");
     locks.add_option("--prefix", options.prefix, "Only names that begin so")->excludes(name);
     locks.add_flag("--json", options.json, "Print JSON");
+
+    CLI::App& watch = *app.add_subcommand("watch", "Print a lock's holder, and then each change");
+    watch.add_option("NAME", options.name, "The lock")->required();
+    watch.add_flag("--json", options.json, "Print JSON, one object in each line");
 
     CLI::App& release = *app.add_subcommand("release", "Take a lock from its holder, with --force");
     release.add_option("NAME", options.name, "The lock")->required();
@@ -123,6 +129,8 @@ int run_command(const CLI::App& app, const Options& options) {
     if (app.got_subcommand("status")) return static_cast<int>(show_status(options));
     if (app.got_subcommand("locks"))
         show_locks(options);
+    else if (app.got_subcommand("watch"))
+        watch_lock(options);
     else if (app.got_subcommand("release"))
         release_lock(options);
     else if (app.got_subcommand("leader"))
@@ -162,6 +170,7 @@ std::string advice_for(const CLI::App& app) {
 
 int run(std::span<char*> arguments) {
     occupy_standard_streams();
+    run_if_guardian(arguments);
     Options options;
     options.arguments = arguments;
     const auto dashes =

@@ -19,7 +19,8 @@ namespace {
 
 /// A server's refusal names parts of the HTTP call, which our user has not typed.
 std::string in_our_words(std::string reason) {
-    constexpr std::array<std::pair<std::string_view, std::string_view>, 5> words = {{
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 6> words = {{
+        {"value is invalid", "--value is invalid"},
         {"clientId is invalid", "--client-id is invalid"},
         {"the resource key is invalid", "the lock's name is invalid"},
         {"group is invalid", "--shard is invalid"},
@@ -82,6 +83,12 @@ Reply reply_of(const std::string& server, const serve::HttpAnswer& answer) {
                        : fmt::format("unexpected answer with status {}", answer.status);
     reply.status = answer.status;
     reply.body = std::move(body);
+    return reply;
+}
+
+Reply reply_of(const serve::Courier::Trouble& trouble) {
+    Reply reply = reply_of(trouble.server, trouble.answer);
+    reply.reason = trouble.reason;
     return reply;
 }
 

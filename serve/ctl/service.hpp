@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/time.hpp"
+#include "serve/client/courier.hpp"
 #include "serve/common/http_client.hpp"
 #include "serve/common/tls.hpp"
 #include "serve/ctl/commands.hpp"
@@ -39,6 +40,7 @@ struct Reply {
 };
 
 Reply reply_of(const std::string& server, const serve::HttpAnswer& answer);
+Reply reply_of(const serve::Courier::Trouble& trouble);
 /// Opens a client, which begins to look up the servers' names in other threads.
 serve::HttpClient client_for(const Access& access);
 

@@ -1,25 +1,24 @@
 // `lockstepctl lock`. The wrapper talks to the servers, and its guardian runs the job. Each stops
 // the job if the other fails. core/holder decides what to ask, and when to give up.
 #include "core/holder/holder.hpp"
+#include "serve/client/courier.hpp"
 #include "serve/common/time.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/guardian.hpp"
 #include "serve/ctl/lease.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/own_process.hpp"
+#include "serve/ctl/service.hpp"
+#include "serve/ctl/waker.hpp"
 #include "support/text/text.hpp"
 
-#include <climits>
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <csignal>
-#include <cstdint>
 #include <exception>
 #include <optional>
 #include <string>
-#include <sys/random.h>
 #include <unistd.h>
 #include <utility>
 
@@ -30,34 +29,24 @@ using holder::Notice;
 using holder::Setback;
 using Phase = holder::Holder::Phase;
 
-std::string default_client_id() {
-    std::array<char, HOST_NAME_MAX + 1> host{};
-    checked(gethostname(host.data(), host.size() - 1), "gethostname");
-    return fmt::format("{}:{}", host.data(), getpid());
-}
-
-std::string random_key() {
-    std::array<std::uint64_t, 2> bits{};
-    checked(getrandom(bits.data(), sizeof bits, 0), "getrandom");
-    return fmt::format("{:016x}{:016x}", bits[0], bits[1]);
-}
-
-holder::Terms terms_in(const Options& options) {
+holder::Wish wish_in(const Options& options) {
     if (options.name.empty() || options.command.empty())
         throw Failure(Exit::Usage,
                       fmt::format("{}; expected: lockstepctl lock NAME -- COMMAND...",
                                   options.name.empty() ? "NAME is empty" : "COMMAND is missing"));
-    holder::Terms terms;
-    terms.key = random_key();
-    terms.lease = valid(serve::parse_duration("--lease", options.lease));
+    holder::Wish wish{.lock = options.name, .value = options.value};
     if (options.at_least)
-        terms.at_least = valid(serve::parse_duration("--at-least", *options.at_least));
-    // The server judges only the longer of the two times.
-    if (terms.lease < milliseconds(100) && terms.at_least > terms.lease)
-        throw Failure(Exit::Usage, "--lease is too short; expected at least 100ms");
+        wish.at_least = valid(serve::parse_duration("--at-least", *options.at_least));
     // Machines that waited would run the job one after the other.
-    if (options.at_least || options.skip_if_held) terms.wait = Duration{};
-    if (options.wait) terms.wait = valid(serve::parse_duration("--wait", *options.wait));
+    if (options.at_least || options.skip_if_held) wish.wait = Duration{};
+    if (options.wait) wish.wait = valid(serve::parse_duration("--wait", *options.wait));
+    return wish;
+}
+
+holder::Terms terms_in(const Options& options) {
+    holder::Terms terms;
+    terms.key = serve::random_key();
+    terms.lease = valid(serve::parse_duration("--lease", options.lease));
     terms.grace = options.grace ? valid(serve::parse_duration("--grace", *options.grace))
                                 : holder::margin_of(terms.lease);
     if (terms.grace > terms.lease / 3)
@@ -92,18 +81,18 @@ Job job_in(const Options& options, const holder::Terms& terms) {
 class Wrapper {
 public:
     Wrapper(const Options& options, const Access& access, const holder::Terms& terms,
-            const Job& job)
+            const holder::Wish& wish, const Job& job)
         : options_(options),
           access_(access),
-          names_{options.name, options.client_id.value_or(default_client_id())},
+          client_id_(options.client_id.value_or(serve::default_client_id())),
           waker_(watched_signals()),
           guardian_(job, waker_),
-          lease_(access, names_),
-          holder_(terms, serve::boot_time()) {}
+          courier_(client_for(access), access.servers, client_id_),
+          holder_(terms, wish, serve::boot_time()) {}
 
     int run() {
         while (holder_.phase() <= Phase::Stopping) {
-            lease_.advance(holder_, effects_, waker_);
+            advance(courier_, waker_);
             take_signals();
             const bool must_end = guardian_.has_ended() || fatal_signal_ != 0;
             if (must_end && !has_started_)
@@ -113,17 +102,25 @@ public:
         }
         // Nothing is printed before the job is gone, because a write to a terminal or pipe can
         // block.
-        const Reply cause = lease_.trouble;
+        const Reply cause = reply_of(courier_.trouble);
         while (holder_.phase() == Phase::Closing) {
             while (waker_.next_signal()) {
             }
-            lease_.advance(holder_, effects_, waker_);
+            advance(courier_, waker_);
         }
         if (holder_.phase() == Phase::Keeping) release_later();
         return has_started_ ? result_of_job(cause) : result_without_job(cause);
     }
 
 private:
+    void advance(serve::Courier& courier, const Waker& waker) {
+        if (courier.step(holder_, effects_)) return;
+        if (courier.has_open_calls())
+            courier.wait(holder_.wake_at(), waker.descriptor());
+        else
+            waker.sleep_until(holder_.wake_at());
+    }
+
     void take_signals() {
         while (const std::optional<Signal> signal = waker_.next_signal()) {
             if (signal->number == SIGCHLD || signal->number == SIGPIPE) continue;
@@ -140,7 +137,7 @@ private:
             switch (notice) {
                 case Notice::StartJob:
                     has_started_ = true;
-                    lease_.trouble = {};
+                    courier_.trouble = {};
                     guardian_.send({Order::Kind::Start, holder_.schedule(), holder_.token().value});
                     break;
                 case Notice::Extended:
@@ -154,10 +151,10 @@ private:
                         note("waiting for the lock; " + how_to_see_holder());
                     break;
                 case Notice::ServerHangs:
-                    lease_.trouble.reason = "the server hangs, or has no leader";
+                    courier_.trouble.reason = "the server hangs, or has no leader";
                     break;
                 case Notice::StillTrying:
-                    note(told(lease_.trouble) + "; still trying");
+                    note(courier_.trouble.text() + "; still trying");
                     break;
             }
         }
@@ -169,8 +166,8 @@ private:
         holder_.on_job_end(serve::boot_time(), effects_);
     }
 
-    /// Leaves a process behind that gives the lock back when --at-least is over. If it cannot, or
-    /// is killed, the lock stays taken until its lease ends, which is never earlier.
+    /// For servers before 0.4.0, leaves a process behind that gives the lock back when --at-least
+    /// is over. If it is killed, the lock stays taken until its lease ends, which is never earlier.
     void release_later() {
         if (fork() != 0) return;
         try {
@@ -182,8 +179,8 @@ private:
             checked(std::signal(SIGPIPE, SIG_IGN) == SIG_ERR ? -1 : 0, "signal");
             checked(sigprocmask(SIG_SETMASK, &none, nullptr), "sigprocmask");
             const Waker waker(none);
-            Lease lease(access_, names_);
-            while (holder_.phase() != Phase::Done) lease.advance(holder_, effects_, waker);
+            serve::Courier courier(client_for(access_), access_.servers, client_id_);
+            while (holder_.phase() != Phase::Done) advance(courier, waker);
             _exit(0);
         } catch (const std::exception&) {
             _exit(static_cast<int>(Exit::System));
@@ -204,21 +201,21 @@ private:
         if (!outcome || outcome->ran_out || holder_.setback() == Setback::RenewalRefused)
             throw Failure(
                 Exit::Lost,
-                fmt::format("lost the lock {}, and {}: {}", harness::shell_word(names_.lock),
+                fmt::format("lost the lock {}, and {}: {}", harness::shell_word(options_.name),
                             stopped ? "stopped the job" : unstopped, told(cause)));
         if (outcome->left_processes)
             note(stopped ? "stopped the processes that the job had left running"
                          : "waited for processes that the job had left running, and that we were "
                            "not allowed to kill");
         if (holder_.may_leave_lock())
-            note("the lock stays taken until its lease ends: " + told(lease_.trouble));
+            note("the lock stays taken until its lease ends: " + courier_.trouble.text());
         return outcome->exit_code;
     }
 
     int result_without_job(const Reply& cause) const {
         if (holder_.may_leave_lock())
             note("could not withdraw the request, so the lock may be taken for one lease: " +
-                 told(lease_.trouble));
+                 courier_.trouble.text());
         switch (holder_.setback()) {
             case Setback::Busy:
                 if (options_.skip_if_held) return 0;
@@ -227,6 +224,8 @@ private:
                 throw Failure(Exit::Unavailable, cause.failure().what());
             case Setback::Rejected:
                 throw rejection(cause);
+            case Setback::Unsupported:
+                throw Failure(Exit::Refused, told(cause));
             case Setback::TooSlow:
                 throw Failure(
                     Exit::Unavailable,
@@ -243,11 +242,12 @@ private:
         const std::optional<LeaseLimits> limits = lease_limits_in(cause.reason);
         if (!limits) return cause.failure();
         const holder::Terms& terms = holder_.terms();
-        const bool at_least = terms.at_least > terms.lease;
+        const bool at_least =
+            cause.reason.starts_with("atLeastMs") || terms.longer_lease > terms.lease;
         const std::string typed =
             at_least ? "--at-least " + options_.at_least.value_or("") : "--lease " + options_.lease;
         const std::string advice =
-            std::max(terms.at_least, terms.lease) < limits->shortest
+            terms.lease < limits->shortest
                 ? "at least " + serve::option_text(limits->shortest)
                 : fmt::format(
                       "at most {}; choose a shorter time, or raise --lease-max of "
@@ -263,15 +263,15 @@ private:
     }
 
     std::string how_to_see_holder() const {
-        return "to see its holder, type: lockstepctl locks " + harness::shell_word(names_.lock);
+        return "to see its holder, type: lockstepctl locks " + harness::shell_word(options_.name);
     }
 
     const Options& options_;
     Access access_;
-    LockNames names_;
+    std::string client_id_;
     Waker waker_;
     Guardian guardian_;
-    Lease lease_;
+    serve::Courier courier_;
     holder::Holder holder_;
     holder::Effects effects_;
     bool has_started_ = false;
@@ -281,11 +281,12 @@ private:
 }  // namespace
 
 int run_under_lock(const Options& options) {
+    const holder::Wish wish = wish_in(options);
     holder::Terms terms = terms_in(options);
     const Access access = access_in(options);
     terms.servers = access.servers.size();
     terms.timeout = access.timeout;
-    return Wrapper(options, access, terms, job_in(options, terms)).run();
+    return Wrapper(options, access, terms, wish, job_in(options, terms)).run();
 }
 
 }  // namespace lockstep::ctl

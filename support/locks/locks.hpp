@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <stop_token>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -13,6 +15,7 @@ namespace lockstep {
 /// A fencing token. Each grant of a lock has a higher one than all grants before it.
 using Token = std::uint64_t;
 inline constexpr Token no_token = 0;
+inline constexpr std::chrono::nanoseconds no_limit = std::chrono::nanoseconds::max();
 
 /// One grant of a lock. It is released at the end of its scope.
 class Lock {
@@ -22,29 +25,69 @@ public:
     public:
         virtual ~Grant() = default;  ///< releases the lock
         virtual bool held() = 0;
+        virtual std::stop_token stop_token() = 0;
     };
-    Lock(Token token, std::unique_ptr<Grant> grant) : token_(token), grant_(std::move(grant)) {}
+    Lock(Token token, std::unique_ptr<Grant> grant)
+        : token_(token), stop_(grant->stop_token()), grant_(std::move(grant)) {}
 
     /// Returns no_token if the service has no fencing tokens.
     Token token() const { return token_; }
     /// False after a release, and once the lease may have expired. The process can be paused right
     /// after a true answer, so only the token protects a write.
     bool held() const { return grant_ && grant_->held(); }
+    /// A stop is requested when held() becomes false. A std::stop_callback on it must not block.
+    std::stop_token stop_token() const { return stop_; }
     void release() { grant_.reset(); }
+    /// A leader's word for release().
+    void resign() { release(); }
 
 private:
     Token token_;
+    std::stop_token stop_;
     std::unique_ptr<Grant> grant_;
+};
+
+/// The holder of a lock, as others see it.
+struct Leader {
+    Token token = no_token;  ///< no_token: nobody holds the lock
+    std::string name{};      ///< of its client
+    std::string value{};     ///< of its campaign
 };
 
 /// A client of a lock service. It renews its leases in the background. Locks are not re-entrant.
 class Locks {
 public:
     virtual ~Locks() = default;
-    /// Waits for the lock. Returns std::nullopt if `wait` has passed, if the session has ended
-    /// meanwhile, or if the service refuses the request.
-    [[nodiscard]] virtual std::optional<Lock> acquire(
-        std::string_view name, std::chrono::nanoseconds wait = std::chrono::nanoseconds::max()) = 0;
+
+    /// Waits for the lock. Returns std::nullopt if `wait` has passed, if `cancel` is requested, or
+    /// if the service has ended the wait.
+    [[nodiscard]] std::optional<Lock> acquire(std::string_view name,
+                                              std::chrono::nanoseconds wait = no_limit,
+                                              const std::stop_token& cancel = {}) {
+        return ask(name, {}, wait, cancel);
+    }
+    /// Like acquire(), but the grant carries a value for observers, such as the leader's address.
+    [[nodiscard]] std::optional<Lock> campaign(std::string_view name, std::string_view value,
+                                               std::chrono::nanoseconds wait = no_limit,
+                                               const std::stop_token& cancel = {}) {
+        return ask(name, value, wait, cancel);
+    }
+    /// Returns the holder as soon as its token is not `seen`, or after `wait`. It can skip holders,
+    /// but never goes back to an earlier one. Returns std::nullopt if `cancel` is requested, or if
+    /// the service has not answered in time.
+    [[nodiscard]] std::optional<Leader> observe(std::string_view name, Token seen = no_token,
+                                                std::chrono::nanoseconds wait = no_limit,
+                                                const std::stop_token& cancel = {}) {
+        return watch(name, seen, wait, cancel);
+    }
+
+private:
+    virtual std::optional<Lock> ask(std::string_view name, std::string_view value,
+                                    std::chrono::nanoseconds wait,
+                                    const std::stop_token& cancel) = 0;
+    virtual std::optional<Leader> watch(std::string_view name, Token seen,
+                                        std::chrono::nanoseconds wait,
+                                        const std::stop_token& cancel) = 0;
 };
 
 }  // namespace lockstep

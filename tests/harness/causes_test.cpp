@@ -56,7 +56,8 @@ std::map<std::string, std::string> needs() {
          "lease-inherited expired-from-checkpoint checkpoint-cleared limit-met turned-away-busy "
          "long-queue granted-beside-stopped-group http-overloaded http-quiet http-bad-request "
          "server-left dial-misdirected both-ends-moved link-busy restored-after-lower-limit "
-         "granted-after-restore http-lock-revoked http-large-answer http-bystander-served LIVE-5 "
+         "granted-after-restore http-lock-revoked http-large-answer http-bystander-served "
+         "http-watch-woken LIVE-5 "
          "TIME-2 TIME-3 TIME-7 OWN-1"}};
     std::map<std::string, std::string> by_name;
     for (const auto& [cause, names] : by_cause) {

@@ -105,10 +105,7 @@ class AtLeast(unittest.TestCase):
             runs = [self.lock(*options), self.lock("--skip-if-held", *options), self.lock(*options)]
             self.assertEqual([(run.returncode, run.stdout) for run in runs], [(code, "ran\n"), (0, ""), (BUSY, "")])
             self.assertEqual([run.stderr for run in runs[:2]], ["", ""])
-        until(lambda: len(keepers()) == 2, "a keeper for each lock")
-        for keeper in keepers():
-            os.kill(keeper, signal.SIGTERM)
-        until(lambda: not keepers(), "the keepers to end")
+        self.assertEqual(keepers(), [])
 
     def test_a_lease_too_short_to_renew_is_refused(self):
         done = self.lock("--at-least", "5m", "--lease", "0", "short", "--", "true")
@@ -124,18 +121,18 @@ class AtLeast(unittest.TestCase):
                 self.assertEqual((done.returncode, done.stderr), (0, ""))
                 wait_for(SERVER, "free")
                 self.assertGreaterEqual(time.monotonic() - began, 2)
-        until(lambda: not keepers(), "the keepers to end")
 
     def test_a_longer_job_releases_at_its_end(self):
         self.assertEqual(self.lock("--at-least", "100ms", "--lease", "1h", "long", "--", "sleep", "0.2").returncode, 0)
         self.assertFalse(SERVER.lock("long")["held"])
 
-    def test_a_killed_keeper_leaves_the_lock_taken(self):
-        self.assertEqual(self.lock("--at-least", "30m", "--lease", "1h", "keeper", "--", "true").returncode, 0)
-        (keeper,) = until(keepers, "the keeper")
-        os.kill(keeper, signal.SIGTERM)
-        until(lambda: not keepers(), "the keeper to end")
-        self.assertTrue(SERVER.lock("keeper")["held"])
+    def test_a_restart_does_not_begin_the_time_again(self):
+        server = Cluster(self)[0]
+        done = ctl(server.url, "lock", "--at-least", "60s", "--lease", "1s", "cron", "--", "true")
+        self.assertEqual(done.returncode, 0)
+        until(lambda: server.lock("cron")["holder"]["atLeastMs"] < 55_000)
+        server.kill()
+        self.assertLess(server.start().lock("cron")["holder"]["atLeastMs"], 58_500)
 
     def test_the_time_outlasts_a_killed_wrapper_and_a_change_of_leaders(self):
         cluster = Cluster(self, 3)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "harness/own_worker.hpp"
+#include "tools/testing/leaders.hpp"
 #include "tools/testing/promise_judge.hpp"
 #include "tools/testing/update_judge.hpp"
 
@@ -55,6 +56,7 @@ public:
     std::deque<Activity> activities;
     std::deque<Request> requests;
     std::vector<std::shared_ptr<Hold>> holds;  ///< keeps alive what requests point to
+    Leaders leaders{settings.ttl};
     std::uint64_t ids = 0;
 
 private:

@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,12 @@ struct Hold {
     bool released = false;  ///< by the user's code
     bool lost = false;
     bool given_up = false;  ///< it was released before it was lost
+    std::stop_source stop{};
+
+    void lose() {
+        lost = true;
+        stop.request_stop();
+    }
 };
 
 /// One request to the store or the outside service. Its messages carry only its number.

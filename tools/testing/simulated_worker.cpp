@@ -37,7 +37,11 @@ class SimulatedGrant final : public Lock::Grant {
 public:
     SimulatedGrant(std::shared_ptr<Hold> hold, world::LockClient& client, std::uint64_t& polls)
         : hold_(std::move(hold)), client_(client), polls_(polls) {}
-    ~SimulatedGrant() override { hold_->released = true; }
+    ~SimulatedGrant() override {
+        hold_->released = true;
+        hold_->stop.request_stop();
+    }
+    std::stop_token stop_token() override { return hold_->stop.get_token(); }
     bool held() override {
         count_poll(hold_->lost ? polls_after_loss_ : polls_);
         return !hold_->lost && client_.may_act(hold_->id);
@@ -73,7 +77,7 @@ public:
           life_(static_cast<std::uint32_t>(application.activities.size())) {
         base.locks.on_lost([&doing = doing_](LockId lock, FencingToken token, events::LossReason) {
             for (const auto& hold : doing.holds)
-                if (hold->id == lock && hold->order == token) hold->lost = true;
+                if (hold->id == lock && hold->order == token) hold->lose();
         });
     }
     ~SimulatedWorker() override { end_life(); }
@@ -115,13 +119,17 @@ private:
         blocking([&] { base_.process.sleep(span); });
     }
 
-    std::optional<Lock> acquire(std::string_view lock, std::chrono::nanoseconds wait) override;
+    std::optional<Lock> ask(std::string_view lock, std::string_view value,
+                            std::chrono::nanoseconds wait, const std::stop_token& cancel) override;
+    std::optional<Leader> watch(std::string_view lock, Token seen, std::chrono::nanoseconds wait,
+                                const std::stop_token& cancel) override;
     Answer call(std::string_view effect, std::string_view idempotency_key) override;
     const std::any* get(std::string_view key, Token token) override;
     Answer put(std::string_view key, std::any value, Token token, Writing how) override;
     Answer flush() override;
 
     void blocking(const std::function<void()>& work);
+    std::optional<Lock> ask_once(std::string_view lock, std::string_view value, Duration limit);
     bool next_turn();
     void send_releases();
     void end_life();
@@ -214,7 +222,47 @@ void SimulatedWorker::send_releases() {
     }
 }
 
-std::optional<Lock> SimulatedWorker::acquire(std::string_view lock, std::chrono::nanoseconds wait) {
+/// A simulated client cannot be interrupted, so a wait that can be cancelled is cut into pieces.
+std::optional<Lock> SimulatedWorker::ask(std::string_view lock, std::string_view value,
+                                         std::chrono::nanoseconds wait,
+                                         const std::stop_token& cancel) {
+    const Duration limit = std::max(Duration{wait.count()}, Duration());
+    if (!cancel.stop_possible()) return ask_once(lock, value, limit);
+    count_poll(polls_);
+    const LocalTime began = base_.process.now();
+    for (Duration left = limit; !cancel.stop_requested();) {
+        std::optional<Lock> granted = ask_once(lock, value, std::min(left, app_.settings.ttl));
+        if (granted && !cancel.stop_requested()) return granted;
+        left = limit - (base_.process.now() - began);
+        if (left.ns <= 0 || base_.stopping || std::uncaught_exceptions() > 0) break;
+    }
+    return std::nullopt;
+}
+
+/// Each answer is some time on its way: mostly a moment, and now and then up to a lease.
+std::optional<Leader> SimulatedWorker::watch(std::string_view lock, Token seen,
+                                             std::chrono::nanoseconds wait,
+                                             const std::stop_token& cancel) {
+    std::optional<Leader> result;
+    blocking([&] {
+        sim::Process& process = base_.process;
+        const Duration lease = app_.settings.ttl;
+        const LocalTime began = process.now();
+        for (bool more = true; more;) {
+            Leader leader = app_.leaders.of(app_.lock_named(lock), process.true_now());
+            const bool is_slow = base_.prng.below(32) == 0;
+            process.sleep(base_.prng.between(lease / 100, is_slow ? lease : lease / 20));
+            const bool is_over = (process.now() - began).ns >= wait.count();
+            if (cancel.stop_requested() || (is_slow && is_over)) return;
+            if (leader.token != seen || is_over) result = std::move(leader);
+            more = !result && !base_.stopping;
+        }
+    });
+    return result;
+}
+
+std::optional<Lock> SimulatedWorker::ask_once(std::string_view lock, std::string_view value,
+                                              Duration limit) {
     std::optional<Lock> granted;
     blocking([&] {
         const LockId id = app_.lock_named(lock);
@@ -227,7 +275,6 @@ std::optional<Lock> SimulatedWorker::acquire(std::string_view lock, std::chrono:
         }
         send_releases();
         base_.have_session();
-        Duration limit = std::max(Duration{wait.count()}, Duration());
         if (limit > scenario::limits::longest) limit = Duration::max();
         if (!doing_.holds.empty() && doing_.waits_for != id) {
             doing_.waits_for = id;
@@ -240,6 +287,7 @@ std::optional<Lock> SimulatedWorker::acquire(std::string_view lock, std::chrono:
         const auto hold = std::make_shared<Hold>(Hold{std::string(lock), id, answer.token});
         app_.holds.push_back(hold);
         doing_.holds.push_back(hold);
+        app_.leaders.on_grant(*hold, name(), value);
         granted.emplace(app_.settings.has_tokens ? answer.token.value : no_token,
                         std::make_unique<SimulatedGrant>(hold, base_.locks, polls_));
     });

@@ -90,7 +90,8 @@ private:
 
 /// One process of your application. Your function is one turn of it, and is called again and again.
 ///
-/// * Simulated time passes only in `acquire`, `sleep`, `call` and the calls of the store. A fault
+/// * Simulated time passes only in `sleep`, `call`, and the calls of the locks and the store. A
+/// fault
 ///   can strike in each of them, and between any two.
 /// * A crash leaves such a call as an exception that is no std::exception. So rethrow in
 ///   `catch (...)`, and make no such call in a destructor or a noexcept function.

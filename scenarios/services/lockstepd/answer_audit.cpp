@@ -58,6 +58,13 @@ void HttpAudit::check_claim(const Claim& claim) {
             "told-grant-stays", nobody_can_be_told,
             "{} (token {}) was given back, although a retry with its key could have got it", lock,
             claim.token.value);
+    } else if (claim.end == Claim::End::Withdrawn) {
+        const auto end = wait_ends_.find(claim.ask);
+        const bool wait_was_over = end == wait_ends_.end() || !scene_.weather.clocks_sound() ||
+                                   claim.ended + scene_.settings.timer_resolution >= end->second;
+        LOCKSTEP_DEMAND("waiter-keeps-place", wait_was_over,
+                        "a wait for {} left the queue, although a repeat with its key could go on",
+                        lock);
     } else if (claim.end == Claim::End::WithSession && !claim.token) {
         check_lost_place(claim);
     }
@@ -96,6 +103,7 @@ void HttpAudit::check_content(const Record& record, const Answer& answer, Durati
     if (verb == Verb::Open || verb == Verb::RenewSession || verb == Verb::Close)
         check_session(record, answer);
     if (verb == Verb::Show) check_shown(record, answer);
+    if (verb == Verb::Watch) check_watch(record, answer, took);
     if (verb == Verb::List) check_list(record, answer);
     if (verb == Verb::Show || verb == Verb::List) check_times(record, answer);
     if (verb == Verb::Backup) check_backup(record, answer);
@@ -196,6 +204,7 @@ void HttpAudit::check_session(const Record& record, const Answer& answer) {
 }
 
 void HttpAudit::check_close(const Record& record, const Answer& answer) {
+    if (record.call.after_at_least) return;  // WrapperRun judges when its grant ends
     bool closed_any = false;
     for (const SessionId id : sessions_in(record.call.session)) {
         const Claims::Session* session = scene_.claims.session(id);
@@ -216,9 +225,11 @@ void HttpAudit::check_shown(const Record& record, const Answer& answer) {
     const bool held_meanwhile =
         !answer.held ||
         (shown != nullptr && shown->ended >= record.received &&
-         claims[shown->ask].client == answer.holder && answer.valid_for == scene_.times.lease);
+         claims[shown->ask].client == answer.holder && answer.valid_for >= scene_.times.lease &&
+         answer.valid_for <= scene_.times.longest_lease);
     LOCKSTEP_DEMAND("reads-show-table", held_meanwhile, "{}, with an earlier holder",
                     told(record, answer));
+    check_value(record, answer);
     const Claims::Lock& lock = claims[record.call.lock];
     if (lock.changed >= record.received) return;
     std::vector<std::string> waiters;

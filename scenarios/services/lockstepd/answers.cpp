@@ -94,15 +94,20 @@ void read_times(Element lock, Answer& answer) {
                             span_in(holder, "heldForMs"), span_in(holder, "remainingMs")});
 }
 
+void read_holder(Element body, Answer& answer) {
+    answer.held = member_in<bool>(body, "held");
+    if (!answer.held) return;
+    const auto holder = member_in<Element>(body, "holder");
+    answer.token = token_in(holder);
+    answer.holder = text_in(holder, "clientId");
+    if (has_member(holder, "value")) answer.value = text_in(holder, "value");
+}
+
 void read_lock(Element body, Answer& answer) {
     read_times(body, answer);
-    answer.held = member_in<bool>(body, "held");
-    if (answer.held) {
-        const auto holder = member_in<Element>(body, "holder");
-        answer.token = token_in(holder);
-        answer.holder = text_in(holder, "clientId");
-        answer.valid_for = span_in(holder, "leaseDurationMs");
-    }
+    read_holder(body, answer);
+    if (answer.held)
+        answer.valid_for = span_in(member_in<Element>(body, "holder"), "leaseDurationMs");
     for (const Element waiter : member_in<Elements>(body, "waiters"))
         answer.waiters.push_back(text_in(waiter, "clientId"));
     if (member_in<std::uint64_t>(body, "waiterCount") != answer.waiters.size() ||
@@ -132,6 +137,10 @@ void read_success(Verb verb, Element body, Answer& answer) {
     }
     if (verb == Verb::Open) answer.session = text_in(body, "sessionId");
     if (verb == Verb::Acquire) answer.token = token_in(body);
+    if (verb == Verb::Watch) {
+        answer.changed = member_in<bool>(body, "changed");
+        read_holder(body, answer);
+    }
     if (verb == Verb::Show) read_lock(body, answer);
     if (verb != Verb::RenewSession && verb != Verb::List) return;
     for (const Element lock : member_in<Elements>(body, "locks"))

@@ -40,6 +40,9 @@ std::string lease_members(const Call& call) {
                               ? fmt::format(R"(,"leaseDurationMs":{})", whole_ms(call.lease))
                               : fmt::format(R"(,"sessionId":"{}")", call.session);
     if (call.wait.ns > 0) members += fmt::format(R"(,"waitMs":{})", whole_ms(call.wait));
+    if (call.of_library && call.verb == Verb::Acquire) members += R"(,"keepPlace":true)";
+    if (call.at_least.ns > 0) members += fmt::format(R"(,"atLeastMs":{})", whole_ms(call.at_least));
+    if (!call.value.empty()) members += fmt::format(R"(,"value":"{}")", call.value);
     return members;
 }
 
@@ -88,7 +91,8 @@ Text text_of(const Call& call, std::string_view lock, Prng& prng) {
             return {"POST", path + "/renew",
                     body_of(call, call.partial() ? R"(,"partial":true)" : "", prng)};
         case Verb::Close:
-            return {"DELETE", path, body_of(call, "", prng)};
+            return {"DELETE", path,
+                    body_of(call, call.after_at_least ? R"(,"afterAtLeast":true)" : "", prng)};
         case Verb::Acquire:
             return {"POST", path + "/acquire", body_of(call, lease_members(call), prng), call.key};
         case Verb::Renew:
@@ -103,6 +107,9 @@ Text text_of(const Call& call, std::string_view lock, Prng& prng) {
                     node::Role::Admin};
         case Verb::Show:
             return {"GET", path};
+        case Verb::Watch:
+            return {"GET", fmt::format("{}/watch?fencingToken={}&waitMs={}", path, call.token.value,
+                                       whole_ms(call.wait))};
         case Verb::List:
             return {"GET", fmt::format("/locks?prefix={}&after={}&limit={}", call.prefix,
                                        call.after, call.limit)};

@@ -44,6 +44,7 @@ enum class Verb : std::uint8_t {
     Bad,     ///< must be refused
     Revoke,  ///< an operator's forced release
     Crowd,   ///< one of many calls about a lock or session that the scenario does not have
+    Watch,
 };
 
 /// What a caller means. Servers get only the Text.
@@ -67,9 +68,13 @@ struct Call {
     bool idle = false;        ///< the change is done already, or can never be done
 
     /// Whether the renewal of the session accepts a list without its revoked locks. Half do.
-    bool partial() const { return !session.empty() && session.back() % 2 == 1; }
-    bool at_once = false;  ///< a forced release does not wait for the lease
-    std::string crowd{};   ///< the lock or session that all calls of a crowd concern
+    bool partial() const { return of_library || (!session.empty() && session.back() % 2 == 1); }
+    bool at_once = false;     ///< a forced release does not wait for the lease
+    std::string crowd{};      ///< the lock or session that all calls of a crowd concern
+    bool of_library = false;  ///< it comes from core/holder, and so has keepPlace or partial
+    bool after_at_least = false;
+    Duration at_least{};
+    std::string value{};
 };
 
 struct Text {
@@ -113,6 +118,8 @@ struct Answer {
     std::string error{};
     std::string flaw{};  ///< why the body is not as documented; empty if it is
     LocalTime sent{};    ///< the call, on the caller's clock
+    bool changed = false;
+    std::string value{};
 
     /// Until when the caller may rely on the lease.
     LocalTime deadline(const scenario::Resolved& settings) const {

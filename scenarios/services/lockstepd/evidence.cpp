@@ -31,6 +31,9 @@ void Evidence::on_report(sim::ProcessId server, const node::Effects::Report& rep
                          const Entry& entry) {
     const events::Event& event = report.event;
     if (sink_ == nullptr || (!entry.first && comes_from_table(event))) return;
+    // A successor may count a minimum time by itself, whatever a checkpoint says.
+    const auto* inherited = std::get_if<events::LeaseInherited>(&event);
+    if (inherited != nullptr && minimum_times_.contains(inherited->session)) return;
     sink_->on_server_event(server, scene_.groups.route(report.group).group, event);
     if (const auto* applied = std::get_if<events::Applied>(&event))
         on_applied(server, report.group, *applied, entry);
@@ -38,11 +41,29 @@ void Evidence::on_report(sim::ProcessId server, const node::Effects::Report& rep
         leases_[renewed->session] = {sink_->now(), Term()};
     else if (const auto* received = std::get_if<events::RenewalReceived>(&event))
         on_renewal(server, report.group, *received);
+    else if (const auto* granted = std::get_if<events::Granted>(&event))
+        on_grant(server, report.group, *granted);
     else if (const auto* elected = std::get_if<events::BecameLeader>(&event))
         leads_[{server, report.group}] = elected->term;
     else if (std::holds_alternative<events::SteppedDown>(event) ||
              std::holds_alternative<events::Recovered>(event))
         leads_.erase({server, report.group});
+}
+
+void Evidence::on_minimum_time(const Call& call) {
+    for (const SessionId session : sessions_in(call.session))
+        minimum_times_[session] = call.at_least;
+}
+
+/// For TIME-1, a minimum time is a longer lease from the grant on. WrapperRun judges more closely
+/// that it does not begin again.
+void Evidence::on_grant(sim::ProcessId server, std::uint32_t group, const events::Granted& e) {
+    const auto asked = minimum_times_.find(e.session);
+    if (asked == minimum_times_.end()) return;
+    sink_->on_server_event(
+        server, scene_.groups.route(group).group,
+        events::SessionOpened{e.session, Nonce(e.session.value),
+                              std::max(asked->second, scene_.times.lease), server});
 }
 
 /// COST-3 allows for repeated renewals, which it knows from the events of clients.

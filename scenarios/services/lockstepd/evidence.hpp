@@ -37,6 +37,8 @@ public:
     void on_report(sim::ProcessId server, const node::Effects::Report& report, const Entry& entry);
     void on_claim(const Claim& claim);
 
+    /// A caller has sent an acquire with a minimum time.
+    void on_minimum_time(const Call& call);
     /// A caller has the answer to a call that it sent at `sent`.
     void on_answer(sim::ProcessId caller, const Call& call, const Answer& answer,
                    sim::SimTime sent);
@@ -62,6 +64,7 @@ private:
     };
 
     void on_renewal(sim::ProcessId server, std::uint32_t group, const events::RenewalReceived& e);
+    void on_grant(sim::ProcessId server, std::uint32_t group, const events::Granted& e);
     void on_applied(sim::ProcessId server, std::uint32_t group, const events::Applied& e,
                     const Entry& entry);
     void check_repeated_acquire(const Exchange& exchange);
@@ -76,7 +79,8 @@ private:
     Scene& scene_;
     properties::EvidenceSink* sink_ = nullptr;
     std::map<SessionId, Hold> holds_;    ///< by the session that stands for the grant in events
-    std::map<SessionId, Lease> leases_;  ///< by the session in the table
+    std::map<SessionId, Lease> leases_;  ///< by the session in the table, like the next
+    std::map<SessionId, Duration> minimum_times_;
     std::map<std::pair<sim::ProcessId, std::uint32_t>, Term> leads_;  ///< by server and group
 };
 

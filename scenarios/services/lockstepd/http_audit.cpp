@@ -34,6 +34,7 @@ HttpAudit::HttpAudit(Scene& scene)
 
 node::CallId HttpAudit::sent(sim::ProcessId caller, const Call& call) {
     if (call.verb == Verb::Close) ++close_calls_[call.session];
+    if (!call.value.empty()) values_[call.ask] = call.value;
     last_call_ = last_call_.next();
     calls_.try_emplace(last_call_, call, caller, last_call_);
     return last_call_;
@@ -61,6 +62,8 @@ const HttpAudit::Record* HttpAudit::received(const sim::Process& server, const n
     record.due = record.began + record.call.wait +
                  (record.call.verb == Verb::Change ? config.change_timeout : config.call_timeout);
     note_crowd(record);
+    may_withdraw(record.call,
+                 record.received + shrink(record.call.wait, scene_.settings.drift_bound));
     servers_[server.id().value].open.emplace(record.due, id);
     for (Causes* causes : causes_of(record.call)) ++causes->unrefused;
     return &record;
@@ -71,6 +74,7 @@ bool HttpAudit::hung_up(const sim::Process& server, node::CallId id) {
     if (found == calls_.end() || found->second.server != server.id()) return false;
     if (std::exchange(found->second.hung_up, true)) return false;
     end_wait(found->second, server.now());
+    if (!found->second.call.of_library) may_withdraw(found->second.call, server.true_now());
     const std::vector<const Claim*>& claims = scene_.claims[found->second.call.ask].claims;
     if (!claims.empty() && !claims.back()->token && !claims.back()->over())
         scene_.hit("http-hung-up");
@@ -81,6 +85,12 @@ void HttpAudit::leaves(const sim::Process& server) {
     servers_[server.id().value].leaving = true;
     for (auto& [id, record] : calls_)
         if (record.server == server.id()) end_wait(record, server.now());
+}
+
+void HttpAudit::may_withdraw(const Call& call, sim::SimTime from) {
+    if (!judges_ || call.verb != Verb::Acquire || call.key.empty()) return;
+    sim::SimTime& first = wait_ends_.try_emplace(call.ask, from).first->second;
+    first = std::min(first, from);
 }
 
 void HttpAudit::end_wait(Record& record, LocalTime now) {
@@ -177,7 +187,8 @@ std::string HttpAudit::told(const Record& record, const Answer& answer) const {
                                "change the cluster",
                                "do nonsense",
                                "revoke",
-                               "add to a crowd"};
+                               "add to a crowd",
+                               "watch"};
     const Call& call = record.call;
     return fmt::format(
         "it answered {} to call {} (to {}{}{}), which it took at {} ms", answer.status,
@@ -228,7 +239,7 @@ void HttpAudit::check_expiry(const Record& record, const Answer& answer,
     if (!answer.ok() || answer.valid_for.ns == 0 || record.call.verb == Verb::Show) return;
     const Duration left = milliseconds(answer.expires_ms - server.wall().ns / million);
     const Duration least = answer.valid_for - (server.now() - record.began) - milliseconds(3);
-    LOCKSTEP_DEMAND("lease-lasts", left >= least && left <= scene_.times.lease,
+    LOCKSTEP_DEMAND("lease-lasts", left >= least && left <= scene_.times.longest_lease,
                     "{}, with an expiry in {} ms", told(record, answer), left.ns / million);
 }
 
@@ -243,10 +254,11 @@ bool HttpAudit::meets_limit(const Record& record, const Answer& answer) const {
 
 void HttpAudit::check_failure(const Record& record, const Answer& answer) {
     const Call& call = record.call;
-    const bool reads =
-        call.verb == Verb::Show || call.verb == Verb::List || call.verb == Verb::Backup;
+    const bool reads = call.verb == Verb::Show || call.verb == Verb::List ||
+                       call.verb == Verb::Backup || call.verb == Verb::Watch;
     LOCKSTEP_DEMAND("answer-is-well-formed", !reads || answer.status != 504,
                     "{}, although it changes nothing", told(record, answer));
+    if (record.hung_up && (call.of_library || call.verb == Verb::Watch)) return;  // nobody hears it
     const bool limited = meets_limit(record, answer);
     if (call.verb == Verb::Crowd || (limited && !deserves_service(record))) return;
     if (answer.unknown() && may_be_partial(record)) return;

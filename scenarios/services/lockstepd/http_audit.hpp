@@ -69,6 +69,15 @@ public:
     bool may_be_revoked(const Claim& claim) const;
     /// True if that excuses the refusal of this renewal of a session.
     bool may_be_revoked(const Call& renewal) const;
+    /// When an operator first got 200 for revoking the grant.
+    std::optional<sim::SimTime> revoked_at(LockId lock, FencingToken token) const;
+    /// True if a limit of open calls could have been reached since then.
+    bool was_crowded_since(sim::SimTime time) const { return crowded_at_ >= time; }
+    /// Runs the checks if the scenario has audits, and reports an objection as one of `server`.
+    template <class Checks>
+    void judge(sim::ProcessId server, const Checks& checks) {
+        if (judges_) world::audited(recorder_, world::Judge::Http, server, checks);
+    }
 
 private:
     struct Server {
@@ -87,13 +96,8 @@ private:
     };
     using Grant = std::pair<LockId, FencingToken>;
 
-    /// Runs the checks if the scenario has audits, and reports an objection as one of `server`.
-    template <class Checks>
-    void judge(sim::ProcessId server, const Checks& checks) {
-        if (judges_) world::audited(recorder_, world::Judge::Http, server, checks);
-    }
-
     // http_audit.cpp: calls and their times
+    void may_withdraw(const Call& call, sim::SimTime from);
     void end_wait(Record& record, LocalTime now);
     void check_form(const Record& record, const Answer& answer, bool at_once);
     void check_failure(const Record& record, const Answer& answer);
@@ -145,6 +149,10 @@ private:
     void check_member_causes();
     bool may_be_partial(const Record& record);
 
+    // watch_audit.cpp: values and watches
+    void check_value(const Record& record, const Answer& answer);
+    void check_watch(const Record& record, const Answer& answer, Duration took);
+
     // load_audit.cpp: what one client can take from others
     void note_crowd(Record& record);
     bool deserves_service(const Record& record) const;
@@ -168,6 +176,8 @@ private:
     std::map<Grant, sim::SimTime> revoked_;             ///< when an operator first got 200
     std::map<Grant, Causes> releases_;                  ///< only calls with the holder's clientId
     std::map<Grant, Promise> told_;
+    std::map<AskId, std::string> values_;
+    std::map<AskId, sim::SimTime> wait_ends_;  ///< the first moment at which it may leave the queue
     std::size_t largest_answer_ = 0;
     std::map<std::string, std::uint64_t> close_calls_;  ///< calls that were sent, by sessionId
     std::map<SessionId, Promise> promises_;

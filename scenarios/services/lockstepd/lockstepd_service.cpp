@@ -1,6 +1,7 @@
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 
 #include "scenarios/services/lockstepd/http_client.hpp"
+#include "scenarios/services/lockstepd/library_client.hpp"
 #include "scenarios/services/lockstepd/messages.hpp"
 #include "scenarios/services/lockstepd/node_server.hpp"
 #include "scenarios/services/lockstepd/restore.hpp"
@@ -37,6 +38,8 @@ public:
         if (restore_) return restore_->make_client(process, slot);
         if (style.in(scene_->settings) == Style::Wrapper)
             return std::make_unique<WrapperClient>(process, *scene_, slot);
+        if (style.in(scene_->settings) == Style::Library)
+            return std::make_unique<LibraryClient>(process, *scene_, slot);
         return std::make_unique<HttpClient>(process, *scene_, slot);
     }
     std::unique_ptr<sim::Program> make_rude_client(sim::Process& process,
@@ -84,7 +87,8 @@ private:
 /// A server may not notice that a waiting caller has died. It then takes the lock for that caller,
 /// until the call's wait is over. A restored cluster begins with its quiet time.
 Duration longest_recovery(const scenario::Resolved& settings) {
-    return Times(settings).poll + quiet.in(settings) + longest_restore(settings);
+    return Times(settings).poll + quiet.in(settings) + longest_restore(settings) +
+           at_least.in(settings);
 }
 
 }  // namespace
@@ -101,10 +105,11 @@ world::ServiceFace lockstepd_face() {
     face.messages = lockstepd::message_kinds();
     face.settings = {lockstepd::style,       lockstepd::call_timeout, lockstepd::calls_max,
                      lockstepd::waiting_max, lockstepd::quiet,        lockstepd::leave_every};
-    face.settings.insert(face.settings.end(),
-                         {lockstepd::revokes, lockstepd::crowds, lockstepd::connections,
-                          lockstepd::moves, lockstepd::send_queue, lockstepd::address_length,
-                          lockstepd::lost_at, lockstepd::name_bytes});
+    face.settings.insert(
+        face.settings.end(),
+        {lockstepd::revokes, lockstepd::crowds, lockstepd::connections, lockstepd::moves,
+         lockstepd::send_queue, lockstepd::address_length, lockstepd::lost_at,
+         lockstepd::name_bytes, lockstepd::at_least, lockstepd::watches});
     face.roles.assign(scenario::role_names.begin(), scenario::role_names.end());
     face.reports_leaders = true;
     face.reports_grants = true;

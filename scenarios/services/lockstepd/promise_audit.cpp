@@ -126,6 +126,11 @@ bool HttpAudit::may_be_revoked(const Claim& claim) const {
     });
 }
 
+std::optional<sim::SimTime> HttpAudit::revoked_at(LockId lock, FencingToken token) const {
+    const auto found = revoked_.find({lock, token});
+    return found == revoked_.end() ? std::nullopt : std::optional(found->second);
+}
+
 void HttpAudit::check_released(const Claim& claim) {
     const Grant grant(claim.lock, claim.token);
     if (releases_[grant].unrefused > 0 || revokes_[{grant, true}].unrefused > 0) return;

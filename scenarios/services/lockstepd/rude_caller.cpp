@@ -24,6 +24,21 @@ void RudeCaller::start(sim::Process& process) {
         }
     });
     if (crowds.in(scene_.settings)) process.spawn("crowds", [this] { keep_crowding(); });
+    if (watches.in(scene_.settings)) process.spawn("watches", [this] { keep_watching(); });
+}
+
+/// Follows one lock with long polls, some of which it abandons.
+void RudeCaller::keep_watching() {
+    Prng& prng = process_.prng();
+    Call watch{Verb::Watch,
+               LockId(1 + static_cast<std::uint32_t>(prng.below(scene_.settings.locks.size())))};
+    while (!stopping_) {
+        watch.wait = milliseconds(prng.below(4) == 0 ? 0 : scene_.times.poll.ns / million);
+        const Answer answer =
+            prng.below(8) == 0 ? caller_.call(watch, scene_.times.request) : call(watch);
+        if (answer.ok()) watch.token = answer.token;
+        process_.sleep(prng.between(Duration(), scene_.times.pause));
+    }
 }
 
 /// Long enough for the server's own timeout.

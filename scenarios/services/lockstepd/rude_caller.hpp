@@ -25,6 +25,7 @@ public:
 private:
     void act(LockId lock);
     void look();
+    void keep_watching();
     void change_nothing();
     void use_wrong_grant(LockId lock);
     void acquire_rudely(LockId lock);

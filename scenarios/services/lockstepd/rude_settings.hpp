@@ -9,5 +9,7 @@ inline constexpr world::Setting<bool> revokes{
     "revokes", false, "rude clients take locks from their holders, as `release --force` does"};
 inline constexpr world::Setting<bool> crowds{
     "crowds", false, "rude clients flood a server with calls about one hot lock or large session"};
+inline constexpr world::Setting<bool> watches{
+    "watches", false, "rude clients and library clients follow the holders of locks"};
 
 }  // namespace lockstep::services::lockstepd

@@ -15,14 +15,18 @@ enum class Style : std::uint8_t {
     NoKeys,   ///< a retry looks like a new call
     Session,  ///< with keys, and one session for all locks
     Wrapper,  ///< each acquire is a run of `lockstepctl lock`
+    Library,  ///< the decisions of lockstep::Client
 };
 
-inline constexpr world::Choice<Style, 5> style{
+inline constexpr world::Choice<Style, 6> style{
     "client",
     Style::Drawn,
     "whether clients send an Idempotency-Key or share a session (drawn, keys, no-keys, session), "
-    "or run the logic of `lockstepctl lock` (wrapper)",
-    {"drawn", "keys", "no-keys", "session", "wrapper"}};
+    "or run the logic of `lockstepctl lock` (wrapper) or of the C++ client (library)",
+    {"drawn", "keys", "no-keys", "session", "wrapper", "library"}};
+inline constexpr world::Setting<Duration> at_least{
+    "at_least", Duration{}, "the --at-least of wrappers that wait for at most a lease", Duration{},
+    seconds(3'600)};
 inline constexpr world::Setting<Duration> call_timeout{
     "call_timeout", seconds(4), "how long a server waits for the leader's answer", milliseconds(10),
     seconds(3'600)};
@@ -43,15 +47,17 @@ inline constexpr world::Setting<Duration> leave_every{
 struct Times {
     explicit Times(const scenario::Resolved& s)
         : lease(milliseconds((s.ttl.ns + 999'999) / 1'000'000)),
+          longest_lease(std::max(lease, milliseconds((at_least.in(s).ns + 999'999) / 1'000'000))),
           request((s.client_link.delay.max + s.server_link.delay.max * 2 + s.disk.sync_max) * 2 +
                   s.timer_resolution * 2),
           patience(std::max(std::min(s.slack / 3, s.election_max * 3), request * 2)),
           poll(std::min(s.renew_every + s.election_max * 5, seconds(3'600))),
           pause(std::max(std::min(s.election_min, s.ttl) / 8, milliseconds(1))) {}
 
-    Duration lease;     ///< the TTL in whole milliseconds
-    Duration request;   ///< enough for one call to a healthy cluster
-    Duration patience;  ///< then a client tries the next server; a wait comes on top
+    Duration lease;          ///< the TTL in whole milliseconds
+    Duration longest_lease;  ///< that any client has a reason to ask for
+    Duration request;        ///< enough for one call to a healthy cluster
+    Duration patience;       ///< then a client tries the next server; a wait comes on top
     /// The longest wait of one call. A waiting client cannot tell that its connection is dead.
     Duration poll;
     Duration pause;  ///< before a retry

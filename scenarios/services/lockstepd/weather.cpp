@@ -31,15 +31,43 @@ void Weather::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
         return;
     disturb(stamp.at);
     if (holds_any<sim::FaultStarted, sim::Healed>(event)) faults_ = !holds_any<sim::Healed>(event);
+    if (holds_any<sim::FaultStarted>(event)) ++active_faults_;
+    if (holds_any<sim::FaultEnded>(event)) --active_faults_;
     if (holds_any<sim::ProcessStarted, sim::ProcessStopped>(event)) {
         down_[stamp.process] = holds_any<sim::ProcessStopped>(event);
         for (Leader& leader : leaders_)
             if (leader.server == stamp.process) leader.server = {};
     }
     const auto* broken = std::get_if<sim::AssumptionBroken>(&event);
-    if (broken == nullptr || broken->kind != sim::ProcessKind::Server) return;
+    if (broken == nullptr) return;
+    if (broken->assumption == sim::Assumption::ClockRate) all_clocks_sound_ = false;
+    if (broken->kind != sim::ProcessKind::Server) return;
     if (broken->assumption == sim::Assumption::DiskHonest) disks_honest_ = false;
     if (broken->assumption == sim::Assumption::ClockRate) clocks_sound_ = false;
+}
+
+void Weather::disturb(sim::SimTime now) {
+    if (const sim::SimTime from = calm_from(); from < now) calm_.push_back({from, now});
+    disturbed_ = now;
+}
+
+sim::SimTime Weather::calm_from() const {
+    const bool calm =
+        (!faults_ || active_faults_ == 0) &&
+        std::ranges::all_of(leaders_, [](const Leader& leader) { return bool(leader.server); });
+    return calm ? disturbed_ + settings_.election_max * 3 : sim::SimTime::never();
+}
+
+sim::SimTime Weather::after_calm(sim::SimTime from, Duration span, Duration lost) const {
+    std::vector<Stretch> stretches = calm_;
+    stretches.push_back({calm_from(), sim::SimTime::never()});
+    for (const Stretch& calm : stretches) {
+        const sim::SimTime begin = std::max(from, calm.from);
+        if (begin >= calm.until - lost) continue;
+        if (calm.until - begin >= lost + span) return begin + lost + span;
+        span = span - (calm.until - begin - lost);
+    }
+    return sim::SimTime::never();
 }
 
 bool Weather::down(sim::ProcessId server) const {

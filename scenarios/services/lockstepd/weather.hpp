@@ -19,7 +19,7 @@ public:
     void on(const world::Stamp& stamp, const events::Event& event);
     void on(const world::Stamp& stamp, const sim::WorldEvent& event);
     /// Reports trouble that no event shows.
-    void disturb(sim::SimTime now) { disturbed_ = now; }
+    void disturb(sim::SimTime now);
 
     /// Returns zero if the group has no leader.
     sim::ProcessId leader_of(std::uint32_t group) const { return leaders_[group].server; }
@@ -27,8 +27,13 @@ public:
     /// True if each group has had the same leader, and nothing has gone wrong, from well before
     /// this time until now.
     bool healthy_since(sim::SimTime time) const;
+    /// When the cluster has had `span` of calm since `from`, also between faults, if it stays as it
+    /// is. The first `lost` of each calm stretch do not count.
+    sim::SimTime after_calm(sim::SimTime from, Duration span, Duration lost) const;
     bool disks_honest() const { return disks_honest_; }
+    /// Those of the servers.
     bool clocks_sound() const { return clocks_sound_; }
+    bool all_clocks_sound() const { return all_clocks_sound_; }
 
 private:
     struct Leader {
@@ -36,7 +41,18 @@ private:
         Term term;
     };
 
+    struct Stretch {
+        sim::SimTime from;
+        sim::SimTime until;
+    };
+
+    /// Never, if there is trouble now.
+    sim::SimTime calm_from() const;
+
     const scenario::Resolved& settings_;
+    std::vector<Stretch> calm_;
+    std::int64_t active_faults_ = 0;
+    bool all_clocks_sound_ = true;
     std::vector<Leader> leaders_;  ///< by group
     FlatMap<sim::ProcessId, bool> down_;
     sim::SimTime disturbed_;

@@ -1,7 +1,5 @@
 #include "scenarios/services/lockstepd/wrapper_client.hpp"
 
-#include "scenarios/world/audited.hpp"
-
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -13,26 +11,23 @@ namespace lockstep::services::lockstepd {
 WrapperRun& WrapperClient::start(LockId lock, Duration wait_max) {
     const Times& times = scene_.times;
     Prng& prng = process_.prng();
-    holder::Terms terms;
-    terms.servers = scene_.groups[0].directory.servers.size();
-    terms.lease = times.lease;
-    // The servers get the scenario's lease in each case.
-    const std::uint64_t choice = prng.below(16);
-    if (choice == 0) terms.at_least = times.lease / 2;
-    if (choice == 1) terms.at_least = std::exchange(terms.lease, times.lease * 2 / 3);
-    terms.grace = holder::margin_of(terms.lease);
-    if (wait_max != Duration::max()) terms.wait = wait_max;
-    terms.timeout = times.patience;
-    terms.longest_wait = times.poll;
-    terms.drift_bound = scene_.settings.drift_bound;
-    terms.key = fmt::format("{}-{}", process_.life(), runs_.size());
+    holder::Wish wish{scene_.settings.locks[lock.value - 1]};
+    if (wait_max != Duration::max()) wish.wait = wait_max;
+    if (prng.below(8) == 0) wish.at_least = prng.between(Duration(), times.lease);
+    // Like a fault, a long minimum time should be over when the run heals.
+    const Duration longest =
+        std::min(at_least.in(scene_.settings),
+                 scene_.settings.faults_for - Duration{process_.true_now().ns});
+    if (longest.ns > 0 && wait_max <= times.lease) wish.at_least = longest;
+    const std::string key = fmt::format("{}-{}", process_.life(), runs_.size());
+    if (prng.below(4) == 0) wish.value = key;
 
     const auto lost = [this, lock](FencingToken token, events::LossReason reason) {
         tell_lost(lock, token, reason);
     };
-    WrapperRun& run = runs_.emplace_back(process_, scene_, lock,
-                                         fmt::format("{}.{}", process_.name(), slot_.index),
-                                         std::move(terms), lost);
+    WrapperRun& run =
+        runs_.emplace_back(process_, scene_, fmt::format("{}.{}", process_.name(), slot_.index),
+                           terms_for(scene_, key), wish, lost);
     if (prng.below(8) == 0) {
         const Duration latest = prng.below(2) == 0 ? times.request : times.patience;
         run.interrupt_at(process_.now() + prng.between(Duration(), latest));
@@ -44,14 +39,15 @@ WrapperRun& WrapperClient::start(LockId lock, Duration wait_max) {
 
 world::Acquired WrapperClient::acquire(LockId lock, Duration wait_max) {
     advance();
-    if (const WrapperRun* run = job_with(lock))
-        return {events::AcquireOutcome::AlreadyHeld, run->token()};
+    if (WrapperRun* run = job_with(lock))
+        return {events::AcquireOutcome::AlreadyHeld, run->request().token()};
     const LocalTime began = process_.now();
     for (Duration left = wait_max;;) {
-        const WrapperRun& run = start(lock, left);
-        while (!run.outcome()) process_.wait(changed_);
-        const events::AcquireOutcome outcome = run.outcome().value_or(events::AcquireOutcome());
-        if (run.token()) return {outcome, run.token()};
+        WrapperRun& run = start(lock, left);
+        while (!run.request().outcome()) process_.wait(changed_);
+        const events::AcquireOutcome outcome =
+            run.request().outcome().value_or(events::AcquireOutcome());
+        if (run.request().token()) return {outcome, run.request().token()};
         process_.sleep(process_.prng().between(scene_.times.pause / 2, scene_.times.pause * 2));
         if (wait_max != Duration::max())
             left = std::max(wait_max - (process_.now() - began), Duration());
@@ -61,14 +57,15 @@ world::Acquired WrapperClient::acquire(LockId lock, Duration wait_max) {
 }
 
 WrapperRun* WrapperClient::job_with(LockId lock) {
-    const auto found = std::ranges::find_if(
-        alive_, [lock](const WrapperRun* run) { return run->job_runs() && run->lock() == lock; });
+    const auto found = std::ranges::find_if(alive_, [lock](WrapperRun* run) {
+        return run->request().holds() && run->request().lock() == lock;
+    });
     return found == alive_.end() ? nullptr : *found;
 }
 
 bool WrapperClient::may_act(LockId lock) {
     WrapperRun* run = job_with(lock);
-    const bool yes = run != nullptr && run->may_act();
+    const bool yes = run != nullptr && run->request().may_act();
     if (!yes) advance();
     return yes;
 }
@@ -89,7 +86,7 @@ void WrapperClient::close() {
     advance();
     open_ = false;
     for (WrapperRun* run : alive_)
-        if (run->job_runs()) run->end_job();
+        if (run->request().holds()) run->end_job();
     advance();
     judge(runs_.size());
 }
@@ -98,22 +95,20 @@ bool WrapperClient::on_message(sim::Envelope& message) {
     if (!message.payload.holds<HttpResponse>()) return false;
     const auto& response = message.payload.get<HttpResponse>();
     const bool ours = std::ranges::any_of(
-        std::vector(alive_), [&](WrapperRun* run) { return run->on_response(response); });
+        std::vector(alive_), [&](WrapperRun* run) { return run->link().on_response(response); });
     if (ours) advance();
     return ours;
 }
 
 void WrapperClient::on_reset(sim::ProcessId peer) {
-    for (WrapperRun* run : std::vector(alive_)) run->on_reset(peer);
+    for (WrapperRun* run : std::vector(alive_)) run->link().on_reset(peer);
     advance();
 }
 
 /// Whoever is told of a loss may call the client again, so the loops here work on copies.
 void WrapperClient::advance() {
     for (WrapperRun* run : std::vector(alive_)) run->advance();
-    const auto has_ended = [](const WrapperRun* run) {
-        return run->holder().phase() == holder::Holder::Phase::Done;
-    };
+    const auto has_ended = [](const WrapperRun* run) { return run->has_ended(); };
     if (std::erase_if(alive_, has_ended) > 0) judge(32);
     LocalTime next = LocalTime::never();
     for (const WrapperRun* run : alive_) next = std::min(next, run->wake_at());
@@ -123,8 +118,8 @@ void WrapperClient::advance() {
 
 /// The claims keep their history, so a late look misses nothing. An early one survives a crash.
 void WrapperClient::judge(std::size_t last_runs) {
-    if (!scene_.settings.audits || !scene_.weather.disks_honest()) return;
-    world::audited(scene_.recorder, world::Judge::Http, process_.id(), [&] {
+    if (!scene_.weather.disks_honest()) return;
+    scene_.audit.judge(process_.id(), [&] {
         for (std::size_t i = runs_.size() - std::min(last_runs, runs_.size()); i < runs_.size();
              ++i)
             runs_[i].judge();

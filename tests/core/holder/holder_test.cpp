@@ -19,7 +19,7 @@ using Phase = holder::Holder::Phase;
 using Verb = holder::Call::Verb;
 
 struct Bench {
-    explicit Bench(holder::Terms terms) : holder(std::move(terms), now) {
+    explicit Bench(holder::Wish wish) : holder({}, std::move(wish), now) {
         holder.tick(now, effects);
     }
 
@@ -27,8 +27,9 @@ struct Bench {
     bool noticed(Notice notice) const { return std::ranges::count(effects.notices, notice) > 0; }
     void answer(Verb verb, Kind kind, FencingToken token = {}) {
         REQUIRE(last().verb == verb);
-        holder.on_answer(last().id, {kind, "7", token, holder.terms().session_lease()}, now,
-                         effects);
+        holder::Answer given{kind, "7", token, holder.terms().session_lease()};
+        if (token) given.locks[""] = token;
+        holder.on_answer(last().id, given, now, effects);
     }
     /// Goes to the holder's next step, and returns its time in milliseconds.
     std::int64_t wake() {
@@ -80,13 +81,13 @@ TEST_CASE("holder: a refusal because the session is over does not count as a hel
 TEST_CASE("holder: a waiter whose answer is lost learns of its grant from its renewals") {
     Bench bench({});
     bench.answer(Verb::OpenSession, Kind::Yes);
-    const holder::CallId acquire = bench.last().id;
+    const holder::Call first = std::exchange(bench.effects.calls, {}).back();
     bench.wake();
     bench.answer(Verb::RenewSession, Kind::Yes, FencingToken(9));
-    bench.answer(Verb::RenewSession, Kind::Yes, FencingToken(9));
+    CHECK(std::ranges::count(bench.effects.hang_ups, first.id) == 1);
+    CHECK(bench.last().key == first.key);
+    bench.answer(Verb::Acquire, Kind::Yes, FencingToken(9));
     CHECK(bench.noticed(Notice::StartJob));
-    CHECK(bench.holder.token() == FencingToken(9));
-    CHECK(std::ranges::count(bench.effects.hang_ups, acquire) == 1);
 }
 
 TEST_CASE("holder: grants that come too late start no job, and are given back") {
@@ -115,8 +116,24 @@ TEST_CASE("holder: a wait above the server's limit is cut into shorter ones") {
     CHECK(bench.last().wait > Duration());
 }
 
-TEST_CASE("holder: at_least ends with a release, because an election can extend the lease") {
+TEST_CASE("holder: the servers keep at_least beside a short lease, but only after a job") {
     Bench bench({.at_least = seconds(300)});
+    CHECK(bench.last().lease == seconds(10));
+    bench.grant();
+    CHECK(bench.last().at_least == seconds(300));
+    const bool job_ran = GENERATE(true, false);
+    job_ran ? bench.holder.on_job_end(bench.now, bench.effects)
+            : bench.holder.on_interrupt(bench.now, bench.effects);
+    CHECK(bench.last().after_at_least == job_ran);
+    bench.answer(Verb::CloseSession, Kind::Yes);
+    CHECK(bench.holder.phase() == Phase::Done);
+}
+
+TEST_CASE("holder: at older servers, a long lease and a later release stand in for at_least") {
+    Bench bench({.at_least = seconds(300)});
+    bench.answer(Verb::OpenSession, Kind::Yes);
+    bench.answer(Verb::Acquire, Kind::Unsupported);
+    bench.answer(Verb::CloseSession, Kind::Yes);
     CHECK(bench.last().lease == seconds(300));
     bench.grant();
     SECTION("a short job") {

@@ -1,0 +1,49 @@
+#pragma once
+
+#include "core/base/time.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <string>
+
+namespace lockstep::holder {
+
+struct Terms {
+    std::size_t servers = 1;
+    Duration lease = seconds(10);
+    Duration grace = seconds(1);     ///< between Schedule::terminate and Schedule::kill
+    Duration timeout = seconds(10);  ///< without any answer for so long, there is an outage
+    /// In one call. The default is that of the servers' --wait-max.
+    Duration longest_wait = seconds(3'600);
+    Ppm drift_bound{10'000};  ///< between our clock and a server's
+    std::string key{};        ///< random; each Idempotency-Key begins with it
+    /// The session serves a single request. So it renews only that grant, which needs one shard.
+    bool one_lock = false;
+    Duration longer_lease{};          ///< stands in for Wish::at_least at servers before 0.4.0
+    Duration first_try = seconds(2);  ///< no server gets longer before the others have had a turn
+
+    /// What the servers are asked for.
+    Duration session_lease() const { return std::max(lease, longer_lease); }
+    /// A server gives up on its leader after 4 s.
+    Duration answer_patience() const { return std::min(timeout, seconds(5)); }
+    /// Short enough to get past two servers that hang.
+    Duration renewal_patience() const {
+        return std::clamp(lease / 6, milliseconds(250), seconds(5));
+    }
+    Duration short_patience() const {
+        return std::min({renewal_patience(), answer_patience(), first_try});
+    }
+    /// How often a waiter makes sure that its server still works.
+    Duration probe_interval() const { return std::min(lease / 3, seconds(3)); }
+};
+
+/// A request for a lock.
+struct Wish {
+    std::string lock{};
+    std::optional<Duration> wait{};  ///< empty: no limit
+    std::string value{};             ///< what watchers see
+    Duration at_least{};             ///< the grant does not expire for so long
+};
+
+}  // namespace lockstep::holder

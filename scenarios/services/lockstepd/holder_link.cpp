@@ -1,0 +1,141 @@
+#include "scenarios/services/lockstepd/holder_link.hpp"
+
+#include "core/holder/schedule.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+namespace lockstep::services::lockstepd {
+namespace {
+
+holder::Answer for_holder(const Answer& answer) {
+    using Kind = holder::Answer::Kind;
+    switch (answer.status) {
+        case 200:
+            return {Kind::Yes,
+                    answer.session,
+                    answer.token,
+                    answer.valid_for,
+                    {answer.locks.begin(), answer.locks.end()},
+                    answer.holder,
+                    answer.value};
+        case 409:
+            return {Kind::No};
+        case 429:
+        case 503:
+            return {Kind::NotNow};
+        case 504:
+            return {Kind::Unknown};
+        default:
+            return {Kind::Rejected};
+    }
+}
+
+Duration rounded_up(Duration span) {
+    return milliseconds((span.ns + million - 1) / million);
+}
+
+}  // namespace
+
+holder::Terms terms_for(const Scene& scene, std::string key) {
+    return {.servers = scene.groups[0].directory.servers.size(),
+            .lease = scene.times.lease,
+            .grace = holder::margin_of(scene.times.lease),
+            .timeout = scene.times.patience,
+            .longest_wait = scene.times.poll,
+            .drift_bound = scene.settings.drift_bound,
+            .key = std::move(key)};
+}
+
+HolderLink::HolderLink(sim::Process& process, Scene& scene, std::string client,
+                       holder::Machine& machine, Owner& owner)
+    : process_(process),
+      scene_(scene),
+      client_(std::move(client)),
+      machine_(machine),
+      owner_(owner),
+      first_server_(process.prng().below(scene.groups[0].directory.servers.size())) {}
+
+void HolderLink::send(const holder::Call& call) {
+    // In the order of holder::Call::Verb.
+    constexpr std::array verbs{Verb::Open,  Verb::RenewSession, Verb::Close, Verb::Acquire,
+                               Verb::Renew, Verb::Release,      Verb::Watch};
+    Call http{.verb = verbs.at(static_cast<std::size_t>(call.verb)),
+              .lock = scene_.claims.lock_called(call.lock),
+              .client = client_,
+              .token = call.token,
+              .session = call.session,
+              .lease = rounded_up(call.lease),
+              .wait = rounded_up(call.wait),
+              .ask = asks_[call.key],
+              .key = call.key,
+              .of_library = true,
+              .after_at_least = call.after_at_least,
+              .at_least = rounded_up(call.at_least),
+              .value = call.value};
+    owner_.on_call(http);
+    asks_[call.key] = http.ask;
+    if (http.at_least.ns > 0) scene_.evidence.on_minimum_time(http);
+
+    // The servers' names follow the operator's changes.
+    const std::vector<NodeId>& voters = scene_.groups[0].directory.servers;
+    const sim::ProcessId server = voters[(first_server_ + call.server) % voters.size()];
+    const node::CallId id = scene_.audit.sent(process_.id(), http);
+    connections_.emplace(id,
+                         Connection{call.id, http.verb, server, process_.now() + call.patience});
+    process_.send_value(server,
+                        HttpRequest{id, http.verb, text_of(http, call.lock, process_.prng())});
+}
+
+void HolderLink::finish(node::CallId id, const holder::Answer& answer) {
+    const holder::CallId call = connections_.extract(id).mapped().call;
+    machine_.on_answer(call, answer, process_.now(), effects);
+    carry_out();
+}
+
+bool HolderLink::on_response(const HttpResponse& response) {
+    const auto found = connections_.find(response.id);
+    if (found == connections_.end()) return false;
+    finish(response.id,
+           for_holder(scene_.answers.read(found->second.verb, response.status, response.body)));
+    return true;
+}
+
+void HolderLink::on_reset(sim::ProcessId peer) {
+    for (const auto& [id, connection] : std::map(connections_))
+        if (connection.server == peer && connections_.contains(id)) finish(id, {});
+}
+
+void HolderLink::advance() {
+    const LocalTime now = process_.now();
+    carry_out();
+    for (const auto& [id, connection] : std::map(connections_)) {
+        if (connection.timeout > now || !connections_.contains(id)) continue;
+        process_.send_value(connection.server, HangUp{id});
+        finish(id, {});
+    }
+    machine_.tick(now, effects);
+    carry_out();
+}
+
+LocalTime HolderLink::wake_at() const {
+    LocalTime time = machine_.wake_at();
+    for (const auto& [id, connection] : connections_) time = std::min(time, connection.timeout);
+    return std::max(time, process_.now());
+}
+
+void HolderLink::carry_out() {
+    owner_.on_step();
+    const holder::Effects due = std::exchange(effects, {});
+    for (const holder::CallId call : due.hang_ups) {
+        const auto found = std::ranges::find_if(
+            connections_, [call](const auto& item) { return item.second.call == call; });
+        process_.send_value(found->second.server, HangUp{found->first});
+        connections_.erase(found);
+    }
+    for (const holder::Call& call : due.calls) send(call);
+}
+
+}  // namespace lockstep::services::lockstepd

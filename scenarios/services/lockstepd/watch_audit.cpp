@@ -1,0 +1,61 @@
+// A watch names a holder that the lock had during the call, with its value, and does so soon.
+#include "scenarios/audit/objection.hpp"
+#include "scenarios/services/lockstepd/http_audit.hpp"
+#include "scenarios/services/lockstepd/scene.hpp"
+
+#include <algorithm>
+
+namespace lockstep::services::lockstepd {
+namespace {
+
+/// The last moment at which this token, or nobody for zero, held the lock. Never, if that lasts.
+sim::SimTime last_true(const Claims::Lock& lock, FencingToken token) {
+    sim::SimTime next_grant = sim::SimTime::never();
+    for (std::size_t place = lock.grants.size(); place-- > 0;) {
+        const Claim& claim = *lock.grants[place];
+        if (token == claim.token) return claim.ended;
+        // Several entries can be applied at one moment.
+        if (!token && claim.over() &&
+            (claim.ended < next_grant || lock.grants[place + 1]->began == next_grant))
+            return next_grant;
+        next_grant = claim.granted;
+    }
+    return token ? sim::SimTime{-1} : next_grant;
+}
+
+}  // namespace
+
+void HttpAudit::check_value(const Record& record, const Answer& answer) {
+    const Claim* claim = scene_.claims.grant(record.call.lock, answer.token);
+    if (claim == nullptr) return;
+    const auto given = values_.find(claim->ask);
+    LOCKSTEP_DEMAND("grant-carries-its-value",
+                    scene_.claims[claim->ask].client == answer.holder &&
+                        answer.value == (given == values_.end() ? "" : given->second),
+                    "{}, with holder {} and value \"{}\", which token {} does not have",
+                    told(record, answer), answer.holder, answer.value, answer.token.value);
+}
+
+void HttpAudit::check_watch(const Record& record, const Answer& answer, Duration took) {
+    const Call& call = record.call;
+    const Claims::Lock& lock = scene_.claims[call.lock];
+    LOCKSTEP_DEMAND("watch-is-current",
+                    answer.ok() && last_true(lock, answer.token) >= record.received,
+                    "{}, with token {}, which was out of date before the call",
+                    told(record, answer), answer.token.value);
+    check_value(record, answer);
+    const bool changed = answer.token != call.token;
+    LOCKSTEP_DEMAND("wait-lasts", answer.changed == changed && (changed || took >= call.wait),
+                    "{}, but neither the holder had changed nor was waitMs over",
+                    told(record, answer));
+    const sim::SimTime change = std::max(last_true(lock, call.token), record.received);
+    if (changed && change > record.received) scene_.hit("http-watch-woken");
+    const Duration enough = scene_.times.request * 4 + scene_.settings.election_max * 2;
+    const bool healthy = scene_.weather.healthy_since(record.received) &&
+                         scene_.serves_all(record.server) && !was_crowded_since(record.received);
+    LOCKSTEP_DEMAND("watch-wakes", !healthy || change >= record.answered - enough,
+                    "{}, only {} ms after the holder had changed", told(record, answer),
+                    (record.answered - change).ns / million);
+}
+
+}  // namespace lockstep::services::lockstepd

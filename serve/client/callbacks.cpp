@@ -1,0 +1,59 @@
+#include "serve/client/callbacks.hpp"
+
+#include <condition_variable>
+#include <csignal>
+#include <mutex>
+#include <stop_token>
+#include <utility>
+#include <vector>
+
+namespace lockstep::serve {
+namespace {
+
+thread_local bool runs_callbacks = false;
+
+}  // namespace
+
+void block_signals() {
+    sigset_t all;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, nullptr);
+}
+
+struct Callbacks::Queue {
+    /// Returns none only after the stop.
+    std::vector<std::function<void()>> take(const std::stop_token& stop) {
+        std::unique_lock guard(mutex);
+        filled.wait(guard, stop, [this] { return !callbacks.empty(); });
+        return std::exchange(callbacks, {});
+    }
+
+    std::mutex mutex;
+    std::condition_variable_any filled;
+    std::vector<std::function<void()>> callbacks;
+};
+
+Callbacks::Callbacks()
+    : queue_(std::make_shared<Queue>()), thread_([queue = queue_](const std::stop_token& stop) {
+          block_signals();
+          runs_callbacks = true;
+          for (auto due = queue->take(stop); !due.empty(); due = queue->take(stop))
+              for (const auto& callback : due) callback();
+      }) {}
+
+void Callbacks::add(std::function<void()> callback) {
+    const std::scoped_lock guard(queue_->mutex);
+    queue_->callbacks.push_back(std::move(callback));
+    queue_->filled.notify_one();
+}
+
+void Callbacks::finish() {
+    thread_.request_stop();
+    thread_.get_id() == std::this_thread::get_id() ? thread_.detach() : thread_.join();
+}
+
+bool Callbacks::is_running() {
+    return runs_callbacks;
+}
+
+}  // namespace lockstep::serve

@@ -1,0 +1,65 @@
+#pragma once
+
+#include "support/locks/locks.hpp"
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <stop_token>
+#include <string>
+#include <string_view>
+
+/// The client of lockstepd (docs/client.md). Link lockstep::lock_client.
+namespace lockstep {
+
+/// An empty text stands for the environment variable that lockstepctl reads, too.
+struct ClientOptions {
+    /// "HOST:PORT,HOST:PORT". Default: LOCKSTEP_SERVER, or else 127.0.0.1:7400.
+    std::string servers{};
+    /// How long the locks outlive this process. They survive an outage of about 45% of this time.
+    std::chrono::nanoseconds lease = std::chrono::seconds(10);
+    std::string name{};      ///< the holder's label; default: HOST:PID
+    std::string tls_cert{};  ///< a PEM file; default: LOCKSTEP_TLS_CERT
+    std::string tls_key{};   ///< default: LOCKSTEP_TLS_KEY
+    std::string tls_ca{};    ///< default: LOCKSTEP_TLS_CA
+    /// How long a call waits for the servers' answer after its own wait is over. A release or a
+    /// cancelled wait that takes longer goes on in the background.
+    std::chrono::nanoseconds overtime = std::chrono::seconds(2);
+    /// Hears of outages, and of why a lock was lost. Any thread may call it, and it must not throw.
+    /// Default: a line on standard error.
+    std::function<void(const std::string&)> warn{};
+};
+
+/// A mistake that no retry can cure, such as a bad certificate, or a value that is too long.
+class ClientError : public std::runtime_error {
+public:
+    using std::runtime_error::runtime_error;
+};
+
+/// Holds any number of locks in one session, which it renews in the background. Several threads may
+/// use it, also for the same lock. The child of a fork() must make a client of its own.
+///
+/// The constructor, acquire(), campaign() and observe() can throw a ClientError.
+class Client final : public Locks {
+public:
+    /// Does not wait for a server.
+    explicit Client(ClientOptions options = {});
+    /// Releases all locks. A Lock may outlive its client, but is then no longer held. Calls of
+    /// other threads must have returned, so cancel them first.
+    ~Client() override;
+    Client(const Client&) = delete;
+    Client& operator=(const Client&) = delete;
+
+private:
+    std::optional<Lock> ask(std::string_view name, std::string_view value,
+                            std::chrono::nanoseconds wait, const std::stop_token& cancel) override;
+    std::optional<Leader> watch(std::string_view name, Token seen, std::chrono::nanoseconds wait,
+                                const std::stop_token& cancel) override;
+
+    struct Parts;
+    std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace lockstep

@@ -1,0 +1,56 @@
+#pragma once
+
+#include "core/holder/calls.hpp"
+#include "serve/common/http_client.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace lockstep::serve {
+
+/// HOST:PID
+std::string default_client_id();
+/// For holder::Terms::key.
+std::string random_key();
+
+/// Carries the calls of a holder::Machine to the servers, and their answers back. It decides
+/// nothing.
+class Courier {
+public:
+    struct Trouble {
+        std::string server;  ///< empty if there was no trouble
+        HttpAnswer answer;
+        std::string reason;
+
+        std::string text() const { return server + ": " + reason; }
+    };
+
+    /// `servers` come from parse_servers().
+    Courier(HttpClient client, std::vector<std::string> servers, std::string client_id)
+        : client_(std::move(client)),
+          servers_(std::move(servers)),
+          client_id_(std::move(client_id)) {}
+
+    /// Takes the hang-ups and calls from `effects`. The notices stay.
+    void send(holder::Effects& effects);
+    /// Does not block.
+    std::optional<std::pair<holder::CallId, holder::Answer>> next_answer();
+    /// Sends, and gives the machine one answer or tick. Returns false if it has neither.
+    bool step(holder::Machine& machine, holder::Effects& effects);
+    /// Returns when there may be an answer, when `other` is readable, or at `until`.
+    void wait(LocalTime until, int other = -1) { client_.wait(until, other); }
+    bool has_open_calls() const { return !open_.empty(); }
+
+    Trouble trouble;  ///< the last answer that was no success
+
+private:
+    HttpClient client_;
+    std::vector<std::string> servers_;
+    std::string client_id_;
+    std::map<holder::CallId, holder::Call> open_;
+};
+
+}  // namespace lockstep::serve

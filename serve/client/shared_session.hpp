@@ -1,0 +1,65 @@
+#pragma once
+
+#include "core/holder/session.hpp"
+#include "serve/client/bell.hpp"
+#include "serve/client/callbacks.hpp"
+#include "serve/client/client.hpp"
+#include "serve/client/courier.hpp"
+
+#include <condition_variable>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <thread>
+
+namespace lockstep::serve {
+
+/// A holder::Session for many threads. One thread of its own talks to the servers. Others run
+/// the user's callbacks, so that none of them can delay a renewal.
+class SharedSession : public std::enable_shared_from_this<SharedSession> {
+public:
+    SharedSession(holder::Terms terms, Courier courier, ClientOptions options);
+
+    std::optional<Lock> acquire(const holder::Wish& wish, const std::stop_token& cancel);
+    /// Call this once, before the last owner lets go. It ends the grants and the threads.
+    void close();
+
+private:
+    class OwnGrant;
+    using Guard = std::unique_lock<std::mutex>;
+    struct Request {
+        std::string lock;
+        std::stop_source stop{};
+        bool decided = false;
+        FencingToken token{};
+        LocalTime held_until = holder::at_once;
+        std::string error{};
+    };
+
+    bool is_held(holder::Ticket ticket);
+    void release(holder::Ticket ticket, Guard& guard, bool patiently);
+    void talk();
+    void on(const holder::News& news);
+    void warn_later(const std::string& text);
+
+    const ClientOptions options_;
+    const Bell bell_;
+    Courier courier_;  ///< only for `talker_`
+
+    std::mutex mutex_;
+    std::condition_variable_any changed_;
+    holder::Session session_;
+    holder::Effects effects_;
+    std::map<holder::Ticket, Request> requests_;
+    std::string trouble_;  ///< continues a warning; empty if the last answer was a success
+    bool closing_ = false;
+
+    Callbacks stops_;
+    Callbacks warnings_;  ///< apart, because a warning may block on a full pipe
+    std::jthread talker_;
+};
+
+}  // namespace lockstep::serve

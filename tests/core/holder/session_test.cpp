@@ -1,0 +1,105 @@
+// What only a client with many locks or threads meets. The scenario lockstepd-library runs the
+// session against servers.
+#include "core/holder/session.hpp"
+
+#include "tests/support/catch.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+namespace lockstep::test::lock_session {
+namespace {
+
+using holder::News;
+using Verb = holder::Call::Verb;
+
+/// A session, and a server that grants every acquire.
+struct Pair {
+    void serve() {
+        session.tick(now, effects);
+        while (!effects.calls.empty())
+            for (const holder::Call& call : std::exchange(effects.calls, {})) {
+                ++calls[call.verb];
+                if (call.verb == Verb::Acquire) held[call.lock] = token = token.next();
+                if (call.verb == Verb::Release) held.erase(call.lock);
+                holder::Answer answer{holder::Answer::Kind::Yes, "7", token, seconds(10)};
+                if (call.verb == Verb::RenewSession) answer.locks = held;
+                session.on_answer(call.id, answer, now, effects);
+            }
+        for (const News& one : session.take_news()) news[one.ticket] = one.kind;
+    }
+    holder::Ticket acquire(holder::Wish wish) {
+        const holder::Ticket ticket = session.acquire(std::move(wish), now);
+        serve();
+        return ticket;
+    }
+    void pass(Duration time) {
+        for (const LocalTime end = now + time; now < end; serve())
+            now = std::clamp(session.wake_at(), now, end);
+    }
+
+    LocalTime now;
+    holder::Session session{{}};
+    holder::Effects effects;
+    FencingToken token;
+    std::map<std::string, FencingToken> held;
+    std::map<Verb, int> calls;
+    std::map<holder::Ticket, News::Kind> news;
+};
+
+}  // namespace
+
+TEST_CASE("holder: a thousand locks need as many renewals as one") {
+    Pair one;
+    Pair many;
+    one.acquire({"a"});
+    for (int lock = 0; lock < 1'000; ++lock) many.acquire({std::to_string(lock)});
+    one.pass(seconds(60));
+    many.pass(seconds(60));
+    CHECK(one.calls[Verb::RenewSession] >= 6);
+    CHECK(many.calls[Verb::RenewSession] == one.calls[Verb::RenewSession]);
+    CHECK(many.news.rbegin()->second == News::Kind::Extended);
+}
+
+TEST_CASE("holder: requests for one lock take turns, each within its own wait") {
+    Pair pair;
+    const auto first = pair.acquire({"a"});
+    const auto hasty = pair.acquire({"a", seconds(1)});
+    const auto patient = pair.acquire({"a"});
+    pair.pass(seconds(1));
+    CHECK(pair.news.at(hasty) == News::Kind::Refused);
+    CHECK(!pair.news.contains(patient));
+    pair.session.release("a", first, pair.effects);
+    pair.serve();
+    CHECK(pair.news.at(patient) == News::Kind::Granted);
+    CHECK(pair.held.at("a") == FencingToken(2));
+}
+
+TEST_CASE("holder: a late acquire's grant is released, and an idle session is closed") {
+    Pair pair;
+    const auto ticket = pair.acquire({"a"});
+    pair.held["late"] = FencingToken(50);
+    pair.pass(seconds(4));
+    CHECK(pair.held.size() == 1);
+    pair.session.release("a", ticket, pair.effects);
+    pair.pass(seconds(4));
+    CHECK(pair.calls[Verb::CloseSession] == 1);
+    CHECK(pair.session.wake_at() == LocalTime::never());
+}
+
+TEST_CASE("holder: a lost lock is given back only after its holder has had time to stop") {
+    Pair pair;
+    const auto ticket = pair.acquire({"a"});
+    pair.acquire({"a"});
+    pair.now = pair.now + seconds(8);
+    pair.pass(seconds(1));
+    CHECK(pair.news.at(ticket) == News::Kind::Lost);
+    CHECK(pair.held.at("a") == FencingToken(1));
+    pair.pass(seconds(1));
+    CHECK(pair.held.at("a") == FencingToken(2));
+}
+
+}  // namespace lockstep::test::lock_session
