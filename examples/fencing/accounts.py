@@ -1,5 +1,7 @@
 """A SQLite table that checks fencing tokens. The same two statements work in PostgreSQL."""
 
+from __future__ import annotations
+
 import sqlite3
 
 
