@@ -52,12 +52,12 @@ paths:
                   type: boolean
                   default: false
                   description: Stay in the queue if the connection closes. Needs an Idempotency-Key.
-                value: {$ref: "#/components/schemas/Value"}
+                value: {$ref: "#/components/schemas/Value", description: Only a campaign reads it.}
                 atLeastMs:
                   type: integer
                   minimum: 0
                   default: 0
-                  description: The grant and its session do not expire for so long. At most --lease-max.
+                  description: Only a campaign reads it. The grant and its session do not expire for so long. At most --lease-max.
             example: {clientId: worker-7, leaseDurationMs: 30000}
       responses: &acquireAnswers
         "200":
@@ -81,7 +81,6 @@ paths:
         "401": {$ref: "#/components/responses/NoCertificate"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "429": {$ref: "#/components/responses/Limit"}
-        "501": {$ref: "#/components/responses/NotUpgraded"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/Unknown"}
         4XX: {$ref: "#/components/responses/BadHttp"}
@@ -91,11 +90,13 @@ paths:
     post:
       operationId: campaign
       tags: [locks]
-      summary: The same as acquire
-      description: A server before 0.4.0 ignores value and atLeastMs in an acquire, but answers 404 here.
+      summary: Acquire with a value or a minimum time
+      description: A server before 0.4.0 answers 404.
       parameters: [$ref: "#/components/parameters/IdempotencyKey"]
       requestBody: *acquireBody
-      responses: *acquireAnswers
+      responses:
+        <<: *acquireAnswers
+        "501": {$ref: "#/components/responses/NotUpgraded"}
 
   /locks/{resourceKey}/watch:
     parameters: [$ref: "#/components/parameters/resourceKey"]
@@ -379,7 +380,7 @@ paths:
       parameters:
         - name: afterAtLeast
           in: query
-          description: Answer at once, but end the session only when the atLeastMs of its grants are over.
+          description: Each grant with atLeastMs stays until that time is over.
           schema: {type: boolean, default: false}
       requestBody: {$ref: "#/components/requestBodies/Owner"}
       responses:

@@ -26,15 +26,19 @@ public:
 
     /// Returns the value of the key. Inserts a default value if the key is absent.
     Value& operator[](const Key& key) {
-        Part& part = parts_[part_of(key)];
+        Part* const known = find_part(key);
+        Part& part = known != nullptr ? *known : parts_[part_of(key)];
         if (const auto it = part.find(key); it != part.end()) return it->second;
         ++size_;
+        // Each other key in a bucket costs a cache miss.
+        if (part.size() >= 64 && part.size() * 3 > part.bucket_count())
+            part.rehash(part.size() * 6);
         if (spare_.node.empty()) return part.try_emplace(key).first->second;
         spare_.node.key() = key;
         return part.insert(part.end(), std::move(spare_.node))->second;
     }
     bool erase(const Key& key) {
-        Part* part = parts_.find(part_of(key));
+        Part* part = find_part(key);
         if (part == nullptr) return false;
         const auto it = part->find(key);
         if (it == part->end()) return false;
@@ -46,7 +50,7 @@ public:
     }
 
     Value* find(const Key& key) {
-        Part* part = parts_.find(part_of(key));
+        Part* part = find_part(key);
         if (part == nullptr) return nullptr;
         const auto it = part->find(key);
         return it == part->end() ? nullptr : &it->second;
@@ -93,6 +97,13 @@ private:
     };
     using Part = std::unordered_map<Key, Value, Number>;
     static_assert(std::is_nothrow_move_constructible_v<Part>, "a copy would move the values");
+
+    Part* find_part(const Key& key) {
+        const std::uint8_t byte = part_of(key);
+        if (byte < parts_.size() && parts_.begin()[byte].first == byte)
+            return &parts_.begin()[byte].second;
+        return parts_.find(byte);
+    }
 
     FlatMap<std::uint8_t, Part> parts_;
     std::size_t size_ = 0;

@@ -14,8 +14,8 @@ namespace lockstep::holder {
 
 using CallId = Strong<struct HolderCallTag, std::uint64_t>;
 
-/// One call of docs/http.md. The driver adds the name of the client. It sends each acquire with
-/// `keepPlace`, and each renewal of a session with `partial`.
+/// One call of docs/http.md. The driver adds the name of the client. It sends each renewal of a
+/// session with `partial`.
 struct Call {
     enum class Verb : std::uint8_t {
         OpenSession,
@@ -40,6 +40,7 @@ struct Call {
     Duration at_least{};          ///< Acquire
     FencingToken token{};         ///< Renew, Release and Watch
     bool after_at_least = false;  ///< CloseSession
+    bool keeps_place = false;     ///< Acquire
 };
 
 struct Answer {

@@ -52,7 +52,9 @@ std::optional<Setback> Failover::take(Line& line, const Answer& answer, LocalTim
     if (line.call.server == server_) server_ = (server_ + 1) % terms_.servers;
     if (line.failures == 0) line.trying_since = std::min(line.sent + wait, now);
     if (++line.failures % terms_.servers == 0) line.next = line.sent + between_rounds;
-    if (answer.kind == Kind::Unsupported) return Setback::Unsupported;
+    // Another server may know more about the members.
+    if (answer.kind == Kind::Unsupported)
+        return has_tried_all(line) ? std::optional(Setback::Unsupported) : std::nullopt;
     if (answer.kind >= Kind::WaitTooLong || bad_certificates_ >= terms_.servers)
         return Setback::Rejected;
     if (has_tried_all(line) && now >= line.trying_since + terms_.timeout &&

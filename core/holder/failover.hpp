@@ -40,6 +40,7 @@ public:
 
     /// Shortens the call's wait to the servers' limit. Sets its patience, unless it has one.
     void send(Line& line, Call call, LocalTime now, Effects& effects);
+    void return_to(std::size_t server) { server_ = server; }
     static void hang_up(Line& line, Effects& effects);
     /// Closes the line's call. Returns a setback if no retry can help.
     std::optional<Setback> take(Line& line, const Answer& answer, LocalTime now, Effects& effects);

@@ -74,7 +74,7 @@ void Session::tick(LocalTime now, Effects& effects) {
     std::erase_if(slots_, [](const auto& item) {
         return item.second.state == State::Free && item.second.requests.empty();
     });
-    if (is_usable() && !has_requests() && (any_is(State::Withdrawing) || now >= own_call_due()))
+    if (is_usable() && !has_requests() && (has_doubts_ || now >= own_call_due()))
         begin_closing(now, effects);
     std::size_t giving_back = calls_giving_back();
     for (auto& [lock, slot] : slots_) {
@@ -109,7 +109,8 @@ LocalTime Session::own_call_due() const {
     // The session may live on in a lock's shard. Closing it must wait for that lock's holder.
     if (closing_) return any_is(State::Lost) ? LocalTime::never() : line_.due();
     if (line_.open) return LocalTime::never();
-    LocalTime due = renewed_ + terms().lease / 3;
+    // The grant of a late acquire blocks its lock until the next renewal.
+    LocalTime due = renewed_ + (has_doubts_ ? terms().probe_interval() : terms().lease / 3);
     for (const auto& [lock, slot] : slots_) {
         if (slot.state == State::Refused) return line_.failures == 0 ? at_once : line_.next;
         // A waiting call does not show whether its server hangs.
@@ -128,6 +129,9 @@ void Session::make_own_call(LocalTime now, Effects& effects) {
     } else if (closing_) {
         call.verb = Call::Verb::CloseSession;
         call.after_at_least = after_at_least_;
+        if (close_until_ && failover_.has_tried_all(line_))
+            call.patience = std::clamp(*close_until_ - now, terms().short_patience(),
+                                       terms().answer_patience());
     } else if (any_is(State::Held)) {
         const auto& [lock, slot] = *slots_.begin();
         if (terms().one_lock) call = {.verb = Call::Verb::Renew, .lock = lock, .token = slot.token};
@@ -157,11 +161,7 @@ void Session::on_renewal(const Answer& answer, LocalTime now, Effects& effects) 
         if (++stale_sessions_ % most_stale == 0) refuse_all(Setback::TooSlow, effects);
         return begin_closing(now, effects);
     }
-    if (answer.kind != Answer::Kind::Yes) {
-        if (answer.kind == Answer::Kind::Silence && any_is(State::Asking))
-            effects.notices.push_back(Notice::ServerHangs);
-        return;
-    }
+    if (answer.kind != Answer::Kind::Yes) return on_failed_renewal(answer, now, effects);
     stale_sessions_ = 0;
     renewed_ = line_.sent;
     const Schedule schedule = schedule_in(answer, line_.sent, now);
@@ -171,10 +171,21 @@ void Session::on_renewal(const Answer& answer, LocalTime now, Effects& effects) 
         if (call.id > slot.known_after)
             on_listing(slot, listed == answer.locks.end() ? call.token : listed->second, schedule,
                        now, effects);
-        // This server works. A call that still waits at another one follows, and keeps its place.
+        // This server works. A call that still waits at another one follows.
         if (call.server == failover_.server() && slot.line.call.server != call.server)
             hang_up(slot, effects);
     }
+}
+
+void Session::on_failed_renewal(const Answer& answer, LocalTime now, Effects& effects) {
+    if (!terms().one_lock || !any_is(State::Asking)) return;
+    const Line& wait = slots_.begin()->second.line;
+    if (!wait.open || wait.call.wait.ns == 0 || wait.call.server != line_.call.server) return;
+    if (answer.kind == Answer::Kind::Silence) effects.notices.push_back(Notice::ServerHangs);
+    // This wait would lose its place at another server, so one failure is not enough.
+    if (line_.failures == 1 ||
+        now - line_.trying_since < std::min(terms().answer_patience(), seconds(2)))
+        failover_.return_to(wait.call.server);
 }
 
 /// Requests without a grant begin again in the next session.

@@ -119,6 +119,7 @@ private:
     void make_own_call(LocalTime now, Effects& effects);
     void on_own_answer(const Answer& answer, LocalTime now, Effects& effects);
     void on_renewal(const Answer& answer, LocalTime now, Effects& effects);
+    void on_failed_renewal(const Answer& answer, LocalTime now, Effects& effects);
     void on_closing(const Answer& answer, LocalTime now);
     void begin_closing(LocalTime now, Effects& effects);
     void refuse_all(Setback setback, Effects& effects);

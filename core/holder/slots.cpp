@@ -103,7 +103,8 @@ void Session::call_for(const std::string& lock, Slot& slot, LocalTime now, Effec
                         .lock = lock,
                         .key = terms().key + "-" + std::to_string(++keys_),
                         .value = wish.value,
-                        .at_least = wish.at_least};
+                        .at_least = wish.at_least,
+                        .keeps_place = !terms().one_lock};
     }
     // A repeat without a wait leaves the queue, or gets the grant with a full lease.
     Call call = slot.acquire;
@@ -177,21 +178,19 @@ void Session::on_listing(Slot& slot, FencingToken listed, const Schedule& schedu
     }
 }
 
-/// Hangs up if the waiting call must be repeated. The repeat keeps its place.
+/// Hangs up if the waiting call must be repeated.
 void Session::check_wait(Slot& slot, FencingToken listed, LocalTime now, Effects& effects) {
     Line& line = slot.line;
     if (!line.open || line.call.wait.ns == 0 || line.call.id > line_.call.id) return;
     // The answer may be lost, and our renewals would then keep the lock for nobody.
     slot.token = listed;
-    // So may the call. Each repeat costs a log entry, so the pauses double. The wrapper leaves this
-    // to TCP, because servers before 0.4.0 would send it to the end of the queue.
-    const bool is_old =
-        !terms().one_lock && now - line.sent > std::max(terms().lease, line.sent - slot.since);
+    // So may the call. Each repeat costs a log entry, so the pauses double.
+    const bool is_old = now - line.sent > std::max(terms().lease, line.sent - slot.since);
     const LocalTime end = line.sent + line.call.wait;
     const bool ends_too_soon =
         end < slot.requests.front().wait_end && end < now + terms().probe_interval() * 2;
     if (now - line.sent > terms().answer_patience()) line.failures = 0;
-    if (listed || is_old || ends_too_soon) hang_up(slot, effects);
+    if (listed || (line.call.keeps_place && (is_old || ends_too_soon))) hang_up(slot, effects);
     if (!listed && !std::exchange(slot.announced, true)) effects.notices.push_back(Notice::Queued);
 }
 

@@ -19,6 +19,7 @@ struct Terms {
     Ppm drift_bound{10'000};  ///< between our clock and a server's
     std::string key{};        ///< random; each Idempotency-Key begins with it
     /// The session serves a single request. So it renews only that grant, which needs one shard.
+    /// Its wait ends with its connection, so that a killed wrapper gets no lock for Wish::at_least.
     bool one_lock = false;
     Duration longer_lease{};          ///< stands in for Wish::at_least at servers before 0.4.0
     Duration first_try = seconds(2);  ///< no server gets longer before the others have had a turn

@@ -47,6 +47,12 @@ public:
     std::size_t size() const { return callers_.size(); }
     /// With the bytes of values.
     std::uint64_t label_bytes() const { return label_bytes_; }
+    std::size_t key_count() const { return keyed_.size(); }
+    /// For its caller, such a session is over. Only its grants with a minimum time are left.
+    bool is_closing(SessionId session) const {
+        const Caller* caller = has_had_extras_ ? find(session) : nullptr;
+        return caller != nullptr && caller->closing;
+    }
     /// Returns nullptr if there are none.
     const Extras* extras_of(Keyed what) const;
     /// True if this object has ever had extras. That is not a part of the state.

@@ -14,8 +14,11 @@ LockId Table::number_of(std::string_view name) const {
     return found == numbers_.end() ? LockId() : found->second;
 }
 
+// Nearly every lock of an order has its name's hash as its number.
 LockId Table::number_of(const Blob& name) const {
-    return number_of(name.text());
+    const LockId likely(static_cast<std::uint32_t>(name.hash()));
+    const Lock* lock = name.empty() ? nullptr : locks_.find(likely);
+    return lock != nullptr && lock->name == name ? likely : number_of(name.text());
 }
 
 Blob Table::name_of(LockId id) const {

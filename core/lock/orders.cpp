@@ -32,7 +32,8 @@ void Table::apply(const Order& order, LogIndex index, Outcome& out) {
 
 SessionId Table::shared_session(const Order& order) const {
     const Callers::Caller* caller = callers_.find(order.session);
-    const bool found = caller != nullptr && caller->shared && caller->label == order.caller;
+    const bool found =
+        caller != nullptr && caller->shared && !caller->closing && caller->label == order.caller;
     return found ? order.session : SessionId();
 }
 
@@ -48,6 +49,7 @@ SessionId Table::keyed_session(const Order& order) const {
     const Keyed known = callers_.find_key(order.key);
     const Session* session = sessions_.find(known.session);
     if (session == nullptr || callers_.find(known.session)->label != order.caller) return {};
+    if (callers_.is_closing(known.session)) return {};
     if (order.name.empty()) return known.lock ? SessionId() : known.session;
     const bool has = session->grants.contains(known.lock) || session->waits.contains(known.lock);
     return has && known.lock == number_of(order.name) ? known.session : SessionId();
@@ -87,7 +89,8 @@ void Table::acquire_for(const Order& order, Outcome& out) {
     const LockId lock = number_for(order.name, LockId());
     if (!order.session && !order.waits && locks_.contains(lock)) return;
     // Each private lock counts as a session. Shared sessions must not multiply that limit.
-    if (shared_session(order) && !locks_.contains(lock) && locks_.size() >= limits_.sessions) {
+    const bool needs_room = !order.value.empty() || !locks_.contains(lock);
+    if (shared_session(order) && needs_room && locks_.size() >= limits_.sessions) {
         out.answer.status = AnswerStatus::LimitReached;
         return;
     }
@@ -133,15 +136,26 @@ void Table::count_down(const Order& order, Outcome& out) {
     if (extras == nullptr || token_of(lock) != order.token) return;
     const SessionId id = holder(lock);
     callers_.set_extras({id, lock}, {extras->value, std::min(extras->at_least, order.at_least)});
-    if (callers_.find(id)->closing) close_later(id, out);
+    if (callers_.is_closing(id)) close_later(id, out);
 }
 
 void Table::close_later(SessionId id, Outcome& out) {
-    const auto must_last = [&](const auto& item) {
-        return item.second.at_least.ns > 0 && holder(item.first) == id;
+    const auto must_last = [&](LockId lock) {
+        const Extras* extras = callers_.extras_of({id, lock});
+        return extras != nullptr && extras->at_least.ns > 0 && holder(lock) == id;
     };
-    if (!id || std::ranges::none_of(callers_.find(id)->extras, must_last))
+    if (!id || std::ranges::none_of(callers_.find(id)->extras,
+                                    [&](const auto& item) { return must_last(item.first); }))
         return on(Close{id, RequestSeq(applied_.value)}, out);
+    // The session will end before its lease, so it must not keep or get anything else.
+    for (const auto& [lock, key] : FlatMap(callers_.find(id)->keys)) {
+        const Session& session = *sessions_.find(id);
+        const Grant* held = session.grants.find(lock);
+        const Wait* wait = session.waits.find(lock);
+        if ((held == nullptr && wait == nullptr) || must_last(lock)) continue;
+        on(Cancel{id, held != nullptr ? held->seq : wait->seq, session.mark, lock}, out);
+        callers_.forget_key({id, lock});
+    }
     callers_.set_closing(id);
     out.answer.operation = events::Operation::Close;
     out.answer.status = AnswerStatus::Ok;

@@ -151,6 +151,7 @@ private:
 
     // watching.cpp
     void on_watch_reply(Call& call, Part& part, LocalTime now);
+    bool has_room_to_watch() const;
     void watch(Call& call, LocalTime now);
 
     // steps.cpp

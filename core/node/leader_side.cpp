@@ -163,6 +163,7 @@ void LeaderSide::order(NodeId from, const Ask& ask, LocalTime now) {
         return send(from, {.id = ask.id,
                            .status = Status::Quiet,
                            .ttl = std::min(quiet_.left(now), longest_lease)});
+    if (takes && lacks_place_for(ask.order)) return send(from, {ask.id, Status::LimitReached});
     const auto index = revokes ? server_.submit_beyond_limits(ask.order, now, effects_)
                                : server_.submit(ask.order, now, effects_);
     if (!index) return send(from, {ask.id, Status::Later});
@@ -272,10 +273,24 @@ SessionId LeaderSide::renewable_session(const Ask& ask) const {
     return std::ranges::any_of(locks_of(table(), session), revoked) ? SessionId() : session;
 }
 
+SessionId LeaderSide::renewable_holder(const Ask& ask) const {
+    const SessionId session = table().holding_session(ask.order);
+    return table().callers().is_closing(session) ? SessionId() : session;
+}
+
+/// A kept place needs no open call, so no server counts it. Each session, grant and wait has a key.
+bool LeaderSide::lacks_place_for(const lock::Order& order) const {
+    if (!order.waits || !order.session) return false;
+    const std::uint64_t most = config_.server.limits.sessions * 2 +
+                               config_.waiting_max * server_.replica().members().members.size();
+    return table().callers().key_count() >= most && table().number_of(order.name) &&
+           !table().keyed_session(order);
+}
+
 /// A waiting call must not keep a shared session alive: its caller may be dead, and hold others.
 SessionId LeaderSide::session_to_renew(const Ask& ask) const {
     if (ask.kind == Ask::Kind::RenewGrant)
-        return is_revoked(ask.order.name.text()) ? SessionId() : table().holding_session(ask.order);
+        return is_revoked(ask.order.name.text()) ? SessionId() : renewable_holder(ask);
     if (ask.kind == Ask::Kind::RenewSession) return renewable_session(ask);
     if (ask.kind != Ask::Kind::Await) return {};
     const SessionId session = table().keyed_session(ask.order);
@@ -311,9 +326,11 @@ void LeaderSide::add_times(LockView& view, LocalTime now) {
     const LockId lock = table().number_of(std::string_view(view.name));
     const Tenures::Tenure& tenure = tenures_.of({lock, view.token});
     const auto revoked = revocations_.end_of(view.name);
-    const LocalTime end = server_.serves() ? server_.promised_end(table().holder(lock), now) : now;
+    const Duration at_least = minimum_times_.left({lock, view.token}, now);
+    LocalTime end = server_.serves() ? server_.promised_end(table().holder(lock), now) : now;
+    if (table().callers().is_closing(table().holder(lock))) end = now;
     view.times = {now - tenure.since, time_until(std::min(end, revoked.value_or(end)), now),
-                  tenure.exact, revoked.has_value(), minimum_times_.left({lock, view.token}, now)};
+                  tenure.exact, revoked.has_value(), at_least};
 }
 
 Reply LeaderSide::look_up(NodeId from, const Ask& ask) {
@@ -335,8 +352,7 @@ Reply LeaderSide::look_up(NodeId from, const Ask& ask) {
     } else {
         const bool awaits = ask.kind == Ask::Kind::Await;
         const LockId lock = table().number_of(ask.order.name);
-        reply.session =
-            awaits ? table().keyed_session(ask.order) : table().holding_session(ask.order);
+        reply.session = awaits ? table().keyed_session(ask.order) : renewable_holder(ask);
         const bool holds = table().holder(lock) == reply.session;
         if (!reply.session) {
             reply.status = Status::Gone;

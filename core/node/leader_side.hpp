@@ -69,6 +69,8 @@ private:
     void on_session_ended(SessionId session, LocalTime now);
     SessionId session_to_renew(const Ask& ask) const;
     SessionId renewable_session(const Ask& ask) const;
+    SessionId renewable_holder(const Ask& ask) const;
+    bool lacks_place_for(const lock::Order& order) const;
     bool is_revoked(std::string_view name) const { return revocations_.end_of(name).has_value(); }
     Reply read(NodeId from, const Ask& ask, LocalTime now);
     Reply look_up(NodeId from, const Ask& ask);

@@ -39,7 +39,8 @@ void MinimumTimes::attend(LocalTime now) {
         std::erase_if(counts_, [this](const auto& item) { return in_table(item.first).ns == 0; });
         table.for_each_lock([&](const lock::Hold& hold, Duration) { begin(hold, now); });
     }
-    while (!looks_.empty() && looks_.begin()->first <= now)
+    // After a takeover, many are due together.
+    for (int left = 256; left > 0 && !looks_.empty() && looks_.begin()->first <= now; --left)
         look_at(looks_.extract(looks_.begin()).value().second, now);
 }
 
@@ -48,7 +49,7 @@ void MinimumTimes::begin(const lock::Hold& hold, LocalTime now) {
     const Duration time = in_table(hold);
     if (time.ns == 0) return;
     const Count fresh{server_.table().holder(hold.lock), now + time,
-                      std::clamp(time / 32, milliseconds(250), seconds(15))};
+                      std::clamp(time / 32, seconds(1), seconds(15))};
     Count& count = counts_.try_emplace(hold, fresh).first->second;
     count.end = std::min(count.end, fresh.end);
     looks_.emplace(std::min(count.end, now + count.interval), hold);

@@ -35,7 +35,7 @@ constexpr std::array routes{
     Route{"POST", {"sessions"}, Verb::OpenSession, Role::Client},
     Route{"POST", {"sessions", "*", "renew"}, Verb::RenewSession, Role::Client},
     Route{"DELETE", {"sessions", "*"}, Verb::CloseSession, Role::Client},
-    // Releases before 0.4.0 ignore the newer members of an acquire, but they refuse this route.
+    // Releases before 0.4.0 would ignore a value in an acquire, but they refuse this route.
     Route{"POST", {"locks", "*", "campaign"}, Verb::Acquire, Role::Client},
     Route{"GET", {"locks", "*", "watch"}, Verb::Watch, Role::Client},
     Route{"GET", {"health"}, Verb::Health, Role::Stranger},
@@ -258,9 +258,6 @@ void read_acquire(const Config& config, Fields& fields, Intent& intent) {
             "the resource key may not be . or .., because HTTP clients and proxies drop these from "
             "a path; choose another key");
     if (fields.has("waitMs")) intent.wait = fields.span("waitMs", Duration(), config.wait_max);
-    if (fields.has("value")) intent.value = blob_of(fields.text("value", max_value, 0));
-    if (fields.has("atLeastMs"))
-        intent.at_least = fields.span("atLeastMs", Duration(), config.server.ttl_max);
     intent.keeps_place = fields.flag("keepPlace");
     if (!fields.has("sessionId")) {
         intent.ttl = read_lease(config, fields);
@@ -269,6 +266,12 @@ void read_acquire(const Config& config, Fields& fields, Intent& intent) {
     intent.sessions = read_sessions(fields.text("sessionId", max_body), config, fields);
     if (fields.has("leaseDurationMs"))
         fields.complain("a lock in a session has the session's lease; leave out leaseDurationMs");
+}
+
+void read_campaign(const Config& config, Fields& fields, Intent& intent) {
+    if (fields.has("value")) intent.value = blob_of(fields.text("value", max_value, 0));
+    if (fields.has("atLeastMs"))
+        intent.at_least = fields.span("atLeastMs", Duration(), config.server.ttl_max);
 }
 
 void read_watch(const Config& config, Fields& fields, Intent& intent) {
@@ -294,6 +297,7 @@ void read_fields(const std::vector<std::string>& path, const Config& config, Fie
         intent.caller = blob_of(fields.text("clientId", max_client_id));
     switch (verb) {
         case Verb::Acquire:
+            if (path[2] == "campaign") read_campaign(config, fields, intent);
             return read_acquire(config, fields, intent);
         case Verb::Renew:
         case Verb::Release:

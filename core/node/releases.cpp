@@ -12,8 +12,11 @@ constexpr FencingToken own_level(4);  ///< travels in the place of a token
 }  // namespace
 
 void Releases::answer(NodeId peer) {
-    mail_.push_back({peer, 0, Reply{.token = own_level}});
-    on_reply(peer, {.token = own_level});  // older releases do not ask
+    mail_.push_back({peer, 0, Reply{.session = SessionId(upgraded_ ? 1 : 0), .token = own_level}});
+    // Older releases do not ask. Our own question stays open, because its reply says more.
+    if (const auto found = members_.find(peer); found != members_.end())
+        found->second.runs = Runs::Current;
+    decide();
 }
 
 void Releases::on_reply(NodeId peer, const Reply& reply) {
@@ -21,6 +24,8 @@ void Releases::on_reply(NodeId peer, const Reply& reply) {
     if (found == members_.end()) return;
     found->second.confirmed = reply.token >= own_level;
     found->second.runs = found->second.confirmed ? Runs::Current : Runs::Older;
+    // A new member may never hear from one that is down.
+    upgraded_ = upgraded_ || reply.session;
     decide();
 }
 

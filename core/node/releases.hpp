@@ -16,7 +16,8 @@ namespace lockstep::node {
 /// order, and would stay behind from that entry on.
 ///
 /// The question is an ask without an id and a term. Older releases turn it away, and newer ones
-/// name their level. Once all have done so, a member that is down holds nothing up.
+/// name their level, and say whether they know that of all. From then on, a member that is down
+/// holds nothing up.
 class Releases {
 public:
     Releases(const Config& config, std::vector<Letter>& mail)

@@ -14,6 +14,8 @@ void Tenures::note(const events::Event& event, const lock::Table& table, Term le
         const bool own = applied_term_ == leads_in;
         tenures_.emplace_hint(tenures_.end(), Key(granted->token, granted->lock),
                               Tenure{now, own, own ? leads_in : Term()});
+    } else if (const auto* released = std::get_if<events::Released>(&event)) {
+        tenures_.erase({released->token, released->lock});
     }
 }
 
@@ -22,8 +24,10 @@ Tenures::Tenure& Tenures::of(lock::Hold hold) {
     return found == tenures_.end() ? in_snapshot_ : found->second;
 }
 
-/// No event names the locks of a session that ends. So each new grant pays for a look at old ones.
+/// No event names the locks of a session that ends. So each new grant pays for a look at old ones,
+/// once a fifth of them must have ended.
 void Tenures::forget_some(const lock::Table& table) {
+    if (tenures_.size() * 4 <= (table.size() - table.session_count()) * 5) return;
     auto next = tenures_.upper_bound(looked_at_);
     for (int left = 3; left > 0 && !tenures_.empty(); --left) {
         if (next == tenures_.end()) next = tenures_.begin();

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <span>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,7 @@ namespace lockstep::node {
 class Watches {
 public:
     bool empty() const { return topics_.empty(); }
+    std::size_t size() const { return topics_.size(); }
     void await_entry(CallId call, LogIndex index, const lock::Table& table);
     void await_new_holder(CallId call, const Blob& name, const lock::Table& table);
     void remove(CallId call);
@@ -27,7 +29,7 @@ public:
 private:
     /// No event names the locks of a session that ends. So a held lock is filed under its session.
     enum class By : std::uint8_t { Index, Session, NameHash };
-    using Topic = std::pair<By, std::uint64_t>;
+    using Topic = std::tuple<By, std::uint64_t, LockId>;
 
     void add(CallId call, Topic topic, const lock::Table& table);
 

@@ -22,6 +22,13 @@ void Gateway::on_events(std::uint32_t group, std::span<const events::Event> even
         advance(calls_.at(id), now);
 }
 
+/// A quarter of the places is only for acquires. The new watch is among the waiters already.
+bool Gateway::has_room_to_watch() const {
+    std::size_t watching = 0;
+    for (const Watches& group : watches_) watching += group.size();
+    return waiting() <= config_.waiting_max && watching * 4 < config_.waiting_max * 3;
+}
+
 /// Takes the place of advance(), once the leader has replied.
 void Gateway::watch(Call& call, LocalTime now) {
     Part& part = call.parts.front();
@@ -41,7 +48,7 @@ void Gateway::watch(Call& call, LocalTime now) {
         part.last = {.status = Reply::Status::Done, .locks = {show_holder(table, name.text())}};
         return finish(call, Ending::Kind::Answered, now);
     }
-    if (waiters_.emplace(call.key, call.id).second && waiting() > config_.waiting_max)
+    if (waiters_.emplace(call.key, call.id).second && !has_room_to_watch())
         return finish(call, Ending::Kind::Overloaded, now);
     leave_crowd(call);
     watches_[part.group].await_new_holder(call.id, name, table);

@@ -9,19 +9,16 @@ using namespace std::chrono_literals;
 int main(int count, char** words) try {
     lockstep::Client client;  // reads LOCKSTEP_SERVER
     std::cout << std::unitbuf;
-    auto seen = client.observe("scheduler", lockstep::no_token, 0s).value_or(lockstep::Leader());
     const std::jthread follower([&](const std::stop_token& stop) {
-        while (!stop.stop_requested()) {
-            std::cout << (seen.token ? "the leader is " + seen.value + "\n" : "no leader\n");
-            seen = client.observe("scheduler", seen.token, lockstep::no_limit, stop).value_or(seen);
-        }
+        std::optional seen = lockstep::Leader();
+        while ((seen = client.observe("scheduler", seen->token, lockstep::no_limit, stop)))
+            std::cout << (seen->token ? "the leader is " + seen->value + "\n" : "no leader\n");
     });
     while (true) {
         auto lead = client.campaign("scheduler", count > 1 ? words[1] : "localhost:8080");
         if (!lead) continue;
-        for (int step = 0; step < 50 && lead->held(); ++step)
-            std::this_thread::sleep_for(
-                100ms);  // a leader's work, with lead->token() in each write
+        // A leader's work, with lead->token() in each write.
+        for (int step = 0; step < 50 && lead->held(); ++step) std::this_thread::sleep_for(100ms);
         lead->resign();
     }
 } catch (const std::exception& error) {

@@ -51,9 +51,8 @@ def let_each_lead(cluster: Lockstepd, load: Load, control: OldControl) -> None:
         load.wait_for_grants(10)
 
 
-def try_new_features(cluster: Lockstepd, new: Path, upgraded: int) -> None:
+def try_new_features(cluster: Lockstepd, new: Path, upgraded: int, works: bool) -> None:
     """At each server, values and watches are refused until the last upgrade. --at-least always works."""
-    works = upgraded == len(cluster.servers)
     for server in cluster.servers:
         name = f"feature-{upgraded}-{server.member}"
         tries = [(["lock", "--value", "v", name, "--", "true"], works),
@@ -70,6 +69,7 @@ def try_new_features(cluster: Lockstepd, new: Path, upgraded: int) -> None:
 
 def upgrade_all(cluster: Lockstepd, load: Load, old: Path, new: Path, rest: int) -> None:
     control = OldControl(old / "lockstepctl", cluster)
+    old_has_them = call(cluster.servers[0].port, "GET", "/locks/any/watch?waitMs=0")[0] != 404
     with control.hold(load.lease_ms) as wrapper:
         for done, server in enumerate(cluster.servers, 1):
             restart(cluster, load, server, new / "lockstepd")
@@ -77,7 +77,7 @@ def upgrade_all(cluster: Lockstepd, load: Load, old: Path, new: Path, rest: int)
             for other in cluster.servers[done:done + 1]:
                 restart(cluster, load, other, old / "lockstepd")
             let_each_lead(cluster, load, control)
-            try_new_features(cluster, new, done)
+            try_new_features(cluster, new, done, old_has_them or done == len(cluster.servers))
             time.sleep(rest)  # so that the drill outlasts a lease
             print(f"member {server.member} is upgraded, and each member has led", flush=True)
         ended_early = wrapper.poll() is not None

@@ -42,7 +42,9 @@ ClientOptions completed(ClientOptions options) {
                 ("lockstep client: " + harness::printable(text) + "\n").c_str(), stderr));
         };
     if (options.lease < std::chrono::milliseconds(100) || options.lease > a_year)
-        throw ClientError("ClientOptions::lease is out of range; expected from 100 ms to a year");
+        throw ClientError(
+            "ClientOptions::lease is out of range; expected from 100 ms to the servers' "
+            "--lease-max");
     if (options.overtime.count() <= 0 || options.overtime > a_year)
         throw ClientError("ClientOptions::overtime is out of range; expected a time such as 2 s");
     return options;
@@ -59,7 +61,20 @@ std::string checked_name(std::string_view name) {
     return std::string(name);
 }
 
+/// Reasons name the members of HTTP calls and the options of lockstepctl.
+std::string in_our_words(std::string reason) {
+    using Words = std::pair<std::string_view, std::string_view>;
+    for (const auto& [theirs, ours] :
+         {Words("--tls-", "tls_"), Words("leaseDurationMs", "the lease in milliseconds"),
+          Words("clientId", "the client's name"), Words("resource key", "lock's name")})
+        for (auto at = reason.find(theirs); at != std::string::npos; at = reason.find(theirs))
+            reason.replace(at, theirs.size(), ours);
+    return reason;
+}
+
 }  // namespace
+
+ClientError::ClientError(const std::string& reason) : std::runtime_error(in_our_words(reason)) {}
 
 struct Client::Parts {
     /// Watches on its caller's thread, with its own connections. So it never delays a renewal.

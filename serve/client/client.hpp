@@ -18,7 +18,7 @@ namespace lockstep {
 struct ClientOptions {
     /// "HOST:PORT,HOST:PORT". Default: LOCKSTEP_SERVER, or else 127.0.0.1:7400.
     std::string servers{};
-    /// How long the locks outlive this process. They survive an outage of about 45% of this time.
+    /// How long the locks outlive this process. They survive 45% of this time without a leader.
     std::chrono::nanoseconds lease = std::chrono::seconds(10);
     std::string name{};      ///< the holder's label; default: HOST:PID
     std::string tls_cert{};  ///< a PEM file; default: LOCKSTEP_TLS_CERT
@@ -35,7 +35,7 @@ struct ClientOptions {
 /// A mistake that no retry can cure, such as a bad certificate, or a value that is too long.
 class ClientError : public std::runtime_error {
 public:
-    using std::runtime_error::runtime_error;
+    explicit ClientError(const std::string& reason);
 };
 
 /// Holds any number of locks in one session, which it renews in the background. Several threads may

@@ -53,7 +53,7 @@ HttpCall text_of(const holder::Call& call, const std::string& client_id) {
             if (call.at_least.ns > 0) body["atLeastMs"] = whole_ms(call.at_least);
             body["sessionId"] = call.session;
             body["waitMs"] = whole_ms(call.wait);
-            body["keepPlace"] = true;
+            if (call.keeps_place) body["keepPlace"] = true;
             break;
         case Verb::Renew:
         case Verb::Release:
@@ -115,6 +115,7 @@ holder::Answer success_in(const Json& body, Verb verb) {
 
 holder::Answer answer_in(const HttpAnswer& http, const Json& body, const holder::Call& call) {
     const int status = http.status;
+    if (status == 0 && http.body == server_without_tls) return {Kind::BadCertificate};
     if (http.problem == HttpAnswer::Problem::NotSent) return {Kind::NotSent};
     if (http.problem == HttpAnswer::Problem::Credentials) return {Kind::BadCertificate};
     if (status == 0 || !body.is_object()) return {Kind::Silence};

@@ -56,8 +56,8 @@ std::optional<Lock> SharedSession::acquire(const holder::Wish& wish,
                     std::make_unique<OwnGrant>(shared_from_this(), ticket, request.stop));
     const std::string error = request.error;
     if (!request.decided && !cancel.stop_requested())
-        warn_later(fmt::format("gave up on {}, because no server has decided in time{}", wish.lock,
-                               trouble_));
+        warn_later(fmt::format("gave up on {}, because no server has taken the request in time{}",
+                               wish.lock, trouble_));
     release(ticket, guard, cancel.stop_requested());
     if (!error.empty()) throw ClientError(error);
     return std::nullopt;
@@ -108,10 +108,7 @@ void SharedSession::talk() {
     std::optional<std::pair<holder::CallId, holder::Answer>> answer;
     while (true) {
         Guard guard(mutex_);
-        if (answer)
-            trouble_ = answer->second.kind == holder::Answer::Kind::Yes
-                           ? ""
-                           : "; " + courier_.trouble.text();
+        if (answer && !answer->second.decides()) trouble_ = "; " + courier_.trouble.text();
         if (answer)
             session_.on_answer(answer->first, answer->second, boot_time(), effects_);
         else
@@ -138,6 +135,8 @@ void SharedSession::talk() {
 void SharedSession::on(const holder::News& news) {
     using holder::Setback;
     Request& request = requests_.at(news.ticket);
+    if (news.kind == holder::News::Kind::Granted || news.setback == Setback::RenewalRefused)
+        trouble_.clear();
     request.decided = true;
     request.token = news.token;
     request.held_until = news.token ? news.schedule.terminate : holder::at_once;

@@ -54,7 +54,7 @@ private:
     holder::Session session_;
     holder::Effects effects_;
     std::map<holder::Ticket, Request> requests_;
-    std::string trouble_;  ///< continues a warning; empty if the last answer was a success
+    std::string trouble_;  ///< the last failure since a grant; it continues a warning
     bool closing_ = false;
 
     Callbacks stops_;

@@ -179,7 +179,7 @@ private:
     std::string description(CURLcode code) const {
         constexpr std::string_view untrusted = "--tls-ca has not signed the server's certificate";
         constexpr std::array<std::pair<std::string_view, std::string_view>, 4> plain_words = {{
-            {"wrong version number", "this server does not use TLS, so omit the TLS files"},
+            {"wrong version number", server_without_tls},
             {"alert unknown ca", "the server does not trust the authority that signed --tls-cert"},
             {"self-signed certificate", untrusted},
             {"unable to get local issuer certificate", untrusted},

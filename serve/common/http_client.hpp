@@ -34,6 +34,10 @@ struct HttpAnswer {
     std::string body;  ///< if there is a problem: its description
 };
 
+/// The description of a problem that no retry can cure, although no certificate was refused.
+inline constexpr std::string_view server_without_tls =
+    "this server does not use TLS, so omit the TLS files";
+
 /// Splits "URL[,URL...]" into URLs of the form scheme://host:port. HOST:PORT alone means https with
 /// TLS files, and http without. The default port is 7400. Refuses http together with TLS files.
 Result<std::vector<std::string>> parse_servers(std::string_view list, const TlsFiles& tls);

@@ -34,6 +34,7 @@ struct Options {
     std::optional<std::uint32_t> member;
     std::optional<std::uint32_t> group;
     std::string file;
+    bool once = false;
     bool force = false;
     bool immediately = false;
 };
@@ -43,7 +44,6 @@ int run_under_lock(const Options& options);
 
 Exit show_status(const Options& options);
 void show_locks(const Options& options);
-/// Ends only by an exception or a signal.
 void watch_lock(const Options& options);
 void release_lock(const Options& options);
 void add_member(const Options& options);

@@ -98,6 +98,7 @@ void add_other_commands(CLI::App& app, Options& options) {
 
     CLI::App& watch = *app.add_subcommand("watch", "Print a lock's holder, and then each change");
     watch.add_option("NAME", options.name, "The lock")->required();
+    watch.add_flag("--once", options.once, "Print only the present holder");
     watch.add_flag("--json", options.json, "Print JSON, one object in each line");
 
     CLI::App& release = *app.add_subcommand("release", "Take a lock from its holder, with --force");

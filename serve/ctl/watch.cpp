@@ -50,6 +50,7 @@ void watch_lock(const Options& options) {
             throw Failure(Exit::Refused, courier.trouble.text());
         if (watcher.setback() != holder::Setback::None) throw reply_of(courier.trouble).failure();
         print(holder_line(options, watcher.result()) + "\n");
+        if (options.once) return;
         watcher.watch(options.name, watcher.result().token, LocalTime::never());
     }
 }

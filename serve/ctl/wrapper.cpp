@@ -214,8 +214,10 @@ private:
 
     int result_without_job(const Reply& cause) const {
         if (holder_.may_leave_lock())
-            note("could not withdraw the request, so the lock may be taken for one lease: " +
-                 courier_.trouble.text());
+            note(
+                std::string("could not withdraw the request, so the lock may be taken for ") +
+                (holder_.wish().at_least > holder_.terms().lease ? "--at-least: " : "one lease: ") +
+                courier_.trouble.text());
         switch (holder_.setback()) {
             case Setback::Busy:
                 if (options_.skip_if_held) return 0;

@@ -130,10 +130,11 @@ bool Daemon::turn(bool batch_done) {
 void Daemon::mark_folder() {
     if (const bool upgraded = node_->is_upgraded(); std::exchange(upgraded_, upgraded) != upgraded)
         folder_.note_upgraded(upgraded);
-    if (!raised_version_ && node_->has_extended_log()) {
-        folder_.raise_version();
-        raised_version_ = true;
-    }
+    if (node_->has_extended_log()) raise_version();  // a snapshot may have brought it
+}
+
+void Daemon::raise_version() {
+    if (!std::exchange(raised_version_, true)) folder_.raise_version();
 }
 
 // After SIGCONT, the wait ends without a look at the sockets. But renewals and heartbeats that have
@@ -163,6 +164,11 @@ void Daemon::run_timers() {
 /// Passes the writes to the logs. The disk sees nothing of them before GroupLog::submit.
 void Daemon::write_logs() {
     if (effects_.writes.empty()) return;
+    for (const node::Effects::Write& write : effects_.writes)
+        for (const raft::Entry& entry : write.persist.entries)
+            if (entry.kind == raft::EntryKind::Command &&
+                lock::is_extended_order(entry.command.bytes()))
+                raise_version();
     for (std::uint32_t group = 0; group < logs_.size(); ++group) {
         for (node::Effects::Write& write : effects_.writes)
             if (write.group == group) persists_.push_back(std::move(write.persist));

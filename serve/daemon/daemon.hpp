@@ -65,6 +65,7 @@ private:
     void write_logs();
     void carry_out();
     void mark_folder();
+    void raise_version();
 
     const DataFolder& folder_;
     DaemonSettings settings_;

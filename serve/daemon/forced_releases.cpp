@@ -24,11 +24,18 @@ void ForcedReleases::on_request(node::CallId call, const node::Request& request,
     const std::string_view path = request.target.substr(0, request.target.find('?'));
     const std::string_view action = path.substr(path.rfind('/') + 1);
     if (action != "revoke" && action.find('%') == std::string_view::npos) return;
-    const auto target = node::parse_target(path);
+    const auto target = node::parse_target(request.target);
     if (!target || target->segments.size() != 3 || target->segments[2] != "revoke") return;
     std::string who = caller.remote().text();
     if (const std::string subject = caller.subject(); !subject.empty()) who += " (" + subject + ")";
-    open_[call] = {target->segments[1], who, std::string(request.body)};
+    if (request.body.size() > node::max_body) return;
+    auto members = nlohmann::json::parse(request.body, nullptr, false);
+    if (!members.is_object()) members = nlohmann::json::object();
+    for (const auto& [name, value] : target->query)
+        if ((name == "immediately" || name == "fencingToken") && nlohmann::json::accept(value) &&
+            value.size() < 32)
+            members[name] = nlohmann::json::parse(value);
+    open_[call] = {target->segments[1], who, members.dump()};
 }
 
 void ForcedReleases::on_answer(node::CallId call, const node::Response& response) {

@@ -125,15 +125,15 @@ void add_limits(CLI::App& app, RunOptions& options) {
     add_duration(app, "--idle-timeout", options.callers.idle_timeout, milliseconds(100), day,
                  "Close a connection that is unused for so long");
     add_number(app, "--max-connections", options.callers.connections, 1, most,
-               "Further connections get one call, and no acquire");
+               "Further connections get one call, and no acquire or watch");
     add_number(app, "--max-calls", node.calls_max, 1, most,
                "With so many calls open, take only renewals and releases");
     add_number(app, "--max-waiting", node.waiting_max, 1, most,
-               "Acquires that wait for a lock on this server");
+               "Acquires and watches that wait on this server");
     add_number(app, "--max-leases", node.server.limits.sessions, 1, most,
                "In each shard: each session, and each holder or waiter without one");
     add_number(app, "--max-name-bytes", node.server.text_bytes, 1, std::uint64_t{2} << 30,
-               "In each shard: the bytes of all resource keys and clientIds");
+               "In each shard: the bytes of all resource keys, values and clientIds");
 }
 
 void add_run(CLI::App& parent, RunOptions& options) {

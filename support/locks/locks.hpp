@@ -17,6 +17,16 @@ using Token = std::uint64_t;
 inline constexpr Token no_token = 0;
 inline constexpr std::chrono::nanoseconds no_limit = std::chrono::nanoseconds::max();
 
+/// Any std::chrono duration. One that is too long for nanoseconds becomes no_limit.
+struct WaitTime {
+    template <class Count, class Unit>
+    constexpr explicit(false) WaitTime(std::chrono::duration<Count, Unit> given)
+        : time(std::chrono::duration<double>(given) < no_limit / 2
+                   ? std::chrono::duration_cast<std::chrono::nanoseconds>(given)
+                   : no_limit) {}
+    std::chrono::nanoseconds time;
+};
+
 /// One grant of a lock. It is released at the end of its scope.
 class Lock {
 public:
@@ -35,7 +45,7 @@ public:
     /// False after a release, and once the lease may have expired. The process can be paused right
     /// after a true answer, so only the token protects a write.
     bool held() const { return grant_ && grant_->held(); }
-    /// A stop is requested when held() becomes false. A std::stop_callback on it must not block.
+    /// A stop is requested just after held() becomes false. A std::stop_callback must not block.
     std::stop_token stop_token() const { return stop_; }
     void release() { grant_.reset(); }
     /// A leader's word for release().
@@ -61,24 +71,23 @@ public:
 
     /// Waits for the lock. Returns std::nullopt if `wait` has passed, if `cancel` is requested, or
     /// if the service has ended the wait.
-    [[nodiscard]] std::optional<Lock> acquire(std::string_view name,
-                                              std::chrono::nanoseconds wait = no_limit,
+    [[nodiscard]] std::optional<Lock> acquire(std::string_view name, WaitTime wait = no_limit,
                                               const std::stop_token& cancel = {}) {
-        return ask(name, {}, wait, cancel);
+        return ask(name, {}, wait.time, cancel);
     }
     /// Like acquire(), but the grant carries a value for observers, such as the leader's address.
     [[nodiscard]] std::optional<Lock> campaign(std::string_view name, std::string_view value,
-                                               std::chrono::nanoseconds wait = no_limit,
+                                               WaitTime wait = no_limit,
                                                const std::stop_token& cancel = {}) {
-        return ask(name, value, wait, cancel);
+        return ask(name, value, wait.time, cancel);
     }
     /// Returns the holder as soon as its token is not `seen`, or after `wait`. It can skip holders,
     /// but never goes back to an earlier one. Returns std::nullopt if `cancel` is requested, or if
     /// the service has not answered in time.
     [[nodiscard]] std::optional<Leader> observe(std::string_view name, Token seen = no_token,
-                                                std::chrono::nanoseconds wait = no_limit,
+                                                WaitTime wait = no_limit,
                                                 const std::stop_token& cancel = {}) {
-        return watch(name, seen, wait, cancel);
+        return watch(name, seen, wait.time, cancel);
     }
 
 private:

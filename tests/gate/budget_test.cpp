@@ -95,13 +95,13 @@ TEST_CASE("gate: a stage runs each seed once, in ascending order") {
         std::vector<std::uint64_t> runs(3);
         for (std::uint64_t place = 0; place < order.size(); ++place)
             CHECK(order[place].seed == 100 + runs.at(order[place].subject)++);
-        CHECK(runs == std::vector<std::uint64_t>{seeds, (seeds + 4) / 5, seeds});
+        CHECK(runs == std::vector<std::uint64_t>{seeds, (seeds + 1) / 2, seeds});
     }
 }
 
-TEST_CASE("gate: wide swarms get most seeds") {
+TEST_CASE("gate: cheap swarms get most seeds") {
     harness::GatePlan plan;
-    for (const char* name : {"calm", "storm", "wide-storm"}) {
+    for (const char* name : {"calm", "lockstepd-storm", "storm"}) {
         plan.scenarios.push_back(harness::load_scenario(name, {}).value());
         plan.repeats.push_back({name, {}});
     }
@@ -113,7 +113,7 @@ TEST_CASE("gate: wide swarms get most seeds") {
     std::vector<std::uint64_t> runs;
     runs.reserve(ran.fresh.tallies.size());
     for (const auto& tally : ran.fresh.tallies) runs.push_back(tally.runs());
-    CHECK(runs == std::vector<std::uint64_t>{2, 4, 8});
+    CHECK(runs == std::vector<std::uint64_t>{2, 5, 8});
 }
 
 TEST_CASE("gate: a failure ends the swarm seeds only if it is sure to block") {

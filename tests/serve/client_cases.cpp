@@ -30,8 +30,9 @@ T got(std::optional<T> result) {
 }
 
 std::future<std::optional<Lock>> waiting(Client& client, const std::stop_token& cancel = {}) {
-    return std::async(std::launch::async,
-                      [&client, cancel] { return client.acquire("a", 50s, cancel); });
+    return std::async(std::launch::async, [&client, cancel] {
+        return client.acquire("a", std::chrono::seconds::max(), cancel);
+    });
 }
 
 void await_stop(const Lock& lock) {

@@ -122,8 +122,8 @@ class Control(unittest.TestCase):
         cluster[0].kill()
         cluster[1].kill()
         cluster[1].start()
-        lines = start(cluster, LOCKSTEPCTL, "watch", "--json", "a").stdout
-        self.assertEqual(json.loads(lines.readline())["holder"]["value"], "10.0.0.1:80")
+        line = ctl(cluster.urls(), "watch", "--once", "--json", "a").stdout
+        self.assertEqual(json.loads(line)["holder"]["value"], "10.0.0.1:80")
         job.stdin.close()
         self.assertEqual(plain.stdout.readline(), "free\n")
 
@@ -138,7 +138,8 @@ class Control(unittest.TestCase):
         identity = server.data / "identity"
         self.assertEqual(ctl(server.url, "lock", "a", "--", "true").returncode, 0)
         self.assertIn("lockstep-data 1", identity.read_text())
-        self.assertEqual(ctl(server.url, "lock", "--value", "v", "a", "--", "true").returncode, 0)
+        server.acquire("a")  # a refused campaign is in the log, too
+        self.assertEqual(ctl(server.url, "lock", "--wait", "0", "--value", "v", "a", "--", "true").returncode, 75)
         self.assertIn("lockstep-data 2", identity.read_text())
 
     def test_a_forced_release_stops_a_job_within_its_short_lease(self):

@@ -133,8 +133,8 @@ class Interface(unittest.TestCase):
         server.stop()
         (server.data / "upgraded").unlink()
         server.start().settled("GET", "/locks/a/watch")
-        for name in ("acquire", "campaign"):
-            self.call(server, name, 501, body)
+        self.call(server, "campaign", 501, body)
+        self.call(server, "acquire", 409, self.lease | {"value": 42})  # as in earlier releases, it is ignored
         self.assertIn("member 2", self.call(server, "watch", 501)["error"])
         self.call(server, "closeSession", 501, {"clientId": "me"}, {"afterAtLeast": "true"})
 

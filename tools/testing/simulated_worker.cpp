@@ -226,6 +226,10 @@ void SimulatedWorker::send_releases() {
 std::optional<Lock> SimulatedWorker::ask(std::string_view lock, std::string_view value,
                                          std::chrono::nanoseconds wait,
                                          const std::stop_token& cancel) {
+    const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
+    if (value.size() > 1'024 || std::ranges::any_of(value, is_control))
+        throw std::invalid_argument(
+            "campaign: lockstepd takes a value of up to 1,024 bytes, without control characters");
     const Duration limit = std::max(Duration{wait.count()}, Duration());
     if (!cancel.stop_possible()) return ask_once(lock, value, limit);
     count_poll(polls_);

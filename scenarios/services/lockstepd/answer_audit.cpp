@@ -148,8 +148,10 @@ const Claim* HttpAudit::own_grant(const Call& call) const {
 
 void HttpAudit::check_renewal(const Record& record, const Answer& answer) {
     const Claim* claim = own_grant(record.call);
-    const bool truthful = answer.ok() ? claim != nullptr && claim->ended >= record.received
-                                      : claim == nullptr || claim->over() || may_be_revoked(*claim);
+    const bool truthful = answer.ok()
+                              ? claim != nullptr && claim->ended >= record.received
+                              : claim == nullptr || claim->over() || may_be_revoked(*claim) ||
+                                    closed_later_.contains(claim->session);
     LOCKSTEP_DEMAND("renewal-tells-truth", truthful, "{}, for token {}", told(record, answer),
                     record.call.token.value);
     if (!answer.ok()) return;
@@ -179,7 +181,8 @@ void HttpAudit::check_release(const Record& record, const Answer& answer) {
 bool HttpAudit::session_over(const Call& call) const {
     return std::ranges::any_of(sessions_in(call.session), [this](SessionId id) {
         const Claims::Session* session = scene_.claims.session(id);
-        return session == nullptr || session->ended != sim::SimTime::never();
+        return session == nullptr || session->ended != sim::SimTime::never() ||
+               closed_later_.contains(id);
     });
 }
 
@@ -204,7 +207,11 @@ void HttpAudit::check_session(const Record& record, const Answer& answer) {
 }
 
 void HttpAudit::check_close(const Record& record, const Answer& answer) {
-    if (record.call.after_at_least) return;  // WrapperRun judges when its grant ends
+    if (record.call.after_at_least) {  // WrapperRun judges when its grant ends
+        for (const SessionId id : sessions_in(record.call.session))
+            closed_later_[id] = std::min(closed_later_[id], record.answered);
+        return;
+    }
     bool closed_any = false;
     for (const SessionId id : sessions_in(record.call.session)) {
         const Claims::Session* session = scene_.claims.session(id);
@@ -226,7 +233,7 @@ void HttpAudit::check_shown(const Record& record, const Answer& answer) {
         !answer.held ||
         (shown != nullptr && shown->ended >= record.received &&
          claims[shown->ask].client == answer.holder && answer.valid_for >= scene_.times.lease &&
-         answer.valid_for <= scene_.times.longest_lease);
+         answer.valid_for <= longest_lease_);
     LOCKSTEP_DEMAND("reads-show-table", held_meanwhile, "{}, with an earlier holder",
                     told(record, answer));
     check_value(record, answer);

@@ -40,7 +40,7 @@ std::string lease_members(const Call& call) {
                               ? fmt::format(R"(,"leaseDurationMs":{})", whole_ms(call.lease))
                               : fmt::format(R"(,"sessionId":"{}")", call.session);
     if (call.wait.ns > 0) members += fmt::format(R"(,"waitMs":{})", whole_ms(call.wait));
-    if (call.of_library && call.verb == Verb::Acquire) members += R"(,"keepPlace":true)";
+    if (call.keeps_place) members += R"(,"keepPlace":true)";
     if (call.at_least.ns > 0) members += fmt::format(R"(,"atLeastMs":{})", whole_ms(call.at_least));
     if (!call.value.empty()) members += fmt::format(R"(,"value":"{}")", call.value);
     return members;
@@ -94,7 +94,9 @@ Text text_of(const Call& call, std::string_view lock, Prng& prng) {
             return {"DELETE", path,
                     body_of(call, call.after_at_least ? R"(,"afterAtLeast":true)" : "", prng)};
         case Verb::Acquire:
-            return {"POST", path + "/acquire", body_of(call, lease_members(call), prng), call.key};
+            return {"POST",
+                    path + (call.value.empty() && call.at_least.ns == 0 ? "/acquire" : "/campaign"),
+                    body_of(call, lease_members(call), prng), call.key};
         case Verb::Renew:
             return {"POST", path + "/renew", body_of(call, token, prng)};
         case Verb::Release:

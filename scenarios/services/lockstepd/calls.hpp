@@ -71,7 +71,8 @@ struct Call {
     bool partial() const { return of_library || (!session.empty() && session.back() % 2 == 1); }
     bool at_once = false;     ///< a forced release does not wait for the lease
     std::string crowd{};      ///< the lock or session that all calls of a crowd concern
-    bool of_library = false;  ///< it comes from core/holder, and so has keepPlace or partial
+    bool of_library = false;  ///< it comes from core/holder, and so has partial
+    bool keeps_place = false;
     bool after_at_least = false;
     Duration at_least{};
     std::string value{};

@@ -72,6 +72,7 @@ void HolderLink::send(const holder::Call& call) {
               .ask = asks_[call.key],
               .key = call.key,
               .of_library = true,
+              .keeps_place = call.keeps_place,
               .after_at_least = call.after_at_least,
               .at_least = rounded_up(call.at_least),
               .value = call.value};

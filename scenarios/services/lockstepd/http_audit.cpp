@@ -30,10 +30,15 @@ HttpAudit::HttpAudit(Scene& scene)
     : scene_(scene),
       recorder_(scene.recorder),
       judges_(scene.settings.audits),
+      longest_lease_(scene.times.lease),
       servers_(scene.settings.servers.size() + 1) {}
 
 node::CallId HttpAudit::sent(sim::ProcessId caller, const Call& call) {
     if (call.verb == Verb::Close) ++close_calls_[call.session];
+    if (call.after_at_least)
+        for (const SessionId id : sessions_in(call.session))
+            closed_later_.emplace(id, sim::SimTime::never());
+    longest_lease_ = std::max(longest_lease_, call.lease);
     if (!call.value.empty()) values_[call.ask] = call.value;
     last_call_ = last_call_.next();
     calls_.try_emplace(last_call_, call, caller, last_call_);
@@ -74,7 +79,7 @@ bool HttpAudit::hung_up(const sim::Process& server, node::CallId id) {
     if (found == calls_.end() || found->second.server != server.id()) return false;
     if (std::exchange(found->second.hung_up, true)) return false;
     end_wait(found->second, server.now());
-    if (!found->second.call.of_library) may_withdraw(found->second.call, server.true_now());
+    if (!found->second.call.keeps_place) may_withdraw(found->second.call, server.true_now());
     const std::vector<const Claim*>& claims = scene_.claims[found->second.call.ask].claims;
     if (!claims.empty() && !claims.back()->token && !claims.back()->over())
         scene_.hit("http-hung-up");
@@ -239,7 +244,7 @@ void HttpAudit::check_expiry(const Record& record, const Answer& answer,
     if (!answer.ok() || answer.valid_for.ns == 0 || record.call.verb == Verb::Show) return;
     const Duration left = milliseconds(answer.expires_ms - server.wall().ns / million);
     const Duration least = answer.valid_for - (server.now() - record.began) - milliseconds(3);
-    LOCKSTEP_DEMAND("lease-lasts", left >= least && left <= scene_.times.longest_lease,
+    LOCKSTEP_DEMAND("lease-lasts", left >= least && left <= longest_lease_,
                     "{}, with an expiry in {} ms", told(record, answer), left.ns / million);
 }
 
@@ -258,7 +263,8 @@ void HttpAudit::check_failure(const Record& record, const Answer& answer) {
                        call.verb == Verb::Backup || call.verb == Verb::Watch;
     LOCKSTEP_DEMAND("answer-is-well-formed", !reads || answer.status != 504,
                     "{}, although it changes nothing", told(record, answer));
-    if (record.hung_up && (call.of_library || call.verb == Verb::Watch)) return;  // nobody hears it
+    if (record.hung_up && (call.keeps_place || call.verb == Verb::Watch))
+        return;  // nobody hears it
     const bool limited = meets_limit(record, answer);
     if (call.verb == Verb::Crowd || (limited && !deserves_service(record))) return;
     if (answer.unknown() && may_be_partial(record)) return;

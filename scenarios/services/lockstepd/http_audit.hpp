@@ -161,6 +161,7 @@ private:
     Scene& scene_;
     world::Recorder& recorder_;
     const bool judges_;
+    Duration longest_lease_;                ///< that any call has asked for
     std::map<node::CallId, Record> calls_;  ///< that are not answered yet
     node::CallId last_call_;
     sim::ProcessId reporter_;
@@ -177,6 +178,8 @@ private:
     std::map<Grant, Causes> releases_;                  ///< only calls with the holder's clientId
     std::map<Grant, Promise> told_;
     std::map<AskId, std::string> values_;
+    /// The sessions that a call with afterAtLeast may have closed, and when one was answered.
+    std::map<SessionId, sim::SimTime> closed_later_;
     std::map<AskId, sim::SimTime> wait_ends_;  ///< the first moment at which it may leave the queue
     std::size_t largest_answer_ = 0;
     std::map<std::string, std::uint64_t> close_calls_;  ///< calls that were sent, by sessionId

@@ -13,7 +13,10 @@ namespace lockstep::services::lockstepd {
 /// A server cannot know how long a call was on its way. So the lease must last from the arrival.
 void HttpAudit::promise(const Record& record, const Answer& answer, SessionId id) {
     const Claims::Session* session = scene_.claims.session(id);
-    const bool not_ended_before = session != nullptr && session->ended >= record.received;
+    const auto closed = closed_later_.find(id);
+    const bool not_ended_before =
+        session != nullptr && session->ended >= record.received &&
+        (closed == closed_later_.end() || closed->second >= record.received);
     LOCKSTEP_DEMAND("lease-lasts", not_ended_before, "{}, for a lease that was over",
                     told(record, answer));
     // A server may keep a margin for itself.

@@ -47,17 +47,15 @@ inline constexpr world::Setting<Duration> leave_every{
 struct Times {
     explicit Times(const scenario::Resolved& s)
         : lease(milliseconds((s.ttl.ns + 999'999) / 1'000'000)),
-          longest_lease(std::max(lease, milliseconds((at_least.in(s).ns + 999'999) / 1'000'000))),
           request((s.client_link.delay.max + s.server_link.delay.max * 2 + s.disk.sync_max) * 2 +
                   s.timer_resolution * 2),
           patience(std::max(std::min(s.slack / 3, s.election_max * 3), request * 2)),
           poll(std::min(s.renew_every + s.election_max * 5, seconds(3'600))),
           pause(std::max(std::min(s.election_min, s.ttl) / 8, milliseconds(1))) {}
 
-    Duration lease;          ///< the TTL in whole milliseconds
-    Duration longest_lease;  ///< that any client has a reason to ask for
-    Duration request;        ///< enough for one call to a healthy cluster
-    Duration patience;       ///< then a client tries the next server; a wait comes on top
+    Duration lease;     ///< the TTL in whole milliseconds
+    Duration request;   ///< enough for one call to a healthy cluster
+    Duration patience;  ///< then a client tries the next server; a wait comes on top
     /// The longest wait of one call. A waiting client cannot tell that its connection is dead.
     Duration poll;
     Duration pause;  ///< before a retry

@@ -121,6 +121,7 @@ TEST_CASE("holder: the servers keep at_least beside a short lease, but only afte
     CHECK(bench.last().lease == seconds(10));
     bench.grant();
     CHECK(bench.last().at_least == seconds(300));
+    CHECK(!bench.last().keeps_place);  // or a killed waiter could take the lock for that time
     const bool job_ran = GENERATE(true, false);
     job_ran ? bench.holder.on_job_end(bench.now, bench.effects)
             : bench.holder.on_interrupt(bench.now, bench.effects);

@@ -90,6 +90,20 @@ TEST_CASE("holder: a late acquire's grant is released, and an idle session is cl
     CHECK(pair.session.wake_at() == LocalTime::never());
 }
 
+TEST_CASE("holder: after an unanswered acquire, the last release closes the session") {
+    Pair pair;
+    pair.session.release("a", pair.acquire({"a"}), pair.effects);
+    pair.serve();
+    const auto ticket = pair.session.acquire({"a"}, pair.now);
+    pair.session.tick(pair.now, pair.effects);
+    pair.session.on_answer(std::exchange(pair.effects.calls, {}).at(0).id, {}, pair.now,
+                           pair.effects);
+    pair.pass(seconds(1));
+    pair.session.release("a", ticket, pair.effects);
+    pair.serve();
+    CHECK(pair.calls[Verb::CloseSession] == 1);
+}
+
 TEST_CASE("holder: a lost lock is given back only after its holder has had time to stop") {
     Pair pair;
     const auto ticket = pair.acquire({"a"});

@@ -34,7 +34,7 @@ TEST_CASE("node: a watch tells of each holder with its value, and costs no entry
     nodes.pass(seconds(60));
     CHECK(nodes.table().applied() == before);
 
-    const auto first = nodes.call(1, "POST", "/locks/a/acquire?value=x", wanting("one", 2'000));
+    const auto first = nodes.call(1, "POST", "/locks/a/campaign?value=x", wanting("one", 2'000));
     CHECK(nodes.await(watch).body.at("holder").at("value") == "x");
     watch = nodes.begin(at, "GET", watch_of(first.token()));
     const auto second =
@@ -57,7 +57,7 @@ TEST_CASE("node: a member that is behind names no older holder, and gets values 
     nodes.pass(seconds(1));
     nodes.isolate(behind);
     nodes.call(leader, "DELETE", "/locks/a", holding("one", first.token()));
-    const auto second = nodes.call(leader, "POST", "/locks/a/acquire?value=y", wanting("two"));
+    const auto second = nodes.call(leader, "POST", "/locks/a/campaign?value=y", wanting("two"));
     CHECK(nodes.call(behind, "GET", watch_of(second.token())).status == 503);
     REQUIRE(nodes.answered(resting));
     CHECK(nodes.await(resting).status == 503);
@@ -67,7 +67,7 @@ TEST_CASE("node: a member that is behind names no older holder, and gets values 
 
 TEST_CASE("node: watchers count against the limits, and leave room for holders") {
     Nodes nodes(3, [](node::Config& config) {
-        config.waiting_max = 50;
+        config.waiting_max = 64;
         config.calls_max = 32;
     });
     const std::uint32_t at = nodes.follower();
@@ -75,12 +75,13 @@ TEST_CASE("node: watchers count against the limits, and leave room for holders")
     std::vector<node::CallId> watches;
     for (; watches.size() < 60; nodes.pass(milliseconds(50)))
         watches.push_back(nodes.begin(at, "GET", watch_of(token)));
-    CHECK(nodes.at(at).waiting_calls() == 50);
+    CHECK(nodes.at(at).waiting_calls() == 48);
     CHECK(nodes.await(watches.back()).status == 503);
     CHECK(nodes.call(at, "POST", "/locks/a/renew", holding("one", token)).status == 200);
     CHECK(nodes.call(at, "POST", "/locks/b/acquire", wanting("two")).status == 200);
+    CHECK(nodes.call(at, "POST", "/locks/a/acquire", wanting("two", 9'000, 500)).status == 409);
     nodes.hang_up(at, watches.front());
-    CHECK(nodes.at(at).waiting_calls() == 49);
+    CHECK(nodes.at(at).waiting_calls() == 47);
     nodes.leave(at);
     CHECK(nodes.at(at).open_calls() == 0);
 }
@@ -89,7 +90,7 @@ TEST_CASE("node: a minimum time outlasts the lease, and an election does not beg
     Nodes nodes(3);
     const int lease_ms = GENERATE(1'000, 600'000);
     const std::string session = open_session(nodes, lease_ms);
-    nodes.call(1, "POST", "/locks/a/acquire?clientId=me&atLeastMs=60000&sessionId=" + session);
+    nodes.call(1, "POST", "/locks/a/campaign?clientId=me&atLeastMs=60000&sessionId=" + session);
     if (lease_ms > 60'000)
         CHECK(nodes.call(1, "DELETE", "/sessions/" + session + "?clientId=me&afterAtLeast=true")
                   .status == 200);
@@ -110,10 +111,57 @@ TEST_CASE("node: a minimum time outlasts the lease, and an election does not beg
     CHECK(!is_held(nodes));
 }
 
+TEST_CASE(
+    "node: a session that closes later keeps only its minimum times, and is promised nothing") {
+    Nodes nodes(3);
+    const std::string session = open_session(nodes, 60'000);
+    const std::string in_it = "clientId=me&sessionId=" + session;
+    const auto kept = nodes.call(1, "POST", "/locks/a/campaign?atLeastMs=9000&" + in_it, {}, "k");
+    nodes.call(1, "POST", "/locks/plain/acquire?" + in_it);
+    nodes.call(1, "POST", "/locks/taken/acquire", wanting("other", 2'000));
+    const auto wait = nodes.begin(1, "POST", "/locks/taken/acquire?waitMs=9000&" + in_it);
+    nodes.pass(milliseconds(500));
+    CHECK(nodes.call(1, "DELETE", "/sessions/" + session + "?afterAtLeast=true&" + in_it).status ==
+          200);
+    CHECK(nodes.await(wait).status == 409);
+    CHECK(nodes.call(1, "POST", "/locks/free/acquire?" + in_it).status == 409);
+    CHECK(nodes.call(1, "POST", "/locks/a/campaign?atLeastMs=9000&" + in_it, {}, "k").status ==
+          409);
+    CHECK(nodes.call(1, "POST", "/locks/a/renew", holding("me", kept.token())).status == 409);
+    CHECK(nodes.call(1, "POST", "/sessions/" + session + "/renew?" + in_it).status == 409);
+    CHECK((is_held(nodes) && !is_held(nodes, "plain")));
+}
+
+TEST_CASE("node: kept places and their values stay within the limits") {
+    const bool by_bytes = GENERATE(false, true);
+    Nodes nodes(1, [by_bytes](node::Config& config) {
+        config.waiting_max = 2;
+        (by_bytes ? config.server.text_bytes : config.server.limits.sessions) =
+            by_bytes ? 3'000 : 12;
+    });
+    std::vector<std::string> sessions;
+    while (sessions.size() < 5) sessions.push_back(open_session(nodes, 60'000));
+    const std::string names = "abcde";
+    for (const char name : names)
+        nodes.call(1, "POST", std::string("/locks/") + name + "/acquire", wanting("other"));
+    int last = 0;
+    for (const char name : names)
+        for (const std::string& session : sessions) {
+            const auto call = nodes.begin(
+                1, "POST", std::string("/locks/") + name + "/campaign?keepPlace=true&waitMs=9000",
+                {{"clientId", "me"}, {"sessionId", session}, {"value", std::string(1'000, 'v')}},
+                "k");
+            nodes.pass(milliseconds(10));
+            nodes.hang_up(1, call);
+            last = nodes.await(call).status;
+        }
+    CHECK(last == 429);
+}
+
 TEST_CASE("node: a revocation ends a minimum time within the lease, also for other locks") {
     Nodes nodes(3);
     const std::string in_session = "clientId=me&sessionId=" + open_session(nodes, 2'000);
-    nodes.call(1, "POST", "/locks/a/acquire?atLeastMs=3000000&" + in_session);
+    nodes.call(1, "POST", "/locks/a/campaign?atLeastMs=3000000&" + in_session);
     nodes.call(1, "POST", "/locks/b/acquire?" + in_session);
     nodes.pass(seconds(10));
     CHECK(nodes.call(nodes.follower(), "GET", "/locks/a").body.at("holder").at("atLeastMs") >
@@ -165,6 +213,12 @@ TEST_CASE("node: a value is refused until all members have proved to be upgraded
     CHECK(status(later) == 200);
     releases.on_reply(NodeId(2), {});  // it was rolled back
     CHECK(status(later) == 501);
+
+    // Member 3 is down, but member 2 has heard from it.
+    releases.follow({NodeId(1), NodeId(2), NodeId(3)}, {});
+    node::Releases({.self = NodeId(2), .was_upgraded = true}, mail).answer(NodeId(1));
+    releases.on_reply(NodeId(2), std::get<node::Reply>(mail.back().content));
+    CHECK(status(later) == 200);
 }
 
 }  // namespace lockstep::test::leader_election

@@ -143,7 +143,7 @@ class DiskTest(unittest.TestCase):
         identity = self.server.data / "identity"
         good = identity.read_text()
         for text, words in (("", "is damaged"), (good[:-3], "is damaged"), (good + "x", "is damaged"),
-                            (good.replace("data 1", "data 2"), "format version 2"),
+                            (good.replace("data 1", "data 3"), "format version 3"),
                             (good.replace("member 1", "member 2"), "belongs to member 1"),
                             (good.replace("shards 1", "shards 2"), "missing")):
             identity.write_text(text)
