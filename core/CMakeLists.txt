@@ -25,7 +25,7 @@ state_machine(server HOT LINKS lockstep::raft lockstep::lock)
 set(without_replica admission ask backup gateway greeting links parse rations releases render
   send_queue steps target tenures views watches watching)
 list(TRANSFORM without_replica REPLACE "(.+)" "node/\\1.cpp")
-state_machine(node HOT APART ${without_replica}
+state_machine(node APART ${without_replica}
   LINKS lockstep::server HEADERS_OF nlohmann_json::nlohmann_json)
 state_machine(holder LINKS lockstep::base)
 
