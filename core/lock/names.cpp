@@ -16,8 +16,9 @@ LockId Table::number_of(std::string_view name) const {
 
 // Nearly every lock of an order has its name's hash as its number.
 LockId Table::number_of(const Blob& name) const {
+    if (numbers_.size() < 16 || name.empty()) return number_of(name.text());
     const LockId likely(static_cast<std::uint32_t>(name.hash()));
-    const Lock* lock = name.empty() ? nullptr : locks_.find(likely);
+    const Lock* lock = locks_.find(likely);
     return lock != nullptr && lock->name == name ? likely : number_of(name.text());
 }
 

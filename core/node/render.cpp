@@ -52,10 +52,12 @@ std::string dump(const Body& body) {
 
 /// Appends the text as a JSON string. Most texts have nothing to escape.
 void append_quoted(std::string_view text, std::string& out) {
-    const auto is_plain = [](unsigned char c) {
-        return c >= ' ' && c <= '~' && c != '"' && c != '\\';
-    };
-    if (std::all_of(text.begin(), text.end(), is_plain))
+    static constexpr auto plain = [] {
+        std::array<bool, 256> table{};
+        for (unsigned char c = ' '; c <= '~'; ++c) table[c] = c != '"' && c != '\\';
+        return table;
+    }();
+    if (std::all_of(text.begin(), text.end(), [](unsigned char c) { return plain[c]; }))
         out.append(1, '"').append(text).append(1, '"');
     else
         out += Body(text).dump(-1, ' ', false, Body::error_handler_t::replace);

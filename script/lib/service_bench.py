@@ -115,7 +115,8 @@ class Bench:
         with cluster, ExitStack() as stack:
             clients = [stack.enter_context(subprocess.Popen(
                 [self.arguments.build / "bench/bench_many_locks", f"127.0.0.1:{server.port}", locks],
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE)) for server, locks in zip(cluster.servers, ("1", "1000"))]
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+                for server, locks in zip(cluster.servers, ("1", "1000"))]
             if not all(client.stdout and client.stdout.readline() for client in clients):
                 raise Failure("a client got no locks")
             before = [metric(server, RENEWALS) for server in cluster.servers[:2]]

@@ -104,9 +104,10 @@ class Examples(unittest.TestCase):
 class Situations(unittest.TestCase):
     def test_both_clients_pass_with_a_paused_leader_or_holder(self):
         folder = Cluster(self, 0).folder
-        for adapter in PROGRAMS / "lockstepd_client", f"/usr/bin/python3 -B {ROOT}/examples/adapters/lockstepd_client.py":
-            done = run(BUILD / "lockstep", "live", "lockstepd-cluster", "--adapter", adapter, "--simulate", "--ttl", "10s",
-                       "--situation", "leader-paused,holder-paused", cwd=folder)
+        in_python = f"/usr/bin/python3 -B {ROOT}/examples/adapters/lockstepd_client.py"
+        for adapter in PROGRAMS / "lockstepd_client", in_python:
+            done = run(BUILD / "lockstep", "live", "lockstepd-cluster", "--adapter", adapter, "--simulate",
+                       "--ttl", "10s", "--situation", "leader-paused,holder-paused", cwd=folder)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
 

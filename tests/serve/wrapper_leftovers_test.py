@@ -1,7 +1,6 @@
 """What `lockstepctl lock` leaves behind when it ends: nothing, or the lock for --at-least."""
 
 import contextlib
-import os
 import pathlib
 import signal
 import time

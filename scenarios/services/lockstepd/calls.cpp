@@ -30,8 +30,12 @@ std::string body_of(const Call& call, const std::string& members, Prng& prng) {
         case 1:
             return fmt::format(R"({{"note":{{"clientId":[1,"}}"]}}{},"clientId":"{}"}})", members,
                                call.client);
-        default:
-            return R"({"clientId":")" + call.client + '"' + members + '}';
+        default: {
+            std::string body;
+            body.reserve(call.client.size() + members.size() + 16);
+            body.append(R"({"clientId":")").append(call.client).append("\"").append(members) += '}';
+            return body;
+        }
     }
 }
 
@@ -83,7 +87,7 @@ std::vector<SessionId> sessions_in(std::string_view id) {
 
 Text text_of(const Call& call, std::string_view lock, Prng& prng) {
     const std::string path = lock.empty() ? "/sessions/" + call.session : path_of(lock, prng);
-    const std::string token = R"(,"fencingToken":)" + std::to_string(call.token.value);
+    const auto token = [&call] { return R"(,"fencingToken":)" + std::to_string(call.token.value); };
     switch (call.verb) {
         case Verb::Open:
             return {"POST", "/sessions", body_of(call, lease_members(call), prng), call.key};
@@ -98,14 +102,14 @@ Text text_of(const Call& call, std::string_view lock, Prng& prng) {
                     path + (call.value.empty() && call.at_least.ns == 0 ? "/acquire" : "/campaign"),
                     body_of(call, lease_members(call), prng), call.key};
         case Verb::Renew:
-            return {"POST", path + "/renew", body_of(call, token, prng)};
+            return {"POST", path + "/renew", body_of(call, token(), prng)};
         case Verb::Release:
-            if (prng.below(4) != 0) return {"DELETE", path, body_of(call, token, prng)};
+            if (prng.below(4) != 0) return {"DELETE", path, body_of(call, token(), prng)};
             return {"DELETE", fmt::format("{}?fencingToken={}&clientId={}", path, call.token.value,
                                           call.client)};
         case Verb::Revoke:
             return {"POST", path + "/revoke",
-                    fmt::format(R"({{"immediately":{}{}}})", call.at_once, token), "",
+                    fmt::format(R"({{"immediately":{}{}}})", call.at_once, token()), "",
                     node::Role::Admin};
         case Verb::Show:
             return {"GET", path};
