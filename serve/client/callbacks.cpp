@@ -10,7 +10,10 @@
 namespace lockstep::serve {
 namespace {
 
-thread_local bool runs_callbacks = false;
+bool& runs_callbacks() {
+    thread_local bool flag = false;
+    return flag;
+}
 
 }  // namespace
 
@@ -36,7 +39,7 @@ struct Callbacks::Queue {
 Callbacks::Callbacks()
     : queue_(std::make_shared<Queue>()), thread_([queue = queue_](const std::stop_token& stop) {
           block_signals();
-          runs_callbacks = true;
+          runs_callbacks() = true;
           for (auto due = queue->take(stop); !due.empty(); due = queue->take(stop))
               for (const auto& callback : due) callback();
       }) {}
@@ -53,7 +56,7 @@ void Callbacks::finish() {
 }
 
 bool Callbacks::is_running() {
-    return runs_callbacks;
+    return runs_callbacks();
 }
 
 }  // namespace lockstep::serve

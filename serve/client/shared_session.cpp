@@ -91,7 +91,7 @@ void SharedSession::close() {
     }
     closing_ = true;
     guard.unlock();
-    for (std::stop_source& stop : stops) stop.request_stop();
+    for (; !stops.empty(); stops.pop_back()) stops.back().request_stop();
     guard.lock();
     session_.close(Duration{options_.overtime.count()}, false, boot_time(), effects_);
     guard.unlock();

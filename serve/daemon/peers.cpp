@@ -115,9 +115,9 @@ void Peers::sweep(LocalTime now) {
     for (const auto& [member, address] : owner_.addresses()) keep(address);
     std::erase_if(dialers_,
                   [now](const auto& entry) { return now > entry.second.second + dialer_kept_for; });
-    for (auto& [address, entry] : dialers_) {
-        const auto waits = [&](const auto& dial) { return dial.second.address == address; };
-        if (std::ranges::none_of(resolving_, waits)) entry.first.collect();
+    for (auto& entry : dialers_) {
+        const auto waits = [&](const auto& dial) { return dial.second.address == entry.first; };
+        if (std::ranges::none_of(resolving_, waits)) entry.second.first.collect();
     }
     links_.sweep(now, effects_);
     carry_out();

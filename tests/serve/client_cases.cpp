@@ -6,6 +6,7 @@
 #include <chrono>
 #include <future>
 #include <iostream>
+#include <memory>
 #include <optional>
 #include <string>
 #include <thread>
@@ -104,10 +105,10 @@ TEST_CASE("cancel") {
     Lock lock = got(holder.acquire("a"));
     CHECK(!holder.acquire("a", 0s));
     CHECK(!other.acquire("a", 50ms));
-    std::stop_source cancel;
-    auto wait = waiting(other, cancel.get_token());
+    const auto cancel = std::make_unique<std::stop_source>();
+    auto wait = waiting(other, cancel->get_token());
     have("see waiters other");
-    cancel.request_stop();
+    cancel->request_stop();
     CHECK(!wait.get());
     have("see waiters");
     lock.release();
