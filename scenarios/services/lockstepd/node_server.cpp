@@ -253,6 +253,16 @@ void NodeServer::report(node::Node& node, bool ticked) {
 void NodeServer::take(const node::Node& node, const node::Effects::Report& report) {
     if (std::holds_alternative<events::MembersChanged>(report.event))
         learn_addresses(node, report.group);
+    if (const auto* commit = std::get_if<events::CommitAdvanced>(&report.event);
+        commit != nullptr && commit->as_leader) {
+        const raft::Replica& replica = node.server(report.group).replica();
+        // When a cut heals, all calls that it has held up arrive at once. Until the leader has
+        // worked them off, the trouble is not over. A backlog without a fault excuses nothing.
+        constexpr std::uint64_t backlog = 256;
+        if (replica.last_index().value > replica.commit_index().value + backlog &&
+            !scene_.weather.healthy_since(process_.true_now()))
+            scene_.weather.disturb(process_.true_now());
+    }
     scene_.claims.take(process_, report);
 }
 

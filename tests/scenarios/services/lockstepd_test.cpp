@@ -214,6 +214,14 @@ TEST_CASE("lockstepd: a remembered answer counts only for the same call, status 
     }
 }
 
+TEST_CASE("lockstepd: a leader that works off the backlog of a cut does not count as healthy") {
+    const auto scenario = harness::load_scenario("replace-chaos-on-lockstepd", {});
+    REQUIRE(scenario);
+    const harness::Outcome outcome = harness::run(scenario.value(), 900'539);
+    CHECK(outcome.reports.at(static_cast<std::size_t>(PropertyId::Http1)).verdict ==
+          properties::Verdict::Held);
+}
+
 TEST_CASE("lockstepd: the simulated client notices a body that is not as documented") {
     using services::lockstepd::read_answer;
     const auto flawed = [](int status, const char* body) {
