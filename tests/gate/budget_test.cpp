@@ -99,21 +99,12 @@ TEST_CASE("gate: a stage runs each seed once, in ascending order") {
     }
 }
 
-TEST_CASE("gate: cheap swarms get most seeds") {
-    harness::GatePlan plan;
-    for (const char* name : {"calm", "lockstepd-storm", "storm"}) {
-        plan.scenarios.push_back(harness::load_scenario(name, {}).value());
-        plan.repeats.push_back({name, {}});
-    }
-    plan.corpus = plan.twice_ppm = 0;
-    plan.min_seeds = 1;
-    plan.seeds = 2;
-    plan.swarm_seeds = 6;
-    const auto ran = run_corpus_and_fresh(plan, std::chrono::steady_clock::now(), {}).value();
-    std::vector<std::uint64_t> runs;
-    runs.reserve(ran.fresh.tallies.size());
-    for (const auto& tally : ran.fresh.tallies) runs.push_back(tally.runs());
-    CHECK(runs == std::vector<std::uint64_t>{2, 5, 8});
+TEST_CASE("gate: beside other swarms, those of lockstepd get half of the seeds") {
+    const program::Folder folder;
+    const std::string gate = "gate --corpus 0 --twice 0 --seeds 1 --swarm-seeds 6 lockstepd-storm";
+    CHECK(says(folder.lockstep_says(gate), "swarm seeds   6 of 6 runs"));
+    CHECK(
+        says(folder.lockstep_says(gate + " calm storm wide-storm"), "swarm seeds   15 of 15 runs"));
 }
 
 TEST_CASE("gate: a failure ends the swarm seeds only if it is sure to block") {
