@@ -6,12 +6,11 @@
 #include <fmt/core.h>
 
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <cstdlib>
 #include <ctime>
-#include <memory>
-#include <system_error>
+#include <locale>
+#include <sstream>
 #include <utility>
 
 namespace lockstep::serve {
@@ -28,13 +27,13 @@ Result<Duration> parse_duration(std::string_view option, std::string_view text) 
         {{"ms", 1e6}, {"s", 1e9}, {"m", 60e9}, {"min", 60e9}, {"h", 3600e9}}};
     constexpr double year = 366 * 24 * 3600e9;
     if (text == "0") return Duration{};
-    double number = 0;
-    const char* const end = std::to_address(text.end());
-    const auto [rest, problem] =
-        std::from_chars(std::to_address(text.begin()), end, number, std::chars_format::fixed);
-    if (problem == std::errc{} && number >= 0) {
+    // libc++ has no from_chars for fractions, and strtod follows the application's locale.
+    const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789."));
+    std::istringstream in{std::string(digits)};
+    in.imbue(std::locale::classic());
+    if (double number = 0; in >> number && in.eof()) {
         for (const auto& [name, ns] : units) {
-            if (std::string_view(rest, end) == name && number * ns <= year)
+            if (text.substr(digits.size()) == name && number * ns <= year)
                 return Duration{std::llround(number * ns)};
         }
     }
