@@ -40,7 +40,11 @@ Observed run_in_world(const std::string& name, std::uint64_t seed) {
     const Folder folder;
     const std::string text = apart([&] {
         Stage stage({.seed = seed, .folder = folder.path});
-        const sandbox::Started& guest = stage.puppet(guest_case(name)).started;
+        // With its own process IDs, the guest must not mistake this neighbour for itself.
+        const bool has_own_pids = seed == 2;
+        if (has_own_pids) stage.puppet(guest_case("part.ids")).answer();
+        const sandbox::Started guest = stage.world->start(
+            stage.world->add_node({"guest", "192.0.2.9", false, has_own_pids}), guest_case(name));
         while (!stage.world->status_of(guest.id) && stage.now() < seconds(10)) {
             stage.world->run_until(seconds(10).ns);
             fmt::print("{}", guest.output->receive());

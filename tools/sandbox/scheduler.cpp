@@ -1,6 +1,8 @@
 #include "tools/sandbox/scheduler.hpp"
 
 #include "core/base/hash.hpp"
+#include "tools/sandbox/calls/file_steps.hpp"
+#include "tools/sandbox/calls/location.hpp"
 
 #include <algorithm>
 
@@ -13,6 +15,8 @@ constexpr std::uint64_t calls_between_switches = 16;
 /// the time for which it waits comes at a bearable price.
 constexpr std::uint64_t calls_of_polling = 20'000;
 constexpr Duration cost_when_polling = microseconds(200);
+/// One call on a shared file in so many has to wait for the disk.
+constexpr std::uint64_t steps_between_slow_ones = 16;
 
 Answer serve_unknown(const Call& call) {
     return call.lacks("the system call " + call_name(call.number));
@@ -80,6 +84,7 @@ void Scheduler::run_until(Time end) {
 void Scheduler::run(Thread& thread) {
     kernel_.current = &thread;
     if (thread.state == Thread::State::Woken && serve(thread) == Served::NotYet) return;
+    if (thread.state != Thread::State::Ready) return;
     if (thread.process->is_stopped || thread.process->node->is_paused) return;
     while (runner_.run(thread) && serve(thread) == Served::Quietly) {
     }
@@ -96,7 +101,9 @@ Scheduler::Served Scheduler::serve(Thread& thread) {
     const auto number = static_cast<std::size_t>(call.number);
     const bool is_known = number < handlers_.size() && handlers_[number].serve != nullptr;
     const Handler handler = is_known ? handlers_[number] : Handler{call.number, serve_unknown};
-    const Answer answer = answer_of(call, handler);
+    const FileStep step = file_step_of(call);
+    if (step.takes_descriptor) call.area = area_behind(call, call.integer(0));
+    Answer answer = answer_of(call, handler);
     if (thread.state == Thread::State::Gone) return Served::NotYet;
     if (answer == waits) {
         thread.wait.is_repeat = true;
@@ -105,6 +112,9 @@ Scheduler::Served Scheduler::serve(Thread& thread) {
     }
     const bool is_polling = ++thread.calls_since_wait > calls_of_polling;
     const bool is_quiet = (handler.is_quiet || answer == passes) && !thread.wait.is_repeat;
+    const bool is_step = !step.name.empty() && call.area != Area::Outside && answer != restarts;
+    // The next thread must see what the step has done.
+    if (is_step && answer == passes) answer = call.really();
     thread.wait = {};
     kernel_.set_state(thread, Thread::State::Ready);
     if (answer == restarts || asks_for_restart(answer))
@@ -113,13 +123,25 @@ Scheduler::Served Scheduler::serve(Thread& thread) {
         thread.tracee.finish_call(answer);
     // close has already removed the simulated file. So the real call must follow before another
     // thread runs, even if this thread is polling.
-    if (is_quiet && (!is_polling || (answer == passes && call.number == SYS_close)))
+    if (is_quiet && !is_step && (!is_polling || (answer == passes && call.number == SYS_close)))
         return Served::Quietly;
     const Duration cost = is_polling ? cost_when_polling : call_cost;
     kernel_.agenda.advance(cost);
     thread.processor_time += cost;
     if (!is_quiet) kernel_.record.note(kernel_.now(), thread, call.number, answer);
+    if (is_step && call.area == Area::Shared) finish_shared_step(thread, step.name);
     return Served::Noted;
+}
+
+/// Nodes work side by side. So the step takes time, in which the others make their own steps.
+void Scheduler::finish_shared_step(Thread& thread, std::string_view name) {
+    const bool is_slow = random_.below(steps_between_slow_ones) == 0;
+    const Duration span = random_.between(call_cost, is_slow ? milliseconds(2) : microseconds(50));
+    thread.wait.is_answered = true;
+    kernel_.sleep_until(thread, kernel_.now() + span.ns);
+    Node& node = *thread.process->node;
+    if (node.tap != nullptr && node.tap->stops_after(name))
+        node.is_paused = kernel_.has_news = true;
 }
 
 }  // namespace lockstep::sandbox

@@ -22,6 +22,7 @@ private:
     Thread* choose();
     void run(Thread& thread);
     Served serve(Thread& thread);
+    void finish_shared_step(Thread& thread, std::string_view name);
     Answer answer_of(const Call& call, const Handler& handler);
 
     Kernel& kernel_;

@@ -157,6 +157,7 @@ public:
         for (const auto& [id, process] : std::map(kernel_->unreaped))
             if (process->node->id == node) signal(id, SIGKILL);
         set_paused(node, false);
+        kernel_->renew_pids(node_at(node));
     }
     void set_drift(NodeId node, Ppm drift) override {
         node_at(node).clocks.set_drift(drift, now());
@@ -185,6 +186,9 @@ public:
     }
     std::vector<std::string> inputs() const override {
         return {kernel_->record.inputs.begin(), kernel_->record.inputs.end()};
+    }
+    std::vector<std::string> outputs() const override {
+        return {kernel_->record.outputs.begin(), kernel_->record.outputs.end()};
     }
 
 private:

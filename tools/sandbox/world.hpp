@@ -24,11 +24,13 @@ namespace lockstep::sandbox {
 using Time = std::int64_t;
 /// Counts from 0, in the order of World::add_node().
 using NodeId = std::size_t;
-/// A process, by the number that guests see.
+/// Names one process of a world. Guests see this number, unless NodeOptions::has_own_pids is set.
 using Pid = int;
 
 /// Where guests see Options::folder, whose real name may differ from run to run.
 inline constexpr std::string_view guest_folder = "/sandbox";
+/// Holds the files that nodes share. Calls on them take time, and a Tap sees them.
+inline constexpr std::string_view shared_folder = "/sandbox/shared";
 
 /// The world cannot go on, for example because a guest spins. The text says who, and why.
 struct Failure : std::runtime_error {
@@ -55,6 +57,9 @@ struct NodeOptions {
     std::string address;  ///< IPv4
     /// Other nodes see its connections come from 127.0.0.1, as behind a proxy.
     bool hides_address = false;
+    /// As in a container, its guests see only each other. Their process and thread IDs are counted
+    /// for this node alone, and anew after World::kill().
+    bool has_own_pids = false;
 };
 
 /// The caller's end of a pipe or a connection. Never waits.
@@ -99,7 +104,8 @@ struct Started {
 /// One direction between two nodes. As in TCP, bytes are never lost: they wait until the link is
 /// good again, or until their connection times out.
 struct Link {
-    /// Nothing arrives. Keepalives fail, and datagrams are lost.
+    /// Nothing arrives. Keepalives fail, and datagrams are lost. TCP doubles its wait before each
+    /// retry, so after a cut, a connection may stay silent for as long as the cut lasted, plus 1 s.
     bool is_cut = false;
     /// Nothing reaches the program at the other end, but its machine acknowledges all.
     bool is_stalled = false;
@@ -124,6 +130,10 @@ public:
     virtual ~Tap() = default;
     /// Must not call the world, except now().
     virtual Fate see(const Bytes& bytes) = 0;
+    /// A process of the node has completed a call, such as "open", on a file in `shared_folder`.
+    /// The call may have failed. True pauses the node before the thread goes on, and makes
+    /// World::run_until() return. Must not call the world, except now().
+    virtual bool stops_after(std::string_view /*call*/) { return false; }
 };
 
 /// The arguments of request() (sandbox/request.hpp).
@@ -186,11 +196,15 @@ public:
     /// Covers the time, thread and result of each simulated call, and each byte of pipes and
     /// sockets.
     virtual std::uint64_t digest() const = 0;
-    /// A sentence for each call that a guest has made and the world lacks. It got an error.
+    /// A sentence for each call that a guest has made and the world lacks. It got an error. Calls
+    /// that programs only try, and then do without, are left out.
     virtual std::vector<std::string> lacks() const = 0;
     /// The real paths of all programs that were executed, and of the files outside the folder and
     /// /etc that were only read. Sorted.
     virtual std::vector<std::string> inputs() const = 0;
+    /// The real paths of the files outside the folder that guests opened for writing, such as
+    /// caches. They may change the next run. Sorted.
+    virtual std::vector<std::string> outputs() const = 0;
 };
 
 /// Says why this machine or build cannot run guests, and what to change. Empty if it can.

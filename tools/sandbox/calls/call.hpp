@@ -73,13 +73,16 @@ struct Call {
     const Tracee& guest;
     const long number;
     const Arguments args;
+    /// The innermost area of the files that the call has named so far.
+    mutable Area area = Area::Outside;
 };
 
 struct Handler {
     long number = 0;
     Answer (*serve)(const Call&) = nullptr;
     /// It costs no time, lets no other thread run, and is not in the digest. So a run does not
-    /// depend on how many files a program looks at.
+    /// depend on how many installed files a program looks at. A FileStep in the run's folder is
+    /// never quiet.
     bool is_quiet = false;
 };
 inline constexpr bool quiet = true;

@@ -73,7 +73,7 @@ Answer ask_for_lock(const Call& call) {
     auto lock = call.get<struct flock>(2);
     for (const auto& [id, process] : call.kernel.unreaped)
         if (lock.l_type != F_UNLCK && lock.l_pid == process->real) {
-            lock.l_pid = id;
+            lock.l_pid = call.process.pids->seen_id_of(id);
             call.put(2, lock);
             break;
         }

@@ -93,6 +93,7 @@ void renew_process(const Call& call) {
     for (Thread* const other : std::vector(process.threads))
         if (other != &call.thread) call.kernel.end_thread(*other);
     call.thread.id = process.id;
+    call.thread.seen_id = process.seen_id;
     call.thread.clears_at_exit = 0;
     for (int descriptor = 0; descriptor < std::ssize(process.files); ++descriptor)
         if (process.files[descriptor] && !call.is_really_open(descriptor))

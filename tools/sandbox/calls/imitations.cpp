@@ -36,7 +36,7 @@ std::string random_uuid(Prng random) {
 
 Imitation file_of_process(const Call& call, const Process& process, const std::string& file) {
     const char state = process.status ? 'Z' : process.is_stopped ? 'T' : 'S';
-    const Pid parent = process.parent == nullptr ? 1 : process.parent->id;
+    const Pid parent = process.parent == nullptr ? 1 : process.parent->seen_id;
     const std::string name = process.name().substr(0, 15);
     constexpr std::size_t pages = 4096;
     if (file == "/stat")
@@ -44,17 +44,17 @@ Imitation file_of_process(const Call& call, const Process& process, const std::s
             "{} ({}) {} {} {} {} 0 -1 0 0 0 0 0 0 0 0 0 20 0 {} 0 {} {} {} 0 0 0 0 0 0 0 0 0 0 0 0 "
             "0 "
             "17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n",
-            process.id, name, state, parent, process.group, process.session, process.threads.size(),
-            process.started / milliseconds(10).ns, pages * pages, pages));
+            process.seen_id, name, state, parent, process.group, process.session,
+            process.threads.size(), process.started / milliseconds(10).ns, pages * pages, pages));
     if (file == "/statm") return text_file(fmt::format("{0} {0} 0 0 0 0 0\n", pages));
     if (file == "/comm") return text_file(name + "\n");
     if (file == "/status")
         return text_file(fmt::format(
             "Name:\t{}\nState:\t{}\nTgid:\t{}\nPid:\t{}\nPPid:\t{}\nTracerPid:\t0\nThreads:\t{}\n",
-            name, state, process.id, process.id, parent, process.threads.size()));
+            name, state, process.seen_id, process.seen_id, parent, process.threads.size()));
     if (file != "/children") return {};
     std::string children;
-    for (const auto& [id, child] : call.kernel.unreaped)
+    for (const auto& [id, child] : call.process.pids->unreaped)
         if (child->parent == &process) children += fmt::format("{} ", id);
     return text_file(children);
 }
@@ -69,9 +69,9 @@ Imitation part_of_process(const Call& call, const Process& process, std::string 
         if (first == real && !process.status)
             return {Imitation::Kind::Real, fmt::format("/proc/{}{}", process.real, whole)};
     if (first != "task") return file_of_process(call, process, whole);
-    std::vector<std::string> threads{std::to_string(process.id)};
+    std::vector<std::string> threads{std::to_string(process.seen_id)};
     for (const Thread* const thread : process.threads)
-        if (thread->id != process.id) threads.push_back(std::to_string(thread->id));
+        if (thread->seen_id != process.seen_id) threads.push_back(std::to_string(thread->seen_id));
     if (rest.empty()) return folder_of(threads);
     const std::string thread = take_name(rest);
     if (std::ranges::find(threads, thread) == threads.end()) return {};
@@ -84,13 +84,14 @@ Imitation part_of_proc(const Call& call, const std::string& path) {
     std::string rest = path;
     const std::string first = take_name(rest);
     if (first == "self" && rest.empty())
-        return {Imitation::Kind::Link, std::to_string(call.process.id)};
+        return {Imitation::Kind::Link, std::to_string(call.process.seen_id)};
     if (first == "self" || first == "thread-self") return part_of_process(call, call.process, rest);
-    if (const Process* const process = call.kernel.process(std::atoi(first.c_str())))
+    if (const Process* const process = call.process.pids->find(std::atoi(first.c_str())))
         return part_of_process(call, *process, rest);
     if (path.empty()) {
         std::vector<std::string> names{"cpuinfo", "meminfo", "self", "stat", "uptime"};
-        for (const auto& [id, process] : call.kernel.unreaped) names.push_back(std::to_string(id));
+        for (const auto& [id, process] : call.process.pids->unreaped)
+            names.push_back(std::to_string(id));
         return folder_of(names);
     }
     const std::int64_t uptime = call.clock(Clock::Monotonic) / seconds(1).ns;

@@ -28,7 +28,9 @@ bool Location::is_of_system() const {
            std::ranges::any_of(folders, [&](auto one) { return real.starts_with(one); });
 }
 
-Location locate(const Call& call, int folder, std::string path) {
+namespace {
+
+Location translate(const Call& call, int folder, std::string path) {
     Location place{folder, path, path};
     if (!path.starts_with('/')) {
         const auto* const above = dynamic_cast<ImitatedFile*>(call.process.file(folder).get());
@@ -52,6 +54,29 @@ Location locate(const Call& call, int folder, std::string path) {
                                                              : kind == Kind::Link ? "link"
                                                                                   : "folder");
     if (kind == Kind::Real) place.imitation.reset();
+    return place;
+}
+
+Area area_of(const Call& call, const Location& place) {
+    if (place.imitation) return Area::Outside;
+    if (place.real.starts_with('/')) return call.kernel.disk.area_of(place.real);
+    if (place.real.empty()) return area_behind(call, place.folder);
+    std::error_code gone;
+    const std::string start =
+        std::filesystem::read_symlink(Location{place.folder, "", ""}.for_us(call), gone);
+    return call.kernel.disk.area_of(start + "/" + place.real);
+}
+
+}  // namespace
+
+Area area_behind(const Call& call, int descriptor) {
+    const auto* const file = dynamic_cast<const DiskFile*>(call.process.file(descriptor).get());
+    return file == nullptr ? Area::Outside : file->area;
+}
+
+Location locate(const Call& call, int folder, std::string path) {
+    Location place = translate(call, folder, std::move(path));
+    call.area = std::max(call.area, area_of(call, place));
     return place;
 }
 

@@ -52,7 +52,7 @@ Answer get_priority(const Call& call) {
 }
 
 Answer limit_process(const Call& call) {
-    const Process* const process = call.kernel.process(call.integer(0));
+    const Process* const process = call.process.pids->find(call.integer(0));
     if (process == nullptr) return -ESRCH;
     return call.really(call.number, {static_cast<std::uint64_t>(process->real), call.args[1],
                                      call.args[2], call.args[3]});

@@ -51,13 +51,15 @@ std::shared_ptr<File> file_behind(const Call& call, const Location& place, Answe
     if (is_new || (flags & O_TRUNC) != 0 || (!stamp && writes))
         stamp = disk.touch(file, call.clock(Clock::Wall), is_new);
     std::error_code gone;
+    const std::string path = std::filesystem::read_symlink(link, gone);
     if (S_ISREG(file.st_mode) && (writes || !stamp) && !place.real.starts_with("/proc/")) {
-        const std::string path = std::filesystem::read_symlink(link, gone);
         if (!writes) call.kernel.record.inputs.insert(path);
         if (writes && disk.seen_path(path) == path)
             call.kernel.record.note_outside(call.kernel.now(), call.thread, path);
     }
-    return stamp ? std::make_shared<DiskFile>(call.kernel, stamp) : nullptr;
+    if (!stamp) return nullptr;
+    call.area = std::max(call.area, disk.area_of(path));
+    return std::make_shared<DiskFile>(call.kernel, stamp, call.area);
 }
 
 Answer open_file(const Call& call) {

@@ -44,9 +44,9 @@ Answer clone_thread(const Call& call) {
     if (has(CLONE_CHILD_CLEARTID)) child.clears_at_exit = call.args[3];
     // The real kernel writes the real number, and the C library would keep that. It writes the
     // child's own copy when the child first runs, which it has now.
-    if (has(CLONE_PARENT_SETTID)) call.put(2, child.id);
-    if (has(CLONE_CHILD_SETTID)) child.tracee.put(call.args[3], child.id);
-    call.thread.wait.progress = child.id;
+    if (has(CLONE_PARENT_SETTID)) call.put(2, child.seen_id);
+    if (has(CLONE_CHILD_SETTID)) child.tracee.put(call.args[3], child.seen_id);
+    call.thread.wait.progress = child.seen_id;
     if (!has(CLONE_VFORK)) return finish_cloning(call);
     child.process->frozen_parent = &call.thread;
     kernel.set_state(call.thread, Thread::State::Frozen);
@@ -79,7 +79,7 @@ Answer exit_thread(const Call& call) {
 /// Finds a child that has something to report, or waits. Returns its number, or zero.
 Answer await_child(const Call& call, idtype_t kind, Pid wanted, int options, int& status) {
     bool has_any = false;
-    for (const auto& [id, child] : call.kernel.unreaped) {
+    for (const auto& [id, child] : call.process.pids->unreaped) {
         if (child->parent != &call.process || (kind == P_PID && id != wanted) ||
             (kind == P_PGID && child->group != (wanted == 0 ? call.process.group : wanted)))
             continue;
@@ -123,7 +123,7 @@ Answer wait_for_info(const Call& call) {
 }
 
 Process& process_named(const Call& call, Pid id) {
-    Process* const process = id == 0 ? &call.process : call.kernel.process(id);
+    Process* const process = id == 0 ? &call.process : call.process.pids->find(id);
     if (process == nullptr) throw Errno{ESRCH};
     return *process;
 }
@@ -132,18 +132,18 @@ Answer join_group(const Call& call) {
     Process& process = process_named(call, call.integer(0));
     if (&process != &call.process && process.parent != &call.process) return -ESRCH;
     if (call.integer(1) < 0) return -EINVAL;
-    const Pid group = call.integer(1) == 0 ? process.id : call.integer(1);
-    const bool exists = std::ranges::any_of(call.kernel.unreaped, [&](const auto& other) {
+    const Pid group = call.integer(1) == 0 ? process.seen_id : call.integer(1);
+    const bool exists = std::ranges::any_of(call.process.pids->unreaped, [&](const auto& other) {
         return other.second->group == group && other.second->session == process.session;
     });
-    if (process.session == process.id || (group != process.id && !exists)) return -EPERM;
+    if (process.session == process.seen_id || (group != process.seen_id && !exists)) return -EPERM;
     process.group = group;
     return 0;
 }
 
 Answer begin_session(const Call& call) {
-    if (call.process.group == call.process.id) return -EPERM;
-    return call.process.group = call.process.session = call.process.id;
+    if (call.process.group == call.process.seen_id) return -EPERM;
+    return call.process.group = call.process.session = call.process.seen_id;
 }
 
 Answer control_process(const Call& call) {
@@ -172,7 +172,7 @@ Answer control_process(const Call& call) {
 Answer set_exit_address(const Call& call) {
     call.thread.clears_at_exit = call.args[0];
     call.really();
-    return call.thread.id;
+    return call.thread.seen_id;
 }
 
 }  // namespace
@@ -190,15 +190,15 @@ Handlers process_calls() {
             {SYS_setsid, begin_session},
             {SYS_prctl, control_process},
             {SYS_set_tid_address, set_exit_address, quiet},
-            {SYS_getpid, [](Use call) -> Answer { return call.process.id; }, quiet},
-            {SYS_gettid, [](Use call) -> Answer { return call.thread.id; }, quiet},
+            {SYS_getpid, [](Use call) -> Answer { return call.process.seen_id; }, quiet},
+            {SYS_gettid, [](Use call) -> Answer { return call.thread.seen_id; }, quiet},
             {SYS_getpgrp, [](Use call) -> Answer { return call.process.group; }},
             {SYS_getpgid,
              [](Use call) -> Answer { return process_named(call, call.integer(0)).group; }},
             {SYS_getsid,
              [](Use call) -> Answer { return process_named(call, call.integer(0)).session; }},
             {SYS_getppid, [](Use call) -> Answer {
-                 return call.process.parent == nullptr ? 1 : call.process.parent->id;
+                 return call.process.parent == nullptr ? 1 : call.process.parent->seen_id;
              }}};
 }
 

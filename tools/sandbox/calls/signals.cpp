@@ -39,9 +39,10 @@ Answer set_action(const Call& call) {
 
 Answer signal_processes(const Call& call) {
     const Pid wanted = call.integer(0);
-    const siginfo_t cause = sent_signal(checked_signal(call.integer(1)), SI_USER, call.process.id);
+    const siginfo_t cause =
+        sent_signal(checked_signal(call.integer(1)), SI_USER, call.process.seen_id);
     std::vector<Process*> found;
-    for (const auto& [id, process] : call.kernel.unreaped)
+    for (const auto& [id, process] : call.process.pids->unreaped)
         if (wanted > 0     ? id == wanted
             : wanted == -1 ? process->node == &call.node && process != &call.process
                            : process->group == (wanted == 0 ? call.process.group : -wanted))
@@ -52,21 +53,23 @@ Answer signal_processes(const Call& call) {
 
 Answer signal_thread(const Call& call) {
     const std::size_t position = call.number == SYS_tkill ? 0 : 1;
-    const auto thread = std::ranges::find(call.kernel.threads, call.integer(position), &Thread::id);
+    const auto thread = std::ranges::find_if(call.kernel.threads, [&](const Thread* one) {
+        return one->process->pids == call.process.pids && one->seen_id == call.integer(position);
+    });
     const int signal = checked_signal(call.integer(position + 1));
     if (thread == call.kernel.threads.end() ||
-        (position == 1 && (*thread)->process->id != call.integer(0)))
+        (position == 1 && (*thread)->process->seen_id != call.integer(0)))
         return -ESRCH;
     siginfo_t cause = call.number == SYS_rt_tgsigqueueinfo
                           ? call.get<siginfo_t>(3)
-                          : sent_signal(signal, SI_TKILL, call.process.id);
+                          : sent_signal(signal, SI_TKILL, call.process.seen_id);
     cause.si_signo = signal;
     call.kernel.send_signal(*(*thread)->process, *thread, cause);
     return 0;
 }
 
 Answer queue_signal(const Call& call) {
-    Process* const process = call.kernel.process(call.integer(0));
+    Process* const process = call.process.pids->find(call.integer(0));
     if (process == nullptr) return -ESRCH;
     auto cause = call.get<siginfo_t>(2);
     cause.si_signo = checked_signal(call.integer(1));

@@ -150,14 +150,16 @@ Answer set_socket_option(const Call& call) {
     return 0;
 }
 
-std::string option_value(Socket& socket, int level, int name) {
+std::string option_value(const Call& call, Socket& socket, int level, int name) {
     const auto number = [](int value) { return std::string(bytes_of(value)); };
     const auto is = [&](int wanted) { return level == SOL_SOCKET && name == wanted; };
     if (is(SO_ERROR)) return number(socket.take_error());
     if (is(SO_TYPE)) return number(socket.type);
     if (is(SO_DOMAIN)) return number(socket.domain);
     if (is(SO_ACCEPTCONN)) return number(socket.state == Socket::State::Listening ? 1 : 0);
-    if (is(SO_PEERCRED)) return std::string(bytes_of(socket.peer));
+    if (is(SO_PEERCRED))
+        return std::string(bytes_of(ucred{call.process.pids->seen_id_of(socket.peer.pid),
+                                          socket.peer.uid, socket.peer.gid}));
     if (is(SO_PROTOCOL))
         return number(socket.domain == AF_UNIX ? 0 : socket.is_tcp() ? IPPROTO_TCP : IPPROTO_UDP);
     if (level == IPPROTO_TCP && name == TCP_INFO) {
@@ -177,7 +179,7 @@ std::string option_value(Socket& socket, int level, int name) {
 Answer get_socket_option(const Call& call) {
     const auto socket = socket_of(call);
     if (call.integer(1) != SOL_SOCKET && socket->domain == AF_UNIX) return -EOPNOTSUPP;
-    const std::string value = option_value(*socket, call.integer(1), call.integer(2))
+    const std::string value = option_value(call, *socket, call.integer(1), call.integer(2))
                                   .substr(0, call.get<std::uint32_t>(4));
     call.guest.write(call.args[3], value.data(), value.size());
     call.put(4, static_cast<std::uint32_t>(value.size()));

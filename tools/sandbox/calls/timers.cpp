@@ -66,7 +66,7 @@ Answer use_timer_file(const Call& call) {
 /// `target` is a thread's id, or zero.
 Timer& add_timer(const Call& call, int id, const siginfo_t& cause, Pid target) {
     const auto ring = [&kernel = call.kernel, &process = call.process, cause, target](auto) {
-        const auto thread = std::ranges::find(process.threads, target, &Thread::id);
+        const auto thread = std::ranges::find(process.threads, target, &Thread::seen_id);
         if (target == 0 || thread != process.threads.end())
             kernel.send_signal(process, target == 0 ? nullptr : *thread, cause);
     };

@@ -106,7 +106,7 @@ Answer transmit(const Call& call, const std::shared_ptr<File>& file, const Piece
                                                  static_cast<Socket&>(*file), to, bytes);
         if (count == -EPIPE && (options & MSG_NOSIGNAL) == 0)
             call.kernel.send_signal(call.process, &call.thread,
-                                    sent_signal(SIGPIPE, SI_USER, call.process.id));
+                                    sent_signal(SIGPIPE, SI_USER, call.process.seen_id));
         if (count < 0) return after_progress(call, file, count, options, SO_SNDTIMEO);
         call.kernel.record.add_bytes(std::string_view(bytes).substr(0, count));
         done += count;
@@ -231,6 +231,8 @@ Answer many_messages(const Call& call) {
 Handlers transfer_calls() {
     return {{SYS_read, read_file},
             {SYS_readv, read_file},
+            {SYS_pread64, always<passes>},
+            {SYS_preadv, always<passes>},
             {SYS_preadv2, transfer_at},
             {SYS_write, write_file},
             {SYS_writev, write_file},

@@ -45,6 +45,8 @@ private:
     std::int64_t rate_ = million;
 };
 
+struct PidSpace;
+
 struct Node {
     NodeId id = 0;
     NodeOptions options;
@@ -53,6 +55,7 @@ struct Node {
     Prng random;
     bool is_paused = false;
     Tap* tap = nullptr;
+    PidSpace* pids = nullptr;  ///< for the processes that World::start() puts here
 
     std::string random_bytes(std::size_t size);
 };

@@ -13,11 +13,13 @@ namespace {
 constexpr std::uint64_t first_inode = 4'000'000'000;
 constexpr off_t smallest_library = 4'096;
 
+bool is_below(const std::string& path, std::string_view folder) {
+    return path.starts_with(folder) && (path.size() == folder.size() || path[folder.size()] == '/');
+}
+
 /// Puts `to` in place of the folder `from`, if the path is in it.
 std::string moved_path(const std::string& path, std::string_view from, std::string_view to) {
-    const bool is_inside =
-        path.starts_with(from) && (path.size() == from.size() || path[from.size()] == '/');
-    return is_inside ? std::string(to) + path.substr(from.size()) : path;
+    return is_below(path, from) ? std::string(to) + path.substr(from.size()) : path;
 }
 
 }  // namespace
@@ -49,6 +51,12 @@ std::string Disk::real_path(const std::string& seen) const {
 
 std::string Disk::seen_path(const std::string& real) const {
     return moved_path(moved_path(real, own_ + "/shm", "/dev/shm"), folder_, guest_folder);
+}
+
+Area Disk::area_of(std::string real) const {
+    if (!is_below(real, folder_)) return Area::Outside;
+    if (real.find("./") != std::string::npos) real = std::filesystem::path(real).lexically_normal();
+    return is_below(seen_path(real), shared_folder) ? Area::Shared : Area::Inside;
 }
 
 std::shared_ptr<Stamp> Disk::stamp_of(const struct stat& file, const std::string& path) {

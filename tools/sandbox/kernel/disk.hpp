@@ -25,6 +25,9 @@ struct Stamp {
     std::int64_t born = epoch;
 };
 
+/// Where a file lies: outside the run's folder, inside it, or even in `shared_folder`.
+enum class Area : std::uint8_t { Outside, Inside, Shared };
+
 /// Files are real. But the name of the run's folder, and the times and numbers of new files,
 /// differ between runs, so guests see others.
 class Disk {
@@ -35,6 +38,8 @@ public:
     /// /dev/shm differ.
     std::string real_path(const std::string& seen) const;
     std::string seen_path(const std::string& real) const;
+    /// The path must be absolute. Links in it are not followed.
+    Area area_of(std::string real) const;
     /// The path of an empty placeholder ("file", "folder" or "link") for an imitated entry of
     /// /proc.
     std::string blank(const char* name) const { return own_ + "/" + name; }
@@ -74,11 +79,12 @@ struct FolderEntry {
 /// An open file that has a stamp.
 class DiskFile final : public File {
 public:
-    DiskFile(Kernel& kernel, std::shared_ptr<Stamp> stamp)
-        : File(kernel, 0), stamp(std::move(stamp)) {}
+    DiskFile(Kernel& kernel, std::shared_ptr<Stamp> stamp, Area area)
+        : File(kernel, 0), stamp(std::move(stamp)), area(area) {}
     bool is_real() const override { return true; }
 
     const std::shared_ptr<Stamp> stamp;
+    const Area area;                   ///< when it was opened
     std::vector<FolderEntry> entries;  ///< of a folder, when its listing began
 };
 

@@ -9,8 +9,6 @@
 namespace lockstep::sandbox {
 namespace {
 
-constexpr Pid last_reserved_id = 999;
-
 bool is_runnable(Thread::State state) {
     return state == Thread::State::Ready || state == Thread::State::Woken;
 }
@@ -18,11 +16,7 @@ bool is_runnable(Thread::State state) {
 }  // namespace
 
 Kernel::Kernel(const Options& options)
-    : options(options),
-      record(options.trace),
-      disk(options.folder),
-      network(*this),
-      last_id_(last_reserved_id) {}
+    : options(options), record(options.trace), disk(options.folder), network(*this) {}
 
 Node& Kernel::add_node(const NodeOptions& given) {
     in_addr address{};
@@ -36,7 +30,12 @@ Node& Kernel::add_node(const NodeOptions& given) {
     const Clocks clocks = options.has_equal_clocks ? Clocks(seconds(100).ns, wall)
                                                    : Clocks(uptime.ns, wall + error.ns);
     nodes.push_back({nodes.size(), given, ntohl(address.s_addr), clocks, random});
+    renew_pids(nodes.back());
     return nodes.back();
+}
+
+void Kernel::renew_pids(Node& node) {
+    node.pids = node.options.has_own_pids ? &pid_spaces_.emplace_back() : &pid_spaces_.front();
 }
 
 void Kernel::follow_clocks(const Node& node) {
@@ -52,8 +51,9 @@ void Kernel::set_state(Thread& thread, Thread::State state) {
 }
 
 void Kernel::wake(Thread& thread) {
-    if (thread.state == Thread::State::Waiting)
-        set_state(thread, thread.spins > 0 ? Thread::State::Ready : Thread::State::Woken);
+    if (thread.state != Thread::State::Waiting) return;
+    const bool is_outside_call = std::exchange(thread.wait.is_answered, false) || thread.spins > 0;
+    set_state(thread, is_outside_call ? Thread::State::Ready : Thread::State::Woken);
 }
 
 void Kernel::sleep_until(Thread& thread, Time time) {

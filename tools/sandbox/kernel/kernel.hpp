@@ -31,6 +31,8 @@ public:
     Node& add_node(const NodeOptions& given);
     /// Call this when the clocks of a node have changed.
     void follow_clocks(const Node& node);
+    /// Starts the count anew, if the node has its own process IDs.
+    void renew_pids(Node& node);
 
     /// Does nothing unless the thread waits.
     void wake(Thread& thread);
@@ -55,7 +57,7 @@ public:
     /// The real process is dying. `seen` has a thread's real id, and the status of its end.
     void bury(Process& process, std::optional<std::pair<pid_t, int>> seen = {});
     void thaw_parent(Process& process);
-    void reap(const Process& process) { unreaped.erase(process.id); }
+    void reap(const Process& process);
     void kill_all() noexcept;
 
     /// `thread` may be null. `cause` is what the guest gets to see.
@@ -97,7 +99,8 @@ private:
     void bereave(const Thread& thread);
 
     std::deque<Thread> all_threads_;
-    Pid last_id_;
+    std::deque<PidSpace> pid_spaces_{1};  ///< the first is for all nodes without their own
+    Pid last_id_ = last_reserved_id;
 };
 
 /// A signal that a process, or with `sender` zero the world, has sent.

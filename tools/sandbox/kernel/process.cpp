@@ -8,6 +8,16 @@
 
 namespace lockstep::sandbox {
 
+Process* PidSpace::find(Pid seen_id) const {
+    const auto found = unreaped.find(seen_id);
+    return found == unreaped.end() ? nullptr : found->second;
+}
+
+Pid PidSpace::seen_id_of(Pid id) const {
+    const auto found = seen_ids.find(id);
+    return found == seen_ids.end() ? 0 : found->second;
+}
+
 std::string Process::name() const {
     return command.empty() ? "" : command.front().substr(command.front().rfind('/') + 1);
 }
@@ -36,7 +46,9 @@ Process* Kernel::process(Pid id) const {
 
 Thread& Kernel::add_thread(pid_t real, Process& process) {
     reaper.welcome(real);
-    all_threads_.push_back({Tracee(real), ++last_id_, &process});
+    const Pid id = ++last_id_;
+    const Pid seen_id = process.pids == &pid_spaces_.front() ? id : ++process.pids->last_id;
+    all_threads_.push_back({Tracee(real), id, seen_id, &process});
     threads.push_back(&all_threads_.back());
     process.threads.push_back(threads.back());
     return *threads.back();
@@ -44,9 +56,12 @@ Thread& Kernel::add_thread(pid_t real, Process& process) {
 
 Thread& Kernel::add_process(pid_t real, Node& node, Process* parent) {
     const Pid id = last_id_ + 1;
-    processes.push_back({real, id, &node, parent, id, id, id});
+    processes.push_back(
+        {real, id, &node, parent, id, parent == nullptr ? node.pids : parent->pids});
     Process& child = processes.back();
-    unreaped[id] = &child;
+    Thread& first = add_thread(real, child);
+    child.seen_id = child.group = child.session = child.pids->seen_ids[id] = first.seen_id;
+    unreaped[id] = child.pids->unreaped[child.seen_id] = &child;
     child.started = node.clocks.read(Clock::Monotonic, now());
     if (parent != nullptr) {
         child.root = parent->root;
@@ -56,7 +71,12 @@ Thread& Kernel::add_process(pid_t real, Node& node, Process* parent) {
         child.files = parent->files;
         child.actions = parent->actions;
     }
-    return add_thread(real, child);
+    return first;
+}
+
+void Kernel::reap(const Process& process) {
+    unreaped.erase(process.id);
+    process.pids->unreaped.erase(process.seen_id);
 }
 
 void Kernel::bereave(const Thread& thread) {
@@ -65,7 +85,7 @@ void Kernel::bereave(const Thread& thread) {
         const std::vector<Thread*>& others = thread.process->threads;
         child->creator = others.empty() ? nullptr : others.front();
         send_signal(*child, nullptr,
-                    sent_signal(child->signal_at_parents_end, SI_USER, thread.process->id));
+                    sent_signal(child->signal_at_parents_end, SI_USER, thread.process->seen_id));
     }
 }
 

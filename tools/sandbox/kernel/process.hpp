@@ -18,6 +18,20 @@ namespace lockstep::sandbox {
 class File;
 struct Process;
 
+inline constexpr Pid last_reserved_id = 999;
+
+/// Processes that see each other, like a PID namespace of Linux.
+struct PidSpace {
+    Pid last_id = last_reserved_id;
+    std::map<Pid, Process*> unreaped;  ///< by Process::seen_id
+    std::map<Pid, Pid> seen_ids;       ///< by Process::id, also of reaped processes
+
+    /// Returns null if there is no such process.
+    Process* find(Pid seen_id) const;
+    /// Translates a Process::id. Returns zero for a process outside this space.
+    Pid seen_id_of(Pid id) const;
+};
+
 /// What a system call keeps while it waits. Its handler runs again after each wake-up.
 struct Wait {
     bool is_repeat = false;
@@ -26,7 +40,8 @@ struct Wait {
     std::optional<SignalSet> mask = {};  ///< in place of the thread's own
     std::shared_ptr<File> file = {};     ///< stays open, even if its descriptor is closed
     std::int64_t progress = 0;
-    bool is_over = false;  ///< what it waited for has happened
+    bool is_over = false;      ///< what it waited for has happened
+    bool is_answered = false;  ///< the call has its result, and only takes its time
 
     Address futex = 0;
     bool is_shared_futex = false;
@@ -44,7 +59,8 @@ struct Thread {
     };
 
     Tracee tracee;
-    Pid id = 0;
+    Pid id = 0;       ///< unique in the world
+    Pid seen_id = 0;  ///< what guests see
     Process* process = nullptr;
     State state = State::Waiting;
     Wait wait = {};
@@ -72,10 +88,12 @@ struct Timer {
 
 struct Process {
     pid_t real = 0;
-    Pid id = 0;
+    Pid id = 0;  ///< unique in the world
     Node* node = nullptr;
     Process* parent = nullptr;  ///< null: the world
     Pid root = 0;               ///< its ancestor of World::start()
+    PidSpace* pids = nullptr;
+    Pid seen_id = 0;  ///< counted in `pids`, as are the group and the session
     Pid group = 0;
     Pid session = 0;
     std::vector<std::string> command = {};

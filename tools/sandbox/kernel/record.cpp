@@ -42,6 +42,7 @@ void Record::note(Time time, const Thread& thread, long call, std::int64_t resul
 }
 
 void Record::note_outside(Time time, const Thread& thread, const std::string& path) {
+    outputs.insert(path);
     if (!trace_.is_open()) return;
     bytes_ = path;
     trace(time, thread, "outside", 0);

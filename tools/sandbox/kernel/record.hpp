@@ -28,7 +28,7 @@ public:
     /// Adds bytes that the thread has sent in the call that is noted next.
     void add_bytes(std::string_view bytes);
     void note(Time time, const Thread& thread, long call, std::int64_t result);
-    /// A later run may read this file. Only the trace says so.
+    /// A later run may read this file. The digest does not cover it.
     void note_outside(Time time, const Thread& thread, const std::string& path);
     void lack(const Thread& thread, const std::string& what);
     void flush() { trace_.flush(); }
@@ -36,6 +36,7 @@ public:
     std::uint64_t digest = 0;
     std::map<std::string, std::string> lacks;  ///< what, and who needed it first
     std::set<std::string> inputs;
+    std::set<std::string> outputs;
 
 private:
     void trace(Time time, const Thread& thread, const std::string& call, std::int64_t result);

@@ -16,7 +16,7 @@ void Kernel::abandon_mutexes(const Thread& thread) try {
     const auto [first, offset, pending] = guest.get<std::array<Address, 3>>(head);
     const auto abandon = [&, offset = offset](Address entry) {
         const auto word = guest.get<std::uint32_t>(entry + offset);
-        if ((word & FUTEX_TID_MASK) != static_cast<std::uint32_t>(thread.id)) return;
+        if ((word & FUTEX_TID_MASK) != static_cast<std::uint32_t>(thread.seen_id)) return;
         guest.put<std::uint32_t>(entry + offset, (word & FUTEX_WAITERS) | FUTEX_OWNER_DIED);
         wake_futex(*thread.process, entry + offset, 1, UINT32_MAX, true);
     };

@@ -74,7 +74,7 @@ void Kernel::tell_parent(Process& child, int status) {
         if (action.kind == SignalAction::Kind::Ignore || (action.flags & SA_NOCLDWAIT) != 0)
             reap(child);
     } else if ((action.flags & SA_NOCLDSTOP) == 0) {
-        send_signal(parent, nullptr, child_signal(child.id, status));
+        send_signal(parent, nullptr, child_signal(child.seen_id, status));
     }
     notice_signal(parent, nullptr);
 }
@@ -128,7 +128,7 @@ void Kernel::explain_signal(Process& process, siginfo_t& info) const {
         const auto child =
             std::find_if(processes.rbegin(), processes.rend(),
                          [&](const Process& one) { return one.real == info.si_pid; });
-        info.si_pid = child == processes.rend() ? 0 : child->id;
+        info.si_pid = child == processes.rend() ? 0 : child->seen_id;
         info.si_utime = info.si_stime = 0;
     }
 }

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "tools/sandbox/calls/call.hpp"
+
+#include <string_view>
+
+namespace lockstep::sandbox {
+
+/// A call that sees or changes a file. Processes race between such calls.
+struct FileStep {
+    std::string_view name = {};     ///< the same for all forms of a call; empty for other calls
+    bool takes_descriptor = false;  ///< as its first argument, in place of a path
+};
+
+FileStep file_step_of(const Call& call);
+
+}  // namespace lockstep::sandbox
