@@ -61,7 +61,8 @@ Error error_of(const std::string& what) {
     ::_exit(cannot_start);
 }
 
-/// The life of a keeper. Returns the exit code of the function, or 1 if it did not return.
+/// The life of a keeper. Returns the exit code of the function, or 128 plus the signal that ended
+/// it.
 int keep(const std::function<int()>& body) {
     sigset_t all;
     sigset_t before;
@@ -77,6 +78,7 @@ int keep(const std::function<int()>& body) {
         ::sigprocmask(SIG_SETMASK, &before, nullptr);
         return body();
     });
+    if (worker.id() == 0) return cannot_start;
     std::vector<pid_t> gone;
     for (int signal = 0;
          worker.is_running() && ::sigwait(&all, &signal) == 0 && signal != SIGTERM;) {
@@ -88,7 +90,6 @@ int keep(const std::function<int()>& body) {
             wait_for(std::exchange(ended.si_pid, 0));
         }
     }
-    const bool returned = !worker.is_running() && WIFEXITED(worker.status());
     worker.pause();  // so that it starts nothing more
     const std::vector<pid_t> left = descendants_of(::getpid());
     for (const pid_t id : left) ::kill(id, SIGSTOP);
@@ -98,7 +99,9 @@ int keep(const std::function<int()>& body) {
     for (const std::string& file : files) ::unlink(file.c_str());
     remove_segments_of(gone, began);
     for (const pid_t id : gone) remove_faketime_files_of(id);
-    return returned ? WEXITSTATUS(worker.status()) : 1;
+    constexpr int after_signal = 128;
+    const int status = worker.status();
+    return WIFEXITED(status) ? WEXITSTATUS(status) : after_signal + WTERMSIG(status);
 }
 
 }  // namespace

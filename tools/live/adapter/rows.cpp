@@ -2,6 +2,7 @@
 #include "core/base/joined.hpp"
 #include "tools/live/adapter/advice.hpp"
 #include "tools/live/adapter/report.hpp"
+#include "tools/live/drivers/own_bug.hpp"
 
 #include <fmt/core.h>
 
@@ -157,6 +158,7 @@ std::vector<std::string> not_tested(const Report& report, bool has_tokens) {
 }
 
 harness::ExitCode exit_code_of(const Report& report) {
+    if (is_own_bug(report.error)) return harness::ExitCode::Inconclusive;
     if (!report.error.empty()) return harness::ExitCode::BadInput;
     bool in_doubt = false;
     for (const Row& row : report.rows) {

@@ -1,20 +1,19 @@
 #include "tools/live/adapter/schedule.hpp"
 
+#include "core/base/assert.hpp"
 #include "harness/explore/stop_signals.hpp"
-#include "support/posix/child.hpp"
-#include "support/posix/pipe.hpp"
 #include "tools/live/common/work_folder.hpp"
+#include "tools/live/drivers/child_run.hpp"
+#include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/real/loopback.hpp"
-#include "tools/sandbox/world.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdint>
 #include <deque>
-#include <system_error>
+#include <memory>
 #include <thread>
-#include <unistd.h>
 #include <utility>
 
 namespace lockstep::adapter {
@@ -31,6 +30,26 @@ constexpr std::uint64_t to_other_seed = 1'000'000;
 bool is_explained_by(Outcome control, Outcome shifted) {
     if (is_unsafe(shifted)) return control == shifted;
     return is_failure(shifted) ? is_failure(control) : control >= Outcome::DidNotHit;
+}
+
+TrialResult trial_result_of(ChildRun& run) {
+    auto result = run.result<TrialResult>();
+    if (result) return std::move(result).value();
+    TrialResult failed;
+    failed.error = result.error().message;
+    return failed;
+}
+
+/// Repeats a simulated trial. The text of the verdict says where its runs differ.
+TrialResult trace_trial(Trial trial, const Setup& setup, const std::filesystem::path& folder) {
+    TrialResult found;
+    found.verdict.text = where_runs_differ(trial.stem, [&](const std::filesystem::path& trace) {
+        trial.trace = trace;
+        ChildRun run(folder, [&] { return live::packed(run_trial(trial, setup, folder)); });
+        throw_if_own_bug(trial_result_of(run).error);
+        return true;
+    });
+    return found;
 }
 
 class Scheduler {
@@ -51,13 +70,14 @@ public:
         try {
             while (!harness::StopSignals::caught() && error_.empty() &&
                    count(State::Done) < slots_.size()) {
-                for (std::size_t i = 0; i < slots_.size() && error_.empty(); ++i) look_after(i);
                 for (std::size_t i = 0; i < slots_.size() && error_.empty(); ++i)
                     if (slots_[i].state == State::Waiting && has_room()) start(i);
-                await_news();
+                const Poller news = await_news();
+                for (std::size_t i = 0; i < slots_.size() && error_.empty(); ++i)
+                    look_after(i, news);
             }
-        } catch (const std::system_error& error) {
-            error_ = error.what();
+        } catch (...) {
+            error_ = caught_error();
         }
         Results results{{},     version_,   setup_.lease, {},    has_tokens_,
                         error_, cut_short_, simulated_,   lacks_};
@@ -79,25 +99,20 @@ private:
         Control,
         Repeat,
         Replay,  ///< a simulated failure must give the same digest again
-        Trace,   ///< it did not, so this run and the next one show where runs differ
-        SecondTrace,
+        Trace,   ///< it did not, so more runs show where they differ
     };
     struct Slot {
         FinishedTrial work;
         State state = State::Waiting;
         Purpose purpose = Purpose::Verdict;
         std::size_t tries = 0;
-        posix::Child keeper = {};
-        Descriptor alive = {};  ///< a pipe that ends with the keeper
+        std::unique_ptr<ChildRun> child = {};  ///< while it starts or runs
 
         const Situation* situation() const { return work.trial.play.situation; }
         void run_again(Purpose why) {
             purpose = why;
             state = State::Waiting;
             tries = 0;
-        }
-        std::filesystem::path trace_file(Purpose which) const {
-            return work.trial.stem + (which == Purpose::Trace ? ".1.trace" : ".2.trace");
         }
         Trial trial() const {
             Trial one = work.trial;
@@ -106,7 +121,6 @@ private:
                 one.stem += one.play.is_control ? ".control" : ".again";
             if (purpose == Purpose::Repeat && one.seed) *one.seed += to_other_seed;
             if (purpose >= Purpose::Replay) one.stem = work.trial.stem + ".replay";
-            if (purpose >= Purpose::Trace) one.trace = trace_file(purpose);
             return one;
         }
     };
@@ -169,12 +183,12 @@ private:
     }
 
     /// Returns when a trial has ended, or after a moment.
-    void await_news() {
+    Poller await_news() const {
         Poller poller;
-        for (const Slot& slot : slots_) poller.watch(slot.alive);
-        if (count(State::Done) < slots_.size()) poller.wait(milliseconds(20));
-        for (Slot& slot : slots_)
-            if (slot.alive && poller.is_ready(slot.alive)) slot.keeper.wait();
+        for (const Slot& slot : slots_)
+            if (slot.child) poller.watch(slot.child->end());
+        poller.wait(milliseconds(20));
+        return poller;
     }
 
     /// A simulated trial must not depend on whether a survey that it does not need has ended.
@@ -189,41 +203,33 @@ private:
     void start(std::size_t number) {
         Slot& slot = slots_[number];
         const std::filesystem::path folder = folder_of(number);
-        std::filesystem::create_directories(folder);
-        // A server may run as another user.
-        for (const std::filesystem::path& path : {work_, folder})
-            if (::geteuid() == 0)
-                std::filesystem::permissions(path, std::filesystem::perms::others_exec,
-                                             std::filesystem::perm_options::add);
-        posix::Pipe alive;
-        slot.keeper = posix::Child::keeper([&] {
-            const TrialResult result = run_trial(slot.trial(), setup_for(slot), folder);
-            return save_result(result, folder / "result") ? 0 : 1;
+        LOCKSTEP_ASSERT(!slot.child, "{} runs already", slot.work.trial.stem);
+        slot.child = std::make_unique<ChildRun>(folder, [&] {
+            return live::packed(slot.purpose == Purpose::Trace
+                                    ? trace_trial(slot.trial(), setup_for(slot), folder / "traced")
+                                    : run_trial(slot.trial(), setup_for(slot), folder));
         });
-        slot.alive = std::move(alive.reader);
         slot.state = State::Starting;
         ++slot.tries;
     }
 
-    void look_after(std::size_t number) {
+    void look_after(std::size_t number, const Poller& news) {
         Slot& slot = slots_[number];
         if (slot.state != State::Starting && slot.state != State::Running) return;
         const std::filesystem::path folder = folder_of(number);
         if (slot.state == State::Starting && std::filesystem::exists(folder / "started"))
             slot.state = State::Running;
-        if (slot.keeper.is_running()) return;
-        slot.alive.close();
-        std::optional<TrialResult> result = load_result(folder / "result");
-        std::error_code ignored;  // the work folder is removed in the end anyway
-        std::filesystem::remove_all(folder, ignored);
+        if (!news.is_ready(slot.child->end())) return;
+        TrialResult result = trial_result_of(*slot.child);
+        slot.child.reset();
         slot.state = State::Waiting;
-        if (!result)
-            error_ = fmt::format("the test of {} ended without a result. Is the disk of {} full?",
-                                 slot.work.trial.stem, work_.string());
-        if (!result || !is_final(slot, *result)) return;
+        if (is_own_bug(result.error))
+            throw AssertionFailed(
+                fmt::format("{}\nThe log: {}.log", result.error, slot.trial().stem));
+        if (!is_final(slot, result)) return;
         slot.state = State::Done;
-        if (slot.situation() == nullptr) return take_survey_result(result->survey);
-        take(slot, *result);
+        if (slot.situation() == nullptr) return take_survey_result(result.survey);
+        take(slot, result);
         if (is_complete(slot.work.choice)) print_progress(slot.work.choice);
     }
 
@@ -296,12 +302,7 @@ private:
             work.difference = "Two runs of this seed differed.";
             return slot.run_again(Purpose::Trace);
         }
-        if (slot.purpose == Purpose::Trace) return slot.run_again(Purpose::SecondTrace);
-        const std::string found = sandbox::first_difference(slot.trace_file(Purpose::Trace),
-                                                            slot.trace_file(Purpose::SecondTrace));
-        work.difference += found.empty() ? " Two more were equal, so the cause is unknown. A guest "
-                                           "may have changed a file outside its folder."
-                                         : "\n" + found;
+        work.difference += "\n" + result.verdict.text + result.error;
     }
 
     /// Keeps the verdict, and decides whether it needs another trial.
@@ -385,7 +386,7 @@ bool misses_message(const Play& play, const Verdict& verdict, const Setup& setup
 Results run_plan(const Plan& plan, const Setup& setup) {
     const auto work = live::WorkFolder::make();
     if (work) {
-        const std::filesystem::path folder = std::filesystem::absolute(work.value().path());
+        const std::filesystem::path& folder = work.value().path();
         Setup with_store = setup;
         with_store.store = folder / "store";
         return Scheduler(plan, std::move(with_store), folder).run();

@@ -1,6 +1,8 @@
 #include "tools/live/adapter/trial.hpp"
 
 #include "tools/live/adapter/history_file.hpp"
+#include "tools/live/drivers/child_run.hpp"
+#include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/real/real_engine.hpp"
 #include "tools/live/simulated/simulated_engine.hpp"
 #include "tools/live/situations/judge.hpp"
@@ -9,10 +11,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <csignal>
-#include <exception>
 #include <fstream>
-#include <iomanip>
 #include <memory>
 #include <utility>
 
@@ -87,15 +86,13 @@ void add_findings_of(const sandbox::World& world, TrialResult& result) {
 }  // namespace
 
 TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesystem::path& folder) {
-    std::signal(SIGPIPE, SIG_IGN);
     TrialResult result;
     std::unique_ptr<Engine> engine;
     const sandbox::World* world = nullptr;
     try {
         if (trial.seed) {
-            std::filesystem::create_directory(folder / "world");
             auto simulated = make_simulated_engine(
-                setup, {*trial.seed, folder / "world", trial.stem + ".log", trial.trace});
+                setup, {*trial.seed, ChildRun::world_in(folder), trial.stem + ".log", trial.trace});
             world = &simulated->world();
             engine = std::move(simulated);
         } else {
@@ -114,43 +111,11 @@ TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesys
     } catch (const FailedStart& failure) {
         result.error = failure.what();
         result.may_be_chance = true;
-    } catch (const std::exception& error) {
-        result.error = error.what();
+    } catch (...) {
+        result.error = caught_error();
+        if (is_own_bug(result.error)) return result;
     }
     if (world != nullptr) add_findings_of(*world, result);
-    return result;
-}
-
-bool save_result(const TrialResult& result, const std::filesystem::path& file) {
-    std::ofstream out(file);
-    for (const std::string& text :
-         {result.error, result.verdict.text, result.verdict.details, result.version})
-        out << std::quoted(text) << '\n';
-    out << name_of(result.verdict.outcome) << ' ' << result.may_be_chance << ' '
-        << result.needs_force << ' ' << result.has_tokens << ' ' << result.survey.takeover.ns << ' '
-        << result.survey.hand_over.ns;
-    for (const auto& counts : result.survey.messages) out << ' ' << counts[0] << ' ' << counts[1];
-    out << ' ' << result.digest << ' ' << result.simulated.ns << ' ' << result.lacks.size();
-    for (const std::string& lack : result.lacks) out << ' ' << std::quoted(lack);
-    return static_cast<bool>((out << '\n').flush());
-}
-
-std::optional<TrialResult> load_result(const std::filesystem::path& file) {
-    TrialResult result;
-    std::ifstream in(file);
-    for (std::string* text :
-         {&result.error, &result.verdict.text, &result.verdict.details, &result.version})
-        in >> std::quoted(*text);
-    std::string name;
-    in >> name >> result.may_be_chance >> result.needs_force >> result.has_tokens >>
-        result.survey.takeover.ns >> result.survey.hand_over.ns;
-    for (auto& counts : result.survey.messages) in >> counts[0] >> counts[1];
-    std::size_t lacks = 0;
-    in >> result.digest >> result.simulated.ns >> lacks;
-    while (in && result.lacks.size() < lacks) in >> std::quoted(result.lacks.emplace_back());
-    const std::optional<Outcome> outcome = outcome_named(name);
-    if (!in || !outcome) return std::nullopt;
-    result.verdict.outcome = *outcome;
     return result;
 }
 

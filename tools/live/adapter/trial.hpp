@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace lockstep::adapter {
@@ -36,12 +37,15 @@ struct TrialResult {
     std::vector<std::string> lacks;  ///< see sandbox::World
 };
 
-/// Runs the trial. Call this below a posix::Child::keeper, which removes what the clients leave.
+/// Runs the trial. Call this in a ChildRun with that folder.
 /// Creates the file `started` in the temporary folder once the server and the clients are ready.
 TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesystem::path& folder);
 
-/// Carry a result from one process to another.
-bool save_result(const TrialResult& result, const std::filesystem::path& file);
-std::optional<TrialResult> load_result(const std::filesystem::path& file);
+/// What comes back from that process (live::packed).
+inline auto members_of(TrialResult& one) {
+    return std::tie(one.error, one.verdict, one.may_be_chance, one.needs_force, one.has_tokens,
+                    one.version, one.survey.messages, one.survey.takeover, one.survey.hand_over,
+                    one.digest, one.simulated, one.lacks);
+}
 
 }  // namespace lockstep::adapter

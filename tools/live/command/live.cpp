@@ -8,6 +8,7 @@
 #include "tools/live/command/live_common.hpp"
 #include "tools/live/command/live_own.hpp"
 #include "tools/live/command/live_seeds.hpp"
+#include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/own/merged_history.hpp"
 #include "tools/sandbox/world.hpp"
 
@@ -58,7 +59,7 @@ ExitCode live_error(const Error& error) {
     for (std::string line; std::getline(lines, line);)
         fmt::print(stderr, "live: {}{}\n", error.file.empty() ? "" : error.file + ": ",
                    harness::printable(line));
-    return ExitCode::BadInput;
+    return adapter::is_own_bug(error.message) ? ExitCode::Inconclusive : ExitCode::BadInput;
 }
 
 ExitCode live_code(const live::Score& score) {

@@ -5,6 +5,7 @@
 #include "tools/cli/input.hpp"
 #include "tools/live/command/live_common.hpp"
 #include "tools/live/command/live_seeds.hpp"
+#include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/seeds/episode_repro.hpp"
 #include "tools/sandbox/world.hpp"
 
@@ -215,6 +216,7 @@ ExitCode print_miss(const OpenRepro& open, const adapter::Played& first,
         }
         const auto played = open.runner.play({episode});
         if (!played) return ExitCode::Undecided;
+        adapter::throw_if_own_bug(played->result.error);
         if (!played->failed() || played->result.kind != open.repro.kind) continue;
         fmt::print("{}  {}, but not in the run above. With {}: {}\n",
                    paint(harness::Tone::Bad, "FAILS AGAIN"), kind, change,

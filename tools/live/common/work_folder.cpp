@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <string>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
@@ -41,6 +42,8 @@ Result<WorkFolder> WorkFolder::make() {
     std::error_code error;
     std::string name = (std::filesystem::temp_directory_path(error) / "lockstep-XXXXXX").string();
     if (::mkdtemp(name.data()) == nullptr) return failed("no folder for temporary files: " + name);
+    // Under root, some servers run as another user.
+    if (::geteuid() == 0) checked(::chmod(name.c_str(), S_IRWXU | S_IXGRP | S_IXOTH), "chmod");
     posix::adopt_orphans();
     Pipe pipe;
     checked(::fcntl(pipe.writer.get(), F_SETFD, 0), "cannot pass a pipe on");
@@ -49,7 +52,7 @@ Result<WorkFolder> WorkFolder::make() {
         return remove_at_end(pipe.reader.get(), name);
     });
     if (remover.id() == 0) return failed("fork");
-    return WorkFolder(name, std::move(pipe.writer), std::move(remover));
+    return WorkFolder(std::filesystem::absolute(name), std::move(pipe.writer), std::move(remover));
 }
 
 WorkFolder::~WorkFolder() {

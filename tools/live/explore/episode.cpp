@@ -1,5 +1,6 @@
 #include "tools/live/explore/episode.hpp"
 
+#include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/explore/disturbances.hpp"
 #include "tools/live/explore/fault_player.hpp"
 #include "tools/live/explore/library_run.hpp"
@@ -10,7 +11,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <exception>
 #include <memory>
 
 namespace lockstep::adapter {
@@ -54,8 +54,8 @@ EpisodeResult play_episode(const Subject& subject, const Episode& episode,
         engine = make_simulated_engine(
             subject.setup, {episode.seed, files.folder, files.stem + ".log", files.trace});
         result = run_library(subject, episode, files, *engine);
-    } catch (const std::exception& error) {
-        result.error = error.what();
+    } catch (...) {
+        result.error = caught_error();
     }
     if (engine == nullptr) return result;
     const sandbox::World& world = engine->world();

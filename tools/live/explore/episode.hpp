@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 /// Explores real programs: each seed draws what clients do and which faults happen.
@@ -45,6 +46,7 @@ struct Episode {
 struct StoryLine {
     Duration at;
     std::string text;
+    bool is_violation = false;
 };
 
 struct EpisodeResult {
@@ -64,6 +66,15 @@ struct EpisodeResult {
     std::vector<std::string> lacks = {};   ///< see sandbox::World
     std::vector<std::string> inputs = {};  ///< see sandbox::World
 };
+
+/// What comes back from the process of an episode (live::packed).
+inline auto members_of(StoryLine& one) {
+    return std::tie(one.at, one.text, one.is_violation);
+}
+inline auto members_of(EpisodeResult& one) {
+    return std::tie(one.error, one.verdict, one.kind, one.failed_at, one.story, one.version,
+                    one.grants, one.faults, one.simulated, one.digest, one.lacks, one.inputs);
+}
 
 struct EpisodeFiles {
     std::filesystem::path folder;  ///< empty, and removed by the caller

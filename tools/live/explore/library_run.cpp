@@ -397,8 +397,8 @@ private:
         const auto after =
             std::ranges::upper_bound(result_.story, result_.failed_at, {}, &StoryLine::at);
         result_.story.insert(
-            after,
-            {result_.failed_at, fmt::format("{}: {}", words_of(verdict.outcome), verdict.text)});
+            after, {result_.failed_at,
+                    fmt::format("{}: {}", words_of(verdict.outcome), verdict.text), true});
     }
 
     const Setup& setup_;

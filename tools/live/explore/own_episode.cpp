@@ -246,9 +246,15 @@ private:
                              .inputs = world.inputs()};
         if (result.version.empty()) result.version = subject_.setup.server->product;
         if (player_) result.faults = player_->counts();
-        for (const StoryLine& line : clients_.story())
-            if (!broken || line.at.ns <= broken->at + milliseconds(1).ns)
-                result.story.push_back({{line.at.ns - began_}, line.text});
+        // The evidence, the timeline and `lockstep check` count from the history's first line.
+        const Time origin =
+            clients_.grants() == 0 ? began_ : report.first_time - clients_.clock_offset();
+        for (const StoryLine& line : clients_.story()) {
+            // A client tells of a grant just after it has recorded it.
+            if (broken && line.at.ns > broken->at + milliseconds(1).ns) break;
+            result.story.push_back(
+                {{std::min(line.at.ns, broken ? broken->at : never) - origin}, line.text});
+        }
         if (!broken) {
             const auto state = report.of(properties::PropertyId::Lock1).state;
             if (state != history::State::Held)
@@ -258,6 +264,8 @@ private:
                                       : "the lock never went from one client to another"};
             return result;
         }
+        result.story.push_back(
+            {{broken->at - origin}, broken->kind + ": " + broken->verdict.text, true});
         result.kind = broken->kind;
         result.verdict = broken->verdict;
         result.failed_at = {broken->at - began_};

@@ -191,7 +191,11 @@ std::string story_text(const std::vector<StoryLine>& story, std::size_t most) {
     std::map<std::string, std::size_t> counts;
     for (const StoryLine& line : story) ++counts[wording_of(line)];
     std::vector<bool> is_told(story.size());
-    for (std::size_t i = story.size(), told = 0; i-- > 0 && told < most + most / 2;) {
+    // A run may go on long after its violation.
+    const auto violation = static_cast<std::size_t>(
+        std::ranges::find_if(story, &StoryLine::is_violation) - story.begin());
+    const std::size_t end = std::min(story.size(), std::max(most, violation + 1 + most / 4));
+    for (std::size_t i = end, told = 0; i-- > 0 && told < most + most / 2;) {
         is_told[i] = told < most || counts[wording_of(story[i])] <= most_alike;
         if (is_told[i]) ++told;
     }

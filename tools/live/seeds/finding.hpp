@@ -46,7 +46,8 @@ std::string advice_for(const Subject& subject, const Episode& episode, const Epi
 void work_out(Finding& finding, const Runner& runner, const SubjectOptions& options,
               const harness::ShrinkOptions* shrinking, const ReproPlace& place);
 
-/// Returns the `most` last lines, and a few earlier ones that are no routine, such as faults.
+/// Returns `most` lines that lead to the violation, or else to the end, and a few earlier ones that
+/// are no routine, such as faults.
 std::string story_text(const std::vector<StoryLine>& story, std::size_t most);
 /// "  timeline   a.html\n", wrapped at `width`.
 std::string labelled(std::string_view label, const std::string& text, std::size_t width = 0);

@@ -31,6 +31,7 @@ struct Played {
     bool failed() const { return has_verdict() && is_failure(result.verdict.outcome); }
 };
 
+/// Throws if a bug of Lockstep has ended one of them.
 bool is_same_run(const Played& one, const Played& other);
 
 struct Runner {

@@ -3,6 +3,7 @@
 
 #include "core/base/joined.hpp"
 #include "harness/explore/explore_store.hpp"
+#include "tools/live/drivers/own_bug.hpp"
 
 #include <fmt/core.h>
 
@@ -152,7 +153,7 @@ std::vector<std::string> SeedsReport::not_tested() const {
 harness::ExitCode SeedsReport::exit_code() const {
     using enum harness::ExitCode;
     if (failed() > 0) return Violated;
-    if (!error.empty()) return BadInput;
+    if (!error.empty()) return is_own_bug(error) ? Inconclusive : BadInput;
     if (interrupted || rows.empty() || !seeds_with("timed-out").empty()) return Undecided;
     return doubts().empty() ? AsExpected : Inconclusive;
 }

@@ -1,6 +1,7 @@
 #include "tools/live/seeds/shrink_episode.hpp"
 
 #include "scenarios/fault_file.hpp"
+#include "tools/live/drivers/own_bug.hpp"
 #include "tools/repro/shrink/search.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 
@@ -8,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdio>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -228,6 +230,8 @@ std::optional<std::size_t> EpisodeSearch::take_first(const std::vector<Trial>& t
         plan, [&](std::uint64_t i) { return runner_.play_in_worker({fresh[i].second}); },
         [&](std::uint64_t i, Played played) {
             ++tried_;
+            if (is_own_bug(played.result.error))
+                fmt::print(stderr, "live: while shrinking: {}\n", played.result.error);
             const auto& [position, episode] = fresh[i];
             if (!played.failed() || played.result.kind != best_.result.kind) {
                 refused_.insert(key_of(episode));

@@ -1,7 +1,8 @@
 #include "tools/live/simulated/prepared_files.hpp"
 
-#include "support/posix/child.hpp"
 #include "support/posix/pipe.hpp"
+#include "tools/live/drivers/child_run.hpp"
+#include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/simulated/guest_environment.hpp"
 #include "tools/live/simulated/simulated_host.hpp"
 #include "tools/sandbox/world.hpp"
@@ -17,8 +18,8 @@ namespace {
 
 constexpr const char* preparing_node = "server";
 
-/// Runs the first step of the server. Returns an exit code.
-int run_first_step(const Setup& setup, const std::filesystem::path& folder) try {
+/// Runs the first step of the server. Returns true if it has succeeded.
+bool run_first_step(const Setup& setup, const std::filesystem::path& folder) {
     constexpr Duration longest_step = seconds(60);
     const auto world = sandbox::make_world({1, folder});
     const live::Node node{"127.0.0.2",
@@ -33,9 +34,7 @@ int run_first_step(const Setup& setup, const std::filesystem::path& folder) try 
         host.start(setup.server->steps({setup.server_program, {node}}).front().launch, Wiring::Log);
     while (!host.status_of(step) && world->now() < longest_step.ns)
         world->run_until(longest_step.ns);
-    return host.status_of(step) == 0 ? 0 : 1;
-} catch (const sandbox::Failure&) {
-    return 1;
+    return host.status_of(step) == 0;
 }
 
 }  // namespace
@@ -52,14 +51,13 @@ std::filesystem::path prepared_files(const Setup& setup, const std::filesystem::
     }
     fs::path done = store / "done";
     if (fs::exists(done)) return done;
-    const fs::path folder = store / "world";
+    const fs::path folder = ChildRun::world_in(store / "run");
     fs::remove_all(folder);
-    fs::create_directory(folder);
-    posix::checked(::chmod(folder.c_str(), passable), "chmod");
-    posix::Child child = posix::Child::function([&] { return run_first_step(setup, folder); });
-    if (child.id() == 0) throw Refusal("cannot start another process; run fewer at once");
+    ChildRun run(store / "run", [&] { return live::packed(run_first_step(setup, folder)); });
+    const Result<bool> has_succeeded = run.result<bool>();
+    if (!has_succeeded) throw_if_own_bug(has_succeeded.error().message);
     const fs::path made = folder / preparing_node / live::reusable_files(*setup.server);
-    if (child.wait() != 0 || !fs::exists(made)) return {};
+    if (!has_succeeded || !has_succeeded.value() || !fs::exists(made)) return {};
     fs::rename(made, done);
     return done;
 }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 namespace lockstep::adapter {
 
@@ -51,6 +52,12 @@ struct Verdict {
         if (other.outcome > outcome) *this = other;
     }
 };
+
+/// See live::packed().
+inline auto members_of(Verdict& verdict) {
+    auto& [outcome, text, details] = verdict;
+    return std::tie(outcome, text, details);
+}
 
 /// Like harness::span_text, with as few digits as a measured time deserves.
 std::string rough_text(Duration span);
