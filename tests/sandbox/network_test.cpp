@@ -72,6 +72,47 @@ TEST_CASE("network: a cut holds back one direction, and loses nothing") {
     });
 }
 
+TEST_CASE("network: after a cut, bytes and connects wait for their next try") {
+    on_connection([](Stage& stage, Puppet& server, Puppet& client) {
+        const auto silence_after = [&](Duration cut, const std::string& order,
+                                       const std::string& wait) {
+            stage.link(server, client, {.is_cut = true});
+            client.tell(order);
+            stage.pass(cut);
+            stage.link(server, client, {});
+            const Duration healed = stage.now();
+            server.ask(wait, a_day);
+            return stage.now() - healed;
+        };
+        // The first figure was measured on Linux.
+        expect_about(silence_after(seconds(4), "send a", "receive"), milliseconds(2'740));
+        expect_about(silence_after(milliseconds(10), "send b", "receive"), milliseconds(200));
+        expect(silence_after(seconds(500), "send c", "receive") < seconds(120));
+        expect_about(silence_after(seconds(8), "connect 192.0.2.1 7000", "accept"), seconds(7));
+    });
+}
+
+TEST_CASE("network: a stall ends the back-off of a cut") {
+    on_connection([](Stage& stage, Puppet& server, Puppet& client) {
+        stage.link(server, client, {.is_cut = true});
+        expect(client.ask("send late"), "ok");
+        expect(server.ask("receive", seconds(30)), "silent");
+        stage.link(server, client, {.is_stalled = true});
+        expect(server.answer(), "silent");
+        stage.link(server, client, {});
+        expect(server.answer(milliseconds(5)), "late");
+    });
+}
+
+TEST_CASE("network: a reset refuses a connect that is under way") {
+    on_connection([](Stage& stage, Puppet& server, Puppet& client) {
+        stage.link(server, client, {.is_cut = true});
+        expect(client.ask("connect 192.0.2.1 7000"), "silent");
+        stage.world->reset(client.node, server.node);
+        expect(client.answer(), "ECONNREFUSED");
+    });
+}
+
 TEST_CASE("network: a delay keeps the order of bytes") {
     on_connection([](Stage& stage, Puppet& server, Puppet& client) {
         stage.world->set_link(client.node, server.node, {.delay = seconds(3)});
@@ -259,6 +300,8 @@ TEST_CASE("network: a killed node closes its connections, and frees its ports") 
         expect(client.answer(seconds(10)), "end");
         expect(client.ask("connect 192.0.2.1 7000"), "ECONNREFUSED");
         Puppet again(stage, server.node, server.address, guest_case("part.puppet"));
+        expect(again.ask("listen 0.0.0.0 7000"), "EADDRINUSE");  // without SO_REUSEADDR
+        stage.pass(seconds(60));
         again.accept(client);
     });
 }

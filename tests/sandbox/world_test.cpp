@@ -1,3 +1,4 @@
+#include "core/base/assert.hpp"
 #include "tests/sandbox/stage.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/sandbox/request.hpp"
@@ -5,6 +6,7 @@
 #include <algorithm>
 #include <csignal>
 #include <fstream>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 namespace lockstep::test::worlds {
@@ -206,7 +208,7 @@ TEST_CASE("world: two guests draw different numbers") {
 
 TEST_CASE("world: a loop that waits for a thread or a clock ends, always in the same way") {
     if (must_skip()) return;
-    for (const std::string kind : {"flag", "yield", "clock"}) {
+    for (const std::string kind : {"flag", "yield", "clock", "counting"}) {
         const auto run = [&] {
             const Folder folder;
             return apart([&] {
@@ -220,6 +222,25 @@ TEST_CASE("world: a loop that waits for a thread or a clock ends, always in the 
         CHECK(first.starts_with("done "));
         CHECK(first == run());
     }
+}
+
+TEST_CASE("world: a loop that counts up to a limit is never taken for a wait") {
+    if (must_skip()) return;
+    const std::string text =
+        answer_in({.folder = {}, .longest_computation = seconds(1)}, "spin computing");
+    INFO(text);
+    CHECK(mentions(text, "has computed for 1 s"));
+}
+
+TEST_CASE("world: a mistake of the caller is an assertion, and no failure of a guest") {
+    on_stage([](Stage& stage) {
+        try {
+            stage.world->status_of(7);
+        } catch (const AssertionFailed&) {
+            return;
+        }
+        expect(false);
+    });
 }
 
 TEST_CASE("world: a guest that spins for ever is named") {
@@ -242,10 +263,11 @@ TEST_CASE("world: it tells which calls it lacks, and which programs ran") {
         Puppet& guest = stage.puppet();
         expect(guest.ask("host"), "node-1");
         expect(stage.world->lacks().empty());
-        for (int round = 0; round < 2; ++round) expect(guest.ask("lack"), "ENOSYS");
+        for (int round = 0; round < 2; ++round)
+            expect(guest.ask("lack - " + std::to_string(SYS_tuxcall)), "ENOSYS");
         expect(stage.world->lacks().size() == 1);
-        expect(mentions(stage.world->lacks().at(0), "mq_getsetattr"));
-        expect(guest.ask("lack fifo"), "EPERM");
+        expect(mentions(stage.world->lacks().at(0), "tuxcall"));
+        expect(guest.ask("lack packets"), "EINVAL");
         expect(stage.world->lacks().size() == 2);
         const std::vector<std::string> inputs = stage.world->inputs();
         expect(std::ranges::count(inputs, guest_program()) == 1);

@@ -1,6 +1,7 @@
 #include "tools/sandbox/filter.hpp"
 
 #include "support/posix/descriptor.hpp"
+#include "tools/sandbox/calls/gaps.hpp"
 #include "tools/sandbox/world.hpp"
 
 #include <array>
@@ -31,11 +32,6 @@ constexpr std::array harmless_calls{
     SYS_setfsuid, SYS_setfsgid};
 // clang-format on
 
-/// Old kernels lack these, too, so libraries try them and then take another way.
-constexpr int fchmodat2_call = 452;
-constexpr std::array optional_calls{SYS_clone3,     SYS_rseq,    SYS_io_uring_setup, SYS_membarrier,
-                                    SYS_pidfd_open, SYS_openat2, fchmodat2_call};
-
 }  // namespace
 
 std::vector<sock_filter> guest_filter() {
@@ -53,8 +49,10 @@ std::vector<sock_filter> guest_filter() {
     allow_with(SYS_rt_sigaction, 1, 0);
     for (const int call : harmless_calls)
         ::seccomp_rule_add_array(rules.get(), SCMP_ACT_ALLOW, call, 0, nullptr);
-    for (const int call : optional_calls)
-        ::seccomp_rule_add_array(rules.get(), SCMP_ACT_ERRNO(ENOSYS), call, 0, nullptr);
+    for (const Gap& gap : gaps())
+        for (const int call : gap.calls)
+            if (gap.is_harmless)
+                ::seccomp_rule_add_array(rules.get(), SCMP_ACT_ERRNO(gap.error), call, 0, nullptr);
 
     const posix::Descriptor file(::memfd_create("filter", MFD_CLOEXEC));
     std::vector<sock_filter> filter(BPF_MAXINSNS);

@@ -1,5 +1,6 @@
 #include "tools/sandbox/scheduler.hpp"
 
+#include "core/base/assert.hpp"
 #include "core/base/hash.hpp"
 #include "tools/sandbox/calls/file_steps.hpp"
 #include "tools/sandbox/calls/location.hpp"
@@ -19,7 +20,13 @@ constexpr Duration cost_when_polling = microseconds(200);
 constexpr std::uint64_t steps_between_slow_ones = 16;
 
 Answer serve_unknown(const Call& call) {
-    return call.lacks("the system call " + call_name(call.number));
+    const std::string what = "the system call " + call_name(call.number);
+    const auto gap = std::ranges::find_if(
+        gaps(), [&](const Gap& one) { return std::ranges::count(one.calls, call.number) > 0; });
+    const bool is_listed = gap != gaps().end();
+    call.kernel.record.lack(call.thread,
+                            is_listed ? fmt::format("{} ({})", what, gap->what) : what);
+    return is_listed ? -gap->error : -ENOSYS;
 }
 
 /// The real kernel asks for a restart with these results.
@@ -36,10 +43,11 @@ Scheduler::Scheduler(Kernel& kernel, Runner& runner)
     for (const auto family :
          {descriptor_calls, exec_calls, folder_calls, futex_calls, machine_calls, memory_calls,
           path_calls, poll_calls, process_calls, signal_calls, socket_calls, status_calls,
-          time_calls, timer_calls, transfer_calls})
+          time_calls, timer_calls, transfer_calls, watch_calls})
         for (const Handler& handler : family()) {
             const auto number = static_cast<std::size_t>(handler.number);
             if (number >= handlers_.size()) handlers_.resize(number + 1);
+            LOCKSTEP_ASSERT(handlers_[number].serve == nullptr, "two handlers for {}", number);
             handlers_[number] = handler;
         }
 }
@@ -106,6 +114,9 @@ Scheduler::Served Scheduler::serve(Thread& thread) {
     Answer answer = answer_of(call, handler);
     if (thread.state == Thread::State::Gone) return Served::NotYet;
     if (answer == waits) {
+        LOCKSTEP_ASSERT(
+            thread.state == Thread::State::Waiting || thread.state == Thread::State::Frozen,
+            "thread={} call={}", thread.id, call.number);
         thread.wait.is_repeat = true;
         if (call.number != SYS_sched_yield) thread.calls_since_wait = 0;
         return Served::NotYet;
@@ -115,6 +126,7 @@ Scheduler::Served Scheduler::serve(Thread& thread) {
     const bool is_step = !step.name.empty() && call.area != Area::Outside && answer != restarts;
     // The next thread must see what the step has done.
     if (is_step && answer == passes) answer = call.really();
+    if (is_step) kernel_.update_watchers();
     thread.wait = {};
     kernel_.set_state(thread, Thread::State::Ready);
     if (answer == restarts || asks_for_restart(answer))

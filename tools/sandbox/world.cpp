@@ -1,5 +1,6 @@
 #include "tools/sandbox/world.hpp"
 
+#include "core/base/assert.hpp"
 #include "tools/sandbox/calls/socket_names.hpp"
 #include "tools/sandbox/filter.hpp"
 #include "tools/sandbox/launch.hpp"
@@ -192,11 +193,13 @@ public:
     }
 
 private:
-    Node& node_at(NodeId node) const { return kernel_->nodes.at(node); }
+    Node& node_at(NodeId node) const {
+        LOCKSTEP_ASSERT(node < kernel_->nodes.size(), "node={}", node);
+        return kernel_->nodes[node];
+    }
     Process& process_at(Pid id) const {
         const auto found = std::ranges::lower_bound(kernel_->processes, id, {}, &Process::id);
-        if (found == kernel_->processes.end() || found->id != id)
-            throw Failure("there is no process " + std::to_string(id));
+        LOCKSTEP_ASSERT(found != kernel_->processes.end() && found->id == id, "process={}", id);
         return *found;
     }
 

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <initializer_list>
 #include <sys/file.h>
+#include <sys/inotify.h>
 #include <sys/shm.h>
 #include <sys/statvfs.h>
 
@@ -311,6 +312,50 @@ CASE(files, system_v_memory) {
     SHOW(shmctl(segment, IPC_STAT, &status));
     SHOW(shmdt(text));
     SHOW(shmctl(segment, IPC_STAT, &status));
+}
+
+CASE(files, named_pipe) {
+    SHOW(mkfifo("pipe", 0600));
+    SHOW(open("pipe", O_WRONLY | O_NONBLOCK));
+    const int early = MUST(open("pipe", O_RDONLY | O_NONBLOCK));
+    show_events("before any writer", early);
+    take(early);
+    const int both = MUST(open("pipe", O_RDWR));
+    take(early);
+    put(both, "lost with the last close");
+    show_events("both", both);
+    close(both);
+    show_events("after the writer", early);
+    close(early);
+    const pid_t writer = child([] { nap(), put(open("pipe", O_WRONLY), "met"), unlink("pipe"); });
+    const int reader = MUST(open("pipe", O_RDONLY));
+    take(reader);
+    take(reader);
+    reap(writer);
+}
+
+CASE(files, inotify) {
+    const int watcher = MUST(inotify_init1(IN_NONBLOCK));
+    SHOW(inotify_add_watch(watcher, "missing", IN_CREATE));
+    SHOW(inotify_add_watch(watcher, folder(), IN_CREATE | IN_MODIFY | IN_MOVE | IN_CLOSE_WRITE));
+    take(watcher);
+    const pid_t writer = child([] {
+        nap();
+        const int file = creat("old", 0600);
+        put(file, "a"), put(file, "b");
+        rename("old", "new");
+    });
+    await(watcher, POLLIN);
+    reap(writer);
+    SHOW(unread(watcher));
+    SHOW(inotify_rm_watch(watcher, 1));
+    take(watcher, 4);
+    struct {
+        uint32_t watch, mask, cookie, size;
+        char name[16];
+    } event = {};
+    for (uint32_t last = 0; read(watcher, &event, sizeof event) > 0; last = event.cookie)
+        say("%u %x %d %s", event.watch, event.mask, event.cookie == last, event.name);
 }
 
 }  // namespace guest

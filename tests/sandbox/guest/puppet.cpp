@@ -6,6 +6,7 @@
 #include <netinet/tcp.h>
 #include <semaphore.h>
 #include <sys/auxv.h>
+#include <sys/inotify.h>
 #include <sys/random.h>
 #include <sys/shm.h>
 #include <sys/timerfd.h>
@@ -145,8 +146,10 @@ void spin(const Order& order) {
     if (order.has("clock"))
         for (const long end = now() + 20 * ms; now() < end;) {
         }
-    if (order.has("for-ever"))
+    if (order.has("for-ever") || order.has("counting"))
         while (!is_set) count = count + 1;
+    if (order.has("computing"))
+        while (count < 1L << 60) count = count + 1;
     say("done");
 }
 
@@ -213,8 +216,10 @@ bool act(const Order& order) {
         if (segment >= 0) shmat(segment, nullptr, 0);
         answer(segment);
     } else if (order.is("lack")) {
-        answer(order.has("fifo") ? mkfifo("fifo", 0600)
-                                 : syscall(SYS_mq_getsetattr, -1, nullptr, nullptr));
+        answer(order.has("packets") ? syscall(SYS_pipe2, nullptr, O_DIRECT)
+                                    : syscall(order.numbers[0], -1L, -1L, -1L, -1L));
+    } else if (order.is("watch")) {
+        answer(inotify_add_watch(inotify_init(), order.word, IN_CREATE));
     } else if (order.is("exit")) {
         _exit(7);
     } else {

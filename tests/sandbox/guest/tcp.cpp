@@ -305,14 +305,16 @@ CASE(tcp, big_write) {
     SHOW(read_pattern(tcp.server));
 }
 
-// Go and Java copy files to sockets like this, and fall back if the kernel says that it cannot.
 CASE(tcp, sendfile) {
     const Tcp tcp;
     const int file = MUST(open("file", O_RDWR | O_CREAT, 0600));
     put(file, "contents");
     off_t offset = 0;
-    if (sendfile(tcp.client, file, &offset, 8) < 0 && (errno == ENOSYS || errno == EINVAL))
-        put(tcp.client, "contents");
+    SHOW(sendfile(tcp.client, file, &offset, 3));
+    SHOW(offset);
+    take(tcp.server);
+    lseek(file, 5, SEEK_SET);
+    for (int round = 0; round < 2; ++round) SHOW(sendfile(tcp.client, file, nullptr, 100));
     close(tcp.client);
     take(tcp.server);
 }
@@ -325,6 +327,40 @@ CASE(tcp, killed_peer) {
     kill(holder, SIGKILL);
     take(tcp.client);
     reap(holder);
+}
+
+CASE(tcp, full_backlog) {
+    const int listener = bound();
+    MUST(listen(listener, 0));
+    SHOW(connect_to(fresh_tcp(), Address::of(listener)));
+    await(listener, POLLIN);
+    const int late = fresh_tcp(SOCK_NONBLOCK);
+    SHOW(connect_to(late, Address::of(listener)));
+    nap(20 * ms);
+    show_events("late", late);
+    MUST(accept(listener, nullptr, nullptr));
+    await(late, POLLOUT);
+    SHOW(error_of(late));
+}
+
+CASE(tcp, time_wait) {
+    const Tcp tcp;
+    const Address address = Address::of(tcp.listener);
+    close(tcp.server);
+    take(tcp.client);
+    close(tcp.client);
+    close(tcp.listener);
+    nap();
+    SHOW(bind_to(fresh_tcp(), address));
+}
+
+CASE(tcp, user_timeout_with_a_full_window) {
+    const Tcp tcp;
+    set_option(tcp.client, SOL_TCP, TCP_USER_TIMEOUT, 100);
+    never_block(tcp.client);
+    fill(tcp.client);
+    await(tcp.client, POLLERR);
+    SHOW(error_of(tcp.client));
 }
 
 }  // namespace guest

@@ -2,6 +2,7 @@
 
 #include <initializer_list>
 #include <sys/timerfd.h>
+#include <sys/timex.h>
 
 namespace guest {
 
@@ -202,6 +203,18 @@ CASE(time, timerfd_with_deadline) {
     SHOW(timerfd_settime(timer, 0, &never, nullptr));
     nap();
     show_events("timer", timer);
+}
+
+CASE(time, reading_the_adjustment) {
+    timex state = {};
+    SHOW(adjtimex(&state) >= 0 && labs(state.time.tv_sec - time(nullptr)) < 100);
+}
+
+// .NET does not start otherwise.
+CASE(time, work_takes_over_a_microsecond) {
+    const long start = now();
+    for (volatile int i = 0; i < 100'000;) i = i + 1;
+    SHOW(now() - start > 1000);
 }
 
 }  // namespace guest

@@ -1,5 +1,7 @@
 #include "tools/sandbox/calls/call.hpp"
 
+#include "core/base/assert.hpp"
+
 #include <algorithm>
 #include <sys/stat.h>
 #include <utility>
@@ -69,9 +71,11 @@ Answer Call::wait(const Patience& patience) const {
     return waits;
 }
 
-Answer Call::lacks(const std::string& what, int error) const {
-    kernel.record.lack(thread, what);
-    return -error;
+Answer Call::lacks(Gap::Name name) const {
+    const auto gap = std::ranges::find(gaps(), name, &Gap::name);
+    LOCKSTEP_ASSERT(gap != gaps().end(), "gap={}", static_cast<int>(name));
+    if (!gap->is_harmless) kernel.record.lack(thread, std::string(gap->what));
+    return -gap->error;
 }
 
 std::int64_t nanoseconds_of(const timespec& span) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tools/sandbox/calls/gaps.hpp"
 #include "tools/sandbox/kernel/file.hpp"
 #include "tools/sandbox/kernel/kernel.hpp"
 #include "tools/sandbox/kernel/runner.hpp"
@@ -62,8 +63,8 @@ struct Call {
     std::int64_t time_left() const;
     /// Ends with a timeout or a signal, or waits.
     Answer wait(const Patience& patience) const;
-    /// Records that the world lacks something, and returns the error.
-    Answer lacks(const std::string& what, int error = ENOSYS) const;
+    /// Records that the world lacks something, unless that is harmless. Returns the error.
+    Answer lacks(Gap::Name name) const;
 
     Kernel& kernel;
     Runner& runner;
@@ -109,6 +110,7 @@ Handlers status_calls();
 Handlers time_calls();
 Handlers timer_calls();
 Handlers transfer_calls();
+Handlers watch_calls();
 
 /// Both give `never` for spans of centuries.
 std::int64_t nanoseconds_of(const timespec& span);

@@ -11,7 +11,7 @@ namespace {
 
 Answer create_pipe(const Call& call) {
     const int flags = call.number == SYS_pipe2 ? call.integer(1) : 0;
-    if ((flags & O_DIRECT) != 0) return call.lacks("pipes of packets", EINVAL);
+    if ((flags & O_DIRECT) != 0) return call.lacks(Gap::PacketPipes);
     if (const Answer answer = call.really(); answer < 0) return answer;
     const auto descriptors = call.get<std::array<int, 2>>(0);
     const PipeEnds ends = make_pipe(call.kernel, flags & O_NONBLOCK);
@@ -30,7 +30,9 @@ Answer create_counter(const Call& call) {
 
 Answer duplicate(const Call& call) {
     call.kernel.wake_lock_waiters();
-    return call.install(call.really(), call.file());
+    const Answer descriptor = call.really();
+    call.kernel.update_watchers();  // dup2 may have closed a file
+    return call.install(descriptor, call.file());
 }
 
 Answer close_descriptor(const Call& call) {
@@ -41,7 +43,7 @@ Answer close_descriptor(const Call& call) {
 
 Answer close_descriptors(const Call& call) {
     if ((call.integer(2) & CLOSE_RANGE_UNSHARE) != 0 && call.process.threads.size() > 1)
-        return call.lacks("threads with descriptors of their own");
+        return call.lacks(Gap::OwnDescriptors);
     if ((call.integer(2) & CLOSE_RANGE_CLOEXEC) != 0) return passes;
     for (std::size_t i = call.args[0] & UINT32_MAX;
          i <= (call.args[1] & UINT32_MAX) && i < call.process.files.size(); ++i)
@@ -92,7 +94,7 @@ Answer control_descriptor(const Call& call) {
     if (command == F_SETOWN || command == F_SETOWN_EX) return 0;
     if (command == F_NOTIFY || command == F_SETLEASE ||
         (command == F_SETFL && (call.integer(2) & O_ASYNC) != 0))
-        return call.lacks("signals that announce input", EINVAL);
+        return call.lacks(Gap::InputSignals);
     const auto file = call.file();
     if (!file || file->is_real()) return passes;
     if (command == F_GETFL) return file->flags;

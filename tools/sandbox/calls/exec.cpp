@@ -131,6 +131,7 @@ Answer execute(const Call& call) {
     call.runner.await(call.thread);
     tracee.load_registers();
     prepare_program(call);
+    call.kernel.update_watchers();
     std::error_code gone;
     call.kernel.record.inputs.insert(std::filesystem::read_symlink(tracee.proc("exe"), gone));
     return 0;

@@ -32,7 +32,8 @@ std::vector<FileStep> steps_by_number() {
     add({"connect"}, {SYS_connect});
     add({"stat", true}, {SYS_fstat});
     add({"read", true}, {SYS_read, SYS_readv, SYS_pread64, SYS_preadv, SYS_preadv2});
-    add({"write", true}, {SYS_write, SYS_writev, SYS_pwrite64, SYS_pwritev, SYS_pwritev2});
+    add({"write", true},
+        {SYS_write, SYS_writev, SYS_pwrite64, SYS_pwritev, SYS_pwritev2, SYS_sendfile});
     add({"truncate", true}, {SYS_ftruncate, SYS_fallocate});
     add({"getdents", true}, {SYS_getdents64});
     add({"chmod", true}, {SYS_fchmod});

@@ -86,7 +86,7 @@ Answer use_futex(const Call& call) {
         case FUTEX_WAKE_OP:
             return wake_with_operation(call);
         default:
-            return call.lacks("futexes that inherit priorities");
+            return call.lacks(Gap::PriorityFutexes);
     }
 }
 

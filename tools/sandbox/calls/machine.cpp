@@ -94,7 +94,9 @@ Handlers machine_calls() {
             {SYS_sched_setscheduler, always<0>},
             {SYS_sched_setparam, always<0>},
             {SYS_ioprio_set, always<0>},
+            {SYS_ioprio_get, always<0>},
             {SYS_mlock, always<0>},
+            {SYS_mlock2, always<0>},
             {SYS_mlockall, always<0>},
             {request_call, answer_request}};
 }

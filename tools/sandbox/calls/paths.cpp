@@ -35,6 +35,13 @@ int descriptor_named(const std::string& path) {
     return number;
 }
 
+void note_output(const Call& call, const std::string& path) {
+    Record& record = call.kernel.record;
+    record.note_outside(call.kernel.now(), call.thread, path);
+    if (record.watched.contains(path) || record.watched.contains(path.substr(0, path.rfind('/'))))
+        call.lacks(Gap::WatchesOutside);
+}
+
 std::shared_ptr<File> file_behind(const Call& call, const Location& place, Answer descriptor,
                                   int flags, bool is_new) {
     if (place.imitation)
@@ -54,12 +61,44 @@ std::shared_ptr<File> file_behind(const Call& call, const Location& place, Answe
     const std::string path = std::filesystem::read_symlink(link, gone);
     if (S_ISREG(file.st_mode) && (writes || !stamp) && !place.real.starts_with("/proc/")) {
         if (!writes) call.kernel.record.inputs.insert(path);
-        if (writes && disk.seen_path(path) == path)
-            call.kernel.record.note_outside(call.kernel.now(), call.thread, path);
+        if (writes && disk.seen_path(path) == path) note_output(call, path);
     }
     if (!stamp) return nullptr;
     call.area = std::max(call.area, disk.area_of(path));
     return std::make_shared<DiskFile>(call.kernel, stamp, call.area);
+}
+
+std::optional<std::pair<dev_t, ino_t>> key_of_pipe(const Call& call, const Location& place) {
+    struct stat file{};
+    if (::stat(place.for_us(call).c_str(), &file) != 0 || !S_ISFIFO(file.st_mode))
+        return std::nullopt;
+    return std::pair{file.st_dev, file.st_ino};
+}
+
+/// Returns null unless the place is a named pipe that a guest has made.
+std::shared_ptr<PipeEnd> pipe_end_at(const Call& call, const Location& place, int flags) {
+    if (call.thread.wait.file) return std::static_pointer_cast<PipeEnd>(call.thread.wait.file);
+    const auto& pipes = call.kernel.named_pipes;
+    if (pipes.empty() || (flags & (O_PATH | O_DIRECTORY | O_EXCL)) != 0) return nullptr;
+    const auto key = key_of_pipe(call, place);
+    if (!key || !pipes.contains(*key)) return nullptr;
+    return std::make_shared<PipeEnd>(call.kernel, flags & (O_ACCMODE | O_NONBLOCK), pipes.at(*key));
+}
+
+Answer open_pipe(const Call& call, const std::shared_ptr<PipeEnd>& end, const Location& place,
+                 int flags) {
+    if (!end->has_met_partner() && (flags & O_NONBLOCK) == 0) {
+        call.thread.wait.file = end;
+        end->wake_at_change(call.thread);
+        return call.wait({.may_restart = true});
+    }
+    if (!end->has_met_partner() && (flags & O_ACCMODE) == O_WRONLY) return -ENXIO;
+    // With O_RDWR, the real call does not wait. The partner may have removed the name by now.
+    const Address path = call.kernel.page.lend(key_of_pipe(call, place) ? place.real : "/dev/null");
+    return call.install(
+        call.really(SYS_openat, {static_cast<std::uint64_t>(place.folder), path,
+                                 static_cast<std::uint64_t>(O_RDWR | (flags & O_CLOEXEC))}),
+        end);
 }
 
 Answer open_file(const Call& call) {
@@ -84,6 +123,7 @@ Answer open_file(const Call& call) {
         return call.install(call.really(SYS_fcntl, {static_cast<std::uint64_t>(named), command}),
                             file);
     }
+    if (const auto end = pipe_end_at(call, place, flags)) return open_pipe(call, end, place, flags);
     const bool is_new =
         (flags & O_TMPFILE) == O_TMPFILE ||
         ((flags & O_CREAT) != 0 && ::stat(place.for_us(call).c_str(), &before) != 0);
@@ -170,8 +210,12 @@ Answer with_paths(const Call& call) {
 
 template <int position>
 Answer make_node(const Call& call) {
-    if (S_ISFIFO(call.integer(std::abs(position) + 1))) return call.lacks("named pipes", EPERM);
-    return with_paths<Effect::Makes, position>(call);
+    if (const Answer answer = with_paths<Effect::Makes, position>(call); answer != 0) return answer;
+    Arguments unused = call.args;
+    if (const auto key =
+            key_of_pipe(call, locate_argument(call, std::abs(position), position < 0, unused)))
+        call.kernel.named_pipes[*key] = std::make_shared<PipeBuffer>();
+    return 0;
 }
 
 }  // namespace

@@ -24,9 +24,10 @@ Answer clone_thread(const Call& call) {
                                 : call.number == SYS_vfork ? CLONE_VFORK
                                                            : 0;
     const auto has = [&](std::uint64_t flag) { return (flags & flag) != 0; };
-    if (has(CLONE_PIDFD | CLONE_UNTRACED | CLONE_PARENT | CLONE_NEWPID | CLONE_NEWNS) ||
-        has(CLONE_THREAD) != has(CLONE_FILES))
-        return call.lacks("this form of clone", EINVAL);
+    if (has(CLONE_NEWPID | CLONE_NEWNS)) return call.lacks(Gap::Namespaces);
+    if (has(CLONE_PIDFD)) return call.lacks(Gap::Pidfd);
+    if (has(CLONE_UNTRACED | CLONE_PARENT) || has(CLONE_THREAD) != has(CLONE_FILES))
+        return call.lacks(Gap::OtherClones);
     Tracee& parent = call.thread.tracee;
     parent.go_to_next_call();
     if (is_call_stop(call.runner.await(call.thread))) return parent.result_of_call();
@@ -163,7 +164,7 @@ Answer control_process(const Call& call) {
         case PR_SET_TSC:
             return 0;
         case PR_SET_SECCOMP:
-            return call.lacks("filters of seccomp", EINVAL);
+            return call.lacks(Gap::Seccomp);
         default:
             return passes;
     }

@@ -22,30 +22,37 @@ std::shared_ptr<Socket> new_socket(const Call& call) {
     return socket;
 }
 
-Answer placeholder_socket(const Call& call, int type) {
-    return call.really(SYS_socket, {AF_UNIX, static_cast<std::uint64_t>(type)});
+/// All placeholders are datagram sockets, which unpack_parcels() relies on.
+std::uint64_t placeholder_type(int flags) {
+    return static_cast<std::uint64_t>(SOCK_DGRAM | (flags & socket_flags));
+}
+
+Answer placeholder_socket(const Call& call, int flags) {
+    return call.really(SYS_socket, {AF_UNIX, placeholder_type(flags)});
 }
 
 Answer create_socket(const Call& call) {
     const int domain = call.integer(0), type = call.integer(1) & ~socket_flags;
     if (domain == AF_NETLINK && call.integer(2) == 0)
-        return call.install(placeholder_socket(call, SOCK_DGRAM | (call.integer(1) & socket_flags)),
-                            new_socket(call));
-    // Programs try these, and do without them.
-    if (domain == AF_INET6 || domain == AF_NETLINK) return -EAFNOSUPPORT;
-    if (domain != AF_INET && domain != AF_UNIX)
-        return call.lacks("sockets of the family " + std::to_string(domain), EAFNOSUPPORT);
+        return call.install(placeholder_socket(call, call.integer(1)), new_socket(call));
+    if (domain == AF_INET6 || domain == AF_NETLINK) return call.lacks(Gap::Ipv6);
+    if (domain != AF_INET && domain != AF_UNIX) return call.lacks(Gap::OtherSockets);
     if (type != SOCK_STREAM && type != SOCK_DGRAM && (type != SOCK_SEQPACKET || domain == AF_INET))
-        return call.lacks("sockets of the type " + std::to_string(type), ESOCKTNOSUPPORT);
+        return call.lacks(Gap::OtherSockets);
     const int usual = type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
     if (domain == AF_INET && call.integer(2) != 0 && call.integer(2) != usual)
-        return -EPROTONOSUPPORT;
+        return call.lacks(call.integer(2) == IPPROTO_MPTCP ? Gap::Multipath : Gap::OtherSockets);
     return call.install(placeholder_socket(call, call.integer(1)), new_socket(call));
 }
 
 Answer create_socket_pair(const Call& call) {
     if (call.integer(0) != AF_UNIX) return -EOPNOTSUPP;
-    if (const Answer answer = call.really(); answer < 0) return answer;
+    const int type = call.integer(1) & ~socket_flags;
+    if (type != SOCK_STREAM && type != SOCK_DGRAM && type != SOCK_SEQPACKET)
+        return call.lacks(Gap::OtherSockets);
+    Arguments changed = call.args;
+    changed[1] = placeholder_type(call.integer(1));
+    if (const Answer answer = call.really(call.number, changed); answer < 0) return answer;
     const std::array sockets{new_socket(call), new_socket(call)};
     call.kernel.network.pair(*sockets[0], *sockets[1]);
     const auto descriptors = call.get<std::array<int, 2>>(3);
@@ -73,6 +80,7 @@ Answer listen_on_socket(const Call& call) {
     if (socket->type == SOCK_DGRAM) return -EOPNOTSUPP;
     if (socket->connection != nullptr || (socket->domain == AF_UNIX && socket->local.is_empty()))
         return -EINVAL;
+    socket->backlog_limit = std::min<std::size_t>(call.args[1] & UINT32_MAX, SOMAXCONN);
     return call.kernel.network.listen(*socket);
 }
 
@@ -87,10 +95,12 @@ Answer accept_connection(const Call& call) {
         return call.wait(patience_on(call, *listener, SO_RCVTIMEO));
     }
     const int flags = call.number == SYS_accept4 ? call.integer(3) : 0;
+    if ((flags & ~socket_flags) != 0) return -EINVAL;
     const std::shared_ptr<Socket> socket = listener->backlog.front();
     put_name(call, *socket, socket->remote, 1);
-    const Answer descriptor = placeholder_socket(call, socket->type | flags);
+    const Answer descriptor = placeholder_socket(call, flags);
     if (descriptor < 0) return descriptor;
+    if (listener->has_full_backlog()) listener->changed(0);
     listener->backlog.pop_front();
     socket->flags |= flags & SOCK_NONBLOCK;
     return call.install(descriptor, socket);
@@ -115,6 +125,8 @@ Answer connect_socket(const Call& call) {
             return socket->error != 0 ? -socket->take_error() : -ECONNABORTED;
         const int answer = call.kernel.network.connect(
             *socket, read_peer_name(call, *socket, call.args[1], call.args[2] & UINT32_MAX));
+        if (answer == -EAGAIN && !waits_not)
+            return call.wait(patience_on(call, *socket, SO_SNDTIMEO));
         if (answer != 0 || socket->state != Socket::State::Connecting) return answer;
         if (waits_not) return -EINPROGRESS;
     }
@@ -141,6 +153,9 @@ Answer set_socket_option(const Call& call) {
     const int level = call.integer(1), name = call.integer(2);
     if (level != SOL_SOCKET && socket->domain == AF_UNIX) return -EOPNOTSUPP;
     if (level == IPPROTO_IPV6) return -ENOPROTOOPT;
+    if (level == SOL_SOCKET &&
+        (name == SO_ATTACH_FILTER || (name == SO_PASSCRED && call.get<int>(3) != 0)))
+        return call.lacks(Gap::SocketOptions);
     const std::string value =
         call.guest.bytes(call.args[3], std::min(call.args[4] & UINT32_MAX, longest_option));
     const bool is_positive = level == IPPROTO_TCP && name >= TCP_KEEPIDLE && name <= TCP_KEEPCNT;

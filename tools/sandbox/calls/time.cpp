@@ -3,6 +3,7 @@
 
 #include <sys/resource.h>
 #include <sys/times.h>
+#include <sys/timex.h>
 
 namespace lockstep::sandbox {
 namespace {
@@ -37,6 +38,21 @@ Answer read_seconds(const Call& call) {
     const std::int64_t now = timespec_of(call.clock(Clock::Wall)).tv_sec;
     call.put(0, now);
     return now;
+}
+
+/// The machine believes that its clock is synchronised, whatever a fault has done to it.
+Answer read_adjustment(const Call& call) {
+    const std::size_t position = call.number == SYS_adjtimex ? 0 : 1;
+    timex state{};
+    state.modes = call.get<timex>(position).modes;
+    if (state.modes != 0 && state.modes != ADJ_OFFSET_SS_READ)
+        return call.lacks(Gap::SettingClocks);
+    state.time = timeval_of(call.clock(Clock::Wall));
+    state.maxerror = state.esterror = 1'000;  // microseconds, as are the next two
+    state.precision = 1;
+    state.tick = 10'000;
+    call.put(position, state);
+    return TIME_OK;
 }
 
 Answer read_ticks(const Call& call) {
@@ -97,10 +113,8 @@ Handlers time_calls() {
             {SYS_syncfs, sync_file},
             {SYS_sync, always<0>},
             {SYS_sync_file_range, always<0>},
-            {SYS_clock_settime, always<-EPERM>},
-            {SYS_settimeofday, always<-EPERM>},
-            {SYS_adjtimex, always<-EPERM>},
-            {SYS_clock_adjtime, always<-EPERM>}};
+            {SYS_adjtimex, read_adjustment},
+            {SYS_clock_adjtime, read_adjustment}};
 }
 
 }  // namespace lockstep::sandbox

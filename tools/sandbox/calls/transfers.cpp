@@ -1,4 +1,5 @@
 // Reading and writing, also on sockets.
+#include "tools/sandbox/calls/parcels.hpp"
 #include "tools/sandbox/calls/socket_names.hpp"
 
 #include <climits>
@@ -12,19 +13,10 @@ namespace {
 /// No file takes or gives more at once.
 constexpr std::size_t largest_transfer = 1 << 20;
 
-/// An iovec and a msghdr, with a guest's pointers.
+/// An iovec, with a guest's pointer.
 struct Piece {
     Address start;
     std::size_t size;
-};
-struct MessageHeader {
-    Address name;
-    std::uint32_t name_size;
-    Address pieces;
-    std::size_t piece_count;
-    Address control;
-    std::size_t control_size;
-    int flags;
 };
 
 /// A buffer of a guest.
@@ -70,9 +62,11 @@ Answer after_progress(const Call& call, const std::shared_ptr<File>& file, Answe
     return answer != waits && wait.progress > 0 ? wait.progress : answer;
 }
 
-Answer receive(const Call& call, const std::shared_ptr<File>& file, const Pieces& to, int options) {
+/// Without `parcels`, descriptors that come with the bytes are closed.
+Answer receive(const Call& call, const std::shared_ptr<File>& file, const Pieces& to, int options,
+               Parcels* parcels = nullptr) {
     std::int64_t& done = call.thread.wait.progress;
-    const auto* const socket = dynamic_cast<const Socket*>(file.get());
+    auto* const socket = dynamic_cast<Socket*>(file.get());
     const bool wants_all = socket != nullptr && !socket->keeps_boundaries() &&
                            (options & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL;
     if ((options & (MSG_OOB | MSG_ERRQUEUE)) != 0) return -EAGAIN;
@@ -85,15 +79,23 @@ Answer receive(const Call& call, const std::shared_ptr<File>& file, const Pieces
             call.guest.write(address, &bytes[at], size);
         });
         done += count;
+        const Parcels came =
+            socket == nullptr ? Parcels{} : std::exchange(socket->last_read.parcels, {});
+        if (parcels != nullptr) *parcels = came;
         if (socket != nullptr && (options & MSG_TRUNC) != 0)
             return done + std::ssize(socket->last_read.bytes);
-        if (!wants_all || count == 0 || bytes.size() == left) return done;
+        if (!wants_all || count == 0 || bytes.size() == left || !came.empty()) return done;
     }
 }
 
-/// `to` is for a datagram.
+void signal_broken_pipe(const Call& call) {
+    call.kernel.send_signal(call.process, &call.thread,
+                            sent_signal(SIGPIPE, SI_USER, call.process.seen_id));
+}
+
+/// `to` is for a datagram. The parcels go with the first bytes.
 Answer transmit(const Call& call, const std::shared_ptr<File>& file, const Pieces& from,
-                int options, const SocketName& to = {}) {
+                int options, const SocketName& to = {}, Parcels parcels = {}) {
     std::int64_t& done = call.thread.wait.progress;
     for (;;) {
         std::string bytes(std::min(from.size() - static_cast<std::size_t>(done), largest_transfer),
@@ -101,12 +103,13 @@ Answer transmit(const Call& call, const std::shared_ptr<File>& file, const Piece
         from.each_part(done, bytes.size(), [&](Address address, std::size_t at, std::size_t size) {
             call.guest.read(address, &bytes[at], size);
         });
+        Socket* const carrier = parcels.empty() ? nullptr : static_cast<Socket*>(file.get());
+        if (carrier != nullptr) carrier->enclosed = std::exchange(parcels, {});
         const Answer count = to.is_empty() ? file->write(bytes)
                                            : call.kernel.network.send_datagram(
                                                  static_cast<Socket&>(*file), to, bytes);
-        if (count == -EPIPE && (options & MSG_NOSIGNAL) == 0)
-            call.kernel.send_signal(call.process, &call.thread,
-                                    sent_signal(SIGPIPE, SI_USER, call.process.seen_id));
+        if (carrier != nullptr) carrier->enclosed.clear();
+        if (count == -EPIPE && (options & MSG_NOSIGNAL) == 0) signal_broken_pipe(call);
         if (count < 0) return after_progress(call, file, count, options, SO_SNDTIMEO);
         call.kernel.record.add_bytes(std::string_view(bytes).substr(0, count));
         done += count;
@@ -146,6 +149,27 @@ Answer transfer_at(const Call& call) {
     return reads ? passes : change_file(call);
 }
 
+/// Sends as much as fits at once. As on Linux, that may be less than the guest has asked for.
+Answer send_file(const Call& call) {
+    const auto to = call.file();
+    if (const auto& from = call.process.file(call.integer(1)); from && !from->is_real())
+        return -EINVAL;
+    if (!to || to->is_real()) return change_file(call);
+    const posix::Descriptor from = copy_descriptor(call, call.integer(1));
+    const bool has_offset = call.args[2] != 0;
+    const off_t offset = has_offset ? call.get<off_t>(2) : ::lseek(from.get(), 0, SEEK_CUR);
+    std::string bytes(std::min<std::size_t>(call.args[3], Network::window), '\0');
+    const ssize_t size = ::pread(from.get(), bytes.data(), bytes.size(), offset);
+    if (size <= 0) return size == 0 ? 0 : -errno;
+    const Answer count = to->write(std::string_view(bytes).substr(0, size));
+    if (count == -EPIPE) signal_broken_pipe(call);
+    if (count < 0) return after_progress(call, to, count, 0, SO_SNDTIMEO);
+    call.kernel.record.add_bytes(std::string_view(bytes).substr(0, count));
+    call.put(2, offset + count);
+    if (!has_offset) ::lseek(from.get(), count, SEEK_CUR);
+    return count;
+}
+
 Answer receive_from(const Call& call) {
     const auto socket = socket_of(call);
     const Answer count =
@@ -161,26 +185,29 @@ Answer receive_from(const Call& call) {
 Answer receive_message(const Call& call, Address place, int options) {
     const auto socket = socket_of(call);
     auto header = call.guest.get<MessageHeader>(place);
+    Parcels parcels;
     const Answer count =
-        receive(call, socket, {call.guest, header.pieces, header.piece_count}, options);
+        receive(call, socket, {call.guest, header.pieces, header.piece_count}, options, &parcels);
     if (count < 0) return count;
     const Socket::Message& rest = socket->last_read;
     if (header.name != 0)
         header.name_size = rest.from.is_empty() ? 0
                                                 : write_name(call, *socket, rest.from, header.name,
                                                              header.name_size);
-    header.control_size = 0;
     header.flags = rest.bytes.empty() ? 0 : MSG_TRUNC;
+    unpack_parcels(call, parcels, header, options);
     call.guest.put(place, header);
     return count;
 }
 
-Answer transmit_named(const Call& call, const Pieces& from, int options, Piece name) {
+Answer transmit_named(const Call& call, const Pieces& from, int options, Piece name,
+                      const Parcels& parcels = {}) {
     const auto socket = socket_of(call);
-    if ((options & MSG_OOB) != 0) return call.lacks("urgent data of TCP", EOPNOTSUPP);
-    if (name.start == 0 || socket->type != SOCK_DGRAM) return transmit(call, socket, from, options);
+    if ((options & MSG_OOB) != 0) return call.lacks(Gap::UrgentData);
+    if (name.start == 0 || socket->type != SOCK_DGRAM)
+        return transmit(call, socket, from, options, {}, parcels);
     return transmit(call, socket, from, options,
-                    read_peer_name(call, *socket, name.start, name.size & UINT32_MAX));
+                    read_peer_name(call, *socket, name.start, name.size & UINT32_MAX), parcels);
 }
 
 Answer transmit_to(const Call& call) {
@@ -190,13 +217,10 @@ Answer transmit_to(const Call& call) {
 
 Answer transmit_message(const Call& call, Address place, int options) {
     const auto header = call.guest.get<MessageHeader>(place);
-    if (header.control_size >= sizeof(cmsghdr)) {
-        const auto control = call.guest.get<cmsghdr>(header.control);
-        if (control.cmsg_level == SOL_SOCKET && control.cmsg_type == SCM_RIGHTS)
-            return call.lacks("the passing of descriptors through a socket", EOPNOTSUPP);
-    }
+    const bool may_enclose = socket_of(call)->domain == AF_UNIX && call.thread.wait.progress == 0;
     return transmit_named(call, {call.guest, header.pieces, header.piece_count}, options,
-                          {header.name, header.name_size});
+                          {header.name, header.name_size},
+                          may_enclose ? pack_parcels(call, header) : Parcels{});
 }
 
 template <auto transfer>
@@ -247,10 +271,7 @@ Handlers transfer_calls() {
             {SYS_sendto, transmit_to},
             {SYS_sendmsg, one_message<transmit_message>},
             {SYS_sendmmsg, many_messages<transmit_message>},
-            // Programs then copy the bytes themselves.
-            {SYS_sendfile, always<-EINVAL>},
-            {SYS_splice, always<-EINVAL>},
-            {SYS_copy_file_range, always<-ENOSYS>}};
+            {SYS_sendfile, send_file}};
 }
 
 }  // namespace lockstep::sandbox

@@ -1,5 +1,7 @@
 #include "tools/sandbox/kernel/clocks.hpp"
 
+#include "core/base/assert.hpp"
+
 #include <algorithm>
 
 namespace lockstep::sandbox {
@@ -37,6 +39,11 @@ Agenda::Entry Agenda::at(Time time, std::function<void()> action) {
     const Entry entry{time, ++entries_};
     actions_.emplace(entry, std::move(action));
     return entry;
+}
+
+void Agenda::advance(Duration span) {
+    LOCKSTEP_ASSERT(span.ns >= 0, "now={} span={}", now_, span.ns);
+    now_ += span.ns;
 }
 
 void Agenda::run_due() {

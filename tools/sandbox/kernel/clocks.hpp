@@ -13,8 +13,11 @@
 namespace lockstep::sandbox {
 
 inline constexpr Time never = INT64_MAX;
-/// What each simulated call costs, and each reading of a clock.
+/// What each simulated call costs.
 inline constexpr Duration call_cost = microseconds(1);
+/// What a reading of a clock costs. At its start, .NET doubles a piece of work until that takes
+/// more than 1 us.
+inline constexpr Duration reading_cost = microseconds(2);
 
 enum class Clock : std::uint8_t { Monotonic, Wall };
 
@@ -68,7 +71,7 @@ public:
     using Entry = std::pair<Time, std::uint64_t>;
 
     Time now() const { return now_; }
-    void advance(Duration span) { now_ += span.ns; }
+    void advance(Duration span);
     Entry at(Time time, std::function<void()> action);
     Time next() const { return actions_.empty() ? never : actions_.begin()->first.first; }
     void run_due();

@@ -2,68 +2,12 @@
 
 #include "tools/sandbox/kernel/kernel.hpp"
 
-#include <climits>
-
 #include <algorithm>
-#include <array>
 #include <cstring>
 #include <utility>
 
 namespace lockstep::sandbox {
 namespace {
-
-struct PipeBuffer {
-    std::size_t size;
-    std::string bytes = {};
-    std::array<File*, 2> ends = {};  ///< by O_RDONLY and O_WRONLY; null: closed
-};
-
-class PipeEnd final : public File {
-public:
-    PipeEnd(Kernel& kernel, int flags, std::shared_ptr<PipeBuffer> pipe)
-        : File(kernel, flags), writes_((flags & O_WRONLY) != 0), pipe_(std::move(pipe)) {
-        pipe_->ends.at(writes_ ? 1 : 0) = this;
-    }
-    ~PipeEnd() override {
-        pipe_->ends[writes_ ? 1 : 0] = nullptr;
-        if (other() != nullptr) other()->changed(any_event);
-    }
-
-    Events readiness() const override {
-        if (writes_) return (room() >= PIPE_BUF ? can_write : 0) | (other() ? 0 : Events{EPOLLERR});
-        return (pipe_->bytes.empty() ? 0 : can_read) | (other() ? 0 : Events{EPOLLHUP});
-    }
-
-    std::int64_t read(std::string& bytes, std::size_t most, int /*options*/) override {
-        if (writes_) return -EBADF;
-        if (pipe_->bytes.empty()) return other() == nullptr || most == 0 ? 0 : -EAGAIN;
-        const bool was_full = room() < PIPE_BUF;
-        bytes.assign(pipe_->bytes, 0, most);
-        pipe_->bytes.erase(0, most);
-        if (was_full && other() != nullptr) other()->changed(can_write);
-        return static_cast<std::int64_t>(bytes.size());
-    }
-
-    std::int64_t write(std::string_view bytes) override {
-        if (!writes_) return -EBADF;
-        if (bytes.empty()) return 0;
-        if (other() == nullptr) return -EPIPE;
-        if (room() < std::min<std::size_t>(bytes.size(), PIPE_BUF)) return -EAGAIN;
-        const std::string_view part = bytes.substr(0, room());
-        pipe_->bytes += part;
-        other()->changed(can_read);
-        return static_cast<std::int64_t>(part.size());
-    }
-
-    std::size_t unread() const override { return pipe_->bytes.size(); }
-
-private:
-    File* other() const { return pipe_->ends[writes_ ? 0 : 1]; }
-    std::size_t room() const { return pipe_->size - pipe_->bytes.size(); }
-
-    bool writes_;
-    std::shared_ptr<PipeBuffer> pipe_;
-};
 
 constexpr std::uint64_t highest_count = UINT64_MAX - 1;
 
@@ -153,12 +97,6 @@ std::vector<epoll_event> Epoll::harvest(std::size_t most) {
         if (due != 0 && (entry.events & EPOLLONESHOT) != 0) entry.events = 0;
     }
     return found;
-}
-
-PipeEnds make_pipe(Kernel& kernel, int flags, std::size_t size) {
-    const auto pipe = std::make_shared<PipeBuffer>(PipeBuffer{size});
-    return {std::make_shared<PipeEnd>(kernel, flags | O_RDONLY, pipe),
-            std::make_shared<PipeEnd>(kernel, flags | O_WRONLY, pipe)};
 }
 
 Events Counter::readiness() const {

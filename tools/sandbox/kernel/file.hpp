@@ -98,12 +98,6 @@ private:
     std::deque<Entry*> queued_;
 };
 
-struct PipeEnds {
-    std::shared_ptr<File> reader, writer;
-};
-inline constexpr std::size_t usual_pipe_size = 65'536;
-PipeEnds make_pipe(Kernel& kernel, int flags, std::size_t size = usual_pipe_size);
-
 /// An eventfd. A timerfd is one that an alarm counts up.
 class Counter : public File {
 public:

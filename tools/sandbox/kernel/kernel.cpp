@@ -1,6 +1,7 @@
 // Nodes, and the waiting of threads.
 #include "tools/sandbox/kernel/kernel.hpp"
 
+#include "core/base/assert.hpp"
 #include "core/base/hash.hpp"
 
 #include <algorithm>
@@ -45,6 +46,7 @@ void Kernel::follow_clocks(const Node& node) {
 }
 
 void Kernel::set_state(Thread& thread, Thread::State state) {
+    LOCKSTEP_ASSERT(thread.state != Thread::State::Gone, "thread={}", thread.id);
     if (is_runnable(state) && !is_runnable(thread.state)) runnable.push_back(&thread);
     if (!is_runnable(state) && is_runnable(thread.state)) std::erase(runnable, &thread);
     thread.state = state;

@@ -4,6 +4,7 @@
 #include "tools/sandbox/kernel/clocks.hpp"
 #include "tools/sandbox/kernel/disk.hpp"
 #include "tools/sandbox/kernel/network.hpp"
+#include "tools/sandbox/kernel/pipe.hpp"
 #include "tools/sandbox/kernel/process.hpp"
 #include "tools/sandbox/kernel/record.hpp"
 #include "tools/sandbox/kernel/shared_page.hpp"
@@ -21,6 +22,8 @@
 #include <vector>
 
 namespace lockstep::sandbox {
+
+class Watcher;
 
 /// The state of a world. Threads and processes keep their addresses, also after their end.
 class Kernel {
@@ -46,6 +49,8 @@ public:
     void abandon_mutexes(const Process& process);
     /// Call this when a lock on a file may have become free.
     void wake_lock_waiters();
+    /// Call this when a file in the run's folder may have been used.
+    void update_watchers();
 
     /// Null if there is none, or if it was reaped.
     Process* process(Pid id) const;
@@ -87,6 +92,8 @@ public:
     std::vector<std::unique_ptr<Segment>> segments;
     std::map<std::pair<NodeId, int>, std::size_t> segment_keys;
     std::set<std::size_t> removed_segments;
+    std::map<std::pair<dev_t, ino_t>, std::shared_ptr<PipeBuffer>> named_pipes;  ///< made by guests
+    std::vector<std::weak_ptr<Watcher>> watchers;
     std::function<std::int64_t(Pid, const Request&)> on_request;
     Thread* current = nullptr;   ///< whose call is served, or was last
     Time first_wake_up = never;  ///< no sleeping thread is due before this time

@@ -5,8 +5,10 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstring>
 #include <fcntl.h>
 #include <fstream>
+#include <map>
 #include <span>
 #include <sys/ptrace.h>
 #include <sys/wait.h>
@@ -30,11 +32,39 @@ std::uint64_t state_of(Tracee& tracee) {
                      hash_words(all.rip, all.rsp));
 }
 
-/// Hashes all else in which a loop can count: the other registers, and the memory in use.
-std::uint64_t rest_of(const Tracee& tracee) {
+std::uint64_t floats_of(const Tracee& tracee) {
     user_fpregs_struct numbers{};
     ::ptrace(PTRACE_GETFPREGS, tracee.id(), nullptr, &numbers);
-    std::uint64_t hash = hash_text(bytes_of(numbers), 0);
+    return hash_text(bytes_of(numbers), 0);
+}
+
+/// The first bytes of the next instruction, without the prefixes `lock` and REX.
+long next_code(const Tracee& tracee) {
+    long code = ::ptrace(PTRACE_PEEKTEXT, tracee.id(), tracee.registers().rip, nullptr);
+    while ((code & 0xff) == 0xf0 || (code & 0xf0) == 0x40) code >>= 8;
+    return code;
+}
+
+bool is_conditional_jump(long code) {
+    return (code & 0xf0) == 0x70 || (code & 0xf0ff) == 0x800f;
+}
+
+/// `add` of a small number, `inc` or `xadd`.
+bool is_increment(long code) {
+    return (code & 0x38ff) == 0x83 || (code & 0x38ff) == 0xff || (code & 0xffff) == 0xc10f;
+}
+
+/// True if each general register has stayed the same, or has grown by one.
+bool only_counts(const user_regs_struct& before, const user_regs_struct& after) {
+    std::array<std::uint64_t, offsetof(user_regs_struct, orig_rax) / 8> old{}, now{};
+    std::memcpy(old.data(), &before, sizeof old);
+    std::memcpy(now.data(), &after, sizeof now);
+    return std::ranges::equal(old, now, [](auto one, auto next) { return next - one <= 1; });
+}
+
+/// Hashes all else in which a loop can count: the other registers, and the memory in use.
+std::uint64_t rest_of(const Tracee& tracee) {
+    std::uint64_t hash = floats_of(tracee);
     const posix::Descriptor table(::open(tracee.proc("pagemap").c_str(), O_RDONLY | O_CLOEXEC));
     std::ifstream maps(tracee.proc("maps"));
     for (std::string line; std::getline(maps, line);) {
@@ -74,12 +104,16 @@ std::optional<int> single_step(Reaper& reaper, Thread& thread) {
 LoopFinding find_same_loop(Reaper& reaper, Thread& thread) {
     for (int i = 0; i < most_steps; ++i) {
         if (const auto status = single_step(reaper, thread)) return {false, status};
-        if (state_of(thread.tracee) == thread.loop_state) return {true};
+        const std::uint64_t state = state_of(thread.tracee);
+        if (thread.counting_at != 0 ? thread.tracee.registers().rip == thread.counting_at
+                                    : state == thread.loop_state)
+            return {true};
     }
     return {};
 }
 
 LoopFinding find_loop(Reaper& reaper, Thread& thread) {
+    thread.counting_at = 0;
     std::vector<std::uint64_t> states;
     while (std::ssize(states) < most_steps) {
         const std::uint64_t state = state_of(thread.tracee);
@@ -96,6 +130,38 @@ LoopFinding find_loop(Reaper& reaper, Thread& thread) {
         if (const auto status = single_step(reaper, thread)) return {false, status};
     }
     return {};
+}
+
+// A loop that ends at some count compares that count, and then the parity flag varies.
+LoopFinding find_counting_loop(Reaper& reaper, Thread& thread, Address& suspect) {
+    constexpr std::size_t longest_round = 100;
+    Tracee& tracee = thread.tracee;
+    const Address earlier = std::exchange(suspect, 0);
+    const std::uint64_t floats = floats_of(tracee);
+    std::map<Address, user_regs_struct> round;
+    tracee.load_registers();
+    bool has_exit = false;
+    for (int i = 0; i < most_steps; ++i) {
+        const long code = next_code(tracee);
+        const std::uint64_t flags = tracee.registers().eflags;
+        if (const auto status = single_step(reaper, thread)) return {false, status};
+        tracee.load_registers();
+        const user_regs_struct& now = tracee.registers();
+        user_regs_struct& before = round.try_emplace(now.rip, now).first->second;
+        const bool decides = is_conditional_jump(code);
+        const bool compares = now.eflags != flags && !is_increment(code);
+        if ((decides || compares) && before.eflags != now.eflags) return {};
+        if (round.size() > longest_round || !only_counts(before, now) ||
+            floats_of(tracee) != floats)
+            return {};
+        has_exit = has_exit || decides;
+        before = now;
+    }
+    if (!has_exit) return {};
+    suspect = round.begin()->first;
+    if (suspect != earlier) return {};
+    thread.counting_at = suspect;
+    return find_same_loop(reaper, thread);
 }
 
 }  // namespace lockstep::sandbox

@@ -18,4 +18,9 @@ struct LoopFinding {
 LoopFinding find_loop(Reaper& reaper, Thread& thread);
 LoopFinding find_same_loop(Reaper& reaper, Thread& thread);
 
+/// Finds a loop that waits in the same way, but counts its rounds. Real time decides the count, so
+/// a run repeats only if the program makes no use of it. To tell such a loop from a computation,
+/// it must be found twice in a row: `suspect` carries its address from one search to the next.
+LoopFinding find_counting_loop(Reaper& reaper, Thread& thread, Address& suspect);
+
 }  // namespace lockstep::sandbox

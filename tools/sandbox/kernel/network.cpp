@@ -1,16 +1,28 @@
 // Connections, and the faults of their links.
 #include "tools/sandbox/kernel/network.hpp"
 
+#include "core/base/assert.hpp"
 #include "tools/sandbox/kernel/kernel.hpp"
 
 #include <algorithm>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 
 namespace lockstep::sandbox {
 namespace {
 
 using PacketKind = Connection::Packet::Kind;
 
+/// On a fast network, Linux sends lost bytes again 0.2, 0.4, 0.8 s and so on after the first try.
+/// It repeats a handshake after 1, 3, 7 s and so on.
+Duration wait_for_retry(Duration since_loss, bool opens) {
+    return std::clamp(opens ? since_loss + seconds(1) : since_loss, milliseconds(210),
+                      seconds(120));
+}
+
 void attach(Socket& socket, Connection& connection, std::size_t side) {
+    LOCKSTEP_ASSERT(socket.connection == nullptr && connection.ends.at(side).socket == nullptr,
+                    "connection={} side={}", connection.id, side);
     socket.connection = &connection;
     socket.side = side;
     connection.ends.at(side).socket = &socket;
@@ -75,7 +87,9 @@ std::size_t Network::room(const Socket& socket) {
 
 void Network::made_room(const Socket& socket) {
     Socket* const other = socket.connection->ends.at(1 - socket.side).socket;
-    if (other != nullptr && std::exchange(other->was_full, false)) other->changed(can_write);
+    if (other == nullptr || !std::exchange(other->was_full, false)) return;
+    other->changed(can_write);
+    other->watch_peer();
 }
 
 void Network::send(Socket& socket, std::string_view bytes) {
@@ -87,12 +101,15 @@ void Network::send(Socket& socket, std::string_view bytes) {
                        : tap->see({connection.id, served.node->id, socket.side == 0, bytes.size()});
     if (fate == Tap::Fate::Reset) return break_both(connection);
     post(connection, socket.side,
-         {PacketKind::Bytes, std::string(bytes), 0, fate == Tap::Fate::Wait});
+         {PacketKind::Bytes, std::string(bytes), 0, fate == Tap::Fate::Wait,
+          std::exchange(socket.enclosed, {})});
     if (socket.connection != nullptr && is_unacknowledged(socket)) socket.watch_peer();
 }
 
 void Network::send_end(Socket& socket) {
-    if (socket.connection != nullptr) post(*socket.connection, socket.side, {PacketKind::End});
+    if (socket.connection == nullptr) return;
+    begin_time_wait(socket);
+    post(*socket.connection, socket.side, {PacketKind::End});
 }
 
 void Network::close(Socket& socket, bool resets) {
@@ -103,8 +120,10 @@ void Network::close(Socket& socket, bool resets) {
     detach(connection, side);
     if (connection.is_tcp) {
         // An attempt that has not arrived is not repeated.
-        if (socket.state == Socket::State::Connecting && is_cut(connection))
-            connection.ends.at(side).sent.clear();
+        if (socket.state == Socket::State::Connecting &&
+            (is_cut(connection) || connection.ends.at(side).loss))
+            break_end(connection, side, 0);
+        if (!resets) begin_time_wait(socket);
         return post(connection, side, {resets ? PacketKind::Reset : PacketKind::End});
     }
     if (Socket* const other = detach(connection, 1 - side); other != nullptr) {
@@ -128,6 +147,29 @@ void Network::deliver_later(std::uint64_t connection, std::size_t side, Time tim
     kernel_.agenda.at(time, [this, way = connection * 2 + side] { deliver(way / 2, way % 2); });
 }
 
+/// Decides whether the first packet from this side arrives now. If it is lost, plans the next try.
+bool Network::gets_through(Connection& connection, std::size_t side) {
+    Connection::End& from = connection.ends.at(side);
+    const Connection::End& to = connection.ends.at(1 - side);
+    const Connection::Packet& packet = from.sent.front();
+    const Link& link = path(*from.node, *to.node).link;
+    const Time now = kernel_.agenda.now();
+    if (packet.is_held || packet.arrives > now || (from.loss && from.loss->next_try > now))
+        return false;
+    const bool opens = packet.kind == PacketKind::Open || packet.kind == PacketKind::Opened;
+    const Socket* const listener =
+        packet.kind == PacketKind::Open ? find(*to.node, to.name, SOCK_STREAM) : nullptr;
+    if (!link.is_cut && (listener == nullptr || !listener->has_full_backlog())) {
+        from.loss.reset();
+        return opens || !link.is_stalled;
+    }
+    if (packet.kind == PacketKind::Reset) return false;  // no timer repeats it
+    const Time since = from.loss ? from.loss->since : now;
+    from.loss = Connection::Loss{since, now + wait_for_retry({now - since}, opens).ns};
+    deliver_later(connection.id, side, from.loss->next_try);
+    return false;
+}
+
 void Network::deliver(std::uint64_t id, std::size_t side) {
     const auto found = connections_.find(id);
     if (found == connections_.end()) return;
@@ -135,14 +177,11 @@ void Network::deliver(std::uint64_t id, std::size_t side) {
     Connection::End& from = connection.ends.at(side);
     const Connection::End& to = connection.ends.at(1 - side);
     const Link& link = path(*from.node, *to.node).link;
-    const auto can_arrive = [&](const Connection::Packet& packet) {
-        const bool opens = packet.kind == PacketKind::Open || packet.kind == PacketKind::Opened;
-        return !link.is_cut && (opens || !link.is_stalled) && !packet.is_held &&
-               packet.arrives <= kernel_.agenda.now();
-    };
-    while (!from.sent.empty() && can_arrive(from.sent.front())) {
+    while (!from.sent.empty() && gets_through(connection, side)) {
         Connection::Packet packet = std::move(from.sent.front());
         from.sent.pop_front();
+        LOCKSTEP_ASSERT(from.sent_bytes >= packet.bytes.size(), "sent={} packet={}",
+                        from.sent_bytes, packet.bytes.size());
         from.sent_bytes -= packet.bytes.size();
         from.misses_answer = is_cut(connection);
         arrive(connection, 1 - side, std::move(packet));
@@ -160,9 +199,7 @@ void Network::arrive(Connection& connection, std::size_t side, Connection::Packe
         if (packet.kind == PacketKind::Bytes) post(connection, side, {PacketKind::Reset});
         return;
     }
-    if (packet.kind == PacketKind::Reset)
-        return break_end(connection, side,
-                         socket->state == Socket::State::Connecting ? ECONNREFUSED : ECONNRESET);
+    if (packet.kind == PacketKind::Reset) return break_end(connection, side, ECONNRESET);
     if (packet.kind == PacketKind::Opened) {
         socket->state = Socket::State::Open;
         socket->changed(any_event);
@@ -172,7 +209,8 @@ void Network::arrive(Connection& connection, std::size_t side, Connection::Packe
         detach(connection, side)->fail(ECONNRESET);
         return post(connection, side, {PacketKind::Reset});
     }
-    if (packet.kind == PacketKind::Bytes) socket->take({std::move(packet.bytes), {}});
+    if (packet.kind == PacketKind::Bytes)
+        socket->take({std::move(packet.bytes), {}, std::move(packet.parcels)});
     if (packet.kind == PacketKind::End) socket->take_end();
     socket->watch_peer();
 }
@@ -180,7 +218,11 @@ void Network::arrive(Connection& connection, std::size_t side, Connection::Packe
 void Network::break_end(Connection& connection, std::size_t side, int reason) {
     connection.ends.at(side).sent.clear();
     connection.ends.at(side).sent_bytes = 0;
-    if (Socket* const socket = detach(connection, side)) socket->fail(reason);
+    connection.ends.at(side).loss.reset();
+    Socket* const socket = detach(connection, side);
+    if (socket == nullptr) return;
+    const bool is_refused = reason == ECONNRESET && socket->state == Socket::State::Connecting;
+    socket->fail(is_refused ? ECONNREFUSED : reason);
 }
 
 void Network::break_both(Connection& connection) {
@@ -195,6 +237,8 @@ bool Network::is_cut(const Connection& connection) {
 
 bool Network::is_unacknowledged(const Socket& socket) {
     const Connection::End& end = socket.connection->ends.at(socket.side);
+    if (end.loss || (socket.was_full && socket.option(IPPROTO_TCP, TCP_USER_TIMEOUT) > 0))
+        return true;
     return (!end.sent.empty() || end.misses_answer) && is_cut(*socket.connection);
 }
 
@@ -221,6 +265,7 @@ void Network::set_link(NodeId from, NodeId to, const Link& link) {
     for (auto& [id, connection] : connections_)
         for (const std::size_t side : {0, 1}) {
             if (!joins(connection, side, from, to)) continue;
+            if (link.is_stalled && !link.is_cut) connection.ends.at(side).loss.reset();
             if (!connection.ends.at(side).sent.empty())
                 deliver_later(id, side, kernel_.agenda.now() + latency(sender, receiver).ns);
             Connection::End& other = connection.ends.at(1 - side);

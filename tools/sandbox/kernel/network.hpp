@@ -23,6 +23,11 @@ struct Connection {
         std::string bytes = {};
         Time arrives = 0;
         bool is_held = false;  ///< by a tap
+        Parcels parcels = {};
+    };
+    struct Loss {
+        Time since = 0;
+        Time next_try = 0;
     };
     struct End {
         Node* node = nullptr;
@@ -30,7 +35,8 @@ struct Connection {
         Socket* socket = nullptr;  ///< null before its machine knows of it, and after it is closed
         std::deque<Packet> sent = {};
         std::size_t sent_bytes = 0;
-        bool misses_answer = false;  ///< a packet has arrived, but the way back is cut
+        bool misses_answer = false;     ///< a packet has arrived, but the way back is cut
+        std::optional<Loss> loss = {};  ///< of the first packet in `sent`
     };
 
     std::uint64_t id = 0;
@@ -49,7 +55,8 @@ public:
     /// These return zero or an error. A name without a port gets a free one.
     int bind(Socket& socket, SocketName name);
     int listen(Socket& socket);
-    /// A TCP socket is then State::Connecting.
+    /// A TCP socket is then State::Connecting. For a Unix socket, -EAGAIN means that the backlog is
+    /// full, and that the current thread is woken when this changes.
     int connect(Socket& socket, SocketName name);
     void pair(Socket& one, Socket& other);
 
@@ -60,7 +67,7 @@ public:
     std::int64_t send_datagram(Socket& socket, const SocketName& to, std::string_view bytes);
     void close(Socket& socket, bool resets);
 
-    /// True if a cut keeps the socket from learning that its bytes have arrived.
+    /// True if a cut, or a full window under TCP_USER_TIMEOUT, holds up the socket's bytes.
     bool is_unacknowledged(const Socket& socket);
     /// Sends a keepalive. Returns false if no answer comes.
     bool probe(Socket& socket);
@@ -78,6 +85,16 @@ private:
         Prng random;
     };
 
+    /// A port in TIME_WAIT, and the options of the socket that had it.
+    struct UsedPort {
+        Time until = 0;
+        bool reuses_address = false;
+        bool reuses_port = false;
+    };
+
+    void begin_time_wait(const Socket& socket);
+    bool is_in_time_wait(const Socket& socket, std::uint16_t port) const;
+    bool gets_through(Connection& connection, std::size_t side);
     Path& path(const Node& from, const Node& to);
     Duration latency(const Node& from, const Node& to);
     bool is_cut(const Connection& connection);
@@ -95,6 +112,7 @@ private:
 
     Kernel& kernel_;
     std::vector<Socket*> bound_;
+    std::map<std::pair<NodeId, std::uint16_t>, UsedPort> used_ports_;
     std::map<std::uint16_t, Node*> last_listeners_;
     std::map<std::pair<NodeId, NodeId>, Path> paths_;
     std::map<std::uint64_t, Connection> connections_;

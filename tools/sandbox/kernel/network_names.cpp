@@ -11,6 +11,7 @@ namespace {
 constexpr std::uint16_t first_free_port = 32'768;
 constexpr std::uint16_t free_ports = 28'232;
 constexpr std::size_t largest_datagram = 65'507;
+constexpr Duration time_wait = seconds(60);
 
 bool is_loopback(std::uint32_t host) {
     return host >> 24 == localhost >> 24;
@@ -39,6 +40,23 @@ Duration Network::latency(const Node& from, const Node& to) {
     return way.random.between(microseconds(100), milliseconds(1)) + way.link.delay;
 }
 
+/// The end that closes a connection first keeps its port for a while.
+void Network::begin_time_wait(const Socket& socket) {
+    if (!socket.is_tcp() || socket.state != Socket::State::Open || socket.has_seen_end()) return;
+    used_ports_[{socket.node.id, socket.local.port}] = {
+        kernel_.now() + time_wait.ns, socket.option(SOL_SOCKET, SO_REUSEADDR) != 0,
+        socket.option(SOL_SOCKET, SO_REUSEPORT) != 0};
+}
+
+bool Network::is_in_time_wait(const Socket& socket, std::uint16_t port) const {
+    const auto found = used_ports_.find({socket.node.id, port});
+    if (!socket.is_tcp() || found == used_ports_.end()) return false;
+    const UsedPort& used = found->second;
+    const bool may_reuse = (used.reuses_address && socket.option(SOL_SOCKET, SO_REUSEADDR) != 0) ||
+                           (used.reuses_port && socket.option(SOL_SOCKET, SO_REUSEPORT) != 0);
+    return used.until > kernel_.now() && !may_reuse;
+}
+
 int Network::bind(Socket& socket, SocketName name) {
     if (!socket.local.is_empty()) return -EINVAL;
     const auto is_taken = [&] {
@@ -53,6 +71,7 @@ int Network::bind(Socket& socket, SocketName name) {
     if (socket.domain == AF_INET) {
         if (name.host != 0 && !is_loopback(name.host) && name.host != socket.node.address)
             return -EADDRNOTAVAIL;
+        if (is_in_time_wait(socket, name.port)) return -EADDRINUSE;
         if (name.port != 0) last_listeners_[name.port] = &socket.node;
         for (int tries = name.port == 0 ? free_ports : 0; tries > 0; --tries) {
             name.port = static_cast<std::uint16_t>(first_free_port + ports_given_++ % free_ports);
@@ -108,9 +127,13 @@ void Network::name_source(Socket& socket, const Node& to, const SocketName& name
 
 int Network::connect(Socket& socket, SocketName name) {
     if (socket.domain == AF_UNIX) {
-        const Socket* const other = find(socket.node, name, socket.type);
+        Socket* const other = find(socket.node, name, socket.type);
         if (other == nullptr) return -ECONNREFUSED;
         if (other->type != socket.type && !other->is_ours) return -EPROTOTYPE;
+        if (other->has_full_backlog()) {
+            other->wake_at_change(*kernel_.current);
+            return -EAGAIN;
+        }
         socket.remote = other->local;
         if (socket.type != SOCK_DGRAM) welcome(open(socket, other->node, other->local));
         return 0;
@@ -134,7 +157,7 @@ std::int64_t Network::send_datagram(Socket& socket, const SocketName& to, std::s
     if (socket.domain == AF_UNIX) {
         Socket* const other = find(socket.node, to, SOCK_DGRAM);
         if (other == nullptr || other->type != SOCK_DGRAM) return -ECONNREFUSED;
-        other->take({std::string(bytes), socket.local});
+        other->take({std::string(bytes), socket.local, std::exchange(socket.enclosed, {})});
         return size;
     }
     if (bytes.size() > largest_datagram) return -EMSGSIZE;

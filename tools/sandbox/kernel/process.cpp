@@ -1,6 +1,7 @@
 // The births and ends of threads and processes.
 #include "tools/sandbox/kernel/process.hpp"
 
+#include "core/base/assert.hpp"
 #include "tools/sandbox/kernel/kernel.hpp"
 
 #include <algorithm>
@@ -75,6 +76,7 @@ Thread& Kernel::add_process(pid_t real, Node& node, Process* parent) {
 }
 
 void Kernel::reap(const Process& process) {
+    LOCKSTEP_ASSERT(process.status.has_value(), "process={}", process.id);
     unreaped.erase(process.id);
     process.pids->unreaped.erase(process.seen_id);
 }
@@ -104,6 +106,7 @@ void Kernel::thaw_parent(Process& process) {
 }
 
 void Kernel::bury(Process& process, std::optional<std::pair<pid_t, int>> seen) {
+    LOCKSTEP_ASSERT(!process.status && !process.threads.empty(), "process={}", process.id);
     const auto end_of = [&](pid_t real) {
         return seen && seen->first == real ? seen->second : reaper.await_end(real);
     };
@@ -116,6 +119,7 @@ void Kernel::bury(Process& process, std::optional<std::pair<pid_t, int>> seen) {
     process.files.clear();
     process.timers.clear();
     wake_lock_waiters();
+    update_watchers();
     thaw_parent(process);
 
     Process* heir = process.parent;

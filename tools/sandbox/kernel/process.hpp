@@ -65,12 +65,14 @@ struct Thread {
     State state = State::Waiting;
     Wait wait = {};
 
+    bool has_made_real_call = false;  ///< since it last ran its own code
     bool may_have_signal = false;
     Address clears_at_exit = 0;
     Duration processor_time = {};
     std::uint64_t calls_since_wait = 0;
     std::uint64_t spins = 0;       ///< how often in a row it was found in a loop
     std::uint64_t loop_state = 0;  ///< where in that loop it is parked
+    Address counting_at = 0;  ///< takes the place of `loop_state` if the loop counts its rounds
     int core = -1;
 };
 

@@ -37,6 +37,7 @@ public:
     std::map<std::string, std::string> lacks;  ///< what, and who needed it first
     std::set<std::string> inputs;
     std::set<std::string> outputs;
+    std::set<std::string> watched;  ///< by inotify, outside the run's folder
 
 private:
     void trace(Time time, const Thread& thread, const std::string& call, std::int64_t result);

@@ -1,5 +1,6 @@
 #include "tools/sandbox/kernel/runner.hpp"
 
+#include "core/base/assert.hpp"
 #include "support/posix/process_tree.hpp"
 #include "tools/sandbox/kernel/loops.hpp"
 
@@ -19,6 +20,8 @@ namespace {
 constexpr int most_sleepy_ticks = 500;
 /// A thread that is parked so often in a row, for about 5 simulated seconds, waits for nothing.
 constexpr std::uint64_t most_spins = 1'000;
+/// Shorter computations are not searched for a loop that counts.
+constexpr Duration shortest_counting = milliseconds(100);
 
 Duration processor_time_of(pid_t process) {
     clockid_t clock{};
@@ -64,7 +67,7 @@ public:
         std::ifstream(thread.tracee.proc("syscall")) >> number;
         throw Failure(fmt::format(
             "{} waits in the real system call {} for something outside the simulation, such as a "
-            "terminal or a named pipe",
+            "terminal",
             thread.process->label(), call_name(number)));
     }
 
@@ -86,6 +89,8 @@ int Runner::await(const Thread& thread, pid_t real) {
 }
 
 std::int64_t Runner::call(Thread& thread, long number, const Arguments& arguments) {
+    LOCKSTEP_ASSERT(!thread.has_made_real_call, "thread={} call={}", thread.id, number);
+    thread.has_made_real_call = true;
     thread.tracee.begin_call(number, arguments);
     if (!is_call_stop(await(thread)))
         throw Failure(thread.process->label() + " was killed from outside; is memory short?");
@@ -95,6 +100,7 @@ std::int64_t Runner::call(Thread& thread, long number, const Arguments& argument
 std::optional<int> Runner::await_own_code(Thread& thread) {
     Tracee& tracee = thread.tracee;
     std::optional<Duration> began;
+    Address suspect = 0;
     Duration patience = microseconds(Processor::tick.tv_usec) / 2;
     for (SleepWatch watch;; watch.tick(thread)) {
         if (const auto status = kernel_.reaper.look(tracee.id(), has_followers(thread))) {
@@ -121,6 +127,9 @@ std::optional<int> Runner::await_own_code(Thread& thread) {
         } else if (const LoopFinding found = find_loop(kernel_.reaper, thread);
                    found.is_loop || found.status) {
             return found.status;
+        } else if (used > shortest_counting) {
+            const LoopFinding counting = find_counting_loop(kernel_.reaper, thread, suspect);
+            if (counting.is_loop || counting.status) return counting.status;
         }
         tracee.go_on();
     }
@@ -157,6 +166,9 @@ int Runner::pass_signal(Thread& thread, int signal) {
 }
 
 bool Runner::run(Thread& thread) {
+    LOCKSTEP_ASSERT(thread.state == Thread::State::Ready && !thread.process->node->is_paused,
+                    "thread={} state={}", thread.id, static_cast<int>(thread.state));
+    thread.has_made_real_call = false;
     Tracee& tracee = thread.tracee;
     processor_.prepare(tracee, thread.core);
     const Time began = kernel_.now();

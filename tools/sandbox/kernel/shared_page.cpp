@@ -204,11 +204,11 @@ SharedPage::SharedPage() try : segment_(first_slot + 2 * slot_bytes, place) {
 
 void SharedPage::publish(const Clocks& clocks, Time now) const {
     readings_in(segment_) = {clocks.read(Clock::Monotonic, now), clocks.read(Clock::Wall, now),
-                             clocks.scaled(call_cost.ns), 0};
+                             clocks.scaled(reading_cost.ns), 0};
 }
 
 Duration SharedPage::collect() const {
-    return call_cost * std::exchange(readings_in(segment_).count, 0);
+    return reading_cost * std::exchange(readings_in(segment_).count, 0);
 }
 
 Address SharedPage::lend(std::string_view bytes, std::size_t slot) const {

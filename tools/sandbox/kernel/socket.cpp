@@ -1,5 +1,6 @@
 #include "tools/sandbox/kernel/socket.hpp"
 
+#include "core/base/assert.hpp"
 #include "tools/sandbox/kernel/interfaces.hpp"
 #include "tools/sandbox/kernel/kernel.hpp"
 
@@ -25,6 +26,7 @@ Socket::Socket(Kernel& kernel, int flags, Node& node, int domain, int type)
       watchdog_(kernel.agenda, node, [this](std::uint64_t) { probe(); }) {}
 
 Socket::~Socket() {
+    if (has_full_backlog()) changed(0);
     const bool lingers_not = option(SOL_SOCKET, SO_LINGER) != 0 &&
                              options[{SOL_SOCKET, SO_LINGER}].ends_with(bytes_of(0));
     kernel_.network.close(*this, !inbox_.empty() || (lingers_not && is_tcp()));
@@ -71,13 +73,23 @@ std::int64_t Socket::read(std::string& bytes, std::size_t most, int options) {
             return is_tcp() || type == SOCK_SEQPACKET ? -ENOTCONN : -EINVAL;
         return most == 0 && type == SOCK_STREAM ? 0 : -EAGAIN;
     }
+    // In a stream, a read ends only after the bytes that came with descriptors.
+    if (!keeps_boundaries() && inbox_.size() > 1 && inbox_[0].parcels.empty() &&
+        most > inbox_[0].bytes.size()) {
+        inbox_[1].bytes.insert(0, inbox_[0].bytes);
+        inbox_.pop_front();
+    }
     Message& first = inbox_.front();
+    LOCKSTEP_ASSERT(first.bytes.size() <= waiting_bytes_, "first={} waiting={}", first.bytes.size(),
+                    waiting_bytes_);
     bytes.assign(first.bytes, 0, most);
     last_read.from = first.from;
+    last_read.parcels = first.parcels;
     if (keeps_boundaries()) last_read.bytes = first.bytes.substr(bytes.size());
     if ((options & MSG_PEEK) == 0) {
         waiting_bytes_ -= bytes.size() + last_read.bytes.size();
         first.bytes.erase(0, most);
+        first.parcels.clear();
         if (keeps_boundaries() || first.bytes.empty()) inbox_.pop_front();
         if (connection != nullptr) Network::made_room(*this);
     }
@@ -129,7 +141,8 @@ int Socket::shut(int how) {
 
 void Socket::take(Message message) {
     waiting_bytes_ += message.bytes.size();
-    if (keeps_boundaries() || inbox_.empty())
+    if (keeps_boundaries() || inbox_.empty() || !message.parcels.empty() ||
+        !inbox_.back().parcels.empty())
         inbox_.push_back(std::move(message));
     else
         inbox_.back().bytes += message.bytes;
@@ -167,7 +180,8 @@ void Socket::watch_peer() {
 
 void Socket::probe() {
     if (connection == nullptr) return;
-    if (state != State::Connecting && kernel_.network.probe(*this)) {
+    if (state != State::Connecting && !kernel_.network.is_unacknowledged(*this) &&
+        kernel_.network.probe(*this)) {
         is_retransmitting_ = false;
         return watch_peer();
     }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "support/posix/descriptor.hpp"
 #include "tools/sandbox/kernel/clocks.hpp"
 #include "tools/sandbox/kernel/file.hpp"
 
@@ -11,6 +12,7 @@
 #include <string>
 #include <sys/socket.h>
 #include <utility>
+#include <vector>
 
 namespace lockstep::sandbox {
 
@@ -27,6 +29,13 @@ struct SocketName {
     bool is_empty() const { return port == 0 && key.empty(); }
 };
 
+/// A descriptor on its way through a Unix socket.
+struct Parcel {
+    std::shared_ptr<posix::Descriptor> real;  ///< our copy of it
+    std::shared_ptr<File> file;               ///< as in Process::files
+};
+using Parcels = std::vector<Parcel>;
+
 /// A TCP, UDP, Unix or netlink socket.
 class Socket final : public File {
 public:
@@ -34,6 +43,7 @@ public:
     struct Message {
         std::string bytes;
         SocketName from;
+        Parcels parcels = {};
     };
 
     Socket(Kernel& kernel, int flags, Node& node, int domain, int type);
@@ -46,6 +56,8 @@ public:
 
     bool is_tcp() const { return domain == AF_INET && type == SOCK_STREAM; }
     bool keeps_boundaries() const { return type != SOCK_STREAM; }
+    bool has_full_backlog() const { return backlog.size() > backlog_limit; }
+    bool has_seen_end() const { return has_seen_end_; }
     /// As `shutdown`.
     int shut(int how);
     int take_error() { return std::exchange(error, 0); }
@@ -73,7 +85,9 @@ public:
     bool is_read_shut = false;
     bool is_write_shut = false;
     bool was_full = false;
-    Message last_read = {};  ///< its sender, and the bytes that did not fit
+    Message last_read = {};  ///< its sender, its parcels, and the bytes that did not fit
+    Parcels enclosed;        ///< for the next write
+    std::size_t backlog_limit = SOMAXCONN;  ///< as on Linux, one more connection fits
     std::deque<std::shared_ptr<Socket>> backlog;
     Connection* connection = nullptr;
     std::size_t side = 0;  ///< in the connection
