@@ -5,7 +5,7 @@
 #include "tests/support/places.hpp"
 #include "tools/live/explore/own_episode.hpp"
 #include "tools/live/explore/own_verdict.hpp"
-#include "tools/live/own/cluster.hpp"
+#include "tools/live/own/service.hpp"
 #include "tools/sandbox/world.hpp"
 
 #include <cstddef>
@@ -21,10 +21,11 @@ namespace {
 bool can_simulate_own(const std::string& name) {
     const live::Service& service = *live::service_named(name);
     std::string why = sandbox::why_unavailable();
-    const auto beside = std::filesystem::path(places::program).replace_filename(service.program);
-    if (!posix::installed(service.program) && !std::filesystem::exists(beside))
-        why = std::string(service.program) + " is missing";
-    if (service.make.local == nullptr) why = "this build has no client for " + name;
+    const auto beside =
+        std::filesystem::path(places::program).replace_filename(service.servers->program);
+    if (!posix::installed(service.servers->program) && !std::filesystem::exists(beside))
+        why = std::string(service.servers->program) + " is missing";
+    if (service.reach == nullptr) why = "this build has no client for " + name;
     if (!why.empty()) skipped(why);
     return why.empty();
 }
@@ -108,6 +109,27 @@ TEST_CASE("own-clients: exploring finds a limit of Redis, and names it") {
     INFO(found.out);
     CHECK(found.code == 1);
     CHECK((says(found, "a restart forgets them") || says(found, "by its wall clock")));
+
+    // The story ends with the violation, at the time that the history has for it.
+    const std::string evidence = own_line_after(found, "FAIL seed");
+    const std::string violation = evidence.substr(evidence.find("  "));
+    const std::size_t end = found.out.rfind(violation);
+    const std::size_t begin = found.out.rfind(' ', end - 1) + 1;
+    const Answer checked = folder.lockstep_says("check " + own_line_after(found, "\n  history"));
+    INFO(checked.out);
+    CHECK(says(checked, "at " + found.out.substr(begin, end - begin) +
+                            violation.substr(violation.find(':'))));
+}
+
+TEST_CASE("own-clients: a slow start is named as such") {
+    if (!can_simulate_own("redis")) return;
+    const Folder folder;
+    folder.write("server", "#!/bin/sh\nexec sleep 600\n");
+    std::filesystem::permissions(folder.path() + "/server", std::filesystem::perms::owner_all);
+    const Answer answer = folder.lockstep_says("live redis --simulate --server server");
+    INFO(answer.out);
+    CHECK(answer.code == 2);
+    CHECK(says(answer, "the server was not ready"));
 }
 
 TEST_CASE("own-clients: lockstepd passes explored seeds") {

@@ -3,6 +3,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
 #include "tools/live/own/score.hpp"
+#include "tools/live/real/network.hpp"
 
 #include <chrono>
 #include <cstdlib>
@@ -127,7 +128,8 @@ TEST_CASE("live: nothing remains after kill -9", "[long]") {
         // The brackets keep grep from finding this command.
         const std::string left = "cd " + folder.path() +
                                  " && find left -mindepth 1;"
-                                 " grep -ls left/[l]ockstep- /proc/[0-9]*/cmdline";
+                                 " grep -ls \"^TMPDIR=$PWD/[l]eft\" -z /proc/[0-9]*/environ; grep "
+                                 "-ls left/[l]ockstep- /proc/[0-9]*/cmdline";
         Answer remains{};
         for (int i = 0; i < 50; ++i) {
             remains = shell(left);

@@ -4,6 +4,7 @@
 #include "tools/live/common/clock.hpp"
 #include "tools/live/own/client_news.hpp"
 #include "tools/live/own/strength.hpp"
+#include "tools/live/real/network.hpp"
 #include "tools/live/servers/versions.hpp"
 
 #include <array>
@@ -51,21 +52,6 @@ std::string doubt_about(const TestResult& result) {
     }
 }
 
-/// Its server runs, and never becomes ready.
-class SlowStarter final : public Cluster {
-public:
-    SlowStarter(const std::string& folder, const Network& network) : Cluster(folder, network) {
-        servers_.push_back({"n1", {}, 1});
-        servers_.back().command = {"sleep", "600"};
-        problem_ = "the port is not open";
-    }
-    std::optional<std::size_t> leader() override { return std::nullopt; }
-    std::unique_ptr<LockClient> connect(const LockOptions&, std::size_t) override { return {}; }
-    bool gives_tokens() const override { return false; }
-    std::optional<std::uint64_t> entries() override { return 0; }
-    bool is_prefix_taken() override { return false; }
-};
-
 }  // namespace
 
 TEST_CASE("live: a fault must outlast the lease") {
@@ -110,8 +96,8 @@ TEST_CASE("live: the gate stops one holder for each fault") {
 
 TEST_CASE("live: a cut that has no effect is an error") {
     const Network without_router(0);
-    CHECK_THROWS(without_router.cut(1));
-    CHECK_THROWS(without_router.heal(1));
+    CHECK_THROWS(without_router.set_links(1, true, {}));
+    CHECK_THROWS(without_router.set_links(1, false, {}));
 }
 
 TEST_CASE("live: a version is blamed only for its own bugs") {
@@ -126,7 +112,7 @@ TEST_CASE("live: a version is blamed only for its own bugs") {
 }
 
 TEST_CASE("live: a distant etcd is accepted, and a missing one gets no hint about passwords") {
-    if (etcd_factory().remote == nullptr) return;
+    if (etcd_factory() == nullptr) return;
     const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (listener < 0) throw std::system_error(errno, std::generic_category());
     sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
@@ -135,25 +121,16 @@ TEST_CASE("live: a distant etcd is accepted, and a missing one gets no hint abou
     REQUIRE((::bind(listener, any, size) == 0 && ::getsockname(listener, any, &size) == 0));
     Access access;
     access.endpoints = {"127.0.0.1:" + std::to_string(ntohs(address.sin_port))};
-    const auto etcd = etcd_factory().remote(access);
-    const std::string refused = etcd->start([] { return false; }, {}).value_or(Error{}).message;
+    const auto etcd = etcd_factory()(access);
+    const std::string refused =
+        etcd->await_answer([] { return false; }, {}).value_or(Error{}).message;
     CHECK(refused.find("connect") != std::string::npos);
     CHECK(refused.find("password") == std::string::npos);
     REQUIRE(::listen(listener, 4) == 0);
     const Child server = Child::function([&]() -> int { serve_from_afar(listener); });
     ::close(listener);
-    CHECK_FALSE(etcd->start([] { return false; }).has_value());
+    CHECK_FALSE(etcd->await_answer([] { return false; }).has_value());
     CHECK(etcd->version() == "etcd 3.5.16");
-}
-
-TEST_CASE("live: a slow start is named as such") {
-    const test::program::Folder folder;
-    const Network shared(0);
-    SlowStarter cluster(folder.path(), shared);
-    const auto error = cluster.start([] { return false; }, milliseconds(1));
-    CHECK(error.value_or(Error{}).message.starts_with(
-        "the start timed out: the servers are running, but were not ready after 1 ms (the port is "
-        "not open)"));
 }
 
 TEST_CASE("live: a user who cannot open /dev/net/tun is told what to do") {

@@ -155,18 +155,11 @@ void tell(const live::TestResult& result, const std::string& page, const std::st
     fmt::print("\n");
 }
 
-/// How to reach the service: a program to start, or the endpoints of one that runs.
-struct Target {
-    const live::Service* service = nullptr;
-    std::string program;
-    live::Access access;
-};
-
-Result<Target> find_target(const LiveArguments& arguments) {
+Result<adapter::OwnTarget> find_target(const LiveArguments& arguments) {
     const auto known = own_service(arguments.service);
     if (!known) return known.error();
     const live::Service* const service = known.value();
-    Target target{service, {}, {}};
+    adapter::OwnTarget target{service, {}, {}};
     if (!arguments.endpoints.empty()) {
         live::Access& access = target.access;
         access.endpoints = arguments.endpoints;
@@ -196,20 +189,20 @@ Result<Target> find_target(const LiveArguments& arguments) {
         return target;
     }
     const auto program = arguments.server.empty()
-                             ? installed(service->program)
+                             ? installed(service->servers->program)
                              : std::optional(std::filesystem::absolute(arguments.server).string());
     if (!program)
-        return error_of(
-            fmt::format("{} is not installed. Type: {}", service->program, service->install));
+        return error_of(fmt::format("{} is not installed. Type: {}", service->servers->program,
+                                    service->servers->install));
     if (::access(program->c_str(), R_OK) != 0)
         return error_of(fmt::format("--server: cannot run {}: {}", *program, std::strerror(errno)));
     target.program = *program;
     return target;
 }
 
-/// Says what the test will write into a service that runs already. Returns an error if that could
-/// do harm.
-std::optional<Error> announce(const LiveArguments& arguments, const Target& target,
+/// Says what the test will write into a service that runs already, and notes its version. Returns
+/// an error if that could do harm.
+std::optional<Error> announce(const LiveArguments& arguments, adapter::OwnTarget& target,
                               const live::TestOptions& options) {
     const bool harmless =
         options.fault == live::FaultKind::None ||
@@ -218,16 +211,17 @@ std::optional<Error> announce(const LiveArguments& arguments, const Target& targ
         return error_of(
             "--endpoints allows only pauses of the test's own clients; use --faults pause --aim "
             "holder, --faults pause --aim client, or --faults none");
-    const auto cluster = target.service->make.remote(target.access);
-    if (auto error = cluster->start(harness::StopSignals::caught)) return error;
+    const auto remote = target.service->reach(target.access);
+    if (auto error = remote->await_answer(harness::StopSignals::caught)) return error;
+    target.access.version = remote->version();
     fmt::print(stderr,
                "live: {} at {}\n"
                "live: the test writes {}, with names that begin with {}. It changes nothing else\n",
-               cluster->version(), target.access.endpoints.front(), target.service->writes,
+               remote->version(), target.access.endpoints.front(), target.service->writes,
                target.access.prefix);
-    const bool taken = cluster->is_prefix_taken();
-    if (taken && !cluster->problem().empty())
-        return error_of("cannot find out whether these names are in use: " + cluster->problem());
+    const bool taken = remote->is_prefix_taken();
+    if (taken && !remote->problem().empty())
+        return error_of("cannot find out whether these names are in use: " + remote->problem());
     if (taken)
         return error_of(
             fmt::format("the service already has names that begin with {}. Choose "
@@ -235,7 +229,7 @@ std::optional<Error> announce(const LiveArguments& arguments, const Target& targ
                         "have expired",
                         target.access.prefix));
     if (arguments.yes) return std::nullopt;
-    const auto entries = cluster->entries();
+    const auto entries = remote->entries();
     if (entries == 0) return std::nullopt;
     return error_of((entries ? fmt::format("this service is not empty (entries: {})",
                                            harness::grouped(*entries))
@@ -275,9 +269,9 @@ Result<std::string> history_of(const LiveArguments& arguments, std::uint64_t run
 }
 
 ExitCode test_one(const LiveArguments& arguments, const live::TestOptions& options) {
-    const auto found = find_target(arguments);
+    auto found = find_target(arguments);
     if (!found) return live_error(found.error());
-    const Target& target = found.value();
+    adapter::OwnTarget& target = found.value();
     if (!target.access.endpoints.empty())
         if (auto error = announce(arguments, target, options)) return live_error(*error);
     const auto paint = harness::paint_for(STDOUT_FILENO);
@@ -289,17 +283,12 @@ ExitCode test_one(const LiveArguments& arguments, const live::TestOptions& optio
         if (!file) return live_error(file.error());
         fmt::print(stderr, "live: testing {} for {}\n", target.service->name,
                    harness::span_text(options.run_for));
-        const auto result = target.program.empty()
-                                ? live::run(*target.service, target.access, options, file.value(),
-                                            harness::StopSignals::caught)
-                                : run_own_test(arguments, *target.service, target.program, options,
-                                               run, file.value());
+        const auto result = run_own_test(arguments, target, options, run, file.value());
         if (!result) {
             if (score.runs() > 0) fmt::print("{}", score.text());
             return live_error(result.error());
         }
         last = result.value();
-        if (last.version.empty()) return ExitCode::Undecided;  // Ctrl-C during the start
         if (run == 1)
             fmt::print("{} {}: {}\n\n", last.version,
                        target.program.empty() ? "at " + target.access.endpoints.front()

@@ -7,7 +7,6 @@
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/live/adapter/command.hpp"
-#include "tools/live/explore/own_scripted.hpp"
 
 #include <fmt/core.h>
 
@@ -51,7 +50,7 @@ Result<const live::Service*> own_service(const std::string& name) {
         return error_of(
             fmt::format("found {}; expected etcd, redis, redis-failover or zookeeper, or lockstepd",
                         name.empty() ? "no service" : "service '" + name + "'"));
-    if (service->make.local == nullptr)
+    if (service->reach == nullptr)
         return error_of(fmt::format(
             "this program was built without a client for {}. Install {} and build it again",
             service->name, service->library));
@@ -82,13 +81,13 @@ live::TestOptions test_options_of(const LiveArguments& arguments) {
     return options;
 }
 
-Result<live::TestResult> run_own_test(const LiveArguments& arguments, const live::Service& service,
-                                      const std::string& program, live::TestOptions options,
+Result<live::TestResult> run_own_test(const LiveArguments& arguments,
+                                      const adapter::OwnTarget& target, live::TestOptions options,
                                       std::uint64_t run, const std::string& history) {
-    if (!arguments.library.simulate)
-        return live::run(service, program, options, history, harness::StopSignals::caught);
-    options.seed = arguments.library.seed.value_or(1) + run - 1;
-    return adapter::run_scripted(service, program, options, history, harness::StopSignals::caught);
+    const bool is_simulated = arguments.library.simulate && !target.program.empty();
+    if (is_simulated) options.seed = arguments.library.seed.value_or(1) + run - 1;
+    return adapter::run_scripted(target, options, is_simulated, history,
+                                 harness::StopSignals::caught);
 }
 
 std::string scripted_command(const LiveArguments& arguments, std::uint64_t seed) {

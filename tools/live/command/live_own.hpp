@@ -3,7 +3,7 @@
 #include "core/base/result.hpp"
 #include "core/base/time.hpp"
 #include "tools/live/command/commands.hpp"
-#include "tools/live/own/test.hpp"
+#include "tools/live/explore/own_run.hpp"
 
 #include <cstdint>
 #include <string>
@@ -19,10 +19,10 @@ Duration live_span(const std::string& text);
 Result<const live::Service*> own_service(const std::string& name);
 live::TestOptions test_options_of(const LiveArguments& arguments);
 
-/// Runs the scripted test on this machine, or with --simulate in a sandbox. `run` counts from 1,
+/// Runs the scripted test in real time, or with --simulate in a sandbox. `run` counts from 1,
 /// and each has another seed.
-Result<live::TestResult> run_own_test(const LiveArguments& arguments, const live::Service& service,
-                                      const std::string& program, live::TestOptions options,
+Result<live::TestResult> run_own_test(const LiveArguments& arguments,
+                                      const adapter::OwnTarget& target, live::TestOptions options,
                                       std::uint64_t run, const std::string& history);
 
 /// Names default values, too: a settings file may change them, and without --faults the seed would

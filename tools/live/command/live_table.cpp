@@ -6,6 +6,7 @@
 #include "tools/live/command/live_own.hpp"
 #include "tools/live/own/merged_history.hpp"
 #include "tools/live/own/strength.hpp"
+#include "tools/live/real/network.hpp"
 
 #include <fmt/core.h>
 
@@ -85,7 +86,7 @@ Result<Runs> test(const LiveArguments& arguments, const live::Service& service,
                    count);
         const auto history = new_live_history(name);
         if (!history) return history.error();
-        auto result = run_own_test(arguments, service, program, options, run, history.value());
+        auto result = run_own_test(arguments, {&service, program}, options, run, history.value());
         if (!result) return result.error();
         runs.last = std::move(result).value();
         fmt::print(stderr, "{}", sandbox_warnings(runs.last));
@@ -112,11 +113,12 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
     live::Score all;
     std::optional<Error> failure;
     for (const live::Service& service : live::services()) {
-        const auto program = installed(service.program);
-        if (service.make.local == nullptr || !program) {
-            fmt::print(stderr, "live: skipping {}: {}\n", service.name,
-                       program ? "this program was built without a client for it"
-                               : fmt::format("it is not installed. Type: {}", service.install));
+        const auto program = installed(service.servers->program);
+        if (service.reach == nullptr || !program) {
+            fmt::print(
+                stderr, "live: skipping {}: {}\n", service.name,
+                program ? "this program was built without a client for it"
+                        : fmt::format("it is not installed. Type: {}", service.servers->install));
             continue;
         }
         for (Cells& row : rows) row.push_back({"not tested"});

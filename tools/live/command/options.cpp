@@ -6,7 +6,7 @@
 #include "tools/live/command/commands.hpp"
 #include "tools/live/command/hand_over.hpp"
 #include "tools/live/command/live_seeds.hpp"
-#include "tools/live/own/cluster.hpp"
+#include "tools/live/own/service.hpp"
 #include "tools/live/seeds/subject_options.hpp"
 
 #include <fmt/core.h>

@@ -37,7 +37,7 @@ std::optional<int> run_child_of_live(int argc, char** argv) {
     if (adapter::is_job(path)) return adapter::run_job(path);
     if (argc != 3 || argv[1] != live::guest_option) return std::nullopt;
     if (const auto error = hand_over_live(argv)) return static_cast<int>(bad_input(*error));
-    return live::run_guest(argv[2]);
+    return live::run_guest();
 }
 
 }  // namespace lockstep::cli

@@ -1,5 +1,6 @@
 #include "tools/live/drivers/server_group.hpp"
 
+#include "core/base/assert.hpp"
 #include "tools/live/drivers/shell.hpp"
 
 #include <algorithm>
@@ -29,6 +30,8 @@ void ServerGroup::add(const live::Node& node, Host& host) {
 }
 
 void ServerGroup::start_all() {
+    LOCKSTEP_ASSERT(servers_.size() == setup_.servers(), "{} of {} servers have a host",
+                    servers_.size(), setup_.servers());
     for (std::size_t i = 0; i < servers_.size(); ++i) signal(i, Signal::Kill);
     started_ = 0;
     start_due();
@@ -57,9 +60,22 @@ bool ServerGroup::are_ready() const {
 }
 
 std::optional<std::size_t> ServerGroup::leader() {
+    LOCKSTEP_ASSERT(setup_.server != nullptr, "a user's server has no leader");
     for (std::size_t i = 0; i < servers_.size(); ++i)
         if (servers_[i].is_running())
             leader_probes_.try_emplace(i, *hosts_[i], ports_[i], setup_.server->leads);
+    return answered_probe();
+}
+
+std::optional<std::size_t> ServerGroup::announced_primary() {
+    for (std::size_t i = 0; i < live::first_sentinel; ++i)
+        leader_probes_.try_emplace(
+            i, *hosts_.at(live::first_sentinel), ports_[live::first_sentinel],
+            live::Probe{"INFO\r\n", "address=" + place_.nodes[i].address() + ","});
+    return answered_probe();
+}
+
+std::optional<std::size_t> ServerGroup::answered_probe() {
     for (auto& [server, prober] : leader_probes_) {
         if (!prober.is_answered()) continue;
         const std::size_t found = server;
@@ -82,6 +98,7 @@ void ServerGroup::start_due() {
 }
 
 void ServerGroup::start(std::size_t server) {
+    LOCKSTEP_ASSERT(!servers_.at(server).is_started(), "server {} runs already", server);
     place_.self = server;
     if (setup_.server != nullptr) return servers_[server].start(setup_.server->steps(place_));
     if (next_port_) ports_[server] = next_port_();

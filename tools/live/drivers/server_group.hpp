@@ -38,6 +38,8 @@ public:
     void pump();
     bool are_ready() const;
     std::optional<std::size_t> leader();
+    /// Like leader(), but asks a sentinel. A former primary believes for long that it leads.
+    std::optional<std::size_t> announced_primary();
     std::string version() const { return servers_.empty() ? "" : servers_.front().version(); }
 
     const Server& at(std::size_t server) const { return servers_.at(server); }
@@ -46,6 +48,7 @@ public:
     const std::vector<std::uint16_t>& ports() const { return ports_; }
 
 private:
+    std::optional<std::size_t> answered_probe();
     bool is_due(std::size_t server) const;
     void start_due();
     void start(std::size_t server);

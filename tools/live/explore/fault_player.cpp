@@ -1,5 +1,6 @@
 #include "tools/live/explore/fault_player.hpp"
 
+#include "core/base/assert.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
 
@@ -182,6 +183,8 @@ void FaultPlayer::seek(std::size_t fault) {
     const std::optional<Party> target =
         what.aim.by == sim::Aim::By::Trigger ? state.met_at : party_named(what.aim.name);
     if (!target) return;
+    LOCKSTEP_ASSERT(target->number < (target->is_server ? setup_.servers() : clients_),
+                    "a fault is aimed at {}", name_of(*target));
     PlayedFault played{what, *target, {}, engine_.now()};
     if (sim::fields_of(what.kind).peers) {
         auto peers = peers_of(what, *target);
@@ -206,6 +209,8 @@ void FaultPlayer::seek(std::size_t fault) {
 
 void FaultPlayer::end(std::size_t fault) {
     State& state = states_[fault];
+    LOCKSTEP_ASSERT(state.step == Step::Active && played_.at(state.played).to == never,
+                    "fault {} ends without having begun, or twice", fault);
     state.step = Step::Over;
     played_[state.played].to = engine_.now();
     if (sim::fields_of(plan_[fault].kind).lasts) apply(played_[state.played], false);

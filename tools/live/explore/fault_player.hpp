@@ -16,13 +16,6 @@
 
 namespace lockstep::adapter {
 
-/// A server or a client. Plans call them n1, n2, ... and client-a, client-b, ...
-struct Party {
-    bool is_server = false;
-    std::size_t number = 0;
-
-    bool operator==(const Party&) const = default;
-};
 std::string name_of(const Party& party);
 /// Also knows the scenarios' names of clients, worker-a and so on.
 std::optional<Party> party_called(std::string_view name, const Setup& setup, std::size_t clients);

@@ -35,35 +35,30 @@ Duration drawn_work(Duration lease, std::uint64_t seed) {
     return choices[Prng(seed).below(choices.size())];
 }
 
-std::unique_ptr<SimulatedEngine> engine_with_servers(const Subject& subject, std::uint64_t seed,
-                                                     const EpisodeFiles& files) {
-    auto engine = make_simulated_engine(
-        subject.setup, {seed, files.folder, files.stem + ".log", files.trace, true});
-    try {
-        engine->start_servers();
-        // The engine throws if they take too long.
-        while (!engine->are_servers_ready())
-            engine->wait_until(engine->now() + milliseconds(100).ns);
-    } catch (const Refusal& refusal) {
-        throw Refusal(refusal.what() + lacks_text(engine->world()));
-    }
-    return engine;
+std::unique_ptr<SimulatedEngine> own_engine(const Subject& subject, std::uint64_t seed,
+                                            const EpisodeFiles& files) {
+    return make_simulated_engine(subject.setup,
+                                 {seed, files.folder, files.stem + ".log", files.trace, true});
 }
 
-live::GuestJob clients_job(const Subject& subject, const SimulatedEngine& engine,
-                           std::uint64_t seed, Duration longest_work) {
-    live::GuestJob job{.service = subject.own_service,
-                       .options = subject.own.value_or(live::TestOptions()),
-                       .endpoints = engine.server_addresses(),
-                       .version = engine.version(),
-                       .longest_work = longest_work};
-    job.options.seed = seed;
+/// Starts the servers.
+live::GuestJob clients_job(const Subject& subject, SimulatedEngine& engine, std::uint64_t seed,
+                           Duration longest_work) try {
+    live::TestOptions options = subject.own.value_or(live::TestOptions());
     // Each question costs processor time, and a waiter that asks more often finds nothing more.
-    job.options.lock.poll_every = std::min(subject.setup.lease / 10, seconds(1));
-    job.options.lock.longest_wait = longest_work;
-    if (subject.setup.teamwork() == Teamwork::Failover)
-        job.endpoints.erase(job.endpoints.begin(), job.endpoints.begin() + live::first_sentinel);
-    return job;
+    options.lock.poll_every = std::min(subject.setup.lease / 10, seconds(1));
+    options.lock.longest_wait = longest_work;
+    live::Access access = start_service(engine, subject.setup, [] { return false; });
+    return {subject.own_service,
+            std::move(access),
+            {.lock = options.lock,
+             .workload = options.workload,
+             .seed = seed,
+             .longest_work = longest_work,
+             .tells_steps = true},
+            options.fencing};
+} catch (const Refusal& refusal) {
+    throw Refusal(refusal.what() + lacks_text(engine.world()));
 }
 
 class OwnEpisode {
@@ -73,7 +68,7 @@ public:
           episode_(episode),
           files_(files),
           longest_work_(drawn_work(subject.setup.lease, episode.seed)),
-          engine_(engine_with_servers(subject, episode.seed, files)),
+          engine_(own_engine(subject, episode.seed, files)),
           clients_(*engine_, clients_job(subject, *engine_, episode.seed, longest_work_),
                    episode.clients),
           began_(engine_->now()) {}
@@ -184,22 +179,15 @@ private:
     std::string history_path() const { return files_.stem + ".jsonl"; }
 
     history::HistoryReport judged_history() const {
-        const Time offset = clients_.clock_offset();
         std::vector<live::FaultSpan> spans;
         for (const PlayedFault& one : played()) {
             std::string name = name_of(one.target);
             for (const OwnClients::Life& life : clients_.lives())
                 if (one.target == Party{false, life.client} && life.began <= one.from)
                     name = life.name;
-            spans.push_back({name, std::string(to_string(one.fault.kind)), one.from + offset,
-                             one.to > engine_->now() ? INT64_MAX : one.to + offset});
+            spans.push_back({name, std::string(to_string(one.fault.kind)), one.from, one.to});
         }
-        std::vector<std::filesystem::path> parts;
-        parts.reserve(clients_.lives().size());
-        for (std::size_t life = 0; life < clients_.lives().size(); ++life)
-            parts.push_back(files_.folder / live::guest_history(life));
-        if (const auto error = live::merge_history(parts, spans, history_path(), drift()))
-            throw Refusal(error->file + ": " + error->message);
+        clients_.write_history(files_.folder, std::move(spans), history_path(), drift());
         return or_refusal(live::judge_history(history_path()));
     }
 
@@ -289,7 +277,7 @@ private:
 }  // namespace
 
 Subject own_surveyed(const Subject& subject, const EpisodeFiles& files) {
-    const auto engine = engine_with_servers(subject, 1, files);
+    const auto engine = own_engine(subject, 1, files);
     OwnClients clients(*engine, clients_job(subject, *engine, 1, {}), 1);
     const Time give_up = engine->now() + subject.setup.patience.ns;
     for (; clients.lease() == Duration{}; clients.listen(nullptr)) {

@@ -93,16 +93,11 @@ private:
 
 Result<Subject> own_subject_of(const live::Service& service, const std::string& server,
                                const live::TestOptions& options) {
-    const live::ServerKind* kind = live::server_kind(service.name);
-    if (kind->nodes != service.servers)
-        kind = live::server_kind(fmt::format("{}-cluster", service.name));
-    if (kind == nullptr)
-        return Error{fmt::format("cannot start a cluster of {}", service.name), {}};
-    const auto program = live::find_program(*kind, server);
+    const auto program = live::find_program(*service.servers, server);
     if (!program) return program.error();
     Subject subject{{}, options, service.name};
     Setup& setup = subject.setup;
-    setup.server = kind;
+    setup.server = service.servers;
     setup.server_program = program.value();
     setup.can_shift_clocks = true;
     setup.ttl = setup.lease = options.lock.ttl;

@@ -5,20 +5,10 @@
 #include <cerrno>
 #include <cstdio>
 #include <fstream>
-#include <poll.h>
 #include <system_error>
 #include <unistd.h>
 
 namespace lockstep::live {
-
-std::optional<ClientNews> ClientNews::receive(int pipe) {
-    pollfd end{pipe, POLLIN, 0};
-    constexpr int moment = 20;  // ms
-    ClientNews news;
-    if (::poll(&end, 1, moment) <= 0 || ::read(pipe, &news, sizeof news) != sizeof news)
-        return std::nullopt;
-    return news;
-}
 
 void ClientNews::send(int pipe) const {
     if (::write(pipe, this, sizeof *this) != sizeof *this)
@@ -26,13 +16,14 @@ void ClientNews::send(int pipe) const {
 }
 
 void WorkGate::close() const {
-    if (!std::ofstream(closed_))
+    if (!std::ofstream(open_) || std::rename(open_.c_str(), closed_.c_str()) != 0)
         throw std::system_error(errno, std::generic_category(), closed_.string());
 }
 
 void WorkGate::open() const {
-    std::filesystem::remove(closed_);
-    std::filesystem::remove(taken_);
+    for (const std::filesystem::path& name : {closed_, taken_})
+        if (std::rename(name.c_str(), open_.c_str()) != 0 && errno != ENOENT)
+            throw std::system_error(errno, std::generic_category(), name.string());
 }
 
 bool WorkGate::stops_me() const {

@@ -5,7 +5,6 @@
 #include <array>
 #include <cstdint>
 #include <filesystem>
-#include <optional>
 
 namespace lockstep::live {
 
@@ -30,8 +29,6 @@ struct ClientNews {
     std::uint64_t token = 0;        ///< of Kind::Granted; zero: none
     std::array<char, 256> error{};  ///< ends with a zero
 
-    /// Waits a moment for the next news.
-    static std::optional<ClientNews> receive(int pipe);
     void send(int pipe) const;
 };
 
@@ -41,7 +38,9 @@ class WorkGate {
 public:
     /// The test and its clients name the same folder.
     explicit WorkGate(const std::filesystem::path& folder)
-        : closed_(folder / "gate-closed"), taken_(folder / "gate-taken") {}
+        : open_(folder / "gate-open"),
+          closed_(folder / "gate-closed"),
+          taken_(folder / "gate-taken") {}
 
     /// For the test: the next client that comes has to wait. Both throw std::system_error.
     void close() const;
@@ -52,6 +51,8 @@ public:
     void wait_until_open() const;
 
 private:
+    // One file has one of these names. A sandbox would not notice if the test removed it.
+    std::filesystem::path open_;
     std::filesystem::path closed_;
     std::filesystem::path taken_;
 };

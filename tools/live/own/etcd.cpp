@@ -10,8 +10,8 @@
 #ifdef LOCKSTEP_HAS_CURL
 #include "support/text/base64.hpp"
 #include "tools/live/common/clock.hpp"
-#include "tools/live/own/cluster.hpp"
 #include "tools/live/own/http.hpp"
+#include "tools/live/own/service.hpp"
 #include "tools/live/servers/versions.hpp"
 
 #include <fmt/core.h>
@@ -205,19 +205,14 @@ private:
     std::uint64_t revision_ = 0;  ///< that created the key
 };
 
-class Etcd final : public Cluster {
+class Etcd final : public Remote {
 public:
-    Etcd(const std::string& program, const std::filesystem::path& folder, const Network& network)
-        : Cluster(folder, network) {
-        for (const Node& node : add_servers("etcd", program, 3))
-            access_.endpoints.push_back("http://" + node.address());
-    }
-    explicit Etcd(const Access& access) : Cluster(access) {
+    explicit Etcd(const Access& access) : Remote(access) {
         for (std::string& endpoint : access_.endpoints)
             if (endpoint.find("://") == endpoint.npos) endpoint.insert(0, "http://");
     }
 
-    std::optional<std::size_t> leader() override {
+    bool answers() override {
         for (std::size_t i = 0; i < access_.endpoints.size(); ++i) {
             Access one = access_;
             one.endpoints = {access_.endpoints[i]};
@@ -225,28 +220,19 @@ public:
             const auto got = api.post("maintenance/status", json::object());
             problem_ = got ? "the cluster has no leader" : api.problem();
             if (!got || number(*got, "leader") == 0) continue;
-            version_ = "etcd " + got->value("version", "");
-            const bool leads = number(*got, "leader") == number(got->at("header"), "member_id");
-            if (leads && !servers_.empty()) return i;
-            // Elsewhere, any server will do. Only this request needs the right password.
-            if (servers_.empty() && api.post("kv/range", {{"key", base64(access_.prefix + "/")}}))
-                return i;
-            if (servers_.empty()) problem_ = api.problem();
+            access_.version = "etcd " + got->value("version", "");
+            // Only this request needs the right password.
+            if (api.post("kv/range", {{"key", base64(access_.prefix + "/")}})) return true;
+            problem_ = api.problem();
         }
-        return std::nullopt;
-    }
-
-    bool old_leader_revokes() const override { return EtcdVersion(version_).old_leader_revokes; }
-    std::string known_bug(bool old_leader_is_back) const override {
-        return EtcdVersion(version_).known_bug(old_leader_is_back);
+        return false;
     }
 
     std::unique_ptr<LockClient> connect(const LockOptions& options, std::size_t client) override {
-        return std::make_unique<EtcdLock>(access_, options, client,
-                                          options.careful || EtcdVersion(version_).checks_own_key);
+        return std::make_unique<EtcdLock>(
+            access_, options, client,
+            options.careful || EtcdVersion(access_.version).checks_own_key);
     }
-
-    bool gives_tokens() const override { return true; }
 
     std::optional<std::uint64_t> entries() override {
         const std::string every(1, '\0');  // as the first and the last key
@@ -269,16 +255,16 @@ private:
 
 }  // namespace
 
-ClusterFactory etcd_factory() {
+RemoteFactory etcd_factory() {
     return factory_of<Etcd>();
 }
 
 }  // namespace lockstep::live
 
 #else
-#include "tools/live/own/cluster.hpp"
+#include "tools/live/own/service.hpp"
 
-lockstep::live::ClusterFactory lockstep::live::etcd_factory() {
+lockstep::live::RemoteFactory lockstep::live::etcd_factory() {
     return {};
 }
 #endif

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/time.hpp"
-#include "tools/live/own/cluster.hpp"
+#include "tools/live/own/service.hpp"
 
 #include <memory>
 #include <string>

@@ -1,6 +1,6 @@
 // Lockstep's own server, through the HTTP interface of docs/openapi.yaml. Each lock has a lease of
 // its own. Clients call any server, and wait in the queue for a part of a lease.
-#include "tools/live/own/cluster.hpp"
+#include "tools/live/own/service.hpp"
 
 #ifdef LOCKSTEP_HAS_CURL
 #include "tools/live/common/clock.hpp"
@@ -141,64 +141,30 @@ private:
     std::atomic<std::uint64_t> token_ = 0;  ///< of the last grant
 };
 
-class Lockstepd final : public Cluster {
+class Lockstepd final : public Remote {
 public:
-    Lockstepd(const std::string& program, const std::filesystem::path& folder,
-              const Network& network)
-        : Cluster(folder, network) {
-        for (const Node& node : add_servers("lockstepd", program, 3))
-            access_.endpoints.push_back("http://" + node.address());
-        for (Server& server : servers_) {
-            event_files_.push_back(folder / (server.name + ".events"));
-            server.command.insert(server.command.end(), {"--events", event_files_.back()});
-            if (!network.is_shared()) server.command.emplace_back("--insecure");
-        }
-    }
-    explicit Lockstepd(const Access& access) : Cluster(access) {
+    explicit Lockstepd(const Access& access) : Remote(access) {
         const bool tls = !access.certificate.empty() || !access.authority.empty();
         for (std::string& endpoint : access_.endpoints)
             if (endpoint.find("://") == std::string::npos)
                 endpoint.insert(0, tls ? "https://" : "http://");
     }
 
-    std::optional<std::size_t> leader() override {
-        for (std::size_t i = 0; i < access_.endpoints.size(); ++i) {
-            // A client's certificate does not allow /cluster.
-            const JsonAnswer answer =
-                Gateways(access_, i).call("GET", servers_.empty() ? "/locks?limit=1" : "/cluster");
-            problem_ = answer.problem.empty() ? "the cluster has no leader" : answer.problem;
-            if (answer.status != status_done) continue;
-            version_ = "lockstepd";
-            if (servers_.empty() || answer.number("/groups/0/leader") == answer.number("/member"))
-                return i;
-        }
-        return std::nullopt;
+    bool answers() override {
+        // A client's certificate does not allow /cluster.
+        const JsonAnswer answer = Gateways(access_, 0).call_any("GET", "/locks?limit=1");
+        problem_ = answer.problem.empty() ? "the cluster has no leader" : answer.problem;
+        access_.version = "lockstepd";
+        return answer.status == status_done;
     }
 
     std::unique_ptr<LockClient> connect(const LockOptions& options, std::size_t client) override {
         return std::make_unique<LockstepdLock>(access_, options, client);
     }
-    bool gives_tokens() const override { return true; }
     std::optional<std::uint64_t> entries() override { return count_locks(""); }
     bool is_prefix_taken() override { return count_locks(access_.prefix + "/") != 0; }
 
 private:
-    /// Builds the cluster as an operator does: `init`, and then `join` and a promotion for each.
-    std::optional<Error> launch(std::size_t server, const Waiter& wait_until) override {
-        if (auto error = prepare(server, servers_[server].preparation, wait_until)) return error;
-        if (auto error = restart(server)) return error;
-        const auto succeeds = [&](const char* method, const std::string& path) {
-            const JsonAnswer answer = Gateways(access_, server).call(method, path);
-            problem_ = answer.problem.empty() ? answer.body.dump() : answer.problem;
-            return answer.status == status_done;
-        };
-        if (auto error = wait_until([&] { return succeeds("GET", "/health"); })) return error;
-        if (server == 0) return std::nullopt;
-        // A new cluster numbers its members in the order in which they join.
-        const std::string promote = fmt::format("/cluster/members/{}/promote", server + 1);
-        return wait_until([&] { return succeeds("POST", promote); });
-    }
-
     /// Counts up to 1,000.
     std::optional<std::uint64_t> count_locks(const std::string& prefix) {
         Gateways gateways(access_, 0);
@@ -212,14 +178,14 @@ private:
 
 }  // namespace
 
-ClusterFactory lockstepd_factory() {
+RemoteFactory lockstepd_factory() {
     return factory_of<Lockstepd>();
 }
 
 }  // namespace lockstep::live
 
 #else
-lockstep::live::ClusterFactory lockstep::live::lockstepd_factory() {
+lockstep::live::RemoteFactory lockstep::live::lockstepd_factory() {
     return {};
 }
 #endif

@@ -4,7 +4,7 @@
 // It runs on one server, or with a replica that three sentinels promote when the server is down:
 // https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
 #ifdef LOCKSTEP_HAS_HIREDIS
-#include "tools/live/own/cluster.hpp"
+#include "tools/live/own/service.hpp"
 #include "tools/live/servers/versions.hpp"
 
 #include <fmt/core.h>
@@ -91,6 +91,7 @@ private:
         for (const std::string& sentinel : access_.endpoints) {
             Access one;
             one.endpoints = {sentinel};
+            one.least_timeout = access_.least_timeout;
             Connection connection(one, false, access_.least_timeout);
             const Reply groups = connection.ask("SENTINEL masters");
             if (groups == nullptr || groups->type != REDIS_REPLY_ARRAY || groups->elements != 1) {
@@ -188,42 +189,24 @@ private:
 };
 
 /// One server, or two servers and three sentinels.
-class Redis final : public Cluster {
+class Redis final : public Remote {
 public:
-    Redis(const std::string& program, const std::filesystem::path& folder, const Network& network,
-          bool sentinels)
-        : Cluster(folder, network), sentinels_(sentinels) {
-        const char* const kind = sentinels ? "redis-failover" : "redis";
-        const std::vector<Node> nodes = add_servers(kind, program, server_kind(kind)->nodes);
-        for (std::size_t i = 0; i < nodes.size(); ++i) {
-            const bool is_sentinel = i >= first_sentinel;
-            servers_[i].serves_clients = !is_sentinel;
-            if (!is_sentinel) ports_.push_back(std::to_string(nodes[i].ports[0]));
-            if (is_sentinel == sentinels) access_.endpoints.push_back(nodes[i].address());
-        }
-    }
-    Redis(const Access& access, bool sentinels) : Cluster(access), sentinels_(sentinels) {}
+    Redis(const Access& access, bool sentinels) : Remote(access), sentinels_(sentinels) {}
 
-    std::optional<std::size_t> leader() override {
+    bool answers() override {
         Connection connection(access_, sentinels_, access_.least_timeout);
         const Reply reply = connection.ask("INFO");
-        problem_ = reply == nullptr ? connection.problem() : "the replica has not copied the data";
-        if (reply == nullptr) return std::nullopt;
+        problem_ = connection.problem();
+        if (reply == nullptr) return false;
         const std::string info(reply->str, reply->len);
-        // A replica that has copied nothing yet cannot be promoted.
-        const bool ready = servers_.size() < 2 || info.find("state=online") != info.npos;
-        if (version_.empty() && !ready) return std::nullopt;
-        version_ = fmt::format("{}{}", redis_product(info), sentinels_ ? " with a replica" : "");
-        if (servers_.empty()) return 0;
-        const auto found = std::find(ports_.begin(), ports_.end(), info_value(info, "tcp_port"));
-        return static_cast<std::size_t>(found - ports_.begin());
+        access_.version =
+            fmt::format("{}{}", redis_product(info), sentinels_ ? " with a replica" : "");
+        return true;
     }
 
     std::unique_ptr<LockClient> connect(const LockOptions& options, std::size_t) override {
         return std::make_unique<RedisLock>(access_, sentinels_, options);
     }
-
-    bool gives_tokens() const override { return false; }
 
     std::optional<std::uint64_t> entries() override {
         const auto all = Connection(access_, sentinels_, seconds(1)).call("DBSIZE");
@@ -238,27 +221,26 @@ public:
 
 private:
     bool sentinels_;
-    std::vector<std::string> ports_;  ///< of the servers that have the data
 };
 
 }  // namespace
 
-ClusterFactory redis_factory() {
+RemoteFactory redis_factory() {
     return factory_of<Redis, false>();
 }
-ClusterFactory redis_failover_factory() {
+RemoteFactory redis_failover_factory() {
     return factory_of<Redis, true>();
 }
 
 }  // namespace lockstep::live
 
 #else
-#include "tools/live/own/cluster.hpp"
+#include "tools/live/own/service.hpp"
 
-lockstep::live::ClusterFactory lockstep::live::redis_factory() {
+lockstep::live::RemoteFactory lockstep::live::redis_factory() {
     return {};
 }
-lockstep::live::ClusterFactory lockstep::live::redis_failover_factory() {
+lockstep::live::RemoteFactory lockstep::live::redis_failover_factory() {
     return {};
 }
 #endif

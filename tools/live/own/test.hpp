@@ -4,14 +4,13 @@
 #include "tools/history/judge_file.hpp"
 #include "tools/history/server_events/event_judge.hpp"
 #include "tools/live/common/store.hpp"
-#include "tools/live/own/cluster.hpp"
+#include "tools/live/own/service.hpp"
 #include "tools/live/own/worker.hpp"
 
 #include <cstdint>
-#include <filesystem>
-#include <functional>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace lockstep::live {
@@ -78,8 +77,8 @@ struct SandboxRun {
 
 struct TestResult {
     std::string version;
-    bool old_leader_revokes = false;  ///< Cluster::old_leader_revokes
-    std::string known_bug;  ///< that explains two holders (Cluster::known_bug); empty: none
+    bool old_leader_revokes = false;  ///< EtcdVersion::old_leader_revokes
+    std::string known_bug;  ///< that explains two holders (EtcdVersion::known_bug); empty: none
     std::string history;    ///< file
     std::string store_log;  ///< file, beside the history
     history::HistoryReport report;
@@ -103,33 +102,31 @@ struct TestResult {
 
 /// What a test has seen, before anything is judged.
 struct Observation {
-    /// Without `report`, `store`, `events` and all verdicts. Its files are named relative to the
-    /// test's folder.
-    TestResult result;
-    std::optional<Error> failure;  ///< ended the test early
+    TestResult result;    ///< has only what members_of() names
+    std::string failure;  ///< ended the test early; empty: nothing
 };
 
-/// Starts the servers and clients, causes faults, and judges what the clients saw. Writes the
-/// history to the file, also if there is an error. Ends early if `stop` returns true, and judges
-/// the history so far. `program` is the path of the server.
-Result<TestResult> run(const Service& service, const std::string& program,
-                       const TestOptions& options, const std::string& history,
-                       const std::function<bool()>& stop);
-/// Does the same with a service that runs already.
-Result<TestResult> run(const Service& service, const Access& access, const TestOptions& options,
-                       const std::string& history, const std::function<bool()>& stop);
+/// What comes back from the process of a test (packed.hpp).
+inline auto members_of(InjectedFault& one) {
+    return std::tie(one.process, one.from, one.to, one.hit_holder, one.others_wrote, one.recovered);
+}
+inline auto members_of(SandboxRun& one) {
+    return std::tie(one.digest, one.lacks);
+}
+inline auto members_of(Observation& seen) {
+    TestResult& one = seen.result;
+    return std::tie(seen.failure, one.version, one.history, one.store_log, one.faults,
+                    one.interrupted, one.options.lock.ttl, one.longest_idle, one.last_idle,
+                    one.server_error, one.event_files, one.sandbox);
+}
 
-/// The first half of run(). Writes only into the folder. May throw std::system_error.
-Result<Observation> observe(const Service& service, Cluster& cluster, const Network& network,
-                            const TestOptions& options, const std::filesystem::path& folder,
-                            const std::function<bool()>& stop);
-/// The second half: copies the history and the other files out of the folder, and judges them.
-Result<TestResult> conclude(const Service& service, Observation observation,
-                            const std::filesystem::path& folder, const std::string& history);
+/// Copies the history and the other files out of the test's folder, and judges them.
+Result<TestResult> conclude(const Service& service, Observation observation, TestOptions options,
+                            const std::string& history);
 
 Culprit culprit_of(const history::HistoryReport& report, bool careful);
 
-/// True for faults that need a network of our own (network.hpp).
+/// True for faults that need a network of our own (real/network.hpp).
 bool needs_networks(FaultKind fault);
 /// The name of the fault in the simulator, such as "crash-kill".
 std::string name_of(FaultKind fault);

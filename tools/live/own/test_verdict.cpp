@@ -1,6 +1,7 @@
 #include "tools/live/own/merged_history.hpp"
 #include "tools/live/own/strength.hpp"
 #include "tools/live/own/test.hpp"
+#include "tools/live/servers/versions.hpp"
 
 #include <fmt/core.h>
 
@@ -25,32 +26,30 @@ bool began_after_fault(const TestResult& result, properties::PropertyId id) {
     });
 }
 
-std::string known_bug_of(const TestResult& result, const Cluster& cluster) {
+std::string known_bug_of(const TestResult& result, const EtcdVersion& etcd) {
     using properties::PropertyId;
     const TestOptions& options = result.options;
     const bool leader_returns = options.aim == Aim::Leader && !result.faults.empty() &&
                                 options.fault != FaultKind::CrashKill;
     if (leader_returns && violated(result.report, PropertyId::Lock3) &&
         began_after_fault(result, PropertyId::Lock3) && result.old_leader_revokes)
-        return cluster.known_bug(true);
+        return etcd.known_bug(true);
     if (!violated(result.report, PropertyId::Lock1)) return "";
     if (!options.lock.careful)
-        return cluster.known_bug(leader_returns && began_after_fault(result, PropertyId::Lock1));
+        return etcd.known_bug(leader_returns && began_after_fault(result, PropertyId::Lock1));
     // Careful clients have only the bugs of the servers.
-    return leader_returns && result.old_leader_revokes ? cluster.known_bug(true) : "";
+    return leader_returns && result.old_leader_revokes ? etcd.known_bug(true) : "";
 }
 
 /// Copies the files with the servers' own events next to the history. Returns their paths.
-Result<std::vector<std::string>> keep_events(const std::vector<std::string>& names,
-                                             const std::filesystem::path& folder,
+Result<std::vector<std::string>> keep_events(const std::vector<std::string>& files,
                                              const std::string& history) {
+    if (!std::filesystem::is_regular_file(history)) return files;
     std::vector<std::string> paths;
-    const bool has_neighbours = std::filesystem::is_regular_file(history);
-    for (const std::string& name : names) {
-        paths.push_back(has_neighbours ? std::filesystem::path(history).replace_extension(name)
-                                       : folder / name);
-        if (!has_neighbours) continue;
-        if (auto error = copy_bytes(folder / name, paths.back())) return *error;
+    for (const std::filesystem::path file : files) {
+        const std::string server = file.parent_path().filename();
+        paths.push_back(std::filesystem::path(history).replace_extension(server + ".events"));
+        if (auto error = copy_bytes(file, paths.back())) return *error;
     }
     return paths;
 }
@@ -66,27 +65,30 @@ Culprit culprit_of(const history::HistoryReport& report, bool careful) {
     return report.any(history::State::Violated) ? Culprit::Service : Culprit::Nobody;
 }
 
-Result<TestResult> conclude(const Service& service, Observation observation,
-                            const std::filesystem::path& folder, const std::string& history) {
+Result<TestResult> conclude(const Service& service, Observation observation, TestOptions options,
+                            const std::string& history) {
     TestResult result = std::move(observation.result);
-    const auto unwritten = copy_bytes(folder / result.history, history);
-    const auto event_files = keep_events(std::exchange(result.event_files, {}), folder, history);
-    if (observation.failure && !unwritten)
-        observation.failure->message += "\nwhat the clients had seen by then: " + history;
-    if (observation.failure) return *observation.failure;
+    options.lock.ttl = result.options.lock.ttl;
+    result.options = with_strong_fault(options, service.takeover);
+    const auto unwritten = copy_bytes(result.history, history);
+    const auto event_files = keep_events(std::exchange(result.event_files, {}), history);
+    if (!observation.failure.empty())
+        return Error{observation.failure +
+                         (unwritten ? "" : "\nwhat the clients had seen by then: " + history),
+                     {}};
     if (unwritten) return *unwritten;
     result.history = history;
     result.fault = result.options.fault;
     auto report = judge_history(history);
     if (!report) return report.error();
     result.report = std::move(report).value();
-    const std::filesystem::path store_log = folder / result.store_log;
+    const std::filesystem::path store_log = result.store_log;
     result.store = read_store_log(store_log);
     result.store_log = std::filesystem::path(history).replace_extension("store.log");
     (void)copy_bytes(store_log, result.store_log);  // without this copy, the verdict is still right
     result.culprit = culprit_of(result.report, result.options.lock.careful);
-    if (!result.version.empty() && !event_files) return event_files.error();
-    if (!result.version.empty() && !event_files.value().empty()) {
+    if (!event_files) return event_files.error();
+    if (!event_files.value().empty()) {
         auto verdict = judge_events(event_files.value());
         if (!verdict) return verdict.error();
         if (verdict.value().is_violated()) result.culprit = Culprit::Service;
@@ -95,10 +97,9 @@ Result<TestResult> conclude(const Service& service, Observation observation,
     }
     if (result.culprit == Culprit::Nobody)
         result.inconclusive = why_inconclusive(result, service.takeover);
-    const auto cluster = service.make.remote({});
-    cluster->assume_nearby(result.version);
-    result.old_leader_revokes = cluster->old_leader_revokes();
-    result.known_bug = known_bug_of(result, *cluster);
+    const EtcdVersion etcd(result.version);
+    result.old_leader_revokes = etcd.old_leader_revokes;
+    if (result.version.starts_with("etcd")) result.known_bug = known_bug_of(result, etcd);
     return result;
 }
 

@@ -77,14 +77,12 @@ private:
 
 class Worker {
 public:
-    Worker(Cluster& cluster, const WorkerOptions& options)
+    Worker(Remote& service, const WorkerOptions& options)
         : options_(options),
-          recorder_(options.history, options.name.empty()
-                                         ? fmt::format("client-{}", options.client + 1)
-                                         : options.name),
-          lock_(cluster.connect(options.lock, options.client)),
-          store_(options.store),
-          gate_(options.history.parent_path()),
+          recorder_(options.folder + "/" + history_file(options.client), options.name),
+          lock_(service.connect(options.lock, options.client)),
+          store_(options.folder + "/" + store_socket),
+          gate_(options.folder),
           prng_(options.seed * clients_per_seed + options.client + 1) {
         if (!lock_->has_sessions()) session_ = Session{"", options.lock.ttl};
     }
@@ -320,7 +318,7 @@ private:
         news_.kind = kind;
         news_.client = static_cast<std::uint32_t>(options_.client);
         news_.time = now_ns();
-        news_.send(options_.writers);
+        news_.send(STDOUT_FILENO);
     }
     /// For both threads.
     void tell_step(ClientNews::Kind kind, std::uint64_t token = 0) const {
@@ -329,7 +327,7 @@ private:
                               .client = static_cast<std::uint32_t>(options_.client),
                               .time = now_ns(),
                               .token = token};
-        news.send(options_.writers);
+        news.send(STDOUT_FILENO);
     }
     void tell_error() {
         const std::string error = lock_->take_error().substr(0, news_.error.size() - 1);
@@ -379,10 +377,14 @@ std::string name_of(Workload workload) {
     return "";
 }
 
-int work(Cluster& cluster, const WorkerOptions& options) {
+std::string history_file(std::size_t client) {
+    return fmt::format("client-{}.jsonl", client + 1);
+}
+
+int work(Remote& service, const WorkerOptions& options) {
     std::signal(SIGTERM, [](int) { told_to_end = true; });
     std::signal(SIGPIPE, SIG_IGN);  // the libraries may write to a server that is gone
-    return Worker(cluster, options).run();
+    return Worker(service, options).run();
 }
 
 }  // namespace lockstep::live

@@ -1,10 +1,9 @@
 #pragma once
 
-#include "tools/live/own/cluster.hpp"
+#include "tools/live/own/service.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <filesystem>
 #include <string>
 
 namespace lockstep::live {
@@ -20,12 +19,9 @@ enum class Workload : std::uint8_t {
 std::string name_of(Workload workload);
 
 struct WorkerOptions {
-    std::size_t client = 0;         ///< counts from 0
-    std::filesystem::path store;    ///< socket
-    std::filesystem::path history;  ///< file to write
-    /// Pipe to the test, for ClientNews. The WorkGate is in the folder of `history`.
-    int writers = -1;
-    LockOptions lock;
+    std::size_t client = 0;   ///< counts from 0
+    std::string folder = {};  ///< with the store's socket, the WorkGate and the history
+    LockOptions lock = {};
     Workload workload = Workload::Counter;
     /// A careful client meets the WorkGate after its last check, where only a pause can delay it.
     /// Otherwise the gate is part of the work before that check.
@@ -34,10 +30,14 @@ struct WorkerOptions {
     /// Not zero: each piece of work takes up to this time. Otherwise most take a few milliseconds.
     Duration longest_work = {};
     bool tells_steps = false;  ///< see ClientNews::Kind
-    std::string name = {};     ///< in the history; empty: "client-1", and so on
+    std::string name = {};     ///< in the history
 };
 
-/// A client process. Records each call. Ends after SIGTERM.
-int work(Cluster& cluster, const WorkerOptions& options);
+/// Files in that folder.
+inline constexpr const char* store_socket = "store";
+std::string history_file(std::size_t client);
+
+/// A client process. Records each call, and prints ClientNews. Ends after SIGTERM.
+int work(Remote& service, const WorkerOptions& options);
 
 }  // namespace lockstep::live

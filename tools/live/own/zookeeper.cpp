@@ -2,7 +2,7 @@
 // one before it (https://zookeeper.apache.org/doc/r3.8.0/recipes.html#sc_recipes_Locks).
 #ifdef LOCKSTEP_HAS_ZOOKEEPER
 #include "tools/live/common/clock.hpp"
-#include "tools/live/own/cluster.hpp"
+#include "tools/live/own/service.hpp"
 
 #include <fmt/core.h>
 
@@ -171,43 +171,32 @@ private:
     std::shared_ptr<ZooKeeperSession> session_;  ///< the thread that renews uses it, too
 };
 
-class ZooKeeper final : public Cluster {
+class ZooKeeper final : public Remote {
 public:
-    ZooKeeper(const std::string& program, const std::filesystem::path& folder,
-              const Network& network)
-        : Cluster(folder, network) {
-        for (const Node& node : add_servers("zookeeper", program, 3))
-            access_.endpoints.push_back(node.address());
-    }
-    explicit ZooKeeper(const Access& access) : Cluster(access) {}
+    explicit ZooKeeper(const Access& access) : Remote(access) {}
 
-    std::optional<std::size_t> leader() override {
-        problem_ = servers_.empty() ? "no answer; check the address"
-                                    : "Java has not opened the client port";
-        for (std::size_t i = 0; i < access_.endpoints.size(); ++i) {
-            const std::string answer = ask(access_.endpoints[i], "srvr", access_.least_timeout);
+    bool answers() override {
+        problem_ = "no answer; check the address";
+        for (const std::string& endpoint : access_.endpoints) {
+            const std::string answer = ask(endpoint, "srvr", access_.least_timeout);
             if (!answer.empty())
-                problem_ = servers_.empty()
-                               ? "it answers, but refuses to open a session or to list /"
-                               : "no leader is elected";
+                problem_ = "it answers, but refuses to open a session or to list /";
             constexpr std::string_view before = "Zookeeper version: ";
             if (answer.starts_with(before)) {
                 const std::string rest = answer.substr(before.size());
-                version_ = "ZooKeeper " + rest.substr(0, rest.find_first_of("-, \n"));
+                access_.version = "ZooKeeper " + rest.substr(0, rest.find_first_of("-, \n"));
             }
-            if (answer.find("Mode: leader") != std::string::npos) return i;
+            if (answer.find("Mode: leader") != std::string::npos) return true;
         }
-        // Elsewhere, this question may be forbidden.
-        if (!servers_.empty() || !entries()) return std::nullopt;
-        if (version_.empty()) version_ = "ZooKeeper";
-        return 0;
+        // That question may be forbidden.
+        if (!entries()) return false;
+        if (access_.version.empty()) access_.version = "ZooKeeper";
+        return true;
     }
 
     std::unique_ptr<LockClient> connect(const LockOptions& options, std::size_t client) override {
         return std::make_unique<ZooKeeperLock>(addresses(client), access_, options);
     }
-
-    bool gives_tokens() const override { return true; }
 
     std::optional<std::uint64_t> entries() override {
         const ZooKeeperSession session(addresses(0), access_, seconds(5));
@@ -267,16 +256,16 @@ private:
 
 }  // namespace
 
-ClusterFactory zookeeper_factory() {
+RemoteFactory zookeeper_factory() {
     return factory_of<ZooKeeper>();
 }
 
 }  // namespace lockstep::live
 
 #else
-#include "tools/live/own/cluster.hpp"
+#include "tools/live/own/service.hpp"
 
-lockstep::live::ClusterFactory lockstep::live::zookeeper_factory() {
+lockstep::live::RemoteFactory lockstep::live::zookeeper_factory() {
     return {};
 }
 #endif

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <arpa/inet.h>
 #include <array>
 #include <cerrno>
 #include <filesystem>
@@ -97,9 +98,10 @@ Descriptor accept_from(const Port& port) {
     return Descriptor(::accept4(port.socket.get(), nullptr, nullptr, socket_flags));
 }
 
-Descriptor connect_to(std::uint16_t port) {
+Descriptor connect_to(std::uint16_t port, const std::string& host) {
     Descriptor socket = tcp_socket();
-    const sockaddr_in address = loopback_address(port);
+    sockaddr_in address = loopback_address(port);
+    address.sin_addr.s_addr = ::inet_addr(host.c_str());
     if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 &&
         errno != EINPROGRESS)
         return {};

@@ -29,7 +29,7 @@ Port reserve_port();
 Port listen_on(const Port& reserved);
 /// Both return no descriptor if there is no connection.
 Descriptor accept_from(const Port& port);
-Descriptor connect_to(std::uint16_t port);
+Descriptor connect_to(std::uint16_t port, const std::string& host = loopback_host);
 /// Closes the connection so that its other end gets "connection reset".
 void reset_connection(Descriptor& connection);
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/live/situations/engine.hpp"
+#include "tools/live/drivers/hosted_engine.hpp"
 #include "tools/live/situations/setup.hpp"
 
 #include <filesystem>
@@ -9,9 +9,11 @@
 namespace lockstep::adapter {
 
 /// Returns an engine that runs processes of this machine in real time, each client behind a proxy.
-/// `folder` is for temporary files. Use it below a posix::Child::keeper, which removes what the
-/// clients leave.
-std::unique_ptr<Engine> make_real_engine(const Setup& setup, const std::filesystem::path& folder,
-                                         const std::filesystem::path& log);
+/// `folder` is for temporary files. Use it in a ChildRun. With `own_clients`, there are no proxies,
+/// and each server and each of these clients is a machine of a live::Network.
+std::unique_ptr<HostedEngine> make_real_engine(const Setup& setup,
+                                               const std::filesystem::path& folder,
+                                               const std::filesystem::path& log,
+                                               std::size_t own_clients = 0);
 
 }  // namespace lockstep::adapter

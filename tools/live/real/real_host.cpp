@@ -1,5 +1,6 @@
 #include "tools/live/real/real_host.hpp"
 
+#include "core/base/assert.hpp"
 #include "support/posix/process_tree.hpp"
 #include "tools/live/common/clock.hpp"
 #include "tools/live/common/store.hpp"
@@ -87,7 +88,8 @@ private:
     pid_t peer_;  ///< zero for TCP
 };
 
-RealHost::RealHost(bool ends_gently) : ends_gently_(ends_gently) {
+RealHost::RealHost(const live::Network& network, std::size_t machine, bool ends_gently)
+    : network_(network), machine_(machine), ends_gently_(ends_gently) {
     never_wait_for(input_.writer);
     never_wait_for(output_.reader);
     never_wait_for(errors_.reader);
@@ -128,7 +130,9 @@ pid_t RealHost::start(const posix::Launch& launch, Wiring wiring) {
     wired.input = wiring == Wiring::Dialogue ? input_.reader.get() : -1;
     wired.output = output_.writer.get();
     wired.errors = (wiring == Wiring::Dialogue ? errors_ : output_).writer.get();
+    network_.enter(machine_);
     auto child = posix::Child::program(wired);
+    network_.enter(0);
     if (!child) throw Refusal(child.error().message);
     const pid_t id = child.value().id();
     programs_[id] = std::move(child).value();
@@ -172,6 +176,7 @@ void RealHost::clear() {
 }
 
 void RealHost::kill(pid_t process) {
+    LOCKSTEP_ASSERT(process > 0, "{} would be a group of processes", process);
     ::kill(process, SIGKILL);
 }
 
@@ -191,7 +196,9 @@ std::string RealHost::why_clock_is_right() const {
 }
 
 std::unique_ptr<Stream> RealHost::connect(std::uint16_t port) {
-    Descriptor socket = connect_to(port);
+    network_.enter(machine_);
+    Descriptor socket = connect_to(port, network_.address(machine_));
+    network_.enter(0);
     return socket ? std::make_unique<Socket>(*this, std::move(socket), 0) : nullptr;
 }
 

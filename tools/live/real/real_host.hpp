@@ -4,6 +4,7 @@
 #include "support/posix/pipe.hpp"
 #include "tools/live/drivers/host.hpp"
 #include "tools/live/real/loopback.hpp"
+#include "tools/live/real/network.hpp"
 
 #include <map>
 #include <set>
@@ -15,7 +16,7 @@ namespace lockstep::adapter {
 class RealHost final : public Host {
 public:
     /// With `ends_gently`, the destructor first asks the programs to end (SIGQUIT).
-    explicit RealHost(bool ends_gently = false);
+    RealHost(const live::Network& network, std::size_t machine, bool ends_gently = false);
     ~RealHost() override;
     RealHost(const RealHost&) = delete;
     RealHost& operator=(const RealHost&) = delete;
@@ -43,6 +44,8 @@ public:
 private:
     class Socket;
 
+    const live::Network& network_;
+    const std::size_t machine_;
     const bool ends_gently_;
     posix::Pipe input_;
     posix::Pipe output_;

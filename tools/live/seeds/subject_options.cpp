@@ -61,7 +61,7 @@ Result<Subject> subject_with_own_clients(const SubjectOptions& options) {
                         "or --wrapper COMMAND",
                         options.service),
             {}};
-    if (service->make.local == nullptr && !live::clients_are_elsewhere())
+    if (service->reach == nullptr && !live::clients_are_elsewhere())
         return Error{
             fmt::format(
                 "this program was built without a client for {}. Install {} and build it again",

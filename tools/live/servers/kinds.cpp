@@ -123,6 +123,8 @@ Steps lockstepd_cluster_steps(const ServerPlace& place) {
     Steps steps = lockstepd_steps(place);
     std::vector<std::string>& run = steps.back().launch.command;
     run.insert(run.end(), {"--events", place.node().seen("events")});
+    // Nobody else can reach the network of a test.
+    if (!place.node().host.starts_with("127.")) run.emplace_back("--insecure");
     const bool joins = place.self > 0 && steps.size() > 1;
     if (!joins) return steps;
     // A new cluster numbers its members in the order in which they join.

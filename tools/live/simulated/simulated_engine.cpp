@@ -1,5 +1,6 @@
 #include "tools/live/simulated/simulated_engine.hpp"
 
+#include "core/base/assert.hpp"
 #include "tools/live/drivers/driver.hpp"
 #include "tools/live/drivers/server_group.hpp"
 #include "tools/live/simulated/guest_environment.hpp"
@@ -22,6 +23,7 @@ namespace {
 constexpr std::size_t prober_place = 2;
 constexpr std::size_t first_server_place = 11;
 constexpr std::size_t first_client_place = 101;
+constexpr std::size_t store_place = 250;
 
 std::string address_at(std::size_t place) {
     return fmt::format("127.0.{}.{}", place / 256, place % 256);
@@ -52,7 +54,8 @@ public:
           servers_(setup, transcript_) {
         std::filesystem::create_directories(folder_ / "shared");
         for (std::size_t i = 0; i < setup.servers(); ++i) add_server(i);
-        world_->add_node({"prober", address_at(prober_place), true});
+        const sandbox::NodeId next = world_->add_node({"prober", address_at(prober_place), true});
+        LOCKSTEP_ASSERT(next == prober_, "{} nodes for {} servers", next, prober_);
     }
 
     /// The world stands still between two waits. But verdicts ask whether a check began after a
@@ -116,11 +119,30 @@ public:
     sandbox::NodeId client_node(std::size_t client) override {
         return client_of(client).host.node();
     }
-    std::vector<std::string> server_addresses() const override {
-        std::vector<std::string> addresses;
-        addresses.reserve(servers_.nodes().size());
-        for (const live::Node& node : servers_.nodes()) addresses.push_back(node.address());
-        return addresses;
+
+    ServerGroup& servers() override { return servers_; }
+    std::filesystem::path seen_folder() const override { return sandbox::guest_folder; }
+    bool shares_clock() const override { return false; }
+
+    Host& add_own_host(std::optional<std::size_t> client) override {
+        const std::string address = address_at(client ? first_client_place + *client : store_place);
+        const sandbox::NodeId node =
+            client ? client_node(*client) : world_->add_node({"store", address});
+        return own_hosts_.emplace_back(
+            *world_, SimulatedHost::Options{
+                         node, address, prober_,
+                         servers_environment(posix::own_program(), seen_folder()), seen_folder()});
+    }
+
+    void set_links(const Party& party, bool is_cut, Duration delay) override {
+        const sandbox::NodeId node =
+            party.is_server ? server_node(party.number) : client_node(party.number);
+        for (const auto* hosts : {&server_hosts_, &own_hosts_})
+            for (const SimulatedHost& other : *hosts) {
+                if (other.node() == node) continue;
+                world_->set_link(node, other.node(), {.is_cut = is_cut, .delay = delay});
+                world_->set_link(other.node(), node, {.is_cut = is_cut, .delay = delay});
+            }
     }
 
 private:
@@ -173,6 +195,7 @@ private:
     Transcript transcript_;
     const sandbox::NodeId prober_;  ///< the node after those of the servers
     std::deque<SimulatedHost> server_hosts_;
+    std::deque<SimulatedHost> own_hosts_;
     ServerGroup servers_;
     std::map<std::size_t, GuestClient> clients_;
     bool has_new_client_ = false;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/live/situations/engine.hpp"
+#include "tools/live/drivers/hosted_engine.hpp"
 #include "tools/live/situations/setup.hpp"
 #include "tools/sandbox/world.hpp"
 
@@ -15,7 +15,7 @@ namespace lockstep::adapter {
 
 /// Runs servers and clients in a sandbox, each on a node of its own. now() is that of the world,
 /// but rises by at least 1 ns with each call. A sandbox::Failure leaves it as a Refusal.
-class SimulatedEngine : public Engine {
+class SimulatedEngine : public HostedEngine {
 public:
     /// For faults that Engine has no words for. Do not mix its links with those of a Line.
     virtual sandbox::World& world() = 0;
@@ -23,8 +23,6 @@ public:
     /// The node exists from the first call on. start_client() may be called again for a client
     /// that was killed, and then uses the same node.
     virtual sandbox::NodeId client_node(std::size_t client) = 0;
-    /// Where clients reach each server: "127.0.0.11:2379".
-    virtual std::vector<std::string> server_addresses() const = 0;
 
     /// Begins to start one server that was killed, with the files that it has left. Faults may keep
     /// it from getting ready, so that has no time limit.

@@ -1,7 +1,7 @@
-#include "tools/live/own/network.hpp"
+#include "tools/live/real/network.hpp"
 
+#include "core/base/assert.hpp"
 #include "tools/live/common/clock.hpp"
-#include "tools/sandbox/request.hpp"
 
 #include <fmt/core.h>
 
@@ -40,24 +40,6 @@ struct LinkState {
     bool cut = false;
     Duration extra{};
 };
-
-/// Returns when the router has confirmed the new state.
-void set_links(int control, const LinkState& state) {
-    char confirmed = 0;
-    if (TEMP_FAILURE_RETRY(::send(control, &state, sizeof state, MSG_NOSIGNAL)) < 0 ||
-        TEMP_FAILURE_RETRY(::recv(control, &confirmed, 1, 0)) != 1)
-        throw std::system_error(
-            std::make_error_code(std::errc::broken_pipe),
-            "cannot change the test's network, because its router does not run");
-}
-
-void ask_sandbox(NetworkOrder order, std::size_t machine, bool is_cut = false,
-                 Duration extra = {}) {
-    if (sandbox::request({static_cast<std::int64_t>(order), static_cast<std::int64_t>(machine),
-                          is_cut ? 1 : 0, extra.ns}) != 0)
-        throw std::system_error(std::make_error_code(std::errc::not_supported),
-                                "cannot change the test's network, because no sandbox answers");
-}
 
 /// Passes packets from one machine to another.
 class Router {
@@ -202,15 +184,8 @@ std::string why_no_networks() {
                              std::strerror(WEXITSTATUS(status)));
 }
 
-Network::Network(std::size_t machines) : home_(this_namespace()) {
-    if (machines > 0 && why_no_networks().empty()) build(machines);
-}
-
-Network::~Network() {
-    if (!namespaces_.empty()) ::setns(home_.get(), CLONE_NEWNET);
-}
-
-void Network::build(std::size_t machines) {
+Network::Network(std::size_t machines) {
+    if (machines == 0 || !why_no_networks().empty()) return;
     std::vector<Descriptor> interfaces;
     for (std::uint32_t i = 0; i < machines; ++i) {
         checked(enter_new_namespace() ? 0 : -1, "cannot make a network namespace");
@@ -230,39 +205,30 @@ void Network::build(std::size_t machines) {
     enter(0);
 }
 
-std::string machine_address(std::size_t machine) {
-    return fmt::format("10.0.0.{}", machine + 1);
-}
-
 std::string Network::address(std::size_t machine) const {
-    return is_shared() ? "127.0.0.1" : machine_address(machine);
+    return is_shared() ? "127.0.0.1" : fmt::format("10.0.0.{}", machine + 1);
 }
 
 void Network::enter(std::size_t machine) const {
-    if (is_simulated_)
-        ask_sandbox(NetworkOrder::Enter, machine);
-    else if (!is_shared())
-        checked(::setns(namespaces_[machine].get(), CLONE_NEWNET),
+    if (!is_shared())
+        checked(::setns(namespaces_.at(machine).get(), CLONE_NEWNET),
                 "cannot enter a network namespace (setns)");
 }
 
-void Network::change(std::size_t machine, bool is_cut, Duration extra) const {
-    if (is_simulated_)
-        ask_sandbox(NetworkOrder::SetLinks, machine, is_cut, extra);
-    else
-        set_links(control_.get(), {machine, is_cut, extra});
+void Network::set_links(std::size_t machine, bool is_cut, Duration extra) const {
+    LOCKSTEP_ASSERT(machine < namespaces_.size(), "machine {} has no network of its own", machine);
+    const LinkState state{machine, is_cut, extra};
+    char confirmed = 0;
+    if (TEMP_FAILURE_RETRY(::send(control_.get(), &state, sizeof state, MSG_NOSIGNAL)) < 0 ||
+        TEMP_FAILURE_RETRY(::recv(control_.get(), &confirmed, 1, 0)) != 1)
+        throw std::system_error(
+            std::make_error_code(std::errc::broken_pipe),
+            "cannot change the test's network, because its router does not run");
 }
 
-void Network::cut(std::size_t machine) const {
-    change(machine, true, {});
-}
-
-void Network::delay(std::size_t machine, Duration extra) const {
-    change(machine, false, extra);
-}
-
-void Network::heal(std::size_t machine) const {
-    delay(machine, {});
+void Network::check() {
+    const bool is_routed = is_shared() || router_.is_running();
+    LOCKSTEP_ASSERT(is_routed, "the router has ended with status {}", router_.status());
 }
 
 }  // namespace lockstep::live

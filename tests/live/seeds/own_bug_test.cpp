@@ -1,0 +1,106 @@
+// A bug of Lockstep must look neither like a failure of the tested programs, nor like a pass.
+#include "tools/live/drivers/own_bug.hpp"
+
+#include "support/posix/process_tree.hpp"
+#include "tests/cli/program.hpp"
+#include "tests/support/catch.hpp"
+#include "tests/support/places.hpp"
+#include "tools/live/common/clock.hpp"
+#include "tools/live/drivers/child_run.hpp"
+#include "tools/live/seeds/finding.hpp"
+#include "tools/live/situations/engine.hpp"
+#include "tools/sandbox/world.hpp"
+
+#include <csignal>
+#include <fstream>
+#include <string>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace lockstep::adapter {
+namespace {
+
+std::string error_of_child(const std::function<void()>& body) {
+    const test::program::Folder folder;
+    ChildRun run(folder.path() + "/run", [&] {
+        body();
+        return live::packed(true);
+    });
+    const Result<bool> result = run.result<bool>();
+    return result ? "" : result.error().message;
+}
+
+std::string first_line_about(pid_t process, const char* file) {
+    std::string line;
+    std::getline(std::ifstream(fmt::format("/proc/{}/{}", process, file)), line);
+    return line;
+}
+
+bool runs_an_engine(pid_t process) {
+    return first_line_about(posix::parent_of(process), "comm") == "live-keeper";
+}
+
+bool is_first_client(pid_t process) {
+    return first_line_about(process, "cmdline").find("client-1") != std::string::npos;
+}
+
+/// Runs `live redis`, and aborts those of its processes that `is_victim` chooses.
+void check_crash(const std::string& options, bool (*is_victim)(pid_t)) {
+    const test::program::Folder folder;
+    const std::string command = fmt::format("ulimit -c 0; cd {}; exec {} live redis {}",
+                                            folder.path(), places::program, options);
+    auto started = posix::Child::program({"/bin/sh", "-c", command}, folder.path() + "/out");
+    REQUIRE(started);
+    posix::Child& program = started.value();
+    for (; program.is_running(); live::sleep_for(milliseconds(5)))
+        for (const pid_t process : posix::descendants_of(program.id()))
+            if (is_victim(process)) ::kill(process, SIGABRT);
+    INFO(options << "\n" << folder.read("out"));
+    CHECK(is_own_bug(folder.read("out")));
+    CHECK(WEXITSTATUS(program.status()) == 4);
+}
+
+}  // namespace
+
+TEST_CASE("own-bug: an assertion, a stray exception and an exit of a child are Lockstep's") {
+    CHECK(error_of_child([] {}).empty());
+    const std::string failed = error_of_child([] { LOCKSTEP_ASSERT(false, "planted"); });
+    CHECK(is_own_bug(failed));
+    CHECK(failed.find("planted") != std::string::npos);
+    CHECK(is_own_bug(error_of_child([] { throw std::runtime_error("stray"); })));
+    CHECK(is_own_bug(error_of_child([] { throw 1; })));
+    CHECK(is_own_bug(error_of_child([] { ::_exit(0); })));
+    CHECK(error_of_child([] { throw Refusal("theirs"); }) == "theirs");
+    const std::string killed = error_of_child([] { std::raise(SIGKILL); });
+    CHECK_FALSE(is_own_bug(killed));
+    CHECK(killed.find("signal 9") != std::string::npos);
+}
+
+TEST_CASE("own-bug: it does not count as a run that differs") {
+    CHECK_THROWS(is_same_run({}, {{.error = own_bug("planted")}}));
+}
+
+TEST_CASE("own-bug: each command reports a crash of its own processes as such") {
+    std::string why = sandbox::why_unavailable();
+    if (!posix::installed("redis-server") || live::service_named("redis")->reach == nullptr)
+        why = "Redis or its client is missing";
+    if (!why.empty()) {
+        test::skipped(why);
+        return;
+    }
+    for (const char* options :
+         {"", "--simulate", "--simulate --seeds 20 --jobs 1", "--adapter cat --situation calm",
+          "--adapter cat --situation calm --simulate"})
+        check_crash(options, runs_an_engine);
+    check_crash("", is_first_client);
+}
+
+TEST_CASE("seeds: a story reaches its violation, however much follows") {
+    std::vector<StoryLine> story(200, {{}, "client-a gets the lock"});
+    story[50] = {{}, "the violation", true};
+    for (std::size_t i = 100; i < story.size(); ++i) story[i].text = std::string(i, 'x');
+    CHECK(story_text(story, 12).find("the violation") != std::string::npos);
+    CHECK(story_text(story, story.size()).find("...") == std::string::npos);
+}
+
+}  // namespace lockstep::adapter
