@@ -74,6 +74,10 @@ class Mutex:
 
     def acquire(self):
         self.me = os.urandom(8).hex()
+        if "named-by-pid" in FLAWS:  # takes its process ID for a name that nobody else has
+            self.me = os.getpid()
+        if "looks-then-takes" in FLAWS:
+            return self.redis.ask("EXISTS", "job") == 0 and self.redis.ask("SET", "job", self.me, "PX", TTL_MS) == "OK"
         if "early-token" in FLAWS:  # draws the token before it takes the lock
             token = self.redis.ask("INCR", "early")
             return self.call(self.TAKE) and token
@@ -221,7 +225,8 @@ class ByClientClock(Mutex):
     DROP = MINE + "return redis.call('del', KEYS[1])"
 
     def call(self, script):
-        return self.redis.run(script, self.me, TTL_MS, int(time.time() * 1000))
+        now = time.time() - (time.timezone if "local-time" in FLAWS else 0)
+        return self.redis.run(script, self.me, TTL_MS, int(now * 1000))
 
 
 class Queue(Mutex):
@@ -335,7 +340,10 @@ def main():
              "by-client-clock": ByClientClock, "queue": Queue, "semaphore": Semaphore, "read-write": ReadWrite,
              "remembering": Remembering, "brittle": Brittle, "deadline": Deadline, "redlock": Redlock,
              "failover": Failover}
-    lock = kinds[KIND]()
+    serve(kinds[KIND]())
+
+
+def serve(lock):
     print("lockstep: ready", flush=True)
     for verb in map(str.strip, sys.stdin):
         try:
@@ -346,4 +354,5 @@ def main():
         print("lockstep:", verb, answer, flush=True)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -162,55 +162,14 @@ TEST_CASE("seeds: merged shards give the report of one machine") {
     CHECK(folder.lockstep_says("merge 2-1.json 2-2.json").code == 4);
 }
 
-TEST_CASE(
-    "seeds: advice tells the clocks of servers from those of clients, and names late releases") {
-    const auto advises = [](sim::FaultKind kind, const char* aim, Outcome outcome,
-                            const char* words) {
-        sim::Fault fault;
-        fault.kind = kind;
-        fault.aim.name = aim;
-        Subject subject;
-        subject.setup.server = live::server_kind("redis");
-        return advice_for(subject, {1, 2, seconds(1), {fault}}, run_with(outcome).result)
-                   .find(words) != std::string::npos;
-    };
-    using enum sim::FaultKind;
-    CHECK(advises(ClockStep, "n1", Outcome::TwoHolders, "A renewal must fail"));
-    CHECK(advises(ClockStep, "n1", Outcome::ToldLate, "A renewal must fail"));
-    CHECK(advises(ClockStep, "holder", Outcome::ToldLate, "monotonic"));
-    CHECK(advises(ClockStep, "holder", Outcome::TwoHolders, "monotonic"));
-    CHECK(advises(Pause, "holder", Outcome::TwoHolders, "late release"));
-    for (const char* cause : {"late release", "may be over when it arrives", "the next request's"})
-        CHECK(advises(Cut, "n1", Outcome::TwoHolders, cause));
-    CHECK(advises(Reset, "holder", Outcome::TwoHolders, "late release"));
-    CHECK(advises(Cut, "n1", Outcome::Stuck, "expiry"));
-    CHECK(advises(Cut, "n1", Outcome::LostWithoutNeed, "Compare the owner"));
-}
-
-TEST_CASE("seeds: a dead waiter gets its advice, even if the holder has died after it") {
-    Episode episode{1, 3, seconds(1), sim::FaultPlan(2)};
-    for (sim::Fault& fault : episode.faults) {
-        fault.kind = sim::FaultKind::CrashKill;
-        fault.aim.name = "holder";
-    }
-    const auto names_waiter = [&] {
-        return advice_for({}, episode, run_with(Outcome::TwoHolders).result).find("waiter") !=
-               std::string::npos;
-    };
-    CHECK_FALSE(names_waiter());
-    episode.faults.front().aim.name = "next-waiter";
-    CHECK(names_waiter());
-}
-
 TEST_CASE("seeds: a merged report still says what its kind of lock was not tested for") {
     const test::program::Folder folder;
-    const bool is_file = GENERATE(false, true);
+    const bool is_wrapper = GENERATE(false, true);
     SeedsReport shard = report_of({run_with(Outcome::Passed)});
-    shard.subject.setup.server = live::server_kind(is_file ? "file" : "redis");
+    shard.subject.setup.is_wrapper = is_wrapper;
     const auto merged = merged_report({folder.write("a.json", report_json(shard))}, false);
     REQUIRE(merged);
-    CHECK(summary_has(merged.value(), "file operations") == is_file);
-    CHECK(summary_has(merged.value(), "process IDs") != is_file);
+    CHECK(summary_has(merged.value(), "dies without its job") == is_wrapper);
 }
 
 }  // namespace lockstep::adapter

@@ -8,8 +8,15 @@
 
 namespace lockstep::adapter {
 
-/// Says what to change in this kind of lock, on this kind of server. Empty if all is well.
-std::string advice_for(const Situation& situation, Outcome outcome, const Setup& setup,
-                       bool is_simulated = false);
+/// What the faults of a failed run were about, as far as the failure needed them.
+struct Blame {
+    bool needs_fault = false;
+    Topic topic = Topic::Holder;
+};
+
+/// Says what to change, as far as the verdict's cause shows it. Empty if all is well.
+std::string advice_for(const Verdict& verdict, const Setup& setup, const Blame& blame);
+/// The same for a situation, whose fault may also have missed.
+std::string advice_for(const Verdict& verdict, const Setup& setup, const Situation& situation);
 
 }  // namespace lockstep::adapter

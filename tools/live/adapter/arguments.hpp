@@ -28,6 +28,8 @@ struct Arguments {
     std::string junit;
     bool simulate = false;
     std::optional<std::uint64_t> seed = {};
+    bool durable = false;
+    bool must_survive = false;
 };
 
 }  // namespace lockstep::adapter

@@ -5,6 +5,7 @@
 #include "harness/services.hpp"
 #include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
+#include "tools/live/adapter/controls.hpp"
 #include "tools/live/adapter/report.hpp"
 #include "tools/live/adapter/schedule.hpp"
 #include "tools/live/real/wrong_clock.hpp"
@@ -42,6 +43,7 @@ std::optional<Error> choose_server(const Request& request, Setup& setup) {
         setup.server_command = arguments.server_command;
         setup.server_ready = arguments.server_ready;
         setup.expiry = arguments.no_lease ? Expiry::Connection : Expiry::Unknown;
+        setup.is_declared_durable = arguments.durable;
         return std::nullopt;
     }
     if (!arguments.server_ready.empty() || arguments.no_lease)
@@ -52,6 +54,10 @@ std::optional<Error> choose_server(const Request& request, Setup& setup) {
             "found {}; expected one of {}. For any other server, add --server-command COMMAND",
             request.service.empty() ? "no service" : "service '" + request.service + "'",
             joined(server_names(), ", ")));
+    if (arguments.durable && !setup.is_durable())
+        return usage_error(
+            "--durable: Lockstep starts Redis without a disk; start your own with "
+            "--server-command");
     const auto program = live::find_program(*setup.server, request.server);
     if (!program) return program.error();
     setup.server_program = program.value();
@@ -78,9 +84,7 @@ Result<std::vector<Choice>> choices_of(const std::vector<std::string>& names) {
         const Choice choice{situation_named(name), message ? target_named(*message) : std::nullopt,
                             !names.empty()};
         if (choice.situation == nullptr) return no_such_situation("--situation", name);
-        if (message &&
-            (!choice.target || !choice.situation->trap ||
-             choice.target->is_of_waiter() != (choice.situation->topic == Topic::Waiter)))
+        if (message && (!choice.target || !choice.situation->disturbs(choice.target->phase)))
             return usage_error(
                 fmt::format("--situation: found '{}'; expected one message, as in "
                             "reply-lost:acquire-1 or waiter-reply-lost:wait-1",
@@ -144,8 +148,9 @@ Result<std::vector<Expectation>> expectations_of(const std::vector<std::string>&
     return expectations;
 }
 
-Report report_of(const Request& request, const Plan& plan, const Setup& setup,
-                 const Results& results, const std::vector<Expectation>& expectations) {
+Report report_of(const Request& request, const Plan& plan, Setup setup, const Results& results,
+                 const std::vector<Expectation>& expectations) {
+    if (results.survey) results.survey->apply_to(setup);
     Report report{results.version,
                   setup,
                   plan.folder.string(),
@@ -185,10 +190,18 @@ Result<Setup> setup_of(const Request& request) {
         return usage_error(
             "found --permits and --no-renewal; expected only one, because further clients must "
             "keep their permits. Test this semaphore with one permit, without --permits");
+    if (arguments.no_renewal && arguments.must_survive)
+        return usage_error(
+            "found --must-survive and --no-renewal; expected only one, because the first judges "
+            "renewals");
     setup.permits = arguments.permits;
     setup.has_readers = arguments.read_write;
     setup.renews = !arguments.no_renewal;
     setup.can_shift_clocks = arguments.simulate || find_libfaketime().has_value();
+    setup.is_simulated = arguments.simulate;
+    // The users of a file share a machine.
+    setup.has_equal_pids = arguments.simulate && setup.servers() > 0;
+    setup.must_survive = arguments.must_survive;
     setup.max_idle = request.max_idle;
     setup.ttl = setup.lease = request.ttl;
     const Duration slowness = setup.server == nullptr ? Duration{} : setup.server->slowness;
@@ -234,7 +247,8 @@ std::string command_line_of(const Request& request) {
         if (!value.empty()) line += fmt::format(" {} {}", option, harness::shell_word(value));
     return line + (arguments.no_lease ? " --no-lease" : "") +
            (arguments.read_write ? " --read-write" : "") +
-           (arguments.no_renewal ? " --no-renewal" : "") +
+           (arguments.no_renewal ? " --no-renewal" : "") + (arguments.durable ? " --durable" : "") +
+           (arguments.must_survive ? " --must-survive" : "") +
            (arguments.simulate ? " --simulate" : "");
 }
 
@@ -249,7 +263,8 @@ bool is_about_library(const Arguments& arguments) {
            !arguments.situations.empty() || !arguments.expected.empty() ||
            !arguments.patience.empty() || !arguments.server_command.empty() ||
            !arguments.server_ready.empty() || arguments.no_lease || arguments.permits > 1 ||
-           arguments.read_write || arguments.no_renewal || !arguments.max_idle.empty();
+           arguments.read_write || arguments.no_renewal || arguments.durable ||
+           arguments.must_survive || !arguments.max_idle.empty();
 }
 
 Result<harness::ExitCode> test_library(const Request& request) {
@@ -278,8 +293,10 @@ Result<harness::ExitCode> test_library(const Request& request) {
     if (arguments.simulate) plan.seed = arguments.seed.value_or(1);
     fmt::print(stderr, "live: testing {} situation{}; the logs are in {}\n", plan.choices.size(),
                plan.choices.size() == 1 ? "" : "s", plan.folder.string());
-    const Report report = report_of(request, plan, setup.value(), run_plan(plan, setup.value()),
-                                    expectations.value());
+    Results results = run_plan(plan, setup.value());
+    if (results.error.empty() && !harness::StopSignals::caught())
+        run_controls(plan, setup.value(), results);
+    const Report report = report_of(request, plan, setup.value(), results, expectations.value());
     if (arguments.json != "-" && arguments.junit != "-" &&
         (report.error.empty() || !report.rows.empty()))
         fmt::print("{}", report_text(report, harness::printing_for(STDOUT_FILENO, false)));

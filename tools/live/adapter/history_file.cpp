@@ -40,6 +40,8 @@ const char* fault_name(Fault::Kind kind) {
             return "crash-kill";
         case Fault::Kind::KillWrapper:
             return "wrapper killed";
+        case Fault::Kind::ShutDown:
+            return "shut down";
         case Fault::Kind::Reset:
             return "connection reset";
         case Fault::Kind::Delay:
@@ -177,8 +179,8 @@ history::HistoryReport judged_history(const Trace& trace, const Setup& setup,
 
 /// A server that has forgotten its locks has forgotten its counters, too.
 bool may_lose_counters(const Fault& fault) {
-    return fault.kind == Fault::Kind::Restart ||
-           (fault.kind == Fault::Kind::ServerKill && fault.to != never && !fault.is_durable);
+    return !fault.is_durable && (fault.kind == Fault::Kind::Restart ||
+                                 (fault.kind == Fault::Kind::ServerKill && fault.to != never));
 }
 
 /// A history cannot order two grants whose calls overlap. But a grant is the later one if no fault
@@ -203,9 +205,7 @@ Verdict check_waiters_tokens(const Trace& trace, const Setup& setup) {
     return {};
 }
 
-}  // namespace
-
-Verdict check_tokens(const Trace& trace, const Setup& setup, const std::string& stem) {
+Verdict check_stretches(const Trace& trace, const Setup& setup, const std::string& stem) {
     std::map<std::size_t, Trace> stretches;
     for (std::size_t i = 0; i < trace.holds.size(); ++i) {
         const Hold& hold = trace.holds[i];
@@ -233,6 +233,18 @@ Verdict check_tokens(const Trace& trace, const Setup& setup, const std::string& 
         verdict.add(check_waiters_tokens(part, setup));
     }
     ::unlink((stem + ".tokens.jsonl").c_str());
+    return verdict;
+}
+
+}  // namespace
+
+Verdict check_tokens(const Trace& trace, const Setup& setup, const std::string& stem) {
+    Verdict verdict = check_stretches(trace, setup, stem);
+    if (!is_failure(verdict.outcome)) return verdict;
+    Trace forgetful = trace;
+    for (Fault& fault : forgetful.faults) fault.is_durable = false;
+    if (!is_failure(check_stretches(forgetful, setup, stem).outcome))
+        verdict.cause = Cause::ServerForgot;
     return verdict;
 }
 

@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <sstream>
@@ -75,6 +76,12 @@ std::string summary_of(const Report& report) {
         report.rows.size() == 1 ? "" : "s",
         report.simulated ? " in " + rough_text(*report.simulated) + " of simulated time" : "",
         joined(parts, ", "), report.folder);
+    if (std::ranges::any_of(report.rows, [](const Row& row) {
+            return row.verdict.survived == false && row.verdict.outcome == Outcome::Passed;
+        }))
+        text +=
+            "A short fault cost the holder its lock. That is safe; --must-survive makes it a "
+            "failure.\n";
     if (!report.lacks.empty())
         text +=
             "The programs needed what the sandbox lacks, so they may act otherwise without it:\n";
@@ -82,10 +89,15 @@ std::string summary_of(const Report& report) {
     return text;
 }
 
+const char* truth_json(std::optional<bool> truth) {
+    return !truth ? "null" : *truth ? "true" : "false";
+}
+
 history::JsonObject verdict_json(const Verdict& verdict, const std::string& stem) {
     return history::JsonObject()
         .text("result", name_of(verdict.outcome))
         .text("text", harness::printable(verdict.text))
+        .raw("survived", truth_json(verdict.survived))
         .text("timeline", stem + ".html")
         .text("history", stem + ".jsonl")
         .text("log", stem + ".log");
@@ -120,9 +132,7 @@ std::string row_json(const Row& row) {
         .raw("misses_expected", row.misses_expected ? "true" : "false")
         .number("runs", std::uint64_t{row.runs})
         .number("runs_with_result", std::uint64_t{row.runs_alike})
-        .raw("repeats", !row.repeats   ? "null"
-                        : *row.repeats ? "true"
-                                       : "false")
+        .raw("repeats", truth_json(row.repeats))
         .text("advice", row.advice)
         .text("again", harness::printable(row.again))
         .raw("trials", "[" + joined(trials, ",") + "]")
@@ -143,8 +153,12 @@ std::string report_text(const Report& report, const harness::Printing& printing)
     for (const Row& row : report.rows)
         table.row({{row.title}, {result_words(row), tone_of(row)}, {row.verdict.text}});
     text += "\n" + table.text(printing.paint, "  ", printing.width) + "\n";
+    // A failure that needs no fault is explained once.
+    std::set<std::string> explained;
     for (const Row& row : report.rows)
-        if (needs_attention(row) || row.verdict.outcome == Outcome::ServerLimit)
+        if ((needs_attention(row) || row.verdict.outcome == Outcome::ServerLimit) &&
+            (explained.insert(row.also_in == nullptr ? row.name : row.also_in->name).second ||
+             row.also_in == nullptr))
             text += fmt::format("{}: {}\n{}\n", printing.paint(tone_of(row), row.title),
                                 row.verdict.text, next_steps(row, printing.width));
     constexpr std::string_view heading = "Not tested: ";

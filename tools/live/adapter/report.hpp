@@ -37,6 +37,7 @@ struct Row {
     std::vector<FinishedTrial> trials;
     std::vector<std::string> missed = {};  ///< the messages that were not disturbed
     std::string difference = {};           ///< see FinishedTrial
+    const Situation* also_in = nullptr;    ///< see FinishedTrial
 };
 
 struct Report {

@@ -16,10 +16,19 @@ namespace {
 
 bool is_expected(const std::vector<Expectation>& expectations, const FinishedTrial& one) {
     return std::ranges::any_of(expectations, [&](const Expectation& expectation) {
-        return expectation.situation == one.trial.play.situation &&
+        return (expectation.situation == one.trial.play.situation ||
+                expectation.situation == one.also_in) &&
                (expectation.outcome ? one.verdict.outcome == expectation.outcome
                                     : is_failure(one.verdict.outcome));
     });
+}
+
+std::string survival_text(const FinishedTrial& worst) {
+    const std::optional<bool> survived = worst.verdict.survived;
+    if (!survived || !worst.trial.play.target) return "";
+    return *survived
+               ? "; the holder kept the lock"
+               : fmt::format("; {} ({})", worst.verdict.text, name_of(*worst.trial.play.target));
 }
 
 /// Adds to the text of a situation with a trap which messages it is about.
@@ -31,11 +40,14 @@ void name_messages(Row& row, const FinishedTrial& worst) {
         hit.insert(name_of(*one.trial.play.target));
         if (is_failure(one.verdict.outcome)) failed.insert(name_of(*one.trial.play.target));
     }
-    const std::string all = fmt::format("{} message{}", hit.size(), hit.size() == 1 ? "" : "s");
+    const std::string all =
+        fmt::format("{} {}{}", hit.size(),
+                    worst.trial.play.situation->mishap == Mishap::None ? "message" : "step",
+                    hit.size() == 1 ? "" : "s");
     if (hit.empty())
         row.verdict = {Outcome::DidNotHit, "no such message went through the proxy"};
     else if (row.verdict.outcome == Outcome::Passed && !worst.repeats.has_value())
-        row.verdict.text = all;
+        row.verdict.text = all + survival_text(worst);
     else if (worst.trial.play.target)
         row.verdict.text =
             fmt::format("{}: {}", name_of(*worst.trial.play.target), row.verdict.text);
@@ -67,7 +79,8 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
     const auto rank = [&](const FinishedTrial& one) {
         const Outcome outcome = one.verdict.outcome;
         return std::tuple(outcome >= Outcome::DidNotHit && !is_expected(expectations, one), outcome,
-                          one.repeats);
+                          one.also_in == nullptr, one.verdict.cause != Cause::Unknown, one.repeats,
+                          one.verdict.survived == false, one.verdict.survived.has_value());
     };
     const FinishedTrial& worst = *std::ranges::max_element(row.trials, {}, rank);
     const Situation& situation = *worst.trial.play.situation;
@@ -84,7 +97,9 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
     row.misses_expected =
         row.verdict.outcome < Outcome::DidNotHit &&
         std::ranges::find(expectations, &situation, &Expectation::situation) != expectations.end();
-    row.advice = advice_for(situation, row.verdict.outcome, setup, worst.trial.seed.has_value());
+    row.also_in = worst.also_in;
+    if (row.also_in != nullptr) row.verdict.text += "; it also fails without a fault";
+    row.advice = advice_for(row.verdict, setup, row.also_in == nullptr ? situation : *row.also_in);
     const bool one_message = worst.trial.play.target && worst.verdict.outcome > Outcome::Passed;
     row.again = fmt::format("{} --situation {}{}", command, row.name,
                             one_message ? ":" + name_of(*worst.trial.play.target) : "");
@@ -113,7 +128,7 @@ std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& re
         sum_up(row, setup, expectations, command);
         row.missed = missed_messages(row, setup);
         if (std::ranges::find(results.cut_short, choice) != results.cut_short.end())
-            row.missed.push_back(fmt::format("those after the first {}", most_messages));
+            row.missed.push_back(fmt::format("those after the first {}", most_steps(setup)));
         // Half a situation can fail, but it cannot pass.
         if (results.is_complete[choice] || is_failure(row.verdict.outcome))
             rows.push_back(std::move(row));
@@ -150,7 +165,8 @@ std::vector<std::string> not_tested(const Report& report, bool has_tokens) {
         gaps.insert(gaps.begin(), left_out.begin(), left_out.end());
     if (!has_tokens) add("fencing tokens (no grant had one)");
     if (report.setup.teamwork() == Teamwork::Failover) add("a failover that loses writes");
-    if (report.setup.servers() == 0) add("races between two file operations of one call");
+    if (report.setup.servers() > 0 && !report.setup.has_equal_pids)
+        add("equal process IDs (--simulate)");
     if (report.setup.servers() > 1) add("cuts between servers");
     add("clocks that jump or drift");
     add("two faults at once");

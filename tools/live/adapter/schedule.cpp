@@ -59,11 +59,13 @@ public:
           first_setup_(std::move(setup)),
           setup_(first_setup_),
           work_(std::move(work)) {
-        if (std::ranges::any_of(plan.choices, [&](const Choice& c) { return needs_survey(c); }))
+        if (!plan.survey &&
+            std::ranges::any_of(plan.choices, [&](const Choice& c) { return needs_survey(c); }))
             slots_.push_back({{{{},
                                 plan.folder / "survey",
                                 plan.seed ? std::optional(survey_seed) : std::nullopt}}});
         add_trials(nullptr);
+        if (plan.survey) take_survey_result(*plan.survey);
     }
 
     Results run() {
@@ -79,8 +81,8 @@ public:
         } catch (...) {
             error_ = caught_error();
         }
-        Results results{{},     version_,   setup_.lease, {},    has_tokens_,
-                        error_, cut_short_, simulated_,   lacks_};
+        Results results{{},     version_,   setup_.lease, {},     has_tokens_,
+                        error_, cut_short_, simulated_,   lacks_, survey_};
         for (std::size_t i = 0; i < plan_.choices.size(); ++i)
             results.is_complete.push_back(is_complete(i));
         for (const Slot& slot : slots_)
@@ -139,7 +141,7 @@ private:
                 if (survey == nullptr || !choice.situation->trap || choice.target)
                     add_plays({choice.situation, choice.target}, i, run);
                 else
-                    for (const Target& target : targets_in(*survey, *choice.situation))
+                    for (const Target& target : targets_in(*survey, *choice.situation, setup_))
                         add_plays({choice.situation, target}, i, run);
             }
     }
@@ -166,7 +168,7 @@ private:
     }
 
     bool is_complete(std::size_t choice) const {
-        return (surveyed_ || !needs_survey(plan_.choices[choice])) &&
+        return (survey_ || !needs_survey(plan_.choices[choice])) &&
                std::ranges::none_of(slots_, [&](const Slot& slot) {
                    return slot.situation() != nullptr && slot.work.choice == choice &&
                           slot.state != State::Done;
@@ -230,7 +232,7 @@ private:
         slot.state = State::Done;
         if (slot.situation() == nullptr) return take_survey_result(result.survey);
         take(slot, result);
-        if (is_complete(slot.work.choice)) print_progress(slot.work.choice);
+        if (is_complete(slot.work.choice) && !plan_.is_control) print_progress(slot.work.choice);
     }
 
     /// Returns false if the trial has to be tried again, or the whole test ends.
@@ -270,12 +272,12 @@ private:
 
     void take_survey_result(const Survey& survey) {
         lease_is_unknown_ = setup_.expiry != Expiry::Connection && survey.takeover == Duration{};
-        setup_.lease = std::max(setup_.ttl, survey.takeover);
-        setup_.hand_over = survey.hand_over;
-        surveyed_ = true;
+        survey.apply_to(setup_);
+        survey_ = survey;
         add_trials(&survey);
         for (std::size_t i = 0; i < plan_.choices.size(); ++i)
-            if (!plan_.choices[i].target && has_more_messages(survey, *plan_.choices[i].situation))
+            if (!plan_.choices[i].target &&
+                has_more_messages(survey, *plan_.choices[i].situation, setup_))
                 cut_short_.push_back(i);
     }
 
@@ -312,18 +314,21 @@ private:
         const bool is_bad = result.verdict.outcome >= Outcome::DidNotHit;
         if (slot.purpose >= Purpose::Replay) return take_replay(slot, result);
         if (slot.purpose == Purpose::Repeat) return take_second_try(slot, result);
-        if (slot.purpose == Purpose::Verdict) verdict = result.verdict;
-        slot.work.digest = result.digest;
-        if (slot.purpose == Purpose::Control &&
-            is_explained_by(result.verdict.outcome, verdict.outcome))
+        if (slot.purpose == Purpose::Verdict) {
+            verdict = result.verdict;
+            slot.work.digest = result.digest;
+        } else if (!is_explained_by(result.verdict.outcome, verdict.outcome)) {
+            if (result.verdict.outcome == Outcome::Passed) verdict.cause = Cause::WallClock;
+        } else if (!plan_.seed) {
             verdict = {Outcome::NotTested, "under libfaketime, it also fails with the right time",
                        result.verdict.details};
+        }
         if (result.needs_force) {
             slot.work.trial.play.is_forced = true;
             return slot.run_again(Purpose::Verdict);
         }
-        if (!plan_.seed && slot.purpose == Purpose::Verdict && is_bad &&
-            choice.situation->needs == Needs::Clock)
+        if (plan_.is_control) return;
+        if (slot.purpose == Purpose::Verdict && is_bad && choice.situation->needs == Needs::Clock)
             return slot.run_again(Purpose::Control);
         if (verdict.outcome == Outcome::NotTested && choice.is_named)
             verdict.outcome = Outcome::DidNotHit;
@@ -366,7 +371,7 @@ private:
     std::deque<Slot> slots_;
     std::vector<std::size_t> cut_short_;
     std::size_t choices_done_ = 0;
-    bool surveyed_ = false;
+    std::optional<Survey> survey_;
     bool lease_is_unknown_ = false;
     bool has_worked_ = false;  ///< some trial has come to a verdict
     bool has_tokens_ = false;
@@ -380,6 +385,7 @@ private:
 
 bool misses_message(const Play& play, const Verdict& verdict, const Setup& setup) {
     return verdict.outcome == Outcome::NoSuchMessage && play.target &&
+           play.target->phase != Phase::Takeover &&
            (play.target->phase != Phase::Renew || setup.expiry != Expiry::Connection);
 }
 

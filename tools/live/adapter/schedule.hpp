@@ -31,6 +31,8 @@ struct Plan {
     /// If set, the trials run in the sandbox. The first run has this seed, and each later run the
     /// next.
     std::optional<std::uint64_t> seed = {};
+    std::optional<Survey> survey = {};  ///< given: it need not be taken
+    bool is_control = false;            ///< prints no progress, and repeats no failure
 };
 
 struct FinishedTrial {
@@ -42,6 +44,8 @@ struct FinishedTrial {
         {};                       ///< whether a second try failed, too; nothing: there was none
     std::uint64_t digest = 0;     ///< of a simulated trial
     std::string difference = {};  ///< why a second run of its seed had another digest
+    /// The situation without a fault that fails in the same way, if there is one.
+    const Situation* also_in = nullptr;
 };
 
 struct Results {
@@ -51,13 +55,14 @@ struct Results {
     std::vector<bool> is_complete;      ///< for each choice; false after a signal or an error
     bool has_tokens = false;
     std::string error = {};                   ///< why the test has ended early
-    std::vector<std::size_t> cut_short = {};  ///< the choices that have more than `most_messages`
+    std::vector<std::size_t> cut_short = {};  ///< the choices that have more than most_steps()
     Duration simulated = {};                  ///< in all trials, without those that only repeat one
     std::set<std::string> lacks = {};         ///< see sandbox::World
+    std::optional<Survey> survey = {};
 };
 
-/// True if the trial should have met its message. Renewals are not surveyed, and a lock without a
-/// lease needs none.
+/// True if the trial should have met its message. Renewals and takeovers are not surveyed, and a
+/// lock without a lease needs no renewals.
 bool misses_message(const Play& play, const Verdict& verdict, const Setup& setup);
 
 /// Runs the trials in processes of their own, several at once, because real ones mostly wait.

@@ -48,6 +48,7 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
         verdict = {Outcome::DidNotHit,
                    "a client went around the proxy: it must use only LOCK_HOST and LOCK_PORT, or "
                    "LOCK_SERVERS"};
+    verdict.add(judge_messages(trace));
     if (verdict.outcome == Outcome::Passed && !has_moved(trace))
         verdict = {Outcome::DidNotHit, "the lock never moved after the fault"};
     if (const Verdict loss = judge_comebacks(trace, setup); is_failure(loss.outcome))

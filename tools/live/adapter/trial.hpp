@@ -45,7 +45,7 @@ TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesys
 inline auto members_of(TrialResult& one) {
     return std::tie(one.error, one.verdict, one.may_be_chance, one.needs_force, one.has_tokens,
                     one.version, one.survey.messages, one.survey.takeover, one.survey.hand_over,
-                    one.digest, one.simulated, one.lacks);
+                    one.survey.outlives_connection, one.digest, one.simulated, one.lacks);
 }
 
 }  // namespace lockstep::adapter

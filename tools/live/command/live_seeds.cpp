@@ -53,6 +53,8 @@ adapter::SubjectOptions subject_options(const LiveArguments& arguments) {
             .no_lease = library.no_lease,
             .read_write = library.read_write,
             .no_renewal = library.no_renewal,
+            .durable = library.durable,
+            .must_survive = library.must_survive,
             .workload = arguments.workload,
             .fencing = arguments.fencing,
             .expect = library.expected};

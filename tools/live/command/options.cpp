@@ -60,10 +60,13 @@ void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
     };
     flag("--no-lease", arguments.no_lease,
          "The locks of that server last as long as their connection");
+    flag("--durable", arguments.durable, "That server must keep its locks through a kill");
     add("--permits", arguments.permits, "N", "The lock is a semaphore with N permits")
         ->check(CLI::Range(1, 16));
     flag("--read-write", arguments.read_write, "The lock has readers and writers");
     flag("--no-renewal", arguments.no_renewal, "A holder has one lease, and then stops by itself");
+    flag("--must-survive", arguments.must_survive,
+         "A holder must keep its lock through a short fault");
     add("--json", arguments.json, "FILE", "Writes the results as JSON; - for stdout");
     add("--junit", arguments.junit, "FILE", "Writes the results as JUnit XML; - for stdout");
 }

@@ -22,6 +22,14 @@ std::optional<Trap> CountingLine::count(const Sent& sent) {
     return std::exchange(trap_, std::nullopt);
 }
 
+bool CountingLine::count_call(Time at) {
+    for (std::size_t& number : messages_) ++number;
+    if (!trap_ || trap_->number != messages_.front()) return false;
+    caught_at_ = at;
+    trap_.reset();
+    return true;
+}
+
 void CountingLine::count_anew() {
     messages_ = {};
     requests_seen_.clear();

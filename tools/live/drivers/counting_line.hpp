@@ -38,6 +38,8 @@ protected:
     static std::size_t index(Direction direction) { return static_cast<std::size_t>(direction); }
     /// Returns the trap if these bytes begin the message that it waits for.
     std::optional<Trap> count(const Sent& sent);
+    /// A call on a file is a request and its reply. Returns true if the trap waits for it.
+    bool count_call(Time at);
     void remove_trap() { trap_.reset(); }
 
 private:

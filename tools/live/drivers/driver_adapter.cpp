@@ -14,7 +14,7 @@ public:
 
     void start(const DriverOptions& options) override {
         output_ = errors_ = {};
-        posix::Launch launch = in_shell(options.command);
+        posix::Launch launch = in_patient_shell(options.command);
         launch.environment = options.environment.variables;
         process_ = host().start(launch, Wiring::Dialogue);
     }

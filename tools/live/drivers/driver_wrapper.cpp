@@ -4,6 +4,7 @@
 #include "tools/live/drivers/job.hpp"
 #include "tools/live/drivers/shell.hpp"
 
+#include <csignal>
 #include <optional>
 #include <utility>
 
@@ -25,7 +26,7 @@ public:
         host().listen(options.seen_folder / job_socket);
         std::map<std::string, std::string> placeholders = options.environment.placeholders;
         placeholders["job"] = (options.seen_folder / job_name).string();
-        launch_ = in_shell(filled_in(options.command, placeholders));
+        launch_ = in_patient_shell(filled_in(options.command, placeholders));
         launch_.environment = options.environment.variables;
         news_ = {{Message::Kind::Ready, "(ready)"}};
     }
@@ -59,14 +60,16 @@ public:
 
     std::string unfinished_line() const override { return output_.rest(); }
 
-    bool kill_wrapper() override {
+    bool signal_wrapper(Signal signal) override {
         if (wrapper_ == 0 || !job_) return false;
         // Some shells become the last program of their command, and others start it as a child.
         pid_t below = job_->peer();
         while (below != 0 && host().parent_of(below) != wrapper_) below = host().parent_of(below);
-        if (below != 0 && below != job_->peer() && host().command_of(wrapper_) == launch_.command)
-            host().kill(below);
-        host().kill(wrapper_);
+        const bool is_child =
+            below != 0 && below != job_->peer() && host().command_of(wrapper_) == launch_.command;
+        const int number = signal == Signal::Kill ? SIGKILL : SIGTERM;
+        if (is_child) host().kill(below, number);
+        if (!is_child || signal == Signal::Kill) host().kill(wrapper_, number);
         return true;
     }
 

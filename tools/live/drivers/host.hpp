@@ -60,8 +60,8 @@ public:
     virtual void signal_all(Signal signal) = 0;
     /// Kills them, forgets them, and returns when their ports and files are free.
     virtual void clear() = 0;
-    /// Kills only this process.
-    virtual void kill(pid_t process) = 0;
+    /// Sends the signal to only this process.
+    virtual void kill(pid_t process, int signal) = 0;
     /// Zero if the process is gone. For an orphan, it is no process of this host.
     virtual pid_t parent_of(pid_t process) const = 0;
     virtual std::vector<std::string> command_of(pid_t process) const = 0;

@@ -23,6 +23,10 @@ posix::Launch in_shell(const std::string& command) {
     return {{"/bin/sh", "-c", command}};
 }
 
+posix::Launch in_patient_shell(const std::string& command) {
+    return in_shell("trap exit TERM; " + command);
+}
+
 std::string ending_text(int status) {
     return WIFSIGNALED(status) ? "signal " + std::to_string(WTERMSIG(status))
                                : "exit code " + std::to_string(WEXITSTATUS(status));

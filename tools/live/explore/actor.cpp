@@ -53,7 +53,10 @@ void Actor::notice_silence() {
     release_at_ = std::max(release_at_, std::min(latest, engine_.now() + setup_.past_lease().ns));
 }
 
-void Actor::wind_up() {
+void Actor::wind_up(bool is_disturbed) {
+    constexpr std::size_t most_tries = 20;
+    last_hold_ = is_disturbed && setup_.renews ? setup_.lease * 5 / 4 : last_hold;
+    tries_left_ = most_tries;
     wound_up_ = engine_.now();
     release_at_ = std::min(release_at_, wound_up_ + last_hold.ns);
 }
@@ -74,6 +77,7 @@ void Actor::hear(const Message& message) {
     } else if (held && !one.holds()) {
         hooks_.tell(one.name() + " learns that it lost the lock");
         if (!errand_.releases_late) release_at_ = now;
+        if (is_served_ && setup_.renews && --tries_left_ > 0) is_served_ = false;
     } else if (!held && one.holds()) {
         const Hold& hold = one.hold();
         hooks_.tell(fmt::format("{} gets the lock{}{}", one.name(),
@@ -82,7 +86,7 @@ void Actor::hear(const Message& message) {
         is_served_ = now >= wound_up_;
         is_releasing_ = false;
         const Time end = began_ + errand_.to.ns;
-        release_at_ = is_served_  ? now + last_hold.ns
+        release_at_ = is_served_  ? now + last_hold_.ns
                       : now < end ? std::max(end, now + briefest_hold.ns)
                                   : now + std::max(errand_.overtime, briefest_hold).ns;
         hooks_.reach("after-grant");

@@ -36,8 +36,9 @@ public:
 
     /// The agenda begins now.
     void begin() { began_ = engine_.now(); }
-    /// From now on, the client only takes the lock once more.
-    void wind_up();
+    /// From now on, the client only takes the lock once more. A disturbed one keeps it for
+    /// over a lease then, and tries again if it loses it.
+    void wind_up(bool is_disturbed);
     bool is_done() const;
 
     void hear(const Message& message);
@@ -68,6 +69,8 @@ private:
     Time began_ = never;
     Time wound_up_ = never;
     bool is_served_ = false;  ///< it has got the lock since wind_up()
+    Duration last_hold_;
+    std::size_t tries_left_ = 0;  ///< for that hold
     bool is_paused_ = false;
     bool is_killed_ = false;
     Time restart_at_ = never;  ///< of a client that has ended by itself

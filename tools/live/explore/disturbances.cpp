@@ -14,6 +14,22 @@ bool are_concurrent(const PlayedFault& one, const PlayedFault& other) {
     return one.from <= other.to && other.from <= one.to;
 }
 
+/// TCP doubles its pauses, so a connection may stay silent after a cut for as long again. A cut
+/// that begins in that silence lets the pauses grow further.
+Time end_of_back_off(const std::vector<PlayedFault>& all, const PlayedFault& cut) {
+    const auto silent_until = [](Time from, Time to) { return to + (to - from) + seconds(1).ns; };
+    Time from = cut.from;
+    Time until = 0;
+    for (const PlayedFault& one : all) {
+        if (one.fault.kind != sim::FaultKind::Cut || one.from > cut.from ||
+            (one.target != cut.target && !one.target.is_server && !cut.target.is_server))
+            continue;
+        if (one.from >= until) from = one.from;
+        until = std::max(until, silent_until(from, std::min(one.to, cut.to)));
+    }
+    return until;
+}
+
 /// When the last delayed packet has arrived, or the killed server was ready again.
 Time end_of_effect(const std::vector<PlayedFault>& all, const PlayedFault& played,
                    const Setup& setup) {
@@ -23,6 +39,8 @@ Time end_of_effect(const std::vector<PlayedFault>& all, const PlayedFault& playe
         return may_stay_unready ? std::min(played.ready, played.to + setup.server->slowness.ns)
                                 : played.ready;
     }
+    if (played.fault.kind == sim::FaultKind::Cut && played.to != never)
+        return end_of_back_off(all, played);
     if (played.fault.kind != sim::FaultKind::Delay || played.to == never) return played.to;
     Time end = played.to;
     for (const PlayedFault& other : all)
@@ -84,6 +102,11 @@ private:
         Fault& fault = add(Fault::Kind::Cut, played, client);
         fault.is_partial = is_partial;
         fault.stops_requests = !is_partial && played.fault.direction != of_replies;
+        fault.to = played.to;
+        if (played.to == never) return;
+        Fault& back_off = add(Fault::Kind::Delay, played, client);
+        back_off.from = played.to;
+        back_off.is_partial = true;
     }
 
     void add_of_network(const PlayedFault& played) {
@@ -141,10 +164,11 @@ private:
         const bool is_paused = kind == sim::FaultKind::Pause;
         Fault& fault = add(is_paused ? Fault::Kind::ServerPause : Fault::Kind::ServerKill, played);
         fault.is_partial = setup_.servers() > 1;
-        fault.is_durable = !has_locks || !forgets_when_killed(setup_);
+        fault.is_durable = !has_locks || setup_.is_durable();
         fault.may_unseat =
             has_old_leader_limit_ && (fails_over ? has_locks : is_paused && played.may_have_led);
-        if (is_paused || fault.is_durable || played.to == never) return;
+        if (is_paused || !has_locks || setup_.keeps_locks_when_killed() || played.to == never)
+            return;
         // A server that is down grants nothing. What it has forgotten matters only when it is back.
         Fault restart = fault;
         restart.kind = Fault::Kind::Restart;
@@ -168,10 +192,6 @@ bool is_built_for_leases(const Setup& setup) {
 
 bool expires_by_wall_clock(const Setup& setup) {
     return setup.expiry != Expiry::Connection && !is_built_for_leases(setup);
-}
-
-bool forgets_when_killed(const Setup& setup) {
-    return !is_built_for_leases(setup);
 }
 
 std::vector<Fault> disturbances(const std::vector<PlayedFault>& played, const Setup& setup,

@@ -17,9 +17,8 @@ inline constexpr std::size_t most_clients = 26;
 /// A library has to allow for this much drift of all clocks together.
 inline constexpr Ppm drift_bound{10'000};
 
-/// Both are also true if it is not known.
+/// Also true if it is not known.
 bool expires_by_wall_clock(const Setup& setup);
-bool forgets_when_killed(const Setup& setup);
 
 /// The faults as the judge knows them. `has_old_leader_limit`: see live::old_leader_limit().
 std::vector<Fault> disturbances(const std::vector<PlayedFault>& played, const Setup& setup,

@@ -40,7 +40,7 @@ public:
         while (kinds_.empty() || kinds_.front() == sim::FaultKind::ClockDrift) draw_kinds();
         if (setup_.servers() > 0)
             server_share_ = subject.own ? pick({5U, 7U, 9U}) : pick({0U, 2U, 2U, 5U});
-        trigger_share_ = setup_.servers() == 0 ? 0 : pick({1U, 5U, 8U});
+        trigger_share_ = pick({1U, 5U, 8U});
     }
 
     Episode episode() {
@@ -119,8 +119,11 @@ private:
             trigger.on = sim::Trigger::On::Message;
             trigger.what = knows_calls_ ? pick({"call", "acquire", "acquire", "release"}) : "call";
             if (trigger.what == "call") trigger.where = fault.aim;
-            if (in_tenths(5)) trigger.what += "-reply";
+            if (in_tenths(5) && setup_.servers() > 0) trigger.what += "-reply";
             trigger.nth = pick({1U, 1U, 1U, 2U, 2U, 3U});
+            // One look at a file takes several calls.
+            if (setup_.servers() == 0)
+                trigger.nth = static_cast<std::uint32_t>(1 + random_.below(12));
         }
         fault.trigger = trigger;
         fault.aim = {sim::Aim::By::Trigger, ""};

@@ -23,9 +23,7 @@ Subject surveyed(const Subject& subject, const EpisodeFiles& files) {
     try {
         Stage stage(subject.setup, *engine);
         begin(stage, Play{});
-        const Survey survey = take_survey(stage);
-        measured.setup.lease = std::max(subject.setup.ttl, survey.takeover);
-        measured.setup.hand_over = survey.hand_over;
+        take_survey(stage).apply_to(measured.setup);
     } catch (const Curtain& curtain) {
         throw Refusal(curtain.verdict.text + " at its first grant\n" + curtain.verdict.details +
                       lacks_text(engine->world()));

@@ -106,6 +106,13 @@ sandbox::Tap::Fate FaultPlayer::Ear::see(const Bytes& bytes) {
     return Fate::Wait;
 }
 
+bool FaultPlayer::Ear::stops_after(std::string_view /*call*/) {
+    if (player_.setup_.servers() > 0) return false;
+    for (const std::string_view call : {std::string_view("call"), player_.cast_.call_of(client_)})
+        has_stopped = player_.meet(sim::Trigger::On::Message, call, client_) || has_stopped;
+    return has_stopped;
+}
+
 /// Returns true if that has completed a trigger.
 bool FaultPlayer::meet(sim::Trigger::On on, std::string_view what, std::size_t client) {
     const Party party{false, client};
@@ -134,6 +141,9 @@ void FaultPlayer::reach(std::size_t client, std::string_view point) {
 }
 
 void FaultPlayer::act() {
+    for (std::size_t client = 0; client < ears_.size(); ++client)
+        if (std::exchange(ears_[client].has_stopped, false))
+            engine_.world().set_paused(engine_.client_node(client), false);
     leader_.reset();
     for (std::size_t i = 0; i < plan_.size(); ++i) advance(i);
     for (std::size_t client = 0; client < ears_.size(); ++client)

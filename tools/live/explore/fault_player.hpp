@@ -61,7 +61,8 @@ std::string why_unplayable(const sim::FaultPlan& plan, const Setup& setup, std::
 /// The roles are `leader`, `follower`, `holder` and `next-waiter`. A trigger is a point (see
 /// reach()), or the message `call` or `call-reply`: bytes that a client sends to a server, or gets
 /// from it. `acquire` and `release`, also with `-reply`, are such bytes during Cast::call_of().
-/// That client meets the trigger, and the fault also hits these bytes.
+/// That client meets the trigger, and the fault also hits these bytes. Without servers, a call on a
+/// shared file takes the place of a request, and the fault comes right after it.
 class FaultPlayer {
 public:
     /// The times of the plan count from now. The plan must be playable.
@@ -102,7 +103,9 @@ private:
     public:
         Ear(FaultPlayer& player, std::size_t client) : player_(player), client_(client) {}
         Fate see(const Bytes& bytes) override;
+        bool stops_after(std::string_view call) override;
         bool is_holding = false;
+        bool has_stopped = false;
         std::uint64_t bytes_sent = 0;
 
     private:

@@ -2,8 +2,10 @@
 
 #include "tools/live/adapter/history_file.hpp"
 #include "tools/live/explore/actor.hpp"
+#include "tools/live/explore/availability.hpp"
 #include "tools/live/explore/disturbances.hpp"
 #include "tools/live/explore/fault_player.hpp"
+#include "tools/live/situations/aftermath.hpp"
 #include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/judge.hpp"
 
@@ -13,7 +15,6 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <ranges>
 #include <set>
 #include <utility>
 
@@ -46,6 +47,7 @@ public:
             if (now() >= judged_ + judge_every.ns) judge();
         }
         result_.faults = player.counts();
+        if (stuck_ && actors_.size() < most_clients) examine(actors_[*stuck_].client());
         conclude();
         return result_;
     }
@@ -127,8 +129,8 @@ private:
         if (!player_) return;
         const std::uint64_t bytes = player_->bytes_sent(client);
         if (point == "before-acquire") bytes_before_[client] = bytes;
-        if (point == "after-grant" && setup_.servers() > 0 && bytes == bytes_before_[client])
-            went_around_ = true;
+        if (point == "after-grant")
+            trace_.holds.back().is_unasked = setup_.servers() > 0 && bytes == bytes_before_[client];
         player_->reach(client, point);
     }
 
@@ -149,14 +151,30 @@ private:
         healed_ = now();
         player.heal();
         if (!episode_.faults.empty()) tell("all faults are over");
-        for (Actor& actor : actors_) actor.wind_up();
+        trace_.script_ended = healed_;
+        update_trace();
+        for (Actor& actor : actors_)
+            actor.wind_up(
+                Beliefs(trace_, setup_).fault_of(actor.client().number(), actor.started(), never) !=
+                nullptr);
+    }
+
+    std::vector<Engine::Heard> listen(Time latest) try {
+        return engine_.wait_until(std::min(latest, now() + longest_wait_of_run.ns));
+    } catch (const FailedStart& complaint) {
+        if (std::ranges::none_of(played(), [](const PlayedFault& one) {
+                return one.target.is_server && one.fault.kind == sim::FaultKind::CrashKill;
+            }))
+            throw;
+        fail(server_stays_down(complaint), now());
+        is_over_ = true;
+        return {};
     }
 
     void turn(Time latest) {
         for (Actor& actor : actors_) actor.act();
         if (is_over_) return;
-        for (const Engine::Heard& heard :
-             engine_.wait_until(std::min(latest, now() + longest_wait_of_run.ns))) {
+        for (const Engine::Heard& heard : listen(latest)) {
             if (std::exchange(has_news_, false)) update_trace();
             Actor& actor = actors_.at(heard.client);
             const bool was_gone = actor.client().is_gone();
@@ -204,6 +222,10 @@ private:
         if (suspected_ != never) return;
         if (const Verdict verdict = judge_losses(trace_, setup_); is_failure(verdict.outcome))
             fail(verdict, now());
+        for (const TimedVerdict& one :
+             {judge_recovery(trace_, setup_),
+              setup_.must_survive ? judge_survival(trace_, setup_) : TimedVerdict{}})
+            if (is_failure(one.verdict.outcome)) fail(one.verdict, one.at);
         judge_tokens();
         judge_progress();
     }
@@ -276,40 +298,26 @@ private:
         return last;
     }
 
-    /// True if an application would have reported the errors of its library, and given up.
-    bool has_reported_errors(const Client& one) const {
-        if (one.unknowns() < most_unknowns ||
-            Beliefs(trace_, setup_).fault_of(one.number(), 0, never) == nullptr)
-            return false;
-        // Errors from the time of a fault say nothing about a call that hangs after it.
-        const Time able = able_since(played(), setup_, one.number(), now());
-        for (const Call& call : trace_.calls | std::views::reverse)
-            if (call.client == one.number())
-                return call.asked > able && now() - call.answered < setup_.patience.ns;
-        return false;
-    }
-
     Duration longest_wait() const { return patience_after(played(), setup_, result_.version); }
 
-    Verdict unless_stuck(const Actor& actor, Time able, bool may_report) const {
+    Verdict unless_stuck(const Actor& actor, Time able) const {
         const Client& one = actor.client();
         const Duration patience = longest_wait();
         const auto is_overdue = [&](Time since) {
             return now() - std::max(since, able) > patience.ns;
         };
-        const auto stuck = [&](const std::string& what) {
+        const auto stuck = [&](const std::string& what, Cause cause = Cause::Unknown) {
             return Verdict{Outcome::Stuck,
                            fmt::format("{} {} within {}", one.name(), what, rough_text(patience)),
-                           one.last_lines()};
+                           one.last_lines(), cause};
         };
         if (one.is_gone()) return {};
         if (!one.is_ready())
             return is_overdue(actor.started()) ? stuck("was not ready") : Verdict{};
         if (const std::optional<Call>& call = one.open_call();
             call && call->verb != Verb::Acquire && is_overdue(call->asked))
-            return stuck(fmt::format("did not answer `{}`", name_of(call->verb)));
-        if (one.wants() && is_overdue(std::max(one.wanted_since(), last_use())) &&
-            !(may_report && has_reported_errors(one)))
+            return stuck(fmt::format("did not answer `{}`", name_of(call->verb)), Cause::NoAnswer);
+        if (one.wants() && is_overdue(std::max(one.wanted_since(), last_use())))
             return stuck("did not get the unused lock");
         return {};
     }
@@ -318,19 +326,16 @@ private:
         // Sentinels may never find a primary again. No library can help that.
         const bool are_servers_lost =
             setup_.teamwork() == Teamwork::Failover && !engine_.are_servers_ready();
-        const auto reports = [&](const Actor& actor) {
-            return has_reported_errors(actor.client());
-        };
-        // One client may give up after errors, but somebody has to work again.
-        const bool may_report = !std::ranges::all_of(actors_, reports);
-        bool is_finished = healed_ != never && may_report;
+        bool is_finished = healed_ != never;
         for (const Actor& actor : actors_) {
-            is_finished = is_finished && (actor.is_done() || reports(actor));
+            is_finished = is_finished && actor.is_done();
             const Time able = able_since(played(), setup_, actor.client().number(), now());
             if (able == never) continue;
-            if (const Verdict verdict = unless_stuck(actor, able, may_report);
-                is_failure(verdict.outcome)) {
+            if (const Verdict verdict = unless_stuck(actor, able); is_failure(verdict.outcome)) {
                 if (are_servers_lost) break;
+                if (!is_over_ && !is_known(verdict) && verdict.cause == Cause::Unknown &&
+                    actor.client().wants())
+                    stuck_ = actor.client().number();
                 fail(verdict, now());
                 is_over_ = is_over_ || healed_ != never;
                 return;
@@ -346,8 +351,37 @@ private:
         if (are_servers_lost)
             result_.verdict.add({Outcome::DidNotHit, text});
         else
-            fail({Outcome::Stuck, text}, now());
+            fail({Outcome::Stuck, text, "",
+                  engine_.are_servers_ready() ? Cause::Unknown : Cause::ServerDown},
+                 now());
         is_over_ = true;
+    }
+
+    /// A new client tells a stuck lock from a broken waiter. The other clients are not asked.
+    void examine(const Client& waiter) {
+        Trace apart;
+        Client fresh(actors_.size(), {}, setup_, engine_, apart);
+        fresh.acquire();
+        const Time end = now() + (setup_.past_lease() + time_to_notice * 2).ns;
+        try {
+            while (fresh.wants() && now() < end) {
+                fresh.ask();
+                for (const Engine::Heard& heard :
+                     engine_.wait_until(now() + longest_wait_of_run.ns))
+                    if (heard.client == fresh.number()) fresh.hear(heard.message);
+            }
+        } catch (const Refusal&) {
+            return;
+        }
+        Verdict& verdict = result_.verdict;
+        // One that is still in its call may only have missed a release.
+        if (fresh.holds() && waiter.refusals() > 0)
+            verdict = used_client_fails(waiter);
+        else
+            verdict.text +=
+                fresh.holds() ? "; a new client got it" : "; a new client did not get it either";
+        if (fresh.wants() && fresh.is_ready() && fresh.error().empty())
+            verdict.cause = Cause::LockTaken;
     }
 
     /// True if the lock has changed hands while there were faults.
@@ -366,6 +400,7 @@ private:
             if (const auto& call = actor.client().open_call(); call && call->verb != Verb::Check)
                 trace_.calls.push_back(*call);
         update_trace();
+        assert_sound(trace_);
         Verdict& verdict = result_.verdict;
         Verdict last =
             with_history(judge_holds(trace_, setup_),
@@ -382,9 +417,14 @@ private:
             verdict = last;
             result_.failed_at = {now() - began_};
         }
-        if (went_around_ && !is_failure(verdict.outcome))
-            verdict = {Outcome::DidNotHit,
-                       "a client got the lock without sending a byte to a server"};
+        if (const TimedVerdict idle = judge_hand_overs(trace_, setup_);
+            is_failure(idle.verdict.outcome) &&
+            (!is_failure(verdict.outcome) || is_known(verdict)) &&
+            !(is_failure(verdict.outcome) && is_known(idle.verdict))) {
+            verdict = idle.verdict;
+            result_.failed_at = {idle.at - began_};
+        }
+        verdict.add(judge_messages(trace_));
         if (verdict.outcome == Outcome::Passed && !has_changed_hands())
             verdict = {Outcome::DidNotHit, "the lock never moved during the faults"};
         result_.grants = trace_.holds.size();
@@ -417,7 +457,7 @@ private:
     Time suspected_ = never;  ///< since when the trace shows a failure
     bool has_news_ = false;   ///< the faults in the trace may be out of date
     bool is_over_ = false;
-    bool went_around_ = false;
+    std::optional<std::size_t> stuck_;  ///< the waiter whose wait has ended the run
     std::map<std::size_t, std::uint64_t> bytes_before_;  ///< when each client began to ask
     std::set<std::size_t> settled_;  ///< the grants whose failure has its last verdict
     std::size_t faults_seen_ = 0;

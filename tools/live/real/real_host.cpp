@@ -175,9 +175,9 @@ void RealHost::clear() {
         while (posix::parent_of(process) != 0 && now() < give_up) live::sleep_for(milliseconds(1));
 }
 
-void RealHost::kill(pid_t process) {
+void RealHost::kill(pid_t process, int signal) {
     LOCKSTEP_ASSERT(process > 0, "{} would be a group of processes", process);
-    ::kill(process, SIGKILL);
+    ::kill(process, signal);
 }
 
 pid_t RealHost::parent_of(pid_t process) const {

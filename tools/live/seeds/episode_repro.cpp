@@ -50,6 +50,7 @@ void visit_keys(EpisodeRepro& repro, Bookkeeping& more, F&& f) {
     f("survey.lease", repro.lease);
     f("survey.hand_over", repro.hand_over);
     f("survey.patience", repro.patience);
+    f("survey.outlives_connection", repro.outlives_connection);
     f("repro.kind", repro.kind);
     f("repro.digest", repro.digest);
     f("repro.content", more.content);
@@ -258,6 +259,7 @@ Result<Subject> subject_of(const EpisodeRepro& repro, const std::string& path) {
     Subject& subject = made.value();
     subject.setup.lease = std::max(repro.lease, subject.setup.lease);
     subject.setup.hand_over = repro.hand_over;
+    subject.setup.outlives_connection = repro.outlives_connection;
     subject.setup.patience = std::max(repro.patience, subject.setup.patience);
     // Adds the faults one by one, to find the line of a wrong one.
     Episode episode = repro.episode;

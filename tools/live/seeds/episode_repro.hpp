@@ -17,6 +17,7 @@ struct EpisodeRepro {
     std::string folder;  ///< in which the commands ran
     Duration lease;      ///< this and the next two were surveyed. Zero: unknown
     Duration hand_over;
+    bool outlives_connection = false;
     Duration patience;
     Episode episode;
     Programs programs;

@@ -5,8 +5,8 @@
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
-#include "tools/live/adapter/advice.hpp"
 #include "tools/live/seeds/episode_repro.hpp"
+#include "tools/live/seeds/seed_advice.hpp"
 #include "tools/live/seeds/shrink_episode.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
@@ -26,30 +26,6 @@ namespace {
 constexpr std::size_t label_width = 11;
 constexpr std::size_t story_lines_printed = 12;
 constexpr std::size_t story_lines_kept = 30;
-
-bool aims_at_server(const sim::Fault& fault) {
-    const std::string& name = fault.aim.name;
-    return name == "leader" || name == "follower" || name == "servers" ||
-           (name.size() > 1 && name[0] == 'n' && name[1] >= '0' && name[1] <= '9');
-}
-
-/// Returns the name of the situation that has the most similar fault.
-const char* situation_like(const sim::Fault& fault, Outcome outcome, const Setup& setup) {
-    using enum sim::FaultKind;
-    const bool is_double_grant = outcome == Outcome::TwoHolders;
-    if (fault.kind == ClockStep) return aims_at_server(fault) ? "server-restarted" : "clock-ahead";
-    if (aims_at_server(fault) && setup.servers() > 1) return "minority-paused";
-    // To a client, a single server that stalls is like a stall of its own network.
-    if (aims_at_server(fault) && outcome == Outcome::Stuck) return "outage-paused";
-    if (aims_at_server(fault) && fault.kind == CrashKill)
-        return is_double_grant ? "outage-paused" : "server-restarted";
-    if (is_double_grant && fault.kind == Reset) return "waiter-reset";
-    if (is_double_grant && fault.kind == CrashKill)
-        return fault.aim.name == "holder" ? "two-waiters" : "waiter-killed";
-    if (is_double_grant) return "waiter-paused";
-    if (fault.kind == CrashKill) return "holder-killed";
-    return fault.kind == Pause && !aims_at_server(fault) ? "holder-paused" : "holder-cut-off";
-}
 
 /// The line without its numbers, and without the letter of its client.
 std::string wording_of(const StoryLine& line) {
@@ -76,6 +52,7 @@ EpisodeRepro repro_of(const Finding& finding, const Subject& subject,
     repro.folder = std::filesystem::current_path(unknown);
     repro.lease = subject.setup.lease;
     repro.hand_over = subject.setup.hand_over;
+    repro.outlives_connection = subject.setup.outlives_connection;
     repro.patience = subject.setup.patience;
     repro.episode = finding.episode;
     repro.programs = programs_of(subject.setup, result.inputs);
@@ -108,48 +85,6 @@ std::string doubt_about(const Runner& runner, const Episode& episode) {
            runner.difference_in(episode);
 }
 
-std::string advice_for(const Subject& subject, const Episode& episode,
-                       const EpisodeResult& result) {
-    if (subject.own) return "";
-    const sim::Fault* last = nullptr;
-    for (const sim::Fault& fault : episode.faults)
-        if (fault.start <= result.failed_at && (last == nullptr || fault.start >= last->start))
-            last = &fault;
-    const Outcome outcome = result.verdict.outcome;
-    const Situation* const situation = situation_named(
-        last == nullptr ? "long-hold" : situation_like(*last, outcome, subject.setup));
-    if (situation == nullptr) return "";
-    const auto advice = [&](Outcome like) { return advice_for(*situation, like, subject.setup); };
-    const std::string_view name = situation->name;
-    if (name == "clock-ahead" && is_unsafe(outcome) && outcome != Outcome::BadToken)
-        return "Keep the holder's deadline on a monotonic clock. " + advice(outcome);
-    const bool has_entries = subject.setup.expiry != Expiry::Connection;
-    const std::string or_late_release =
-        " Or a late release or cleanup has freed another client's lock. " +
-        advice(Outcome::ReleasedAnothers);
-    if (outcome == Outcome::Stuck && name == "outage-paused" && has_entries)
-        return advice(outcome) + " Give each entry its expiry in the step that makes it.";
-    // With several faults, the one that hit the holder need not be what cost it the lock.
-    if (outcome == Outcome::ToldLate && episode.faults.size() > 1 && has_entries)
-        return advice(outcome) + or_late_release;
-    if (outcome != Outcome::TwoHolders) return advice(outcome);
-    // The server has ended a lease early, and its holder has not noticed.
-    if (name == "server-restarted") return advice(Outcome::ToldLate);
-    // If a waiter has died, too, either death may be the cause.
-    const auto is_waiters_death = [&](const sim::Fault& fault) {
-        return std::string_view(situation_like(fault, outcome, subject.setup)) == "waiter-killed";
-    };
-    if (name == "two-waiters" && std::ranges::any_of(episode.faults, is_waiters_death))
-        return advice_for(*situation_named("waiter-killed"), outcome, subject.setup) + " " +
-               advice(outcome);
-    // A stalled client can also free the lock of the next holder.
-    if (name == "waiter-paused" && has_entries)
-        return advice(outcome) + or_late_release +
-               " After a timeout, take neither the error for a grant, nor the late reply for the "
-               "next request's.";
-    return advice(outcome) + (name == "waiter-reset" && has_entries ? or_late_release : "");
-}
-
 void work_out(Finding& finding, const Runner& runner, const SubjectOptions& options,
               const harness::ShrinkOptions* shrinking, const ReproPlace& place) {
     if (finding.played.repeats == false) {
@@ -164,7 +99,7 @@ void work_out(Finding& finding, const Runner& runner, const SubjectOptions& opti
             finding.faults.push_back(
                 fmt::format("from {}: {}", harness::span_text(fault.start), fault.label()));
     }
-    finding.advice = advice_for(runner.subject, finding.episode, finding.played.result);
+    finding.advice = advice_for(runner, finding.episode, finding.played.result);
     std::string kind = finding.kind;
     std::ranges::replace(kind, '/', '-');
     const auto path = harness::keep_repro_text(

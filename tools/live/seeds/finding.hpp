@@ -38,8 +38,6 @@ struct ReproPlace {
 
 /// Says that two runs of the episode have differed, and finds out where.
 std::string doubt_about(const Runner& runner, const Episode& episode);
-/// Says what to change. Its guess is the better, the fewer faults the episode has.
-std::string advice_for(const Subject& subject, const Episode& episode, const EpisodeResult& result);
 
 /// Shrinks the example, unless `shrinking` is null or the example does not repeat. Writes its
 /// repro, and replays that file.

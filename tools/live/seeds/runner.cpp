@@ -6,7 +6,6 @@
 
 #include <fmt/core.h>
 
-#include <array>
 #include <sys/resource.h>
 #include <system_error>
 #include <tuple>
@@ -28,6 +27,15 @@ static auto members_of(Played& one) {
 }
 
 namespace {
+
+struct Measures {
+    Duration lease, hand_over, patience;
+    bool outlives_connection = false;
+};
+
+auto members_of(Measures& one) {
+    return std::tie(one.lease, one.hand_over, one.patience, one.outlives_connection);
+}
 
 namespace fs = std::filesystem;
 using WallClock = std::chrono::steady_clock;
@@ -138,18 +146,18 @@ std::optional<Played> Runner::play(const Take& take) const {
 }
 
 std::optional<Error> Runner::survey() {
-    using Measures = std::array<Duration, 3>;
-    const auto measures =
-        call_apart<Measures>(*this, [](const Subject& tested, const EpisodeFiles& files) {
-            const Setup setup = surveyed(tested, files).setup;
-            return Measures{setup.lease, setup.hand_over, setup.patience};
-        });
+    const auto measures = call_apart<Measures>(*this, [](const Subject& tested,
+                                                         const EpisodeFiles& files) {
+        const Setup setup = surveyed(tested, files).setup;
+        return Measures{setup.lease, setup.hand_over, setup.patience, setup.outlives_connection};
+    });
     if (harness::StopSignals::caught()) return Error{"interrupted", {}};
     if (!measures)
         return Error{
             "the first run, which measures the lease, did not end in time; raise --watchdog", {}};
     if (!*measures) return measures->error();
-    const auto [lease, hand_over, patience] = measures->value();
+    const auto [lease, hand_over, patience, outlives_connection] = measures->value();
+    subject.setup.outlives_connection = outlives_connection;
     subject.setup.lease = lease;
     subject.setup.hand_over = hand_over;
     subject.setup.patience = patience;

@@ -133,18 +133,18 @@ std::vector<std::string> SeedsReport::not_tested() const {
     if (!idle.empty()) gaps.push_back(fmt::format("{} (no such fault fired)", joined(idle)));
     if (rows.size() < seeds.count)
         gaps.insert(gaps.begin(), fmt::format("{} of the seeds", seeds.count - rows.size()));
-    if (!subject.own) gaps.emplace_back("a free lock that stays unused (the situations test that)");
+    if (!subject.own) gaps.emplace_back("a client that gets SIGTERM (the situations test that)");
     if (!subject.own && !subject.setup.is_wrapper)
         gaps.emplace_back("a lease that ends while a check is delayed or paused");
     if (subject.setup.is_wrapper) gaps.emplace_back("a wrapper that dies without its job");
-    if (subject.setup.servers() == 0)
-        gaps.emplace_back("races between two file operations of one call");
-    else if (!subject.own)
-        gaps.emplace_back("clients with equal process IDs, as in containers");
-    if (command.find(" --server-command ") != std::string::npos)
-        gaps.emplace_back(
-            "whether your server keeps its locks over a kill or a jump of its wall clock (holders "
-            "get one more lease then)");
+    const auto has_option = [&](const char* name) {
+        return command.find(name) != std::string::npos;
+    };
+    if (has_option(" --server-command ")) {
+        if (!has_option(" --durable"))
+            gaps.emplace_back("whether your server keeps its locks over a kill (--durable)");
+        gaps.emplace_back("whether a jump of its wall clock ends a lease early");
+    }
     gaps.emplace_back("lost disk writes");
     gaps.emplace_back("races of threads between two system calls");
     return gaps;

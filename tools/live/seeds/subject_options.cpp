@@ -31,6 +31,9 @@ Request request_of(const SubjectOptions& options) {
     arguments.permits = options.permits;
     arguments.read_write = options.read_write;
     arguments.no_renewal = options.no_renewal;
+    arguments.durable = options.durable;
+    arguments.must_survive = options.must_survive;
+    arguments.simulate = true;
     request.service = options.service;
     request.server = options.server;
     request.ttl = options.ttl;

@@ -28,6 +28,8 @@ struct SubjectOptions {
     bool no_lease = false;
     bool read_write = false;
     bool no_renewal = false;
+    bool durable = false;
+    bool must_survive = false;
     std::string workload = "counter";  ///< this and the next one: for Lockstep's own clients
     std::string fencing;
     std::vector<std::string> expect;  ///< known kinds of failure
@@ -48,6 +50,8 @@ struct SubjectOptions {
         f("no-lease", no_lease);
         f("read-write", read_write);
         f("no-renewal", no_renewal);
+        f("durable", durable);
+        f("must-survive", must_survive);
         f("workload", workload);
         f("fencing", fencing);
         f("expect", expect);

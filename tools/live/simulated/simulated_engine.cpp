@@ -184,7 +184,7 @@ private:
         const std::string address = address_at(first_client_place + number);
         // PostgreSQL and Redis trust only 127.0.0.1, from which the real engine's proxy comes, too.
         const SimulatedHost::Options options{
-            add_node({name, address, true}), address, prober_,
+            add_node({name, address, true, setup_.has_equal_pids}), address, prober_,
             users_environment(seen_folder_of(name), setup_.command)};
         return clients_.try_emplace(number, *world_, options, setup_.servers()).first->second;
     }

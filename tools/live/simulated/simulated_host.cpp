@@ -88,8 +88,8 @@ void SimulatedHost::clear() {
     listener_.reset();
 }
 
-void SimulatedHost::kill(pid_t process) {
-    world_.signal(process, SIGKILL);
+void SimulatedHost::kill(pid_t process, int signal) {
+    world_.signal(process, signal);
 }
 
 std::unique_ptr<Stream> SimulatedHost::connect(std::uint16_t port) {

@@ -33,7 +33,7 @@ public:
     std::string errors() override;
     void signal_all(Signal signal) override;
     void clear() override;
-    void kill(pid_t process) override;
+    void kill(pid_t process, int signal) override;
     pid_t parent_of(pid_t process) const override { return world_.parent_of(process); }
     std::vector<std::string> command_of(pid_t process) const override {
         return world_.command_of(process);

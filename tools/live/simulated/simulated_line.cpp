@@ -48,6 +48,10 @@ void SimulatedLine::heal() {
     world_.release(client_);
 }
 
+bool SimulatedLine::stops_after(std::string_view /*call*/) {
+    return servers_ == 0 && count_call(world_.now());
+}
+
 sandbox::Tap::Fate SimulatedLine::see(const Bytes& bytes) {
     if (bytes.peer >= servers_) return Fate::Pass;
     const std::optional<Trap> trap = count(

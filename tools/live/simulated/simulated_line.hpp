@@ -4,6 +4,7 @@
 #include "tools/sandbox/world.hpp"
 
 #include <cstddef>
+#include <string_view>
 
 namespace lockstep::adapter {
 
@@ -23,6 +24,7 @@ public:
 
 private:
     Fate see(const Bytes& bytes) override;
+    bool stops_after(std::string_view call) override;
     void set_cut_links(const sandbox::Link& link);
 
     sandbox::World& world_;

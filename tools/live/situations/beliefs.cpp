@@ -113,7 +113,8 @@ bool Beliefs::excuses(const Fault& fault, const Hold& hold, Time time) const {
     if (fault.kind == Fault::Kind::ServerClock || fault.kind == Fault::Kind::Drift)
         return time < noticed_by(hold.client, over + setup_.lease.ns) && was_granted_by(over);
     // The server sees the end of the connection as early as the client does.
-    return ends_connection(fault.kind) && setup_.expiry != Expiry::Lease &&
+    const bool ends_wrapper = fault.kind == Fault::Kind::ShutDown && setup_.is_wrapper;
+    return (ends_connection(fault.kind) || ends_wrapper) && setup_.expiry != Expiry::Lease &&
            time < noticed_by(hold.client, fault.from) && was_granted_by(fault.from);
 }
 

@@ -1,11 +1,16 @@
 #include "tools/live/situations/client.hpp"
 
+#include "core/base/assert.hpp"
 #include "support/text/text.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
+#include <filesystem>
 #include <numeric>
+#include <system_error>
+#include <utility>
 #include <vector>
 
 namespace lockstep::adapter {
@@ -16,6 +21,18 @@ constexpr Duration acquire_again_after = milliseconds(100);
 constexpr Duration release_again_after = milliseconds(400);
 constexpr std::size_t release_attempts = 5;
 
+/// The zones have no summer time. Without the files of zones, the C library still knows offsets.
+Role in_time_zone(Role role, std::size_t client) {
+    constexpr std::array<std::pair<const char*, const char*>, 3> zones{
+        {{"Etc/UTC", "UTC0"}, {"Asia/Tokyo", "JST-9"}, {"America/Lima", "PET5"}}};
+    if (!role.time_zone.empty()) return role;
+    const auto& [name, offset] = zones.at(client % zones.size());
+    std::error_code missing;
+    const std::filesystem::path files = "/usr/share/zoneinfo";
+    role.time_zone = std::filesystem::exists(files / name, missing) ? name : offset;
+    return role;
+}
+
 }  // namespace
 
 Client::Client(std::size_t number, const Role& role, const Setup& setup, Engine& engine,
@@ -23,11 +40,11 @@ Client::Client(std::size_t number, const Role& role, const Setup& setup, Engine&
     : number_(number),
       name_(client_name(number)),
       check_every_(std::clamp(setup.ttl / 20, milliseconds(20), milliseconds(100))),
-      role_(role),
+      role_(in_time_zone(role, setup.has_time_zones ? number : 0)),
       has_line_(setup.servers() > 0),
       trace_(trace),
       engine_(engine),
-      machine_(engine.start_client(number, role)) {}
+      machine_(engine.start_client(number, role_)) {}
 
 std::uint64_t Client::bytes_sent() const {
     const std::vector<std::uint64_t>& bytes = machine_.line.bytes_sent();
@@ -53,6 +70,8 @@ void Client::ask() {
 }
 
 void Client::send(Verb verb) {
+    LOCKSTEP_ASSERT((verb == Verb::Acquire) != owes_release_ && !open_, "{} cannot be asked to {}",
+                    name_, name_of(verb));
     if (verb == Verb::Release) end_hold(Hold::Ending::Released);
     may_exit_ = false;
     engine_.transcript().add(name_, fmt::format("> {}", name_of(verb)));
@@ -66,7 +85,11 @@ void Client::acquire() {
     release();
     wants_ = !gone_;
     wanted_since_ = engine_.now();
-    bytes_before_ = bytes_sent();
+    if (!open_ || open_->verb != Verb::Acquire) bytes_before_ = bytes_sent();
+}
+
+void Client::stop_acquiring() {
+    if (std::exchange(wants_, false)) trace_.give_ups.push_back(engine_.now());
 }
 
 void Client::release() {
@@ -98,7 +121,7 @@ void Client::hear(const Message& message) {
             if (holding_ && suspended_) trace_.holds[hold_].is_in_doubt = true;
             return;
         case Message::Kind::Ended:
-            if (!may_exit_) crash_ = message.text;
+            if (!may_exit_ && !is_terminated_) crash_ = message.text;
             return kill();
     }
 }
@@ -123,10 +146,12 @@ void Client::replied(const Message& message) {
     trace_.calls.push_back(call);
     if (call.verb == Verb::Acquire) {
         ++refusals_;
+        if (call.answer == Answer::Unknown) error_ = message.text;
         unknowns_ = call.answer == Answer::Unknown ? unknowns_ + 1 : 0;
         next_attempt_ = call.answered + acquire_again_after.ns;
         return;
     }
+    LOCKSTEP_ASSERT(releases_left_ > 0, "{} has released without that goal", name_);
     releases_left_ = call.answer == Answer::Unknown ? releases_left_ - 1 : 0;
     owes_release_ = releases_left_ > 0;
     if (owes_release_) next_attempt_ = call.answered + release_again_after.ns;
@@ -136,11 +161,13 @@ void Client::granted(const Call& call, const Message& message) {
     hold_ = trace_.holds.size();
     trace_.holds.push_back({number_, call.asked, call.answered, message.token});
     trace_.holds.back().is_shared = role_.is_reader;
+    trace_.holds.back().wanted = std::min(wanted_since_, call.asked);
+    trace_.holds.back().is_unasked = has_line_ && bytes_sent() == bytes_before_;
     ++grants_;
     holding_ = owes_release_ = true;
     wants_ = suspended_ = false;
     refusals_ = unknowns_ = 0;
-    if (has_line_ && bytes_sent() == bytes_before_) went_around_ = true;
+    error_.clear();
 }
 
 void Client::end_hold(Hold::Ending ending) {
@@ -162,8 +189,9 @@ void Client::resume() {
 }
 
 void Client::terminate() {
-    machine_.driver.signal(Signal::Terminate);
-    may_exit_ = true;
+    if (!machine_.driver.signal_wrapper(Signal::Terminate))
+        machine_.driver.signal(Signal::Terminate);
+    is_terminated_ = true;
 }
 
 void Client::kill() {

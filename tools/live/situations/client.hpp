@@ -40,7 +40,7 @@ public:
     /// Both only set the goal. A release is also due after the client was told of its loss.
     void acquire();
     void release();
-    void stop_acquiring() { wants_ = false; }
+    void stop_acquiring();
     /// While this is on, the client releases and acquires again after each loss.
     void insist(bool is_on) { insists_ = is_on; }
     /// Asks no `check` before this time, so that other messages have the connection to themselves.
@@ -49,8 +49,9 @@ public:
     void pause();
     void resume();
     void kill();
+    /// Sends SIGTERM. Of a wrapper with a job, only the wrapper itself gets it.
     void terminate();
-    bool kill_wrapper() { return machine_.driver.kill_wrapper(); }
+    bool kill_wrapper() { return machine_.driver.signal_wrapper(Signal::Kill); }
 
     bool is_ready() const { return ready_; }
     bool is_gone() const { return gone_; }
@@ -71,8 +72,9 @@ public:
     std::size_t refusals() const { return refusals_; }
     std::size_t unknowns() const { return unknowns_; }
 
-    /// True if the client got the lock without sending a byte through its line.
-    bool went_around() const { return went_around_; }
+    /// The text of the last `acquire unknown` since its last grant.
+    const std::string& error() const { return error_; }
+
     std::string why_clock_is_right() const { return machine_.driver.why_clock_is_right(); }
     std::string last_lines() const;
 
@@ -99,6 +101,7 @@ private:
     std::string crash_;
     /// True from a loss until the next question. To exit is a common and safe way to react.
     bool may_exit_ = false;
+    bool is_terminated_ = false;
     bool wants_ = false;
     bool insists_ = false;
     Time wanted_since_ = 0;
@@ -115,7 +118,7 @@ private:
     Time next_attempt_ = 0;  ///< of an acquire or a release
     Time hushed_until_ = 0;
     std::uint64_t bytes_before_ = 0;  ///< that it had sent when it began to want the lock
-    bool went_around_ = false;
+    std::string error_;
 };
 
 }  // namespace lockstep::adapter

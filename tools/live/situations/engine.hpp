@@ -30,6 +30,8 @@ enum class Direction : std::uint8_t { Request, Reply };
 
 /// Waits for one message. The engine knows no protocol, so a message is all that one side of a
 /// connection sends until the other side speaks, or until it has been silent for a moment.
+/// Without servers, a simulated engine counts calls on shared files, and stops the client after
+/// one.
 struct Trap {
     Direction direction = Direction::Request;
     std::size_t number = 1;  ///< counts from 1, since Line::count_anew()
@@ -78,8 +80,9 @@ public:
     virtual void send(Verb verb) = 0;
     /// Sends the signal to all processes of the client.
     virtual void signal(Signal signal) = 0;
-    /// Kills only the wrapper, and leaves its job alone. Returns false if there is no wrapper.
-    virtual bool kill_wrapper() { return false; }
+    /// Kills or terminates only the wrapper, and leaves its job alone. Returns false if there is no
+    /// wrapper with a job.
+    virtual bool signal_wrapper(Signal /*signal*/) { return false; }
     /// Output that has no line break yet.
     virtual std::string unfinished_line() const = 0;
     /// Says why Role::clock_ahead has no effect on the running processes. Empty if it has.
@@ -92,6 +95,7 @@ struct Role {
     /// Of its wall clock; may be negative. Zero runs the client as if its clock were wrong.
     std::optional<Duration> clock_ahead = {};
     std::optional<Duration> longest_wait = {};  ///< after which an acquire should answer `no`
+    std::string time_zone = {};                 ///< its TZ, unless empty
 };
 
 /// The servers and clients of one trial. They run only during wait_until(), or independently of it.

@@ -21,6 +21,7 @@ Environment environment_of(const Setup& setup, const Role& role,
     if (setup.permits > 1) add("LOCK_PERMITS", "permits", std::to_string(setup.permits));
     if (setup.has_readers) add("LOCK_MODE", "mode", role.is_reader ? "shared" : "exclusive");
     if (role.longest_wait) all.variables.push_back("LOCK_WAIT_MS=" + in_ms(*role.longest_wait));
+    if (!role.time_zone.empty()) all.variables.push_back("TZ=" + role.time_zone);
     if (servers.empty()) {
         add("LOCK_FILE", "file", folder / lock_name);
         return all;

@@ -46,6 +46,8 @@ Verdict long_hold(Stage& stage) {
     // A lease that is counted from the start of the wait is over by now.
     stage.wait([&] { return !b.holds(); }, stage.setup().ttl / 2);
     stage.release(b);
+    // Afterwards, a asks again. By then, all that it remembers of its grant has expired.
+    stage.dwell({a.hold().ended + (stage.setup().lease * 5 / 4).ns - stage.now()});
     if (!stage.setup().renews && a.hold().ending == Hold::Ending::Told)
         return unless_lost(
             stage, {Outcome::Passed,
@@ -64,7 +66,7 @@ Verdict pause_holder(Stage& stage, bool is_free_again) {
     if (moved) stage.observe(a);
     // If an overdue renewal of a has replaced the entry of b, the next renewal of b shows that.
     if (moved) stage.wait([&] { return !b.holds(); }, stage.setup().ttl * 3 / 4);
-    stage.finish(b);
+    stage.finish();
     return moved ? passed_by_holder(stage) : without_takeover(stage, "pause");
 }
 
@@ -87,7 +89,7 @@ Verdict late_release(Stage& stage) {
         if (stage.wait([&] { return !b.holds(); }, stage.setup().ttl))
             stage.is_granted(stage.client(2), stage.setup().ttl);
     }
-    stage.finish(b);
+    stage.finish();
     return moved ? Verdict{Outcome::Passed, "the next holder kept its lock"}
                  : without_takeover(stage, "pause");
 }
@@ -109,7 +111,7 @@ Verdict cut_holder(Stage& stage, std::size_t first_server) {
     if (moved) stage.observe(a);
     stage.heal();
     if (moved) stage.observe(a);
-    stage.finish(b);
+    stage.finish();
     if (!moved) return without_takeover(stage, "cut");
     Verdict verdict = passed_by_holder(stage);
     if (server_gives_up)
@@ -130,7 +132,7 @@ Verdict kill_holder(Stage& stage) {
     if (b.wants()) return still_taken(stage);
     const Duration takeover{b.hold().granted - killed};
     stage.observe(a);
-    stage.finish(b);
+    stage.finish();
     return {Outcome::Passed, job_keeps_lock ? "the job kept the lock until it ended"
                                             : "the next grant came after " + rough_text(takeover)};
 }
@@ -141,8 +143,8 @@ Verdict reset_holder(Stage& stage) {
     hold_and_wait(stage);
     if (!stage.reset(a)) return {Outcome::DidNotHit, "client-a had no connection to reset"};
     if (stage.is_granted(b, stage.setup().lease * 3 / 2 + seconds(1))) stage.observe(a);
-    stage.finish(b);
-    return passed_by_holder(stage);
+    stage.finish();
+    return with_survival(stage, passed_by_holder(stage), "one reset");
 }
 
 Verdict wrong_clock(Stage& stage) {
@@ -161,7 +163,7 @@ Verdict wrong_clock(Stage& stage) {
     Verdict verdict = unless_lost(stage, {Outcome::Passed, "waited, held and died"});
     stage.kill_all(b);
     if (!stage.is_granted(a, setup.patience)) return still_taken(stage);
-    stage.finish(a);
+    stage.finish();
     return verdict;
 }
 

@@ -1,6 +1,7 @@
 #include "tools/live/situations/judge.hpp"
 
 #include "tools/live/situations/beliefs.hpp"
+#include "tools/live/situations/causes.hpp"
 
 #include <fmt/core.h>
 
@@ -12,19 +13,21 @@ namespace {
 /// A client whose last confirmation is more recent than this counts as still confirming.
 constexpr Duration still_confirming = milliseconds(500);
 
-Verdict two_holders(const Setup& setup, const Hold& hold, const Hold& next) {
+std::string two_holders(const Setup& setup, const Hold& hold, const Hold& next) {
     const std::string first = client_name(hold.client);
     const std::string second = client_name(next.client);
     if (setup.permits > 1)
-        return {Outcome::TwoHolders, fmt::format("{} was granted a permit while all {} were held",
-                                                 second, setup.permits)};
+        return fmt::format("{} was granted a permit while all {} were held", second, setup.permits);
+    if (setup.is_wrapper)
+        return fmt::format("two jobs at once: {} started its job while that of {} ran", second,
+                           first);
     const auto mode = [](const Hold& one) { return one.is_shared ? " to read" : ""; };
-    return {Outcome::TwoHolders,
-            setup.is_wrapper
-                ? fmt::format("two jobs at once: {} started its job while that of {} ran", second,
-                              first)
-                : fmt::format("{} was granted the lock{} while {} held it{}", second, mode(next),
-                              first, mode(hold))};
+    return fmt::format("{} was granted the lock{} while {} held it{}", second, mode(next), first,
+                       mode(hold));
+}
+
+std::string unasked_grant(const Hold& hold) {
+    return client_name(hold.client) + " got the lock without any message to the server";
 }
 
 /// True if the client was seen to stop relying on the hold by this time, without being asked to.
@@ -43,6 +46,33 @@ bool may_be_harmless(const Fault& fault, const Setup& setup, const Hold& next) {
     return passes && fault.to < next.granted && Duration{fault.to - fault.from} < setup.lease;
 }
 
+/// Says for how long a holder went on, after this fault had cost it the lock.
+Verdict late_stop(const Trace& trace, const Setup& setup, const Hold& hold, const Hold& next,
+                  const Fault& fault) {
+    const Time last = Beliefs(trace, setup).counted(hold).back().asked;
+    const bool paused = fault.kind == Fault::Kind::Pause && fault.to >= next.granted;
+    const Time since = paused ? std::min(fault.to, last) : next.granted;
+    const auto after = [&](Time time) {
+        return fmt::format("{} after {}", rough_text({time - since}),
+                           paused ? "its pause" : "the next grant");
+    };
+    const std::string job = setup.is_wrapper ? "the job goes on: " : "";
+    const Time end = std::min(hold.ended, trace.end);
+    const bool until_end = last + still_confirming.ns + trace.stall.ns > end;
+    const bool stopped = hold.ending == Hold::Ending::Told || hold.ending == Hold::Ending::Died;
+    if (!stopped && !hold.is_in_doubt)
+        return {Outcome::NeverTold, job + "still not told " + after(until_end ? end : last)};
+    const bool is_cut = fault.kind == Fault::Kind::Cut;
+    if ((is_cut || fault.kind == Fault::Kind::Delay) && end > fault.to && fault.to > next.granted &&
+        last > fault.to - still_confirming.ns)
+        return {Outcome::ToldLate,
+                fmt::format("{}still not told {}; told only when the {} had ended", job,
+                            after(fault.to), is_cut ? "cut" : "delay")};
+    if (!until_end) return {Outcome::ToldLate, "still confirmed the lock " + after(last)};
+    return {Outcome::ToldLate,
+            (hold.ending == Hold::Ending::Told ? "told " : "crashed ") + after(end)};
+}
+
 /// Judges a hold on which its client still relied when `next` was granted.
 Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const Hold& next) {
     const Beliefs beliefs(trace, setup);
@@ -59,31 +89,18 @@ Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const 
                 client_name(next.client), next.token.value_or(0), client_name(hold.client),
                 hold.token.value_or(0))};
     const Fault* const fault = beliefs.fault_of(hold.client, hold.granted, next.granted);
-    if (fault == nullptr ||
+    const Cause cause = cause_of_second_grant(trace, setup, hold, next);
+    if (cause == Cause::NoMessage)
+        return {
+            Outcome::TwoHolders,
+            two_holders(setup, hold, next) + "; " + unasked_grant(hold.is_unasked ? hold : next),
+            "", cause};
+    if (fault == nullptr || cause == Cause::ServerForgot || cause == Cause::FreedAtShutDown ||
         (hold.ending != Hold::Ending::Told && may_be_harmless(*fault, setup, next)))
-        return two_holders(setup, hold, next);
-    const Time last = beliefs.counted(hold).back().asked;
-    const bool paused = fault->kind == Fault::Kind::Pause && fault->to >= next.granted;
-    const Time since = paused ? std::min(fault->to, last) : next.granted;
-    const auto after = [&](Time time) {
-        return fmt::format("{} after {}", rough_text({time - since}),
-                           paused ? "its pause" : "the next grant");
-    };
-    const std::string job = setup.is_wrapper ? "the job goes on: " : "";
-    const Time end = std::min(hold.ended, trace.end);
-    const bool until_end = last + still_confirming.ns + trace.stall.ns > end;
-    const bool stopped = hold.ending == Hold::Ending::Told || hold.ending == Hold::Ending::Died;
-    if (!stopped && !hold.is_in_doubt)
-        return {Outcome::NeverTold, job + "still not told " + after(until_end ? end : last)};
-    const bool is_cut = fault->kind == Fault::Kind::Cut;
-    if ((is_cut || fault->kind == Fault::Kind::Delay) && end > fault->to &&
-        fault->to > next.granted && last > fault->to - still_confirming.ns)
-        return {Outcome::ToldLate,
-                fmt::format("{}still not told {}; told only when the {} had ended", job,
-                            after(fault->to), is_cut ? "cut" : "delay")};
-    if (!until_end) return {Outcome::ToldLate, "still confirmed the lock " + after(last)};
-    return {Outcome::ToldLate,
-            (hold.ending == Hold::Ending::Told ? "told " : "crashed ") + after(end)};
+        return {Outcome::TwoHolders, two_holders(setup, hold, next), "", cause};
+    Verdict verdict = late_stop(trace, setup, hold, next, *fault);
+    verdict.cause = cause_of_late_stop(trace, setup, hold, next, *fault);
+    return verdict;
 }
 
 /// Looks whether an undisturbed holder lost its lock when the stale release arrived.
@@ -108,11 +125,13 @@ Verdict harm_of_stale_release(const Trace& trace, const Setup& setup) {
             Duration{next->granted - trace.stale_release} > setup.ttl * 4 / 5)
             return {Outcome::LostWithoutNeed,
                     fmt::format("{} lost the lock after {}, although the lock stayed taken",
-                                client_name(hold.client), rough_text(age))};
+                                client_name(hold.client), rough_text(age)),
+                    "", Cause::ForeignChange};
         return {Outcome::ReleasedAnothers,
                 fmt::format("{} lost the lock {} after the late release of {}",
                             client_name(hold.client), rough_text({lost - trace.stale_release}),
-                            client_name(0))};
+                            client_name(0)),
+                "", Cause::LateRelease};
     }
     return {};
 }
@@ -130,7 +149,10 @@ bool is_lost_without_need(const Trace& trace, const Setup& setup, const Hold& ho
             since = earlier.granted;
     // It is safe to stop when the wall clock jumps.
     return std::ranges::none_of(trace.faults, [&](const Fault& fault) {
-        return fault.hits(hold.client) && fault.from <= hold.ended && fault.to >= since;
+        // A client that stops within a call may hold a file that each renewal needs.
+        const bool blocks =
+            setup.servers() == 0 && fault.kind == Fault::Kind::Pause && fault.from > hold.asked;
+        return (fault.hits(hold.client) || blocks) && fault.from <= hold.ended && fault.to >= since;
     });
 }
 
@@ -195,7 +217,8 @@ Verdict judge_losses(const Trace& trace, const Setup& setup) {
             Outcome::LostWithoutNeed,
             fmt::format("{} lost the lock after {}, {}", client_name(hold.client),
                         rough_text({hold.ended - hold.granted}),
-                        trace.faults.empty() ? "without any fault" : "although no fault hit it")};
+                        trace.faults.empty() ? "without any fault" : "although no fault hit it"),
+            "", cause_of_loss(trace, setup, hold)};
     }
     return {};
 }
@@ -208,15 +231,22 @@ Verdict judge_comebacks(const Trace& trace, const Setup& setup) {
                 return {
                     Outcome::LostWithoutNeed,
                     fmt::format("{} lost the lock {} after {} came back", client_name(hold.client),
-                                rough_text({hold.ended - fault.to}), client_name(fault.client))};
+                                rough_text({hold.ended - fault.to}), client_name(fault.client)),
+                    "", fault.to > hold.granted ? Cause::ForeignChange : Cause::Unknown};
     }
     return {};
+}
+
+Verdict judge_messages(const Trace& trace) {
+    const auto unasked = std::ranges::find(trace.holds, true, &Hold::is_unasked);
+    if (unasked == trace.holds.end()) return {};
+    return {Outcome::DidNotHit, unasked_grant(*unasked), "", Cause::NoMessage};
 }
 
 bool has_moved(const Trace& trace) {
     return trace.faults.empty() || std::ranges::any_of(trace.holds, [&](const Hold& hold) {
                return hold.client < scripted_clients && hold.granted > trace.faults.front().from &&
-                      hold.granted < trace.witness_called;
+                      hold.granted < trace.script_ended;
            });
 }
 

@@ -29,7 +29,10 @@ Verdict judge_losses(const Trace& trace, const Setup& setup);
 /// the lock away. Ignores a lease that was never renewed, because `long-hold` reports that.
 Verdict judge_comebacks(const Trace& trace, const Setup& setup);
 
-/// False if there was a fault, and after it no scripted client but the witness got the lock.
+/// A grant that needed no message is out of the reach of faults, so it is no pass.
+Verdict judge_messages(const Trace& trace);
+
+/// False if there was a fault, and from then until the end of the script nobody got the lock.
 bool has_moved(const Trace& trace);
 
 /// Says how and when the first holder stopped relying on the lock, for a situation that passed.

@@ -1,22 +1,13 @@
-// Counts the messages of a client, and disturbs one of them.
+// Leads a client to one of its messages, and delays or loses it.
 #include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/scripts.hpp"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <cstdint>
-#include <utility>
-#include <vector>
 
 namespace lockstep::adapter {
 namespace {
 
-constexpr std::array<std::string_view, all_phases.size()> phase_names{
-    "acquire", "check", "renew", "release", "wait", "handover", "wake"};
-/// The first renewal often differs from the later ones, because it loads a script.
-constexpr std::size_t renewals_disturbed = 2;
-constexpr std::size_t hand_overs_timed = 5;
 /// Enough for a message that was sent to reach the line.
 constexpr Duration time_in_flight = milliseconds(30);
 
@@ -57,6 +48,7 @@ void run_into(Stage& stage, const Trap& trap, Phase phase) {
         case Phase::Wait:
         case Phase::Handover:
         case Phase::Wake:
+        case Phase::Takeover:
             break;
     }
     a.hush(0);
@@ -113,7 +105,7 @@ Verdict overtake(Stage& stage, Client& slow, Client& next, const Trap& trap, Pha
         if (is_lost && is_release) stage.is_granted(stage.client(2), setup.ttl);
         if (slow.holds() && slow.hold().granted < next.hold().granted) stage.observe(slow);
     }
-    stage.finish(next);
+    stage.finish();
     return moved || trap.loses ? Verdict{} : unmoved_by_delay(stage, is_forced);
 }
 
@@ -122,14 +114,6 @@ Verdict disturb_attempt(Stage& stage, const Trap& trap, Phase phase, bool is_for
     Client& a = stage.client(0);
     Client& b = stage.client(1);
     const Setup& setup = stage.setup();
-    stage.take(a);
-    stage.settle(a);
-    b.line().set(trap);
-    stage.queue(b, [&] { return b.line().caught_at().has_value(); });
-    if (!stage.wait([&] { return b.line().caught_at().has_value(); },
-                    setup.renews ? setup.ttl : setup.ttl / 4))
-        return {Outcome::NoSuchMessage};
-    stage.record_trap(b, trap);
     if (!a.holds()) return {Outcome::DidNotHit, "client-a did not hold the lock until the fault"};
     Verdict verdict;
     if (phase == Phase::Wait && !trap.loses) {
@@ -156,7 +140,7 @@ Verdict disturb_attempt(Stage& stage, const Trap& trap, Phase phase, bool is_for
         const bool has_moved_on = b.line().messages(Direction::Request) > requests;
         verdict = scripts::hand_over(stage, a, has_moved_on ? 1 : 0);
     }
-    stage.finish(a);
+    stage.finish();
     return scripts::unless_lost(stage, verdict);
 }
 
@@ -187,160 +171,72 @@ void release_into_trap(Stage& stage, const Trap& trap) {
     stage.wait([&] { return replies() > 0; }, milliseconds(50));
     b.resume();
     const auto is_sent = [&] { return a.bytes_sent() > bytes || !a.owes_release(); };
-    if (replies() == 0 && !is_sent()) {
+    if (stage.setup().servers() > 0 && replies() == 0 && !is_sent()) {
         stage.wait(is_sent, stage.setup().patience);
         if (is_sent() && line.messages(Direction::Request) > 0 && line.caught_at())
             throw Curtain{{Outcome::DidNotHit, "client-b asked again before the release was sent"}};
     }
-    stage.release(a);
+    // A client that has stopped at a file may be in the way of the release.
+    if (stage.setup().servers() > 0) stage.release(a);
 }
 
-/// Disturbs a message by which b learns of the release, or takes the lock after it.
-Verdict disturb_waking(Stage& stage, const Trap& trap, bool is_forced) {
+/// Makes client b go through the phase, as run_into() does for a.
+void wait_into(Stage& stage, const Trap& trap, Phase phase) {
     Client& a = stage.client(0);
     Client& b = stage.client(1);
-    scripts::hold_and_wait(stage);
-    release_into_trap(stage, trap);
-    stage.wait([&] { return b.line().caught_at() || !b.wants(); }, stage.setup().patience);
-    if (!b.line().caught_at()) return {Outcome::NoSuchMessage};
-    stage.record_trap(b, trap);
-    if (!trap.loses) return overtake(stage, b, stage.client(2), trap, Phase::Wake, is_forced);
-    Verdict verdict = scripts::hand_over(stage, a, 2);
-    stage.finish(a);
-    return verdict;
-}
-
-/// Goes on from a first hand-over to b, and times more of them, and then a takeover.
-void time_moves(Stage& stage, Survey& survey) {
-    Client* holder = &stage.client(1);
-    Client* other = &stage.client(0);
-    const Duration patience = stage.setup().patience;
-    std::vector<Duration> spans;
-    for (;;) {
-        spans.push_back({std::max<Time>(0, holder->hold().granted - other->hold().ended)});
-        // The median, because a poll may be lucky, and a hand-over may meet the very race that the
-        // situations look for.
-        std::ranges::sort(spans);
-        survey.hand_over = spans[(spans.size() - 1) / 2];
-        stage.wait([&] { return !other->owes_release(); }, patience);
-        if (spans.size() == hand_overs_timed) break;
-        stage.queue(*other);
-        holder->release();
-        stage.await_grant(*other);
-        std::swap(holder, other);
+    const Setup& setup = stage.setup();
+    const auto caught = [&] { return b.line().caught_at().has_value(); };
+    if (phase == Phase::Wake) {
+        scripts::hold_and_wait(stage);
+        release_into_trap(stage, trap);
+    } else {
+        stage.take(a);
+        stage.settle(a);
+        if (phase == Phase::Takeover) {
+            stage.kill_all(a);
+            stage.dwell(setup.lease * 5 / 4);
+        }
+        b.line().set(trap);
+        stage.queue(b, [&] { return caught() || !b.wants(); });
     }
-    if (is_failure(scripts::take_after_release(stage, *holder, *other).outcome))
-        survey.hand_over = {};
-    other->kill();
-    const Time killed = stage.now();
-    holder->acquire();
-    if (stage.is_granted(*holder, patience)) survey.takeover = {holder->hold().granted - killed};
-}
-
-/// How many messages of the phase the situation is about.
-std::size_t messages_in(const Survey& survey, const Situation& situation, Phase phase) {
-    if (!situation.trap || Target{phase}.is_of_waiter() != (situation.topic == Topic::Waiter))
-        return 0;
-    const auto direction = static_cast<std::size_t>(situation.trap->direction);
-    const auto of = [&](Phase one) {
-        return survey.messages[static_cast<std::size_t>(one)][direction];
-    };
-    // A waiter that polls fast may make many attempts until the release is carried out.
-    return phase == Phase::Wake ? std::min(of(phase), of(Phase::Wait) + of(Phase::Acquire))
-                                : of(phase);
+    if (phase == Phase::Wake || phase == Phase::Takeover)
+        stage.wait([&] { return caught() || !b.wants(); }, setup.patience);
+    else
+        stage.wait(caught, setup.renews ? setup.ttl : setup.ttl / 4);
 }
 
 }  // namespace
 
-std::string name_of(const Target& target) {
-    return fmt::format("{}-{}", phase_names[static_cast<std::size_t>(target.phase)], target.number);
-}
-
-std::optional<Target> target_named(std::string_view name) {
-    for (const Phase phase : all_phases)
-        for (Target target{phase}; target.number <= most_messages; ++target.number)
-            if (name_of(target) == name) return target;
-    return std::nullopt;
-}
-
-Survey take_survey(Stage& stage) {
-    Client& a = stage.client(0);
-    Client& b = stage.client(1);
-    const Duration patience = stage.setup().patience;
-    Survey survey;
-    const auto count = [&](Client& client, Phase phase) {
-        // A waiter that polls repeats itself, and one round of its messages is enough.
-        const std::size_t repeats = phase == Phase::Wait ? client.line().repeated_requests() : 0;
-        const auto of = [&](Direction direction) {
-            const std::size_t all = client.line().messages(direction);
-            return all > repeats ? all - repeats : std::min<std::size_t>(all, 1);
-        };
-        survey.messages[static_cast<std::size_t>(phase)] = {of(Direction::Request),
-                                                            of(Direction::Reply)};
-        client.line().count_anew();
-    };
-    a.line().count_anew();
-    a.acquire();
-    // If this fails, take() says why.
-    stage.wait([&] { return !a.wants() || a.refusals() > 0; }, patience / 3);
-    const bool at_once = !a.wants();
-    if (at_once) count(a, Phase::Acquire);
-    stage.take(a);
-    count(a, at_once ? Phase::Check : Phase::Acquire);
-    if (stage.setup().renews)
-        survey.messages[static_cast<std::size_t>(Phase::Renew)].fill(renewals_disturbed);
-    try {
-        b.line().count_anew();
-        stage.queue(b, [&] { return b.refusals() > 0; });
-        count(b, Phase::Wait);
-        survey.messages[static_cast<std::size_t>(Phase::Handover)] =
-            survey.messages[static_cast<std::size_t>(Phase::Wait)];
-        a.hush(never);
-        stage.wait([&] { return !a.open_call(); }, patience);
-        a.line().count_anew();
-        b.line().count_anew();
-        a.release();
-        stage.wait([&] { return !a.owes_release(); }, patience);
-        count(a, Phase::Release);
-        a.hush(0);
-        stage.await_grant(b);
-        count(b, Phase::Wake);
-        time_moves(stage, survey);
-    } catch (const Curtain&) {
-        survey.takeover = {};  // the situations report what is wrong
-    }
-    return survey;
-}
-
-std::vector<Target> targets_in(const Survey& survey, const Situation& situation) {
-    if (!situation.trap) return {};
-    const bool of_waiter = situation.topic == Topic::Waiter;
-    std::vector<Target> targets;
-    for (const Phase phase : all_phases) {
-        const std::size_t count = std::min(messages_in(survey, situation, phase), most_messages);
-        for (Target target{phase}; target.number <= count; ++target.number)
-            targets.push_back(target);
-    }
-    // Without any message, one trial reports that the fault did not hit.
-    if (targets.empty()) targets.push_back({of_waiter ? Phase::Wait : Phase::Acquire});
-    return targets;
-}
-
-bool has_more_messages(const Survey& survey, const Situation& situation) {
-    return std::ranges::any_of(all_phases, [&](Phase phase) {
-        return messages_in(survey, situation, phase) > most_messages;
-    });
+Client& scripts::reach_step(Stage& stage, const Trap& trap, Phase phase) {
+    const bool is_waiter = Target{phase}.is_of_waiter();
+    (is_waiter ? wait_into : run_into)(stage, trap, phase);
+    Client& client = stage.client(is_waiter ? 1 : 0);
+    if (!client.line().caught_at()) throw Curtain{{Outcome::NoSuchMessage}};
+    // The engine has stopped it at its file. Now Stage::heal() will let it go on.
+    if (stage.setup().servers() == 0) client.pause();
+    return client;
 }
 
 Verdict scripts::disturb_message(Stage& stage, Trap trap, const Target& target, bool is_forced) {
     trap.number = target.number;
-    if (target.phase == Phase::Wake) return disturb_waking(stage, trap, is_forced);
-    if (target.is_of_waiter()) return disturb_attempt(stage, trap, target.phase, is_forced);
-    Client& a = stage.client(0);
-    run_into(stage, trap, target.phase);
-    if (!a.line().caught_at()) return {Outcome::NoSuchMessage};
-    stage.record_trap(a, trap);
-    return overtake(stage, a, stage.client(1), trap, target.phase, is_forced);
+    const Phase phase = target.phase;
+    Client& slow = reach_step(stage, trap, phase);
+    stage.record_trap(slow, trap);
+    if (phase == Phase::Wait || phase == Phase::Handover)
+        return disturb_attempt(stage, trap, phase, is_forced);
+    if (phase == Phase::Wake && trap.loses) return hand_over(stage, stage.client(0), 2);
+    // An adapter that renews when it is asked has no time to spare after run_into() has hushed it.
+    const bool has_time =
+        (phase == Phase::Check || phase == Phase::Renew) && !is_forced &&
+        !slow.hold().confirmations.empty() &&
+        Duration{stage.trace().faults.back().from - slow.hold().confirmations.back().asked} <
+            stage.setup().ttl * 3 / 5;
+    Verdict verdict =
+        overtake(stage, slow, stage.client(slow.number() + 1), trap, phase, is_forced);
+    if (has_time)
+        verdict =
+            with_survival(stage, verdict, trap.loses ? "one lost renewal" : "one hanging renewal");
+    return verdict;
 }
 
 }  // namespace lockstep::adapter

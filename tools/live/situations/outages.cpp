@@ -47,6 +47,26 @@ Duration await_work(Stage& stage, Duration outage) {
     return {stage.now() - from};
 }
 
+/// A holder that asks the server before each write hides that the server forgets. A paused one
+/// neither asks nor releases, so only the server can end its lease early.
+Verdict restart_beside_paused_holder(Stage& stage) {
+    Client& b = stage.client(1);
+    Client& c = stage.client(2);
+    if (b.is_gone() || c.is_gone()) return {};
+    c.acquire();
+    stage.await_grant(c);
+    stage.pause(c);
+    stage.restart_servers();
+    b.acquire();
+    const Time sure_until = c.hold().asked + (stage.setup().ttl * 2 / 3).ns;
+    if (!stage.is_granted(b, {sure_until - stage.now()}) || b.hold().granted > sure_until)
+        return {};
+    return {Outcome::TwoHolders,
+            fmt::format("after a restart, client-b got the lock {} into the lease of client-c",
+                        rough_text({b.hold().granted - c.hold().granted})),
+            "", Cause::ServerForgot};
+}
+
 }  // namespace
 
 Verdict restart(Stage& stage) {
@@ -60,8 +80,18 @@ Verdict restart(Stage& stage) {
     const auto has_moved = [&] { return !c.wants() || stage.client(1).grants() > 0; };
     if (stage.wait(has_moved, stage.setup().lease * 3 / 2 + seconds(1)))
         stage.observe(a, stage.setup().lease);
-    stage.finish(c);
-    return passed_by_holder(stage);
+    stage.finish();
+    const Setup& setup = stage.setup();
+    Verdict verdict = passed_by_holder(stage);
+    if (setup.server == nullptr && !setup.is_durable())
+        verdict.text += "; without --durable, the server may forget its locks";
+    if (!setup.keeps_locks_when_killed()) return verdict;
+    if (const Fault& kill = stage.trace().faults.front();
+        Duration{kill.to - kill.from} < setup.ttl / 4)
+        verdict = with_survival(stage, verdict, "a quick restart");
+    if (setup.expiry != Expiry::Lease && !is_failure(judge_holds(stage.trace(), setup).outcome))
+        verdict.add(restart_beside_paused_holder(stage));
+    return verdict;
 }
 
 Verdict outage(Stage& stage, Outage how) {
@@ -94,7 +124,7 @@ Verdict outage(Stage& stage, Outage how) {
         await_work(stage, span);
     }
     for (Client* const client : {&a, &b}) client->insist(false);
-    stage.finish(c);
+    stage.finish();
     return {Outcome::Passed, fmt::format("one client worked {} after an outage of {}",
                                          rough_text(idle), rough_text(span))};
 }
@@ -122,10 +152,13 @@ Verdict lose_server(Stage& stage, bool is_leader, Signal signal) {
             stage.wait([&] { return !a.holds() || !b.holds(); },
                        std::max(setup.ttl * 4, longest_server_overlap(setup) + setup.past_lease()));
     }
-    stage.finish(a);
-    return {Outcome::Passed,
-            fmt::format("the holder {}, and the lock moved without {}",
-                        was_told ? "stopped" : "went on", live::node_name(*setup.server, server))};
+    stage.finish();
+    Verdict verdict{Outcome::Passed, fmt::format("the holder {}, and the lock moved without {}",
+                                                 was_told ? "stopped" : "went on",
+                                                 live::node_name(*setup.server, server))};
+    // An election may take longer than a lease.
+    if (!is_leader) verdict = with_survival(stage, verdict, "the loss of one server");
+    return verdict;
 }
 
 }  // namespace lockstep::adapter::scripts

@@ -39,6 +39,12 @@ Verdict lose_server(Stage& stage, bool is_leader, Signal signal);
 
 // messages.cpp
 Verdict disturb_message(Stage& stage, Trap trap, const Target& target, bool is_forced);
+/// Leads a client through the phase until the trap has caught its step, and returns that client.
+/// Ends the situation if the step does not come.
+Client& reach_step(Stage& stage, const Trap& trap, Phase phase);
+
+// mishaps.cpp
+Verdict strike_at_step(Stage& stage, Mishap mishap, Trap trap, const Target& target);
 
 // steps.cpp: what several scripts do.
 
@@ -52,6 +58,10 @@ Verdict still_taken(const Stage& stage);
 Verdict passed_by_holder(Stage& stage);
 /// Returns the verdict, or a worse one if a client that no fault has hit was told of a loss.
 Verdict unless_lost(Stage& stage, Verdict verdict);
+/// Adds whether client a has kept its first lock through this fault, which left it time to renew.
+Verdict with_survival(Stage& stage, Verdict verdict, const char* fault);
+/// Lets a waiter give up. Returns false if it went on waiting, and had to be shut down.
+bool give_up(Stage& stage, Client& client);
 /// Lets the holder keep the lock until the leases of silent clients are over, or the lock moves.
 void outlast_lease(Stage& stage, const Client& holder);
 /// Lets the holder release while nobody waits, and then `next` take the lock. Its first attempt

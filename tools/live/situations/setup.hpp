@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace lockstep::adapter {
 
@@ -23,11 +24,17 @@ struct Setup {
     std::string server_command;
     std::string server_ready;
     Expiry expiry = Expiry::Lease;
+    bool is_declared_durable = false;
 
     std::size_t permits = 1;
-    bool has_readers = false;  ///< implies one permit
-    bool renews = true;        ///< false: a holder has one lease, and then stops by itself
+    bool has_readers = false;   ///< implies one permit
+    bool renews = true;         ///< false: a holder has one lease, and then stops by itself
+    bool must_survive = false;  ///< see Verdict::survived
     bool can_shift_clocks = false;
+    bool is_simulated = false;
+    // A trial without one of these shows whether it is the cause of a failure.
+    bool has_time_zones = true;
+    bool has_equal_pids = false;  ///< as in containers
 
     Duration ttl;                      ///< what the clients are told to ask for
     Duration patience;                 ///< the longest wait for a grant or a reply that has to come
@@ -36,14 +43,36 @@ struct Setup {
     /// `ttl`.
     Duration lease;
     Duration hand_over;  ///< from a release to the next grant, as the survey has measured it
+    /// The survey has found that a dead holder keeps the lock, as with a row in a table.
+    bool outlives_connection = false;
     /// Where simulated runs may keep files for each other, to start faster. It changes no run.
     std::filesystem::path store = {};
 
     /// Zero for locks in files.
     std::size_t servers() const { return server == nullptr ? 1 : server->nodes; }
     Teamwork teamwork() const { return server == nullptr ? Teamwork::Alone : server->teamwork; }
+    bool runs_on(std::string_view product) const {
+        return server != nullptr && std::string_view(server->product).ends_with(product);
+    }
+    /// True if the server promises to keep its data through a kill.
+    bool is_durable() const { return server == nullptr ? is_declared_durable : !runs_on("Redis"); }
+    bool lives_in_session() const {
+        return expiry == Expiry::Connection && servers() > 0 && !outlives_connection;
+    }
+    bool keeps_locks_when_killed() const { return is_durable() && !lives_in_session(); }
+    /// The same for clients that differ in nothing but their process IDs.
+    Setup on_one_machine() const {
+        Setup alike = *this;
+        alike.has_time_zones = alike.has_equal_pids = false;
+        return alike;
+    }
     /// A time after which the lease of a silent client is over, and the next one has noticed that.
     Duration past_lease() const { return lease * 5 / 4 + seconds(1); }
+    /// How long a free lock may stay unused, if a hand-over usually takes so long. A library that
+    /// polls may double its pauses, so one pause may be as long as the whole wait before it.
+    Duration longest_idle(Duration usual, Duration waited) const {
+        return max_idle.value_or(seconds(1) + usual * 4 + waited);
+    }
     /// After a cut of this length, a server without leases gives up a connection.
     Duration session_timeout() const { return lease * 2 + seconds(2); }
 };

@@ -1,6 +1,8 @@
 // The table of situations, and the clients that each of them needs.
 #include "tools/live/situations/situations.hpp"
 
+#include "tools/live/situations/aftermath.hpp"
+#include "tools/live/situations/judge.hpp"
 #include "tools/live/situations/scripts.hpp"
 #include "tools/live/situations/stage.hpp"
 
@@ -71,6 +73,19 @@ std::vector<Situation> waiter_situations() {
     };
 }
 
+std::vector<Situation> step_situations() {
+    const auto at_each_step = [](const char* name, const char* title, Needs needs, Mishap mishap) {
+        return Situation{name, title,   Topic::Holder,          needs, 2,
+                         true, nullptr, Trap{Direction::Reply}, mishap};
+    };
+    return {
+        at_each_step("step-paused", "paused after each step", Needs::Steps, Mishap::Pause),
+        at_each_step("step-killed", "killed after each step", Needs::Steps, Mishap::Kill),
+        at_each_step("step-shut-down", "shut down after each step", Needs::Steps, Mishap::ShutDown),
+        at_each_step("step-gives-up", "gives up after each step", Needs::Steps, Mishap::GiveUp),
+    };
+}
+
 std::vector<Situation> server_situations() {
     constexpr Topic outage = Topic::Outage;
     constexpr Topic cluster = Topic::Cluster;
@@ -108,12 +123,34 @@ Role second_role(const Play& play, const Setup& setup) {
     return role;
 }
 
+Verdict follow_script(Stage& stage, const Play& play) {
+    const Situation& situation = *play.situation;
+    if (!situation.trap || !play.target) return situation.script(stage);
+    return situation.mishap == Mishap::None
+               ? s::disturb_message(stage, *situation.trap, *play.target, play.is_forced)
+               : s::strike_at_step(stage, situation.mishap, *situation.trap, *play.target);
+}
+
 }  // namespace
+
+bool Situation::has_fault() const {
+    return script != s::calm && script != s::long_hold;
+}
+
+bool Situation::disturbs(Phase phase) const {
+    if (!trap) return false;
+    if (phase == Phase::Takeover) return mishap == Mishap::Pause || mishap == Mishap::Kill;
+    if (mishap == Mishap::None) return Target{phase}.is_of_waiter() == (topic == Topic::Waiter);
+    if (mishap == Mishap::GiveUp)
+        return phase == Phase::Acquire || phase == Phase::Wait || phase == Phase::Wake;
+    return phase != Phase::Handover;
+}
 
 const std::vector<Situation>& situations() {
     static const std::vector<Situation> all = [] {
         std::vector<Situation> table;
-        for (const auto& part : {holder_situations(), waiter_situations(), server_situations()})
+        for (const auto& part :
+             {holder_situations(), waiter_situations(), step_situations(), server_situations()})
             table.insert(table.end(), part.begin(), part.end());
         return table;
     }();
@@ -136,6 +173,10 @@ std::string what_is_missing(const Situation& situation, const Setup& setup) {
     if (situation.needs == Needs::Nothing) return "";
     if (situation.needs == Needs::Readers)
         return setup.has_readers ? "" : "readers and writers (--read-write)";
+    if (situation.needs == Needs::Steps)
+        return setup.servers() > 0 || setup.is_simulated
+                   ? ""
+                   : "races between two file operations (--simulate)";
     if (setup.servers() == 0) return "networks, servers and clocks (a file has none of its own)";
     if (situation.needs == Needs::Server) return "";
     if (situation.needs == Needs::Clock)
@@ -152,7 +193,7 @@ std::string what_is_missing(const Situation& situation, const Setup& setup) {
 
 std::vector<std::size_t> readers_in(const Situation& situation) {
     if (situation.topic == Topic::Readers) return {};
-    if (!situation.trap) return {0, 1};
+    if (!situation.trap || situation.mishap != Mishap::None) return {0, 1};
     return {situation.topic == Topic::Waiter ? 1U : 0U};
 }
 
@@ -165,21 +206,37 @@ void begin(Stage& stage, const Play& play) {
         if (situation->topic == Topic::Readers) roles[0].is_reader = roles[1].is_reader = true;
         if (play.target && situation->trap) {
             const Phase phase = play.target->phase;
-            const bool is_overtaken = phase == Phase::Wait || phase == Phase::Wake;
+            const bool is_overtaken = play.target->is_of_waiter() && phase != Phase::Handover;
             if (phase == Phase::Release || (is_overtaken && !situation->trap->loses)) clients = 3;
+            // A grant that arrives after this time is still valid.
+            if (situation->mishap == Mishap::GiveUp)
+                roles.at(play.target->is_of_waiter() ? 1 : 0).longest_wait = stage.setup().ttl / 2;
         }
+    } else {
+        // A lease in local time would spoil what the survey measures.
+        for (Role& role : roles) role.time_zone = "UTC";
     }
     stage.begin(roles, clients);
 }
 
 Verdict perform(Stage& stage, const Play& play) {
+    Verdict verdict;
     try {
-        if (play.situation->trap && play.target)
-            return s::disturb_message(stage, *play.situation->trap, *play.target, play.is_forced);
-        return play.situation->script(stage);
+        verdict = follow_script(stage, play);
+        Trace& trace = stage.trace();
+        trace.end = stage.now();
+        if (play.situation->script != s::calm && !trace.needs_force &&
+            !is_failure(verdict.outcome) &&
+            judge_holds(trace, stage.setup()).outcome == Outcome::Passed)
+            verdict.add(work_again(stage));
     } catch (const Curtain& curtain) {
-        return curtain.verdict;
+        verdict = curtain.verdict;
     }
+    if (verdict.outcome == Outcome::Stuck && verdict.cause == Cause::Unknown)
+        examine_stuck(stage, verdict);
+    if (verdict.survived == false && stage.setup().must_survive)
+        verdict.add({Outcome::LostWithoutNeed, verdict.text, "", Cause::ShortFault, false});
+    return verdict;
 }
 
 }  // namespace lockstep::adapter

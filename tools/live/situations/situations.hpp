@@ -26,10 +26,11 @@ enum class Phase : std::uint8_t {
     Wait,      ///< it asks for the lock of a holder that stays
     Handover,  ///< the same messages, but the holder releases during the fault
     Wake,      ///< it has waited, and the holder has released
+    Takeover,  ///< it asks when the lease of a dead holder is over
 };
-inline constexpr std::array all_phases{Phase::Acquire, Phase::Check, Phase::Renew,
-                                       Phase::Release, Phase::Wait,  Phase::Handover,
-                                       Phase::Wake};
+inline constexpr std::array all_phases{Phase::Acquire, Phase::Check,   Phase::Renew,
+                                       Phase::Release, Phase::Wait,    Phase::Handover,
+                                       Phase::Wake,    Phase::Takeover};
 
 /// One message of a client, such as the second one while it acquires.
 struct Target {
@@ -39,8 +40,12 @@ struct Target {
     bool is_of_waiter() const { return phase >= Phase::Wait; }
     bool operator==(const Target&) const = default;
 };
-/// The most messages of one phase and direction that are disturbed.
+/// The most messages of one phase and direction that are disturbed, and the most calls on files.
 inline constexpr std::size_t most_messages = 16;
+inline constexpr std::size_t most_file_calls = 48;
+inline std::size_t most_steps(const Setup& setup) {
+    return setup.servers() == 0 ? most_file_calls : most_messages;
+}
 /// "acquire-2"
 std::string name_of(const Target& target);
 std::optional<Target> target_named(std::string_view name);
@@ -51,13 +56,20 @@ struct Survey {
     std::array<std::array<std::size_t, 2>, all_phases.size()> messages{};
     Duration takeover;   ///< from the death of a holder to the next grant; zero if none came
     Duration hand_over;  ///< from a release to the next grant; zero if a release frees nothing
+    bool outlives_connection = false;  ///< see Setup
+
+    void apply_to(Setup& setup) const;
 };
 
 /// What a situation needs besides a lock.
-enum class Needs : std::uint8_t { Nothing, Server, Cluster, Leader, Votes, Clock, Readers };
+enum class Needs : std::uint8_t { Nothing, Server, Cluster, Leader, Votes, Clock, Readers, Steps };
 
 /// What a situation is about. The advice depends on it.
 enum class Topic : std::uint8_t { Holder, Waiter, Outage, Cluster, Clock, Readers };
+
+/// What happens to a client right after a step: a request that the server has carried out, or a
+/// call on a shared file.
+enum class Mishap : std::uint8_t { None, Pause, Kill, ShutDown, GiveUp };
 
 struct Situation {
     const char* name;
@@ -70,6 +82,11 @@ struct Situation {
     Verdict (*script)(Stage& stage);
     /// Given instead of a script: the situation runs once for each message, with this trap.
     std::optional<Trap> trap = {};
+    Mishap mishap = Mishap::None;  ///< None: the trap itself is the fault
+
+    bool has_fault() const;
+    /// True if it has a trap, and sets it in this phase.
+    bool disturbs(Phase phase) const;
 };
 
 const std::vector<Situation>& situations();
@@ -79,9 +96,10 @@ std::string title_of(const Situation& situation, bool is_wrapper);
 /// Names what the setup lacks for the situation, and how to get it. Empty if it can be run.
 std::string what_is_missing(const Situation& situation, const Setup& setup);
 /// The messages that a situation with a trap disturbs, one after another.
-std::vector<Target> targets_in(const Survey& survey, const Situation& situation);
+std::vector<Target> targets_in(const Survey& survey, const Situation& situation,
+                               const Setup& setup);
 /// True if these are not all, because a phase has too many.
-bool has_more_messages(const Survey& survey, const Situation& situation);
+bool has_more_messages(const Survey& survey, const Situation& situation, const Setup& setup);
 
 /// One way to play a situation.
 struct Play {

@@ -1,12 +1,12 @@
 #include "tools/live/situations/stage.hpp"
 
+#include "core/base/assert.hpp"
 #include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/judge.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <stdexcept>
 #include <utility>
 
 namespace lockstep::adapter {
@@ -28,16 +28,27 @@ bool waits(const Client& client) {
 
 }  // namespace
 
+Verdict server_stays_down(const FailedStart& complaint) {
+    return {Outcome::Stuck, "the server did not come back after kill -9", complaint.what(),
+            Cause::ServerDown};
+}
+
 Client& Stage::client(std::size_t number) {
     const auto found = std::ranges::find(clients_, number, &Client::number);
-    if (found == clients_.end()) throw std::logic_error(client_name(number) + " was not started");
+    LOCKSTEP_ASSERT(found != clients_.end(), "{} was not started", client_name(number));
     return *found;
+}
+
+std::vector<Engine::Heard> Stage::listen() try {
+    return engine_.wait_until(now() + longest_turn.ns);
+} catch (const FailedStart& complaint) {
+    if (!has_restarted_) throw;
+    throw Curtain{server_stays_down(complaint)};
 }
 
 void Stage::turn() {
     for (Client& client : clients_) client.ask();
-    for (const Engine::Heard& heard : engine_.wait_until(now() + longest_turn.ns))
-        client(heard.client).hear(heard.message);
+    for (const Engine::Heard& heard : listen()) client(heard.client).hear(heard.message);
     const Time before = std::exchange(last_turn_, now());
     if (!trace_.holds.empty())
         trace_.stall = std::max(trace_.stall, Duration{last_turn_ - before} - longest_turn);
@@ -90,6 +101,14 @@ void Stage::start_clients(std::size_t count) {
         if (!wait([&] { return client.is_ready(); }, limit))
             refuse(client, fmt::format("has not printed `lockstep: ready` after {}. {}",
                                        rough_text(limit), flush_hint));
+}
+
+Client& Stage::newcomer() {
+    if (newcomer_ == nullptr) {
+        start_clients(clients_.size() - (setup_.permits - 1) + 1);
+        newcomer_ = &clients_.back();
+    }
+    return *newcomer_;
 }
 
 void Stage::take(Client& client) {
@@ -206,9 +225,9 @@ void Stage::drain() {
     }
 }
 
-void Stage::finish(Client& witness) {
+void Stage::finish() {
     heal();
-    has_direct_connection_ = engine_.is_bypassed();
+    has_direct_connection_ = has_direct_connection_ || engine_.is_bypassed();
     drain();
     // A waiter that has given up after errors may only be slow to connect again.
     for (Client& client : clients_) {
@@ -217,9 +236,6 @@ void Stage::finish(Client& witness) {
         is_granted(client, setup_.patience);
         drain();
     }
-    trace_.witness_called = now();
-    witness.acquire();
-    drain();
 }
 
 void Stage::stuck() {
@@ -233,7 +249,7 @@ void Stage::stuck() {
                                              client.name(), span)
                                : fmt::format("{} did not answer `{}` within {}", client.name(),
                                              name_of(call->verb), span),
-                           client.last_lines()}};
+                           client.last_lines(), Cause::NoAnswer}};
     const auto waiter = std::ranges::find_if(clients_, waits);
     if (waiter == clients_.end())
         throw Curtain{{Outcome::Stuck, "a release did not succeed within " + span}};
@@ -270,9 +286,16 @@ void Stage::kill_all(Client& client) {
     client.kill();
 }
 
-void Stage::terminate(Client& client) {
-    record(Fault::Kind::Kill, client, "gets SIGTERM");
+void Stage::shut_down(Client& client) {
+    record(Fault::Kind::ShutDown, client, "gets SIGTERM");
+    client.stop_acquiring();
     client.terminate();
+    heal();
+    const auto has_ended = [&] {
+        return client.is_gone() || (setup_.is_wrapper && !client.holds() && !client.open_call());
+    };
+    wait(has_ended, setup_.past_lease() + time_to_notice);
+    if (!client.is_gone()) client.kill();
 }
 
 bool Stage::reset(Client& client) {
@@ -294,16 +317,18 @@ void Stage::stop_server(std::optional<std::size_t> server, Signal signal) {
                              (server ? live::node_name(*setup_.server, *server) : "each server") +
                                  (kills ? " is killed" : " is paused"));
     trace_.faults.push_back({kills ? Fault::Kind::ServerKill : Fault::Kind::ServerPause, 0, now()});
+    trace_.faults.back().is_durable = setup_.is_durable();
     for (std::size_t i = 0; i < setup_.servers(); ++i)
         if (server.value_or(i) == i) engine_.signal_server(i, signal);
 }
 
 void Stage::restart_servers() {
     // After a long outage, no lease is left that a server could have forgotten.
-    if (trace_.faults.empty()) {
-        engine_.transcript().add("fault", "the server is killed");
-        trace_.faults.push_back({Fault::Kind::Restart, 0, now()});
+    if (trace_.faults.empty() || !trace_.faults.back().is_of_server()) {
+        stop_server(std::nullopt, Signal::Kill);
+        if (!setup_.keeps_locks_when_killed()) trace_.faults.back().kind = Fault::Kind::Restart;
     }
+    has_restarted_ = true;
     engine_.start_servers();
     while (!engine_.are_servers_ready()) turn();
     engine_.transcript().add("fault", "the server is ready again");
@@ -336,7 +361,8 @@ void Stage::record_trap(Client& client, const Trap& trap) {
 void Stage::heal() {
     for (Fault& fault : trace_.faults) {
         if (fault.to != never || fault.kind == Fault::Kind::Kill ||
-            fault.kind == Fault::Kind::KillWrapper || fault.kind == Fault::Kind::ServerKill)
+            fault.kind == Fault::Kind::ShutDown || fault.kind == Fault::Kind::KillWrapper ||
+            fault.kind == Fault::Kind::ServerKill)
             continue;
         for (std::size_t i = 0; fault.kind == Fault::Kind::ServerPause && i < setup_.servers(); ++i)
             engine_.signal_server(i, Signal::Resume);
@@ -350,13 +376,17 @@ void Stage::heal() {
 }
 
 bool Stage::close() {
-    bool around = has_direct_connection_;
+    bool around = has_direct_connection_ || engine_.is_bypassed();
     for (const Client& client : clients_) {
         if (const auto& call = client.open_call(); call && call->verb != Verb::Check)
             trace_.calls.push_back(*call);
-        around = around || client.went_around();
+        around = around || (!setup_.is_simulated && setup_.servers() > 0 && client.grants() > 0 &&
+                            client.bytes_sent() == 0);
     }
+    // Nobody has counted the messages that went around.
+    for (Hold& hold : trace_.holds) hold.is_unasked = hold.is_unasked && !around;
     trace_.end = now();
+    assert_sound(trace_);
     return around;
 }
 

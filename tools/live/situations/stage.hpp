@@ -13,6 +13,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace lockstep::adapter {
 
@@ -20,6 +21,9 @@ namespace lockstep::adapter {
 struct Curtain {
     Verdict verdict;
 };
+
+/// For an engine's complaint about a server that was killed and started again.
+Verdict server_stays_down(const FailedStart& complaint);
 
 /// The servers and the clients of one situation, and the steps from which its script is made. All
 /// of it runs in one thread: bytes move and clients are asked only while a step waits.
@@ -41,6 +45,8 @@ public:
     void begin(const std::array<Role, scripted_clients>& roles, std::size_t count);
     /// Starts more scripted clients until there are so many, and waits for them.
     void start_clients(std::size_t count);
+    /// Starts one more scripted client at the first call, and returns that client.
+    Client& newcomer();
 
     /// Returns false if the time was over first.
     bool wait(const std::function<bool()>& done, Duration longest);
@@ -65,8 +71,8 @@ public:
     void release(Client& client);
     /// Waits until a client that has lost the lock knows it, or has had ample time to find out.
     void observe(const Client& client, Duration extra = {});
-    /// Ends all faults, serves all that wait, and shows that the witness can still get the lock.
-    void finish(Client& witness);
+    /// Ends all faults, and serves all that wait.
+    void finish();
 
     /// Each of these records its fault in the trace.
     void pause(Client& client);
@@ -74,7 +80,9 @@ public:
     /// Of a wrapper, kills only the wrapper itself.
     void kill(Client& client);
     void kill_all(Client& client);
-    void terminate(Client& client);
+    /// As a supervisor does: SIGTERM, and a kill if the client is still busy after a while. Ends
+    /// the other faults meanwhile.
+    void shut_down(Client& client);
     /// Returns false if the client had no connection for a whole lease.
     bool reset(Client& client);
     /// Kills or pauses one server, or all.
@@ -94,6 +102,7 @@ public:
     bool close();
 
 private:
+    std::vector<Engine::Heard> listen();
     void turn();
     void record(Fault::Kind kind, const Client& client, const std::string& what);
     bool nobody_wants();
@@ -106,7 +115,9 @@ private:
     Trace trace_;
     std::array<Role, scripted_clients> roles_;
     std::deque<Client> clients_;
+    Client* newcomer_ = nullptr;
     Time last_turn_ = 0;
+    bool has_restarted_ = false;
     bool has_direct_connection_ = false;
 };
 

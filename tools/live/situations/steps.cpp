@@ -1,4 +1,5 @@
 // What several scripts do.
+#include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/judge.hpp"
 #include "tools/live/situations/scripts.hpp"
 
@@ -43,13 +44,37 @@ Verdict passed_by_holder(Stage& stage) {
 }
 
 Verdict still_taken(const Stage& stage) {
-    return {Outcome::Stuck, fmt::format("the lock was still taken {} after its holder's death",
+    return {Outcome::Stuck, fmt::format("nobody got the lock within {} after its holder's death",
                                         rough_text(stage.setup().patience))};
 }
 
 Verdict unless_lost(Stage& stage, Verdict verdict) {
     verdict.add(judge_losses(stage.trace(), stage.setup()));
     return verdict;
+}
+
+Verdict with_survival(Stage& stage, Verdict verdict, const char* fault) {
+    const Setup& setup = stage.setup();
+    const Trace& trace = stage.trace();
+    if (!setup.renews || verdict.outcome != Outcome::Passed) return verdict;
+    const Hold& hold = *std::ranges::find(trace.holds, 0U, &Hold::client);
+    const Hold* const next = Beliefs(trace, setup).successor(hold);
+    const bool survived =
+        hold.ending == Hold::Ending::Released && (next == nullptr || next->granted > hold.ended);
+    verdict.survived = survived;
+    if (survived) return verdict;
+    const std::string loss = fault + std::string(" cost the lock");
+    verdict.text = verdict.text.empty() ? loss : loss + "; " + verdict.text;
+    return verdict;
+}
+
+bool give_up(Stage& stage, Client& client) {
+    client.stop_acquiring();
+    const Duration longest = client.role().longest_wait.value_or(Duration{}) + milliseconds(500);
+    const auto has_answered = [&] { return !client.open_call(); };
+    if (stage.wait(has_answered, stage.setup().is_wrapper ? Duration{} : longest)) return true;
+    stage.shut_down(client);
+    return false;
 }
 
 void outlast_lease(Stage& stage, const Client& holder) {
@@ -74,7 +99,8 @@ Verdict take_after_release(Stage& stage, Client& holder, Client& next) {
     if (took <= std::max(usual, setup.max_idle.value_or(usual)) + stage.trace().stall) return {};
     return {Outcome::LeftUnused,
             fmt::format("the lock stayed taken for {} after the release of {}",
-                        rough_text({next.hold().granted - holder.hold().ended}), holder.name())};
+                        rough_text({next.hold().granted - holder.hold().ended}), holder.name()),
+            "", Cause::NotFreed};
 }
 
 Verdict hand_over(Stage& stage, Client& holder, std::int64_t leases) {
@@ -85,15 +111,14 @@ Verdict hand_over(Stage& stage, Client& holder, std::int64_t leases) {
     const Hold* const next = stage.await_grant_after(holder);
     if (next == nullptr) return {Outcome::Passed, "the waiter reported the error"};
     const Duration idle{std::max<Time>(0, next->granted - free)};
-    // A library that polls may double its pauses, so one pause may be as long as all before it.
     const Duration waited{std::max<Time>(0, free - stage.client(next->client).wanted_since())};
-    const Duration allowed =
-        setup.max_idle.value_or(seconds(1) + setup.hand_over * 4 + waited) + setup.lease * leases;
+    const Duration allowed = setup.longest_idle(setup.hand_over, waited) + setup.lease * leases;
     if (idle <= allowed + stage.trace().stall)
         return {Outcome::Passed, "the lock moved within " + rough_text(idle)};
     return {Outcome::LeftUnused,
             fmt::format("{} waited {} for a free lock; the limit is {}", client_name(next->client),
-                        rough_text(idle), rough_text(allowed))};
+                        rough_text(idle), rough_text(allowed)),
+            "", leases == 0 ? Cause::MissedRelease : Cause::Unknown};
 }
 
 }  // namespace lockstep::adapter::scripts

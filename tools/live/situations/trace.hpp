@@ -16,9 +16,9 @@ namespace lockstep::adapter {
 using Time = std::int64_t;
 inline constexpr Time never = INT64_MAX;
 
-/// Scripts lead the clients a, b and c. With several permits, each further client takes one of them
-/// and keeps it, so that the scripts are about the last permit.
-inline constexpr std::size_t scripted_clients = 3;
+/// Scripts lead up to three clients, and a new one comes afterwards. With several permits, each
+/// further client takes one of them and keeps it, so that the scripts are about the last permit.
+inline constexpr std::size_t scripted_clients = 4;
 
 /// "client-a" for number 0.
 inline std::string client_name(std::size_t client) {
@@ -46,6 +46,8 @@ struct Hold {
     Ending ending = Ending::None;
     bool is_in_doubt = false;  ///< the last check was answered, but not with ok
     bool is_shared = false;
+    Time wanted = 0;          ///< when the first of its attempts began
+    bool is_unasked = false;  ///< since then, the client has sent nothing to a server
 };
 
 struct Fault {
@@ -54,6 +56,7 @@ struct Fault {
         Cut,
         Kill,
         KillWrapper,
+        ShutDown,  ///< SIGTERM
         Reset,
         Delay,
         Loss,
@@ -75,7 +78,7 @@ struct Fault {
     bool is_partial = false;
     /// The servers may replace a leader, which then does what Trace::old_leader_limit says.
     bool may_unseat = false;
-    bool is_durable = false;  ///< the killed server is known to keep its locks and counters
+    bool is_durable = false;  ///< the killed server is known to keep its counters
     Duration downtime = {};   ///< of a server, before its Restart
     /// While it lasts, nothing that the client sends reaches a server.
     bool stops_requests = false;
@@ -85,19 +88,23 @@ struct Fault {
 };
 
 struct Trace {
-    std::vector<Hold> holds;    ///< in the order of their grants
-    std::vector<Call> calls;    ///< all releases, and the acquires without a grant
-    std::vector<Fault> faults;  ///< in the order of their starts
+    std::vector<Hold> holds;     ///< in the order of their grants
+    std::vector<Call> calls;     ///< all releases, and the acquires without a grant
+    std::vector<Fault> faults;   ///< in the order of their starts
+    std::vector<Time> give_ups;  ///< of waiters
     /// When a release was let through whose client had lost the lock to another one.
     Time stale_release = never;
     /// When a leader came back that is known to give the lock to a second client, and how it does.
     Time old_leader_back = never;
     std::string old_leader_limit;
-    Time witness_called = never;  ///< see Stage::finish()
-    bool needs_force = false;     ///< see Play::is_forced
+    Time script_ended = never;  ///< see aftermath.hpp
+    bool needs_force = false;   ///< see Play::is_forced
     Time end = 0;
     /// The longest time for which the machine did not let the test run.
     Duration stall;
 };
+
+/// Asserts what the judges rely on, so that a bug of Lockstep is not taken for the library's.
+void assert_sound(const Trace& trace);
 
 }  // namespace lockstep::adapter

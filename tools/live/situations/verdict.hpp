@@ -42,10 +42,48 @@ std::string_view words_of(Outcome outcome);
 std::string_view name_of(Outcome outcome);
 std::optional<Outcome> outcome_named(std::string_view name);
 
+/// What the evidence says about the reason for a failure. The advice follows from it.
+enum class Cause : std::uint8_t {
+    Unknown,
+    // The trace shows these.
+    NoMessage,      ///< a grant came without any message to a server
+    NoExclusion,    ///< the first holder kept nobody out
+    Race,           ///< two acquires overlapped, and no lease ended between their grants
+    LateGrant,      ///< an acquire stalled for so long that its entry could expire
+    FailedRequest,  ///< a request of an acquire failed, or got no answer
+    LateRelease,    ///< a disturbed client released while the next one held the lock
+    WaiterLeft,
+    ForeignChange,  ///< a holder lost the lock when another client was disturbed
+    Unrenewed,      ///< an undisturbed hold ended after one lease
+    CountsWait,     ///< it ended one lease after its wait began
+    NoDeadline,     ///< a holder went on without renewals
+    Deaf,           ///< it went on although the server could have told it
+    Orphan,         ///< a job went on without its wrapper
+    FreedAtShutDown,
+    ShortFault,
+    NotFreed,       ///< a first attempt after a release failed
+    MissedRelease,  ///< a waiter slept beside a free lock
+    NoAnswer,
+    ServerForgot,
+    ServerDown,
+    // A new client shows these.
+    UsedClient,  ///< it got the lock that an older client could not get
+    LockTaken,   ///< it did not
+    KeptAlive,   ///< it did once the older clients were dead
+    Immortal,    ///< not even then
+    // A second trial with one difference shows these.
+    WallClock,
+    TimeZones,
+    ProcessIds,
+};
+
 struct Verdict {
     Outcome outcome = Outcome::Passed;
     std::string text = {};     ///< one line
     std::string details = {};  ///< more lines, such as the last ones of a client that crashed
+    Cause cause = Cause::Unknown;
+    /// Whether the holder kept its lock through a fault that left it time to renew, if it met one.
+    std::optional<bool> survived = {};
 
     /// Keeps the worse one, or this one if they are equally bad.
     void add(const Verdict& other) {
@@ -55,8 +93,8 @@ struct Verdict {
 
 /// See live::packed().
 inline auto members_of(Verdict& verdict) {
-    auto& [outcome, text, details] = verdict;
-    return std::tie(outcome, text, details);
+    auto& [outcome, text, details, cause, survived] = verdict;
+    return std::tie(outcome, text, details, cause, survived);
 }
 
 /// Like harness::span_text, with as few digits as a measured time deserves.

@@ -15,16 +15,6 @@ void hold_and_two_wait(Stage& stage) {
         throw Curtain{{Outcome::DidNotHit, "client-a did not hold the lock until the fault"}};
 }
 
-/// Returns false if the client went on waiting, and had to be ended by a signal.
-bool give_up(Stage& stage, Client& client) {
-    client.stop_acquiring();
-    const Duration longest = client.role().longest_wait.value_or(Duration{}) + milliseconds(500);
-    const auto has_answered = [&] { return !client.open_call(); };
-    if (stage.wait(has_answered, stage.setup().is_wrapper ? Duration{} : longest)) return true;
-    stage.terminate(client);
-    return false;
-}
-
 }  // namespace
 
 Verdict waiter_leaves(Stage& stage, Leaving how) {
@@ -47,7 +37,7 @@ Verdict waiter_leaves(Stage& stage, Leaving how) {
         verdict.text += "; ended by SIGTERM, as it ignores LOCK_WAIT_MS";
     if (how != Leaving::GivesUp && !stage.setup().renews && has_lease(stage))
         verdict.add({Outcome::NotTested, "the holder's one lease ends before the waiter's entry"});
-    stage.finish(a);
+    stage.finish();
     return unless_lost(stage, verdict);
 }
 
@@ -76,7 +66,7 @@ Verdict pause_waiter(Stage& stage) {
     const bool is_contested = c.holds();
     stage.heal();
     if (moved) stage.is_granted(b, std::max(stage.setup().ttl, time_to_notice * 2));
-    stage.finish(a);
+    stage.finish();
     if (!moved) return without_takeover(stage, "pause");
     if (!is_contested)
         return {Outcome::DidNotHit, "client-c lost the lock before the pause was over"};
@@ -93,7 +83,7 @@ Verdict reset_waiter(Stage& stage) {
     // A library that takes the error for a grant must get to say so while a still holds the lock.
     stage.is_granted(b, std::min(time_to_notice, stage.setup().ttl / 4));
     stage.release(a);
-    stage.finish(a);
+    stage.finish();
     return {Outcome::Passed, b.grants() > 0 ? "got the lock afterwards" : "reported the error"};
 }
 
@@ -105,7 +95,7 @@ Verdict two_waiters(Stage& stage) {
         return still_taken(stage);
     // Both have found the dead holder's entry. The slower one must not remove that of the faster.
     stage.dwell(std::min(time_to_notice, stage.setup().ttl / 3));
-    stage.finish(stage.client(1));
+    stage.finish();
     return unless_lost(stage, {Outcome::Passed, "one waiter after the other got the lock"});
 }
 
@@ -124,7 +114,7 @@ Verdict reader_leaves(Stage& stage, bool dies) {
         stage.release(a);
     outlast_lease(stage, b);
     const Verdict verdict = hand_over(stage, b, 1);
-    stage.finish(b);
+    stage.finish();
     return unless_lost(stage, verdict);
 }
 

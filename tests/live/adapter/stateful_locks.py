@@ -1,0 +1,77 @@
+"""Locks on Redis that keep state from one grant to the next. The arguments are those of redis_locks.py."""
+import os
+import signal
+import socket
+import threading
+import time
+
+from redis_locks import FLAWS, KIND, SERVERS, TTL, TTL_MS, Deadline, Mutex, Redis, serve
+
+
+class Background(Mutex):
+    """A thread renews. The holder steps down after two thirds of a lease without a renewal."""
+    LIMIT = TTL * 2 / 3
+    deadline, has_renewer, has_failed = 0, False, False
+
+    def __init__(self):
+        self.redis = Redis(SERVERS[0], int(os.environ.get("LOCK_WAIT_MS", TTL_MS * 100)) / 1000)
+        signal.signal(signal.SIGTERM, self.shut_down)
+
+    def shut_down(self, *_):
+        if "works-on" not in FLAWS:  # releases at SIGTERM, and ends its work only then
+            self.deadline = 0
+        if self.has_renewer:
+            Redis(SERVERS[0]).run(self.DROP, self.me)
+        threading.Timer(0.5, os._exit, [0]).start()
+
+    def renew(self, me):
+        # slow-request: one request may use up all the time that is left
+        redis = Redis(SERVERS[0], self.LIMIT / (1 if "slow-request" in FLAWS else 4))
+        while not time.sleep(TTL / 8) and me == self.me and self.check():
+            sent = time.monotonic()
+            try:
+                if redis.run(self.RENEW, me, TTL_MS) and me == self.me and self.check():
+                    self.deadline = sent + self.LIMIT
+            except OSError:
+                self.has_failed = True
+
+    def start_renewer(self, sent):
+        self.deadline, self.has_renewer = sent + self.LIMIT, True
+        if not (self.has_failed and "renewer-dies" in FLAWS):  # after one error, no later grant is renewed
+            threading.Thread(target=self.renew, args=[self.me], daemon=True).start()
+
+    def acquire(self):
+        sent = time.monotonic()
+        try:
+            token = super().acquire()
+        except socket.timeout:
+            if "leaks-renewer" in FLAWS:  # renews the entry of an acquire that it has given up
+                self.start_renewer(sent)
+            raise
+        if token:
+            self.start_renewer(sent)
+        return token
+
+    def check(self):
+        return time.monotonic() < self.deadline
+
+    def release(self):
+        self.deadline = 0
+        return super().release()
+
+
+class UsedUp(Deadline):
+    """Always wrong. The deadline of an earlier grant stays, and fails each later acquire."""
+    last = float("inf")
+
+    def acquire(self):
+        if self.last < time.monotonic():
+            raise OSError("the deadline has passed")
+        return super().acquire()
+
+    def check(self):
+        self.last = time.monotonic() + TTL
+        return super().check()
+
+
+serve({"background": Background, "used-up": UsedUp}[KIND]())

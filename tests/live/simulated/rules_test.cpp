@@ -1,0 +1,169 @@
+// The rules that hold in all situations and seeds, and the advice that follows from their evidence.
+#include "tests/cli/program.hpp"
+#include "tests/support/catch.hpp"
+#include "tests/support/places.hpp"
+#include "tools/sandbox/world.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace lockstep::test::program::rules {
+namespace {
+
+std::string on(const std::string& server, const std::string& file, const std::string& lock) {
+    return server + " --adapter '/usr/bin/python3 -SB " + places::source_dir +
+           "/tests/live/adapter/" + file + "_locks.py " + lock + "' ";
+}
+
+std::string on_redis(const std::string& lock) {
+    return on("redis", "redis", lock);
+}
+
+std::string background(const std::string& flaw) {
+    return on("redis", "stateful", "background " + flaw);
+}
+
+std::string own_redis(const std::string& first, const std::string& options) {
+    return "--server-command '" + first + "redis-server --bind {host} --port {port} --dir {dir} " +
+           options + "'";
+}
+
+bool can_run() {
+    std::string why = sandbox::why_unavailable();
+    if (shell("/usr/bin/python3 -S -c 'import socket' && command -v redis-server").code != 0)
+        why = "Python or Redis is missing";
+    if (!why.empty()) skipped(why);
+    return why.empty();
+}
+
+/// Each situation must have the result, and each of the words in its text or its advice.
+void require_rows(const std::string& options, const std::string& situations,
+                  const std::string& result, const std::vector<std::string>& words = {}) {
+    const Folder folder;
+    const Answer answer = folder.lockstep_says(
+        "live " + options + " --simulate --json r.json --situation " + situations);
+    INFO(options << '\n' << answer.out);
+    if (says(answer, "is not installed")) {
+        skipped(answer.out);
+        return;
+    }
+    CHECK(answer.code == (result == "passed" ? 0 : 1));
+    const auto report = nlohmann::json::parse(folder.read("r.json"));
+    CHECK_FALSE(report.at("situations").empty());
+    for (const auto& row : report.at("situations")) {
+        CHECK(row.at("result") == result);
+        CHECK(std::filesystem::exists(folder.path() + "/" + row.at("timeline").get<std::string>()));
+        const auto said = row.at("text").get<std::string>() + row.at("advice").get<std::string>();
+        for (const std::string& word : words) CHECK(said.find(word) != std::string::npos);
+    }
+}
+
+void require_seeds_find(const std::string& options, const std::string& words) {
+    const Answer answer = Folder().lockstep_says(
+        "live " + options + " --simulate --seeds 60 --jobs 1 --fail-fast --no-shrink");
+    INFO(answer.out);
+    CHECK(answer.code == 1);
+    CHECK(says(answer, words));
+}
+
+}  // namespace
+
+TEST_CASE("rules: afterwards, the disturbed client must work again") {
+    if (!can_run()) return;
+    require_rows(background("renewer-dies"), "holder-cut-off,request-lost:renew-1",
+                 "lost-without-need", {"afterwards", "Start the renewal anew"});
+    require_rows(background(""), "holder-cut-off,request-lost:renew-1", "passed");
+    require_rows(on_redis("mutex no-reconnect"), "waiter-reset", "stuck", {"the fault has broken"});
+}
+
+TEST_CASE("rules: a fault is blamed only if the lock works without it", "[long]") {
+    if (!can_run()) return;
+    require_rows(on("redis", "stateful", "used-up"), "long-hold,clock-ahead,holder-paused", "stuck",
+                 {"cannot acquire again", "the deadline has passed", "no fault is needed"});
+    require_rows(on_redis("one-lease"), "holder-paused", "lost-without-need",
+                 {"also fails without a fault", "--no-renewal"});
+    require_rows(on_redis("by-client-clock"), "clock-ahead", "two-holders", {"wall clocks"});
+}
+
+TEST_CASE("rules: two holders get the advice that their trace shows", "[long]") {
+    if (!can_run()) return;
+    require_rows(on_redis("one-lease looks-then-takes") + "--no-renewal",
+                 "request-delayed:acquire-2", "two-holders", {"one atomic step"});
+    require_rows(on_redis("one-lease counts-from-reply no-timeout") + "--no-renewal",
+                 "reply-delayed:acquire-1", "two-holders", {"from when the request"});
+    require_rows(on("postgres", "other", "cached"), "calm,holder-killed", "two-holders",
+                 {"without any message"});
+}
+
+TEST_CASE("rules: a client is killed, shut down, or gives up after each step", "[long]") {
+    if (!can_run()) return;
+    require_rows(on_redis("mutex late-expiry"), "step-killed:acquire-1", "stuck", {"its expiry"});
+    require_rows(background("works-on"), "step-shut-down:renew-1", "two-holders", {"SIGTERM"});
+    require_rows(background("leaks-renewer"), "step-gives-up:acquire-1", "stuck",
+                 {"keeps an entry alive"});
+    require_rows(background(""),
+                 "step-killed:acquire-1,step-shut-down:renew-1,step-gives-up,step-paused:release-1",
+                 "passed");
+}
+
+TEST_CASE("rules: calls on a shared file are steps", "[long]") {
+    if (!can_run()) return;
+    const std::string steps = "step-paused:acquire-4,step-paused:acquire-5";
+    require_rows(on("file", "other", "unguarded") + "--no-renewal", steps, "two-holders",
+                 {"one atomic step"});
+    require_rows(on("file", "other", "guarded") + "--no-renewal", steps, "passed");
+    require_rows(on("file", "other", "unlinks"), "step-paused:wait-1", "two-holders");
+    require_rows(on("file", "other", "flock"), "step-paused", "passed");
+    require_seeds_find(on("file", "other", "unguarded") + "--no-renewal", "two-holders");
+}
+
+TEST_CASE("rules: clients differ in their time zones, and not in their process IDs", "[long]") {
+    if (!can_run()) return;
+    require_rows(on_redis("by-client-clock local-time"), "calm", "two-holders", {"use UTC"});
+    require_rows(on_redis("mutex named-by-pid"), "late-release", "released-anothers-lock",
+                 {"process IDs"});
+}
+
+TEST_CASE("rules: a row says whether the holder survived, and users can demand that", "[long]") {
+    if (!can_run()) return;
+    const std::string hangs = "request-delayed:renew-1";
+    require_rows(background("slow-request"), hangs, "passed", {"hanging renewal cost the lock"});
+    require_rows(background("slow-request") + "--must-survive", hangs, "lost-without-need",
+                 {"a timeout"});
+    require_rows(background("") + "--must-survive", hangs + ",connection-reset", "passed",
+                 {"kept the lock"});
+    refuses("live file --adapter cat --must-survive --no-renewal", "expected only one");
+}
+
+TEST_CASE("rules: a durable server must keep its grants, and each server must come back",
+          "[long]") {
+    if (!can_run()) return;
+    const std::string restart = "server-restarted";
+    for (const std::string& lock :
+         {on("", "redis", "one-lease") + "--no-renewal", on("", "redis", "mutex")}) {
+        require_rows(own_redis("", "") + lock, restart, "passed", {"--durable"});
+        require_rows(own_redis("", "") + lock + " --durable", restart, "two-holders",
+                     {"The server lost"});
+        require_rows(own_redis("", "--appendonly yes") + lock + " --durable", restart, "passed");
+    }
+    require_rows(on("postgres", "other", "unlogged") + "--no-renewal", restart, "two-holders",
+                 {"The server lost"});
+    require_rows(on("postgres", "other", "table") + "--no-renewal", restart, "passed");
+    require_rows(on("postgres", "other", "keepalive"), restart, "passed");
+    const std::string once = on(own_redis("mkdir {dir}/once && ", ""), "redis", "mutex");
+    require_rows(once, restart, "stuck", {"did not come back"});
+    require_seeds_find(once, "did not come back");
+}
+
+TEST_CASE("rules: seeds judge what the situations judge", "[long]") {
+    if (!can_run()) return;
+    require_seeds_find(on_redis("mutex lazy-release"), "left-unused");
+    require_seeds_find(background("renewer-dies"), "lost-without-need");
+    require_seeds_find(on("redis", "stateful", "used-up"), "cannot acquire again");
+    require_seeds_find(on_redis("by-client-clock local-time"), "use UTC");
+}
+
+}  // namespace lockstep::test::program::rules

@@ -1,0 +1,63 @@
+#include "tools/live/seeds/seed_advice.hpp"
+
+#include "tools/live/adapter/advice.hpp"
+#include "tools/live/explore/fault_player.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace lockstep::adapter {
+namespace {
+
+bool aims_at_server(const sim::Fault& fault, const Setup& setup) {
+    const std::string& name = fault.aim.name;
+    return name == "leader" || name == "follower" || party_called(name, setup, 0).has_value();
+}
+
+/// True if a run with the same steps gets past the time of the failure.
+bool avoids(const Runner& runner, const Episode& episode, const EpisodeResult& failure) {
+    const std::optional<Played> played = runner.play({episode});
+    return played && played->has_verdict() &&
+           (!played->failed() ||
+            (played->result.kind != failure.kind && played->result.failed_at > failure.failed_at) ||
+            played->result.failed_at > failure.failed_at + runner.subject.setup.lease);
+}
+
+}  // namespace
+
+std::string advice_for(const Runner& runner, const Episode& episode, const EpisodeResult& result) {
+    if (runner.subject.own) return "";
+    const Setup& setup = runner.subject.setup;
+    Verdict verdict = result.verdict;
+    Episode faultless = episode;
+    faultless.faults.clear();
+    const std::optional<Played> control =
+        episode.faults.empty() ? std::nullopt : runner.play({faultless});
+    Blame blame{control && control->result.kind != result.kind};
+    if (control && !blame.needs_fault) verdict.cause = control->result.verdict.cause;
+
+    Episode punctual = episode;
+    bool has_wrong_clock = false;
+    for (sim::Fault& fault : punctual.faults) {
+        if (fault.start > result.failed_at || !blame.needs_fault) continue;
+        const bool is_of_server = aims_at_server(fault, setup);
+        if (is_of_server && setup.servers() > 1 && fault.start + fault.duration > result.failed_at)
+            blame.topic = Topic::Cluster;
+        if (fault.kind != sim::FaultKind::ClockStep || is_of_server) continue;
+        fault.amount = {};
+        has_wrong_clock = true;
+    }
+    // Any change may move a race, and its trace says more than a second run.
+    if (verdict.cause == Cause::Race) return advice_for(verdict, setup, blame);
+    if (has_wrong_clock && avoids(runner, punctual, result)) verdict.cause = Cause::WallClock;
+    for (const auto& [trait, cause] : {std::pair(&Setup::has_time_zones, Cause::TimeZones),
+                                       std::pair(&Setup::has_equal_pids, Cause::ProcessIds)}) {
+        Runner alike = runner;
+        if (std::exchange(alike.subject.setup.*trait, false) && avoids(alike, episode, result))
+            verdict.cause = cause;
+    }
+    return advice_for(verdict, setup, blame);
+}
+
+}  // namespace lockstep::adapter

@@ -1,0 +1,136 @@
+#include "tools/live/situations/aftermath.hpp"
+
+#include "support/text/text.hpp"
+#include "tools/live/situations/beliefs.hpp"
+#include "tools/live/situations/causes.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <vector>
+
+namespace lockstep::adapter {
+namespace {
+
+std::vector<Client*> living_clients(Stage& stage) {
+    std::vector<Client*> living;
+    for (Client& client : stage.clients())
+        if (client.number() < scripted_clients && !client.is_gone()) living.push_back(&client);
+    return living;
+}
+
+/// If none of them is alive, another client that was in use takes their place.
+std::vector<Client*> disturbed_clients(Stage& stage) {
+    const Beliefs beliefs(stage.trace(), stage.setup());
+    const std::vector<Client*> living = living_clients(stage);
+    std::vector<Client*> disturbed;
+    // The scripts disturb only a and b. Client c may have started after a fault of the server.
+    for (Client* const client : living)
+        if (client->number() < 2 && (client->role().longest_wait ||
+                                     beliefs.fault_of(client->number(), 0, never) != nullptr))
+            disturbed.push_back(client);
+    if (disturbed.empty() && !living.empty()) disturbed.push_back(living.front());
+    return disturbed;
+}
+
+/// A library finds such a connection only when it next uses it, and may then stop to be safe.
+bool may_have_dead_connection(const Trace& trace) {
+    return std::ranges::any_of(trace.faults, [](const Fault& fault) {
+        return fault.is_of_server() || fault.kind == Fault::Kind::Reset ||
+               fault.kind == Fault::Kind::Cut;
+    });
+}
+
+/// Returns false if the client did not keep the lock.
+bool holds_again(Stage& stage, Client& client) {
+    const Setup& setup = stage.setup();
+    Client& fresh = stage.newcomer();
+    client.acquire();
+    stage.await_grant(client);
+    stage.queue(fresh);
+    const Time end =
+        client.hold().granted + (setup.renews ? setup.lease * 3 / 2 : setup.ttl / 4).ns;
+    stage.wait([&] { return !client.holds() || !fresh.wants() || client.confirmed_since(end); },
+               {end + setup.patience.ns - stage.now()});
+    const bool has_kept = (client.confirmed_since(end) && fresh.wants()) ||
+                          Beliefs(stage.trace(), setup).is_spent(client.hold(), stage.now());
+    stage.release(client);
+    stage.await_grant(fresh);
+    stage.release(fresh);
+    return has_kept;
+}
+
+/// Null unless the lock is unused, and a client still asks for it.
+Client* stuck_waiter(Stage& stage) {
+    const std::vector<Client*> living = living_clients(stage);
+    const auto waiter = std::ranges::find_if(living, &Client::wants);
+    return waiter == living.end() || std::ranges::any_of(living, &Client::holds) ? nullptr
+                                                                                 : *waiter;
+}
+
+}  // namespace
+
+Verdict work_again(Stage& stage) {
+    Trace& trace = stage.trace();
+    stage.finish();
+    trace.script_ended = stage.now();
+    const std::vector<Client*> disturbed = disturbed_clients(stage);
+    for (Client* const client : disturbed) {
+        if (stage.newcomer().is_gone() || client->is_gone() || holds_again(stage, *client))
+            continue;
+        if (may_have_dead_connection(trace) && (client->is_gone() || holds_again(stage, *client)))
+            continue;
+        const Hold& hold = client->hold();
+        return {Outcome::LostWithoutNeed,
+                fmt::format("afterwards, {} took the lock again and lost it after {}",
+                            client->name(), rough_text({hold.ended - hold.granted})),
+                "", cause_of_loss(trace, stage.setup(), hold)};
+    }
+    if (disturbed.empty()) {
+        stage.newcomer().acquire();
+        stage.await_grant(stage.newcomer());
+        stage.release(stage.newcomer());
+    }
+    return {};
+}
+
+Verdict used_client_fails(const Client& client) {
+    return {Outcome::Stuck,
+            fmt::format("{} was in use and cannot acquire again, while a new client can{}{}",
+                        client.name(), client.error().empty() ? "" : ": ",
+                        harness::printable(client.error().substr(0, 120))),
+            client.last_lines(), Cause::UsedClient};
+}
+
+void examine_stuck(Stage& stage, Verdict& verdict) try {
+    Client* const waiter = stuck_waiter(stage);
+    if (waiter == nullptr) return;
+    const auto found = [&](Cause cause, const char* how) {
+        verdict.cause = cause;
+        verdict.text += how;
+    };
+    const Duration span = stage.setup().past_lease() + time_to_notice;
+    Client& fresh = stage.newcomer();
+    fresh.acquire();
+    if (stage.wait([&] { return !fresh.wants() || !waiter->wants(); }, span)) {
+        if (!waiter->wants()) return found(Cause::Unknown, "; it came later");
+        stage.release(fresh);
+        if (stage.is_granted(*waiter, span))
+            return found(Cause::MissedRelease, "; it woke when a new client had used the lock");
+        verdict = used_client_fails(*waiter);
+        return;
+    }
+    for (Client* const client : living_clients(stage))
+        if (client != &fresh) stage.kill_all(*client);
+    if (stage.is_granted(fresh, span))
+        return found(Cause::KeptAlive, "; it became free when the old clients were killed");
+    // Errors do not show that the lock is taken.
+    found(fresh.error().empty() ? Cause::Immortal : Cause::Unknown,
+          "; a new client did not get it either");
+} catch (const Curtain&) {
+    verdict.text += "; a new client failed, too";
+} catch (const FailedStart&) {
+    verdict.text += "; a new client did not start";
+}
+
+}  // namespace lockstep::adapter

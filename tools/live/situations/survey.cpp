@@ -1,0 +1,157 @@
+// Counts the steps of an undisturbed client, and times its hand-overs.
+#include "tools/live/situations/scripts.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace lockstep::adapter {
+namespace {
+
+constexpr std::array<std::string_view, all_phases.size()> phase_names{
+    "acquire", "check", "renew", "release", "wait", "handover", "wake", "takeover"};
+/// The first renewal often differs from the later ones, because it loads a script.
+constexpr std::size_t renewals_disturbed = 2;
+constexpr std::size_t steps_of_removal = 2;
+constexpr std::size_t hand_overs_timed = 5;
+
+/// Goes on from a first hand-over to b, and times more of them, and then a takeover.
+void time_moves(Stage& stage, Survey& survey) {
+    Client* holder = &stage.client(1);
+    Client* other = &stage.client(0);
+    const Duration patience = stage.setup().patience;
+    std::vector<Duration> spans;
+    for (;;) {
+        spans.push_back({std::max<Time>(1, holder->hold().granted - other->hold().ended)});
+        // The median, because a poll may be lucky, and a hand-over may meet the very race that the
+        // situations look for.
+        std::ranges::sort(spans);
+        survey.hand_over = spans[(spans.size() - 1) / 2];
+        stage.wait([&] { return !other->owes_release(); }, patience);
+        if (spans.size() == hand_overs_timed) break;
+        stage.queue(*other);
+        holder->release();
+        stage.await_grant(*other);
+        std::swap(holder, other);
+    }
+    // A client that was in use may be broken, and would make the lease seem endless.
+    Client& fresh = stage.newcomer();
+    if (is_failure(scripts::take_after_release(stage, *holder, *other).outcome))
+        survey.hand_over = {};
+    other->kill();
+    const Time killed = stage.now();
+    stage.dwell(std::min(milliseconds(50), stage.setup().ttl / 10));  // the server sees the death
+    fresh.acquire();
+    if (stage.is_granted(fresh, patience)) survey.takeover = {fresh.hold().granted - killed};
+    const Hold& first = stage.trace().holds.front();
+    survey.outlives_connection = Duration{stage.now() - killed} >
+                                 stage.setup().ttl / 2 + Duration{first.granted - first.asked};
+}
+
+/// How many messages of the phase the situation is about.
+std::size_t messages_in(const Survey& survey, const Situation& situation, Phase phase) {
+    if (!situation.trap || !situation.disturbs(phase)) return 0;
+    const auto direction = static_cast<std::size_t>(situation.trap->direction);
+    const auto of = [&](Phase one) {
+        return survey.messages[static_cast<std::size_t>(one)][direction];
+    };
+    // An attempt that fails, the removal of the dead holder's entry, and one that succeeds.
+    if (phase == Phase::Takeover) return of(Phase::Wait) + steps_of_removal + of(Phase::Acquire);
+    // A waiter that polls fast may make many attempts until the release is carried out.
+    return phase == Phase::Wake ? std::min(of(phase), of(Phase::Wait) + of(Phase::Acquire))
+                                : of(phase);
+}
+
+}  // namespace
+
+std::string name_of(const Target& target) {
+    return fmt::format("{}-{}", phase_names[static_cast<std::size_t>(target.phase)], target.number);
+}
+
+std::optional<Target> target_named(std::string_view name) {
+    for (const Phase phase : all_phases)
+        for (Target target{phase}; target.number <= most_file_calls; ++target.number)
+            if (name_of(target) == name) return target;
+    return std::nullopt;
+}
+
+void Survey::apply_to(Setup& setup) const {
+    setup.lease = std::max(setup.ttl, takeover);
+    setup.hand_over = hand_over;
+    setup.outlives_connection = outlives_connection && setup.expiry == Expiry::Connection;
+}
+
+Survey take_survey(Stage& stage) {
+    Client& a = stage.client(0);
+    Client& b = stage.client(1);
+    const Duration patience = stage.setup().patience;
+    Survey survey;
+    const auto count = [&](Client& client, Phase phase) {
+        // A waiter that polls repeats itself, and one round of its messages is enough.
+        const std::size_t repeats = phase == Phase::Wait ? client.line().repeated_requests() : 0;
+        const auto of = [&](Direction direction) {
+            const std::size_t all = client.line().messages(direction);
+            return all > repeats ? all - repeats : std::min<std::size_t>(all, 1);
+        };
+        survey.messages[static_cast<std::size_t>(phase)] = {of(Direction::Request),
+                                                            of(Direction::Reply)};
+        client.line().count_anew();
+    };
+    a.line().count_anew();
+    a.acquire();
+    // If this fails, take() says why.
+    stage.wait([&] { return !a.wants() || a.refusals() > 0; }, patience / 3);
+    const bool at_once = !a.wants();
+    if (at_once) count(a, Phase::Acquire);
+    stage.take(a);
+    count(a, at_once ? Phase::Check : Phase::Acquire);
+    if (stage.setup().renews)
+        survey.messages[static_cast<std::size_t>(Phase::Renew)].fill(renewals_disturbed);
+    try {
+        b.line().count_anew();
+        stage.queue(b, [&] { return b.refusals() > 0; });
+        count(b, Phase::Wait);
+        survey.messages[static_cast<std::size_t>(Phase::Handover)] =
+            survey.messages[static_cast<std::size_t>(Phase::Wait)];
+        a.hush(never);
+        stage.wait([&] { return !a.open_call(); }, patience);
+        a.line().count_anew();
+        b.line().count_anew();
+        a.release();
+        stage.wait([&] { return !a.owes_release(); }, patience);
+        count(a, Phase::Release);
+        a.hush(0);
+        stage.await_grant(b);
+        count(b, Phase::Wake);
+        time_moves(stage, survey);
+    } catch (const Curtain&) {
+        survey.takeover = {};  // the situations report what is wrong
+    }
+    return survey;
+}
+
+std::vector<Target> targets_in(const Survey& survey, const Situation& situation,
+                               const Setup& setup) {
+    if (!situation.trap) return {};
+    const bool of_waiter = situation.topic == Topic::Waiter;
+    std::vector<Target> targets;
+    for (const Phase phase : all_phases) {
+        const std::size_t count =
+            std::min(messages_in(survey, situation, phase), most_steps(setup));
+        for (Target target{phase}; target.number <= count; ++target.number)
+            targets.push_back(target);
+    }
+    // Without any message, one trial reports that the fault did not hit.
+    if (targets.empty()) targets.push_back({of_waiter ? Phase::Wait : Phase::Acquire});
+    return targets;
+}
+
+bool has_more_messages(const Survey& survey, const Situation& situation, const Setup& setup) {
+    return std::ranges::any_of(all_phases, [&](Phase phase) {
+        return messages_in(survey, situation, phase) > most_steps(setup);
+    });
+}
+
+}  // namespace lockstep::adapter
