@@ -1,6 +1,7 @@
 #include "tools/live/servers/kinds.hpp"
 
 #include "support/posix/pipe.hpp"
+#include "tools/live/servers/kubernetes.hpp"
 #include "tools/live/servers/versions.hpp"
 
 #include <fmt/core.h>
@@ -21,12 +22,6 @@ using Steps = std::vector<ServerStep>;
 
 std::string http_get(std::string_view path) {
     return fmt::format("GET {} HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n", path);
-}
-
-/// Returns the path of the file for the node's programs.
-std::string settings_file(const Node& node, const char* name, const std::string& text) {
-    std::ofstream(node.folder / name) << text;  // if this fails, the server says so
-    return node.seen(name);
 }
 
 Steps redis_steps(const ServerPlace& place) {
@@ -53,7 +48,7 @@ Steps sentinel_steps(const ServerPlace& place) {
         if (i != place.self)
             text +=
                 fmt::format("sentinel known-sentinel {} {} {:040x}\n", primary_name, where(i), i);
-    return {{{{place.program, settings_file(node, "sentinel.conf", text), "--sentinel"}},
+    return {{{{place.program, node.write("sentinel.conf", text), "--sentinel"}},
              node.ports[0],
              {"INFO\r\n", "status=ok"}}};
 }
@@ -147,21 +142,21 @@ Steps zookeeper_steps(const ServerPlace& place) {
     for (std::size_t i = 0; !is_alone && i < place.nodes.size(); ++i)
         text += fmt::format("server.{}={}:{}\n", i + 1, place.nodes[i].address(1),
                             place.nodes[i].ports[2]);
-    settings_file(node, "myid", fmt::format("{}\n", place.self + 1));
+    node.write("myid", fmt::format("{}\n", place.self + 1));
     // Without performance data, a killed JVM leaves no file in /tmp.
     return {{{{"java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
                "-XX:-UsePerfData", "-cp", place.program,
                is_alone ? "org.apache.zookeeper.server.ZooKeeperServerMain"
                         : "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-               settings_file(node, "zoo.cfg", text)}},
+               node.write("zoo.cfg", text)}},
              node.ports[0],
              {"srvr", "Mode: ", "Zookeeper version: "}}};
 }
 
 Steps consul_steps(const ServerPlace& place) {
     const Node& node = place.node();
-    const std::string settings = settings_file(
-        node, "consul.json",
+    const std::string settings = node.write(
+        "consul.json",
         fmt::format(R"({{"server": true, "bootstrap": true, "node_name": "n1", "bind_addr": "{0}",
             "client_addr": "{0}", "disable_update_check": true, "session_ttl_min": "100ms",
             "performance": {{"raft_multiplier": 1}},
@@ -227,8 +222,8 @@ std::optional<std::string> pgbouncer_program() {
 
 Steps pgbouncer_steps(const ServerPlace& place) {
     Steps steps = postgres_at(place, place.node().ports[1]);
-    const std::string settings = settings_file(
-        place.node(), "pgbouncer.ini",
+    const std::string settings = place.node().write(
+        "pgbouncer.ini",
         fmt::format("[databases]\n* = host={0} port={2} user=postgres\n[pgbouncer]\n"
                     "listen_addr = {0}\nlisten_port = {1}\nunix_socket_dir =\nauth_type = any\n"
                     "pool_mode = transaction\nignore_startup_parameters = extra_float_digits\n",
@@ -269,6 +264,11 @@ std::string Node::seen(const std::string& file) const {
     return file.empty() ? top : top / file;
 }
 
+std::string Node::write(const std::string& file, const std::string& text) const {
+    std::ofstream(folder / file) << text;  // if this fails, the program that reads it says so
+    return seen(file);
+}
+
 const std::vector<ServerKind>& server_kinds() {
     static const std::vector<std::string> login{"PGUSER=postgres", "PGDATABASE=postgres"};
     static const std::vector<std::string> no_variables;
@@ -299,6 +299,14 @@ const std::vector<ServerKind>& server_kinds() {
         // A session of 15 s lasts twice as long, and a lock delay of 15 s follows.
         {"consul", "Consul", "consul", "micromamba install -c conda-forge consul", Expiry::Lease,
          seconds(45), consul_steps},
+        {.name = "kubernetes",
+         .product = "Kubernetes",
+         .program = "kube-apiserver",
+         .install = "micromamba install -c conda-forge kubernetes-server",
+         .expiry = Expiry::Lease,
+         .slowness = seconds(10),
+         .steps = kubernetes_steps,
+         .client_settings = kubernetes_client_settings},
         {"postgres", "PostgreSQL", "postgres", "apt-get install postgresql", Expiry::Connection,
          Duration{}, postgres_steps, 1, Teamwork::Alone, Probe{}, login},
         {"pgbouncer", "pgbouncer in transaction mode, PostgreSQL", "postgres",
@@ -324,6 +332,7 @@ Result<std::string> find_program(const ServerKind& kind, const std::string& give
     if (kind.nodes == 0 && !given.empty())
         return Error{"--server: locks in files have no server; leave it out", {}};
     if (kind.nodes == 0) return std::string();
+    if (kind.steps == kubernetes_steps) return find_api_server(kind, given);
     const auto missing = [&](const char* program) {
         return Error{fmt::format("{} is not installed. Type: {}", program, kind.install), {}};
     };
@@ -349,6 +358,7 @@ std::string node_name(const ServerKind& kind, std::size_t node) {
 }
 
 std::string version_in(const ServerKind& kind, const Probe& probe, const std::string& answer) {
+    if (!probe.version.empty()) return fmt::format("{} {}", kind.product, probe.version);
     const std::size_t at = answer.find(probe.before_version);
     if (probe.before_version.empty() || at == std::string::npos) return "";
     if (std::string_view(kind.product) == "Redis") return redis_product(answer);

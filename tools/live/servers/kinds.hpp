@@ -12,7 +12,7 @@
 #include <vector>
 
 /// Describes each kind of server: its program, its settings, and how to ask whether it is ready.
-/// Nothing here starts a process.
+/// Nothing here starts a server.
 namespace lockstep::live {
 
 /// What ends the lock of a client that has fallen silent.
@@ -39,6 +39,7 @@ struct Probe {
     std::string request = {};
     std::string ready = {};           ///< stands in the answer; empty: an open port has to do
     std::string before_version = {};  ///< stands in the answer, followed by the version
+    std::string version = {};         ///< of a server whose answer does not tell it
 };
 
 /// One process of a node.
@@ -59,6 +60,8 @@ struct Node {
     std::string address(std::size_t port = 0) const;
     /// The path of the folder, or of a file in it, for the node's programs.
     std::string seen(const std::string& file = "") const;
+    /// Writes a file into the folder, and returns seen(file).
+    std::string write(const std::string& file, const std::string& text) const;
 };
 
 /// One node among all nodes of its service.
@@ -86,6 +89,9 @@ struct ServerKind {
     std::vector<std::string> client_environment = {};
     /// At the first start, each node joins those before it, so they have to be ready.
     bool grows_by_joining = false;
+    /// Writes the files of a client that reaches the server at `entrance`, and returns its further
+    /// variables. A name without "=" removes an inherited variable.
+    std::vector<std::string> (*client_settings)(const Node& entrance) = nullptr;
 };
 
 const std::vector<ServerKind>& server_kinds();

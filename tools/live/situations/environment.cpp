@@ -34,9 +34,14 @@ Environment environment_of(const Setup& setup, const Role& role,
     for (std::size_t i = has_sentinels ? live::first_sentinel : 0; i < servers.size(); ++i)
         addresses.push_back(servers[i].address());
     add("LOCK_SERVERS", "servers", joined(addresses, ","));
-    if (setup.server != nullptr)
-        for (const std::string& entry : setup.server->client_environment)
-            all.variables.push_back(entry);
+    if (setup.server == nullptr) return all;
+    for (const std::string& entry : setup.server->client_environment)
+        all.variables.push_back(entry);
+    if (setup.server->client_settings == nullptr) return all;
+    live::Node entrance = servers.front();
+    if (entrance.folder.empty()) entrance.folder = folder;  // a proxy has none
+    for (const std::string& entry : setup.server->client_settings(entrance))
+        all.variables.push_back(entry);
     return all;
 }
 

@@ -13,12 +13,12 @@ namespace lockstep::adapter {
 
 /// What a client is told about its lock (docs/live.md).
 struct Environment {
-    std::vector<std::string> variables;               ///< NAME=VALUE
+    std::vector<std::string> variables;               ///< NAME=VALUE, or NAME to remove it
     std::map<std::string, std::string> placeholders;  ///< of a wrapper, without {job}
 };
 
 /// `servers` has the addresses at which this client reaches each server. All clients of a trial
-/// share `folder`.
+/// share `folder`. Also writes the files that the variables name.
 Environment environment_of(const Setup& setup, const Role& role,
                            const std::vector<live::Node>& servers,
                            const std::filesystem::path& folder);
