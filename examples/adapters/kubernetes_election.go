@@ -5,6 +5,7 @@
 //	go mod init kubernetes_election && go mod tidy && go build kubernetes_election.go
 //
 // Without -release-on-cancel, the next leader always waits for a lease, so add --max-idle 30s.
+// With it, a cut gives two leaders about every other time: --situation holder-cut-off --runs 8.
 package main
 
 import (

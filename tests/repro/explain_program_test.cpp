@@ -53,7 +53,7 @@ release_on_cancel = "true"
 stops_by_clock = "true"
 whole_seconds = "false"
 )");
-    const Answer run = folder.lockstep_says("run late.toml --seed 3");
+    const Answer run = folder.lockstep_says("run late.toml --seed 8");
     INFO(run.out);
     CHECK(says(run, "worker-b  sends a late release of job  <- decisive"));
     CHECK(says(run, "n1        erases worker-a's lease"));

@@ -46,18 +46,24 @@ void Elector::follow(Rules rules) {
 
 bool Elector::acquire(SessionId session) {
     newest_ = session;
-    if (!lease_.read(soon())) return false;
+    return lease_.read(soon()) && is_open_to(session) && write(session, soon());
+}
+
+bool Elector::is_open_to(SessionId session) const {
     const Duration length = uses_length_of_record_ ? lease_.length() : times_.lease;
     const bool free = !lease_.holder() || lease_.unchanged_for() >= length;
     // An earlier request of this session may have arrived, although its answer did not.
-    return (free || lease_.holder() == session) && write(session, soon());
+    return free || lease_.holder() == session;
 }
 
 bool Elector::renew(SessionId session, LocalTime until) {
     const bool may_write = !rules_.renewal_compares || lease_.holder() == session;
     if (may_write && write(session, std::min(until, soon()))) return true;
-    return lease_.read(std::min(until, soon())) && lease_.holder() == session &&
-           write(session, std::min(until, soon()));
+    if (!lease_.read(std::min(until, soon()))) return false;
+    // client-go renews as it acquires, so it does not notice a leader that has come and gone.
+    const bool takes_again = rules_.renewal_compares && newest_ == session &&
+                             released_ != session && is_open_to(session);
+    return (takes_again || lease_.holder() == session) && write(session, std::min(until, soon()));
 }
 
 bool Elector::write(SessionId session, LocalTime until) {
@@ -66,6 +72,7 @@ bool Elector::write(SessionId session, LocalTime until) {
 
 /// Repeats the request if a renewal was still on its way and has changed the record.
 bool Elector::release(SessionId session, LocalTime until) {
+    released_ = session;
     Written written = Written::No;
     if (!rules_.release_compares && lease_.holder() == session) {
         // client-go takes the version from this read, but the holder from its memory.
@@ -73,7 +80,7 @@ bool Elector::release(SessionId session, LocalTime until) {
         const bool was_own = lease_.holder() == session;
         // A real process has finished its release before it becomes a candidate again.
         if (!was_own && newest_ != session) return false;
-        written = lease_.write({}, {}, until);
+        written = lease_.write({}, {}, std::min(until, soon()));
         if (!was_own) return false;
     }
     while (written == Written::No && lease_.holder() == session)
@@ -82,6 +89,7 @@ bool Elector::release(SessionId session, LocalTime until) {
 }
 
 void Elector::release_without_answer(SessionId session) {
+    released_ = session;
     if (lease_.holder() == session) lease_.send({}, {});
 }
 

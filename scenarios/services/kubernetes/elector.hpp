@@ -51,6 +51,7 @@ public:
     void release_without_answer(SessionId session);
 
 private:
+    bool is_open_to(SessionId session) const;
     bool write(SessionId session, LocalTime until);
     LocalTime soon() const { return process_.now() + times_.request_timeout; }
 
@@ -59,7 +60,8 @@ private:
     const ElectionTimes times_;
     const bool uses_length_of_record_;
     Rules rules_;
-    SessionId newest_;  ///< of the last acquire
+    SessionId newest_;    ///< of the last acquire
+    SessionId released_;  ///< of the last release, which cancels its renewal
 };
 
 /// The settings of ElectionTimes, for the service's face.

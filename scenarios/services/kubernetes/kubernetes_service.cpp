@@ -34,7 +34,8 @@ constexpr world::Setting<bool> whole_seconds{
     "candidates see the lease length and the time of a renewal rounded down to whole seconds"};
 constexpr world::Setting<bool> renewal_compares{
     "renewal_compares", true,
-    "a leader that has seen another holder in the record does not overwrite it"};
+    "a leader that has seen another holder in the record overwrites it only when that lease is "
+    "free again"};
 constexpr world::Setting<bool> release_compares{
     "release_compares", false,
     "release_on_cancel frees only the leader's own lease. client-go can free that of the next "
@@ -129,8 +130,10 @@ private:
                 return leads();
             }
             if (process().now() >= gives_up) {
-                if (release_on_cancel.in(settings_))
-                    lead.elector.release(session, after(times_.request_timeout));
+                // client-go's release is a read and a write, and each has its own timeout.
+                const Duration longest =
+                    release_compares.in(settings_) ? times_.request_timeout : times_.renew_deadline;
+                if (release_on_cancel.in(settings_)) lead.elector.release(session, after(longest));
                 if (leads()) lose(lock, events::LossReason::DeadlinePassed);
                 return false;
             }

@@ -17,11 +17,15 @@
 /// tokens. It has three more gaps, and `stops_by_clock` closes them:
 /// * The 10 s begin with the first renewal that fails, not with the last one that succeeded.
 /// * They also begin anew after a pause of the process, even if there is another leader by then.
+///   If that one has released the lease, the old leader takes it again and is never told.
 /// * With ReleaseOnCancel, the leader first waits for the answer to its release, and only then
 ///   stops its work.
 ///
 /// That release can also free the lease of the next leader (`release_compares`). Only a lock from
 /// NewFromKubeconfig has a request timeout; for other locks, set it to the renew deadline.
+///
+/// Unlike client-go, the model waits 2 s before its first renewal, counts the 2 s between attempts
+/// from the end of the last one, and repeats a release after a conflict.
 ///
 /// Sources: client-go 0.36.3, tools/leaderelection/leaderelection.go (Run, release,
 /// renew, tryAcquireOrRenew), NewFromKubeconfig in its package resourcelock (request timeout),

@@ -99,6 +99,42 @@ TEST_CASE(
     CHECK((losses.size() == 1 && losses.front() < seconds(46)));
 }
 
+TEST_CASE("libraries: client-go is not told of a leader that came and went during its pause") {
+    const char* pause =
+        "{kind='stall-fiber', strand=1, aim='holder', at='1s', for='1s'},"
+        "{kind='pause', aim='holder', at='1s', for='60s'}";
+    const std::string sets =
+        "cluster.clients=2 lease.ttl=15s workload.think=100s workload.hold=30s "
+        "workload.wait_max=60s run.faults_for=190s service_settings.release_on_cancel=true "
+        "fault[1].at=104s fault[1].for=85s fault[2].at=105s";
+    const Runs runs("kubernetes", pause, sets, 1);
+    REQUIRE((runs.times<events::GrantTold>().at(1) < seconds(130)));
+    CHECK(runs.always(PropertyId::Fence2));
+    CHECK(runs.times<events::LossTold>().empty());
+    CHECK(
+        Runs("kubernetes", pause, sets + " fault[2].for=25s", 1).times<events::LossTold>().size() ==
+        1);
+}
+
+TEST_CASE("libraries: client-go works on during both requests of its release") {
+    const auto stops = [](const std::string& faults, const std::string& sets) {
+        return Runs("kubernetes", faults, leading("cluster.servers=1 cluster.clients=1 " + sets), 1)
+                   .times<events::LossTold>()
+                   .at(0)
+                   .ns /
+               milliseconds(1).ns;
+    };
+    const char* releases = "service_settings.release_on_cancel=true";
+    const std::int64_t deadline = stops(holder_cut_off, "");
+    CHECK(stops(holder_cut_off, releases) - deadline == Approx(5'000).margin(100));
+    const std::string slow_release =
+        "{kind='cut', aim='worker-a', peers=['servers'], at='10s', for='" +
+        std::to_string(deadline - 10'050) +
+        "ms'}, {kind='delay', aim='worker-a', peers=['servers'], direction='in', extra='4s', "
+        "at='11s', for='40s'}";
+    CHECK(stops(slow_release, releases) - deadline == Approx(8'000).margin(100));
+}
+
 TEST_CASE("libraries: a consumer whose worker hangs for five minutes loses its partition") {
     const char* stall =
         "{kind='stall-fiber', strand=1, aim='trigger', for='1s', when={point='before-write', "
