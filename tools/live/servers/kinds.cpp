@@ -306,7 +306,9 @@ const std::vector<ServerKind>& server_kinds() {
          .expiry = Expiry::Lease,
          .slowness = seconds(10),
          .steps = kubernetes_steps,
-         .client_settings = kubernetes_client_settings},
+         .client_settings = kubernetes_client_settings,
+         // Candidates see renewals in whole seconds, which makes a lease of 2 s unsafe.
+         .default_ttl = "15s"},
         {"postgres", "PostgreSQL", "postgres", "apt-get install postgresql", Expiry::Connection,
          Duration{}, postgres_steps, 1, Teamwork::Alone, Probe{}, login},
         {"pgbouncer", "pgbouncer in transaction mode, PostgreSQL", "postgres",

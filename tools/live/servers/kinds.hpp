@@ -92,6 +92,8 @@ struct ServerKind {
     /// Writes the files of a client that reaches the server at `entrance`, and returns its further
     /// variables. A name without "=" removes an inherited variable.
     std::vector<std::string> (*client_settings)(const Node& entrance) = nullptr;
+    /// Replaces the default of --ttl, if the usual clients need a longer lease.
+    const char* default_ttl = nullptr;
 };
 
 const std::vector<ServerKind>& server_kinds();

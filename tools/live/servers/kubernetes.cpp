@@ -135,8 +135,7 @@ std::vector<ServerStep> kubernetes_steps(const ServerPlace& place) {
     Probe serves{.request = "GET / HTTP/1.0\r\n\r\n",
                  .ready = "HTTPS server",
                  .version = fmt::format("1.{}.{}", version.minor, version.patch)};
-    // Since 1.33, the start has a busy loop, which only the passing of time ends. A server can
-    // emulate the three versions before its own.
+    // From 1.33 to 1.35, the start can enter a busy loop that only real time ends.
     if (node.seen() != node.folder.string() && version.minor > 32 && version.minor <= 35) {
         command.emplace_back("--emulated-version=1.32");
         serves.version += " with --emulated-version=1.32";
