@@ -126,6 +126,16 @@ TEST_CASE("kubernetes: a client is led to its own entrance, and to no inherited 
     }
 }
 
+TEST_CASE("kubernetes: the default lease is that of client-go") {
+    if (!has("/usr/bin/python3")) return;
+    const Folder folder;
+    stand_in(folder, "kube-apiserver");
+    stand_in(folder, "etcd");
+    const std::string options = "--server . --situation calm --adapter 'echo ttl=$LOCK_TTL_MS'";
+    CHECK(says(run(folder, "", options), "ttl=15000"));
+    CHECK(says(run(folder, "", options + " --ttl 2s"), "ttl=2000"));
+}
+
 TEST_CASE("kubernetes: a cut in real time reaches the holder") {
     if (!has("kube-apiserver")) return;
     CHECK(row_of(lease_adapter(), "--ttl 3s --situation holder-cut-off", 0).at("result") ==

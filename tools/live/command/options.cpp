@@ -8,6 +8,7 @@
 #include "tools/live/command/live_seeds.hpp"
 #include "tools/live/own/service.hpp"
 #include "tools/live/seeds/subject_options.hpp"
+#include "tools/live/servers/kinds.hpp"
 
 #include <fmt/core.h>
 
@@ -190,7 +191,7 @@ void add_live(CommandLine& line) {
     text("service", arguments.service, "SERVICE",
          "etcd, redis, redis-failover, zookeeper or lockstepd (default: all, with all faults). For "
          "your own library also redlock, etcd-cluster, zookeeper-cluster, lockstepd-cluster, "
-         "consul, postgres, pgbouncer or file");
+         "consul, kubernetes, postgres, pgbouncer or file");
     text("--server", arguments.server, "PATH",
          "Server program to test (default: the installed one)");
     text("--faults", arguments.faults, "NAME", "Fault to inject (default pause)")
@@ -201,7 +202,7 @@ void add_live(CommandLine& line) {
     span("--extra", arguments.extra,
          "How much a delay adds to each packet (default: fits the lease)");
     span("--run-for", arguments.run_for, "How long the clients work at most (default 50s)");
-    text("--ttl", arguments.ttl, "SPAN", "Length of a lease (default 2s)")
+    text("--ttl", arguments.ttl, "SPAN", "Length of a lease (default 2s; kubernetes: 15s)")
         ->check(wall_time())
         ->check([](const std::string& ttl) {
             constexpr std::chrono::milliseconds shortest{100};
@@ -256,6 +257,9 @@ void add_live(CommandLine& line) {
     add_simulation_options(*command, arguments);
     command->final_callback([command, &arguments] {
         refuse_mixtures(*command);
+        const live::ServerKind* const kind = live::server_kind(arguments.service);
+        if (kind != nullptr && kind->default_ttl != nullptr && command->count("--ttl") == 0)
+            arguments.ttl = kind->default_ttl;
         arguments.names_fault = command->count("--faults") + command->count("--aim") > 0;
         arguments.names_seeds = command->count("--seeds") > 0;
     });
