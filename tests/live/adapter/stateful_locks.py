@@ -10,7 +10,7 @@ from redis_locks import FLAWS, KIND, SERVERS, TTL, TTL_MS, Deadline, Mutex, Redi
 
 class Background(Mutex):
     """A thread renews. The holder steps down after two thirds of a lease without a renewal."""
-    LIMIT = TTL * 2 / 3
+    LIMIT = TTL * (1.5 if "outstays" in FLAWS else 2 / 3)  # outstays: works on for half a lease too long
     deadline, has_renewer, has_failed = 0, False, False
 
     def __init__(self):

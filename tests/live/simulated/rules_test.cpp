@@ -50,7 +50,7 @@ void require_rows(const std::string& options, const std::string& situations,
         skipped(answer.out);
         return;
     }
-    CHECK(answer.code == (result == "passed" ? 0 : 1));
+    CHECK(answer.code == (result == "passed" ? 0 : result == "did-not-hit" ? 4 : 1));
     const auto report = nlohmann::json::parse(folder.read("r.json"));
     CHECK_FALSE(report.at("situations").empty());
     for (const auto& row : report.at("situations")) {
@@ -81,7 +81,7 @@ TEST_CASE("rules: afterwards, the disturbed client must work again") {
 
 TEST_CASE("rules: a fault is blamed only if the lock works without it", "[long]") {
     if (!can_run()) return;
-    require_rows(on("redis", "stateful", "used-up"), "long-hold,clock-ahead,holder-paused", "stuck",
+    require_rows(on("redis", "stateful", "used-up"), "long-hold,clock-ahead", "stuck",
                  {"cannot acquire again", "the deadline has passed", "no fault is needed"});
     require_rows(on_redis("one-lease"), "holder-paused", "lost-without-need",
                  {"also fails without a fault", "--no-renewal"});
@@ -107,6 +107,11 @@ TEST_CASE("rules: a client is killed, shut down, or gives up after each step", "
     require_rows(background(""),
                  "step-killed:acquire-1,step-shut-down:renew-1,step-gives-up,step-paused:release-1",
                  "passed");
+}
+
+TEST_CASE("rules: a step that never comes is no pass") {
+    if (!can_run()) return;
+    require_rows(on_redis("mutex"), "step-killed:acquire-9,reply-lost:release-9", "did-not-hit");
 }
 
 TEST_CASE("rules: calls on a shared file are steps", "[long]") {
@@ -136,6 +141,14 @@ TEST_CASE("rules: a row says whether the holder survived, and users can demand t
     require_rows(background("") + "--must-survive", hangs + ",connection-reset", "passed",
                  {"kept the lock"});
     refuses("live file --adapter cat --must-survive --no-renewal", "expected only one");
+}
+
+TEST_CASE("rules: a holder that outstays its lease does not pass by luck", "[long]") {
+    if (!can_run()) return;
+    // The waiter asks so rarely that it often comes after the holder has stopped.
+    for (const char* seed : {"1", "2", "3"})
+        require_rows(background("outstays backs-off") + "--seed " + seed, "holder-cut-off",
+                     "told-late", {"own clock"});
 }
 
 TEST_CASE("rules: a durable server must keep its grants, and each server must come back",

@@ -21,6 +21,8 @@ namespace {
 
 /// How often a trial is run if its result may be chance.
 constexpr std::size_t most_tries = 3;
+/// How often it must pass if its holder has outstayed the TTL.
+constexpr std::size_t most_lucky_passes = 6;
 /// The survey is the same for all seeds, so that one of several runs can be repeated alone.
 constexpr std::uint64_t survey_seed = 1;
 /// Makes the seed for a second opinion on a slow hand-over.
@@ -108,6 +110,7 @@ private:
         State state = State::Waiting;
         Purpose purpose = Purpose::Verdict;
         std::size_t tries = 0;
+        std::size_t lucky_passes = 0;
         std::unique_ptr<ChildRun> child = {};  ///< while it starts or runs
 
         const Situation* situation() const { return work.trial.play.situation; }
@@ -325,6 +328,11 @@ private:
         }
         if (result.needs_force) {
             slot.work.trial.play.is_forced = true;
+            return slot.run_again(Purpose::Verdict);
+        }
+        if (result.may_be_luck && plan_.runs == 1 && !choice.situation->trap &&
+            choice.situation->topic != Topic::Outage && ++slot.lucky_passes < most_lucky_passes) {
+            if (std::optional<std::uint64_t>& seed = slot.work.trial.seed) ++*seed;
             return slot.run_again(Purpose::Verdict);
         }
         if (plan_.is_control) return;

@@ -48,7 +48,7 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
         verdict = {Outcome::DidNotHit,
                    "a client went around the proxy: it must use only LOCK_HOST and LOCK_PORT, or "
                    "LOCK_SERVERS"};
-    verdict.add(judge_messages(trace));
+    if (verdict.outcome != Outcome::NoSuchMessage) verdict.add(judge_messages(trace));
     if (verdict.outcome == Outcome::Passed && !has_moved(trace))
         verdict = {Outcome::DidNotHit, "the lock never moved after the fault"};
     if (const Verdict loss = judge_comebacks(trace, setup); is_failure(loss.outcome))
@@ -61,6 +61,7 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
         verdict.text += "; " + checked.text;
     if (verdict.outcome == Outcome::Passed) verdict.text += errors_without_fault(trace);
     result.needs_force = trace.needs_force && !around && !is_failure(verdict.outcome);
+    result.may_be_luck = verdict.outcome == Outcome::Passed && outstays_lease(trace, setup);
     result.has_tokens =
         std::ranges::any_of(trace.holds, [](const Hold& hold) { return hold.token.has_value(); });
     result.may_be_chance = may_come_from_stall(verdict.outcome, trace.stall, setup.ttl) ||

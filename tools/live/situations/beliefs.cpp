@@ -239,6 +239,10 @@ bool Beliefs::is_undisturbed(const Hold& hold, Time time) const {
     const Duration settling = setup_.server == nullptr ? Duration{} : setup_.server->slowness;
     return fault_of(hold.client, since, time) == nullptr &&
            std::ranges::none_of(trace_.faults, [&](const Fault& fault) {
+               // The acquire may have waited for a file or a row that a stalled client had locked.
+               if (setup_.expiry != Expiry::Lease && fault.to <= hold.granted &&
+                   Duration{fault.to - std::max(fault.from, hold.asked)} > setup_.ttl / 4)
+                   return true;
                return fault.is_of_server() && fault.from <= time &&
                       fault.to >= since - (settling * (fault.may_unseat ? 2 : 1)).ns;
            });

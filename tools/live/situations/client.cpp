@@ -146,7 +146,8 @@ void Client::replied(const Message& message) {
     trace_.calls.push_back(call);
     if (call.verb == Verb::Acquire) {
         ++refusals_;
-        if (call.answer == Answer::Unknown) error_ = message.text;
+        error_ =
+            call.answer == Answer::Unknown ? message.line.substr(message.line.find("acquire")) : "";
         unknowns_ = call.answer == Answer::Unknown ? unknowns_ + 1 : 0;
         next_attempt_ = call.answered + acquire_again_after.ns;
         return;

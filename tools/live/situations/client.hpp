@@ -72,7 +72,7 @@ public:
     std::size_t refusals() const { return refusals_; }
     std::size_t unknowns() const { return unknowns_; }
 
-    /// The text of the last `acquire unknown` since its last grant.
+    /// Its last answer to `acquire`, if that was `unknown`.
     const std::string& error() const { return error_; }
 
     std::string why_clock_is_right() const { return machine_.driver.why_clock_is_right(); }

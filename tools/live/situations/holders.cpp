@@ -78,12 +78,14 @@ Verdict late_release(Stage& stage) {
     stage.pause(a);
     const bool moved = stage.is_granted(b, longest_takeover(stage));
     if (moved) {
-        stage.client(2).acquire();
         // The word waits in the pipe, so the library gets it before it has noticed anything.
         a.release();
         a.ask();
         stage.trace().stale_release = stage.now();
         stage.heal();
+        // A client that asks rarely must not ask too early.
+        stage.wait([&] { return !a.owes_release(); }, stage.setup().ttl / 8);
+        stage.client(2).acquire();
         stage.release(a);
         // Before b releases, c shows whether the lock is really gone.
         if (stage.wait([&] { return !b.holds(); }, stage.setup().ttl))

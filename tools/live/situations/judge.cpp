@@ -237,6 +237,17 @@ Verdict judge_comebacks(const Trace& trace, const Setup& setup) {
     return {};
 }
 
+bool outstays_lease(const Trace& trace, const Setup& setup) {
+    if (setup.lives_in_session() || trace.faults.empty()) return false;
+    const Fault& cut = trace.faults.front();
+    return cut.stops_requests && std::ranges::any_of(trace.holds, [&](const Hold& hold) {
+               return hold.client == cut.client &&
+                      std::ranges::any_of(hold.confirmations, [&](const Call& check) {
+                          return check.asked > cut.from + setup.ttl.ns && check.asked < cut.to;
+                      });
+           });
+}
+
 Verdict judge_messages(const Trace& trace) {
     const auto unasked = std::ranges::find(trace.holds, true, &Hold::is_unasked);
     if (unasked == trace.holds.end()) return {};

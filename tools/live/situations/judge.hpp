@@ -29,6 +29,10 @@ Verdict judge_losses(const Trace& trace, const Setup& setup);
 /// the lock away. Ignores a lease that was never renewed, because `long-hold` reports that.
 Verdict judge_comebacks(const Trace& trace, const Setup& setup);
 
+/// True if a holder confirmed the lock more than a TTL after it was cut off. That is safe only if
+/// the real lease is longer, or if no waiter happens to ask in time.
+bool outstays_lease(const Trace& trace, const Setup& setup);
+
 /// A grant that needed no message is out of the reach of faults, so it is no pass.
 Verdict judge_messages(const Trace& trace);
 
