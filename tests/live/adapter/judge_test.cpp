@@ -292,7 +292,7 @@ TEST_CASE("adapter-rules: the lock has moved only by a grant after the fault") {
     CHECK_FALSE(has_moved(story.trace));
     story.grant(1, 600, 800);
     CHECK(has_moved(story.trace));
-    story.trace.witness_called = at_ms(750);
+    story.trace.script_ended = at_ms(750);
     CHECK_FALSE(has_moved(story.trace));
 }
 
@@ -300,10 +300,10 @@ TEST_CASE("adapter-rules: messages that were not disturbed are named") {
     const Situation* const situation = situation_named("reply-lost");
     Survey survey;
     survey.messages[0].fill(most_messages);
-    CHECK_FALSE(has_more_messages(survey, *situation));
+    CHECK_FALSE(has_more_messages(survey, *situation, {}));
     survey.messages[0].fill(most_messages + 1);
-    CHECK(has_more_messages(survey, *situation));
-    CHECK_FALSE(has_more_messages(survey, *situation_named("waiter-reply-lost")));
+    CHECK(has_more_messages(survey, *situation, {}));
+    CHECK_FALSE(has_more_messages(survey, *situation_named("waiter-reply-lost"), {}));
 
     Results results{{}, "", {}, {true}, false, "", {0}};
     for (const Outcome outcome : {Outcome::Passed, Outcome::NoSuchMessage})
