@@ -27,6 +27,10 @@ struct BoundRaft {
 
 /// Begins the note of a server that reads a message an election timeout after it arrived, or later.
 inline constexpr std::string_view inbox_lags = "lags behind its inbox";
+/// Begins the notes of JudgingService::tell_standstill.
+inline constexpr std::string_view at_standstill = "at the end:";
+/// In Outcome::end_detail, the result of JudgingService::tell_standstill follows these words.
+inline constexpr std::string_view before_standstill = "; at the end: ";
 
 void add_bound_raft(BoundRaft raft);
 /// Returns null for any other service.
@@ -40,6 +44,9 @@ public:
     virtual ~JudgingService() = default;
     /// `reports` has one element for each property.
     virtual void amend(std::vector<properties::Report>& reports) const = 0;
+    /// The operator could not finish. Notes the state of each server, and returns a few words for
+    /// the state of the group.
+    virtual std::string tell_standstill() const = 0;
 };
 
 }  // namespace lockstep::harness

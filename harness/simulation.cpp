@@ -520,6 +520,7 @@ void Simulation::report(Outcome& outcome) const {
             fmt::format("at {}.{:03} s of simulated time", world_.now().ns / 1'000'000'000,
                         world_.now().ns % 1'000'000'000 / 1'000'000);
     }
+    const auto* judge = dynamic_cast<const JudgingService*>(service_.get());
     if (unsettled_) {
         outcome.end = End::Stuck;
         outcome.end_detail = fmt::format(
@@ -528,12 +529,13 @@ void Simulation::report(Outcome& outcome) const {
                 ? "the operator could not " + label(*operator_->unfinished()) + " within"
                 : "the network had not settled",
             longest_settling().ns / 1'000'000'000);
+        if (judge != nullptr && operator_works())
+            outcome.end_detail += std::string(before_standstill) + judge->tell_standstill();
     }
     outcome.reports = properties_->reports();
     if (node_properties_) node_properties_->report(outcome.reports);
     add_findings(recorder_, outcome.reports);
-    if (const auto* judge = dynamic_cast<const JudgingService*>(service_.get()))
-        judge->amend(outcome.reports);
+    if (judge != nullptr) judge->amend(outcome.reports);
     for (properties::Report& report : outcome.reports)
         if (!can_be_judged(settings_, report.id))
             report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};

@@ -134,6 +134,25 @@ std::string describe(std::size_t kind, std::string_view bytes) {
     return text.substr(1);
 }
 
+raft_message with_numbers(std::size_t kind, kit::ServerId from, const Numbers& numbers) {
+    raft_message message{static_cast<decltype(message.type)>(kind + 1), from, "a peer", {}};
+    for_each_number(kind, message, [next = numbers.begin()](auto, auto& value) mutable {
+        value = static_cast<std::remove_reference_t<decltype(value)>>(*next++);
+    });
+    return message;
+}
+
+kit::Promise promise(std::size_t kind, std::string_view bytes) {
+    if (kind != VoteReply && kind != AppendReply) return {};
+    const raft_message message = with_numbers(kind, 0, std::get<Numbers>(unpack_message(bytes)));
+    const raft_request_vote_result& vote = message.request_vote_result;
+    // In version 0.15, pre_vote is an enumeration in which 1 means true and 2 means false.
+    if (kind == VoteReply)
+        return {vote.term, vote.vote_granted && static_cast<int>(vote.pre_vote) != 1};
+    const raft_append_entries_result& reply = message.append_entries_result;
+    return {reply.term, false, reply.rejected == 0 ? reply.last_log_index : 0};
+}
+
 class Libraft final : public kit::Server {
 public:
     explicit Libraft(kit::Host& host) : host_(host) {}
@@ -155,10 +174,7 @@ public:
 
     void receive(kit::ServerId from, std::size_t kind, std::string_view bytes) override {
         const auto [numbers, entries, snapshot] = unpack_message(bytes);
-        raft_message message{static_cast<decltype(message.type)>(kind + 1), from, "a peer", {}};
-        for_each_number(kind, message, [next = numbers.begin()](auto, auto& value) mutable {
-            value = static_cast<std::remove_reference_t<decltype(value)>>(*next++);
-        });
+        raft_message message = with_numbers(kind, from, numbers);
         if (kind == Append) message.append_entries.entries = to_c(entries);
         if (kind == Install) message.install_snapshot.data = buffer_of(snapshot.state);
         if (kind == Install) message.install_snapshot.conf = decode(snapshot.extra);
@@ -334,6 +350,7 @@ int main(int argc, char** argv) {
     kit::Library library{.about = "a lock on libraft, the Raft library of dqlite and Incus"};
     library.messages = {"append", "append-reply", "vote", "vote-reply", "snapshot", "timeout-now"};
     library.describe = describe;
+    library.promise = promise;
     library.pre_vote = library.transfers = true;
     library.changes_members = library.demotes = library.readmits = true;
     kit::add_raft<Libraft>("libraft", library);

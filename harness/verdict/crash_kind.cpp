@@ -1,6 +1,7 @@
 #include "harness/verdict/crash_kind.hpp"
 
 #include "core/base/hash.hpp"
+#include "harness/bound_rafts.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 
 #include <fmt/core.h>
@@ -103,7 +104,14 @@ std::string crash_kind(const std::string& end_detail) {
                                                             : kind_from_first_words(end_detail);
 }
 
+std::string stuck_kind(const std::string& end_detail) {
+    std::string_view detail = end_detail;
+    const std::string_view state = cut_off(detail, before_standstill);
+    return state.empty() ? "stuck" : "stuck-" + dashed(state);
+}
+
 bool covers_crash(std::string_view named, std::string_view found) {
+    if (named == "stuck") return found.starts_with(named);  // version 0.3.0 named no state
     if (named == found || adds_file(named, found) || adds_file(found, named)) return true;
     const std::string former = "crashed-" + dashed(fatal_words) + "-";
     // Only kinds with a place have digits, so no exception passes for a signal.

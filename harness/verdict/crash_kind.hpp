@@ -29,6 +29,8 @@ bool lacks_place(const std::string& end_detail);
 /// or the signal and the function. Leaves out line numbers and addresses, which differ between
 /// builds.
 std::string crash_kind(const std::string& end_detail);
+/// The same for a run that got stuck: "stuck", and the state of the servers if it is known.
+std::string stuck_kind(const std::string& end_detail);
 /// True if the kind `named` stands for the crash `found`. Up to version 0.2.0, the kind of a fatal
 /// crash had no function, so it stands for all of them. The source file counts only if both kinds
 /// have one, because builds without debug information do not know it.

@@ -22,7 +22,7 @@ std::vector<std::string> kind_names(const Failure& failure) {
     std::vector<std::string> names;
     if (failure.end != End::Finished)
         names.push_back(failure.end == End::Crashed ? "end/" + crash_kind(failure.end_detail)
-                                                    : "end/stuck");
+                                                    : "end/" + stuck_kind(failure.end_detail));
     for (const properties::Report& report : failure.violated) {
         std::string kind = report.first ? report.first->kind : "";
         if (kind.empty() && report.first) kind = dashed(report.first->evidence);

@@ -200,13 +200,22 @@ void RaftLog::rewrote(const Stamp& stamp, const Server& s, LogIndex from, const 
 
 void RaftLog::differs(const Stamp& stamp, LogIndex index, const KnownEntries::Known& known,
                       std::uint64_t hash) {
-    context_.ledger.object(PropertyId::Raft3, "logs-differ", stamp, [&] {
-        return fmt::format(
-            "the logs of server {} and server {} differ before or at index {}, although both have "
-            "an entry of term {} there (hashes {:016x} and {:016x})",
-            context_.name(known.first), context_.name(stamp.process), index.value, known.term.value,
-            known.hash, hash);
-    });
+    const bool is_own = known.first == stamp.process;
+    const bool reuses = is_own && server(stamp.process).leads == known.term;
+    context_.ledger.object(
+        PropertyId::Raft3, reuses ? "leader-reuses-index" : "logs-differ", stamp, [&] {
+            if (is_own)
+                return fmt::format(
+                    "server {} has had two different logs up to index {}, both with an entry of "
+                    "term {} there (hashes {:016x} and {:016x})",
+                    context_.name(stamp.process), index.value, known.term.value, known.hash, hash);
+            return fmt::format(
+                "the logs of server {} and server {} differ before or at index {}, although both "
+                "have "
+                "an entry of term {} there (hashes {:016x} and {:016x})",
+                context_.name(known.first), context_.name(stamp.process), index.value,
+                known.term.value, known.hash, hash);
+        });
 }
 
 void RaftLog::has_commit(const Stamp& stamp, const Server& s, const events::BecameLeader& e,

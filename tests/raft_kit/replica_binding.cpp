@@ -28,6 +28,17 @@ raft::Message message_of(std::string_view bytes) {
     return message;
 }
 
+kit::Promise promise_in(std::size_t, std::string_view bytes) {
+    const raft::Message message = message_of(bytes);
+    if (const auto* vote = std::get_if<raft::VoteReply>(&message))
+        return {vote->term.value, vote->granted && !vote->pre};
+    if (const auto* append = std::get_if<raft::AppendReply>(&message))
+        return {append->term.value, false, append->success ? append->index.value : 0};
+    if (const auto* snapshot = std::get_if<raft::SnapshotReply>(&message))
+        return {snapshot->term.value, false, snapshot->index.value};
+    return {};
+}
+
 class BoundReplica final : public kit::Server {
 public:
     explicit BoundReplica(kit::Host& host) : host_(host), store_(host.store()) {}
@@ -204,6 +215,7 @@ void add_replica() {
         const std::string text = raft::to_string(message_of(bytes));
         return text.substr(text.find(' ') + 1);
     };
+    library.promise = promise_in;
     library.pre_vote = library.transfers = library.changes_members = true;
     kit::add_raft<BoundReplica>("replica", library);
 }

@@ -125,8 +125,9 @@ private:
                          });
         // These fingerprints say too little, so the baseline must be asked about each seed.
         const bool has_no_cause = is_adversary(plan_.scenarios[one.subject].service);
-        const bool vague = one.why.property ? !one.why.cause && !has_no_cause
-                                            : lacks_place(one.evidence) || one.why.kind == "stuck";
+        const bool vague = one.why.property
+                               ? !one.why.cause && !has_no_cause
+                               : lacks_place(one.evidence) || one.why.kind.starts_with("stuck");
         if (same == report_.failures.end() ||
             (plan_.pr && one.stage == GateStage::Fresh && vague)) {
             report_.failures.push_back(std::move(one));

@@ -49,11 +49,10 @@ world::ServiceFace face_of(const Binding& binding) {
 
 std::vector<properties::PropertyId> judged_for(const std::string& name, const Library& library) {
     using enum properties::PropertyId;
-    std::vector judged{Raft1,  Raft2,  Raft3,   Raft4, Raft5,   Raft6,  Raft7,  Raft8,  Lock1,
-                       Lock2,  Lock3,  Lock4,   Lock5, Lock6,   Grant1, Grant2, Act1,   Keep1,
-                       Fence1, Fence2, Belief1, Wake1, Quorum1, Avail1, Avail3, Avail4, Live1,
-                       Live2,  Live3,  Live4,   Live5, Lin1,    Own1};
-    if (library.changes_members) judged.push_back(Raft9);
+    std::vector judged{Raft1, Raft2,  Raft3,  Raft4,   Raft5, Raft6,   Raft7,  Raft8,  Raft9,
+                       Lock1, Lock2,  Lock3,  Lock4,   Lock5, Lock6,   Grant1, Grant2, Act1,
+                       Keep1, Fence1, Fence2, Belief1, Wake1, Quorum1, Avail1, Avail3, Avail4,
+                       Live1, Live2,  Live3,  Live4,   Live5, Lin1,    Own1};
     if (library.pre_vote) judged.push_back(Avail2);
     for (const std::string& code : library.not_promised) {
         const auto id = properties::property_of(code);

@@ -56,6 +56,9 @@ void DiskStore::play(std::span<const std::byte> record) {
             term_ = in.varint();
             vote_ = in.varint();
             break;
+        case Write::Extra:
+            world::read_field(in, extra_);
+            break;
         case Write::Append:
             world::read_field(in, entries_.emplace_back());
             break;
@@ -83,8 +86,13 @@ void DiskStore::play(std::span<const std::byte> record) {
 void DiskStore::set_term_and_vote(std::uint64_t term, ServerId vote) {
     witness_.look(false);
     if (term == term_ && vote == vote_) return;
+    witness_.vote_written(term, vote);
     new_votes_.emplace_back(term, vote);
     write(Write::Vote, term, vote);
+}
+
+void DiskStore::set_extra(std::string_view bytes) {
+    if (bytes != extra_) write(Write::Extra, Bytes(bytes));
 }
 
 void DiskStore::append(std::span<const Entry> entries) {

@@ -22,6 +22,7 @@ public:
 
     std::uint64_t term() const override { return term_; }
     ServerId vote() const override { return vote_; }
+    const Bytes& extra() const override { return extra_; }
     const Snapshot& snapshot() const override { return snapshot_; }
     Index first() const override { return first_; }
     Index last() const override { return first_ + entries_.size() - 1; }
@@ -29,6 +30,7 @@ public:
     std::span<const Entry> entries() const override { return entries_; }
 
     void set_term_and_vote(std::uint64_t term, ServerId vote) override;
+    void set_extra(std::string_view bytes) override;
     void append(std::span<const Entry> entries) override;
     void truncate(Index from) override;
     void save_snapshot(Snapshot snapshot) override;
@@ -38,7 +40,7 @@ public:
     void sync(std::function<void(bool ok)> done) override;
 
 private:
-    enum class Write : std::uint8_t { Vote, Append, Truncate, Save, Compact, Install };
+    enum class Write : std::uint8_t { Vote, Append, Truncate, Save, Compact, Install, Extra };
 
     template <class... Values>
     void write(Write what, const Values&... values);
@@ -56,6 +58,7 @@ private:
 
     std::uint64_t term_ = 0;
     ServerId vote_ = 0;
+    Bytes extra_;
     Snapshot snapshot_;
     Index first_ = 1;  ///< at most snapshot_.index + 1
     std::vector<Entry> entries_;

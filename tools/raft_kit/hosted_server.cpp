@@ -80,7 +80,10 @@ void HostedServer::serve() {
 void HostedServer::end_step() {
     if (is_over_) return;
     desks_->locks.attend(witness_.look(true));
-    witness_.look(true);
+    LastSeen& seen = run_.running[config_.self];
+    seen.status = witness_.look(true);
+    if (run_.groups != nullptr && process_.true_now().ns > run_.settings.faults_for.ns)
+        seen.voters = server_->voters();
     desks_->operations.publish_members();
 }
 
@@ -178,12 +181,24 @@ void HostedServer::send(ServerId to, std::size_t kind, std::string_view bytes) {
     const std::size_t kinds = run_.binding.library.messages.size();
     LOCKSTEP_ASSERT(kind < kinds, "send: kind {}, but Library::messages has {} names", kind, kinds);
     if (is_over_) return;
-    if (to == 0 || to > run_.settings.servers.size())
+    const Library& library = run_.binding.library;
+    if (to == 0)
+        return run_.recorder.note(process_.id(), "sends {} to nobody", library.messages[kind]);
+    if (to > run_.settings.servers.size()) {
+        // The evidence leaves out the id. It may be an address, which differs from run to run.
+        witness_.check(properties::PropertyId::Raft9, "message-to-unknown-server", false, [&] {
+            return fmt::format("sent {} to an id that no server ever had", library.messages[kind]);
+        });
         return run_.recorder.note(process_.id(), "sends {} to a server that does not exist",
-                                  run_.binding.library.messages[kind]);
-    process_.send_value(NodeId(static_cast<std::uint32_t>(to)),
-                        Packet{static_cast<std::uint16_t>(run_.binding.first_kind + kind),
-                               Blob::copy_of(std::as_bytes(std::span(bytes)))});
+                                  library.messages[kind]);
+    }
+    witness_.sends(to, library.promise != nullptr ? library.promise(kind, bytes) : Promise());
+    LastSeen& seen = run_.running[config_.self];
+    seen.sent = {static_cast<std::uint16_t>(run_.binding.first_kind + kind),
+                 Blob::copy_of(std::as_bytes(std::span(bytes)))};
+    seen.sent_to = to;
+    seen.sent_at = process_.true_now();
+    process_.send_value(NodeId(static_cast<std::uint32_t>(to)), Packet(seen.sent));
 }
 
 void HostedServer::apply(Index index, std::string_view command) {

@@ -20,9 +20,15 @@ std::unique_ptr<sim::Program> KitService::make_server(sim::Process& process, std
 
 void KitService::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
     own_.on_world_event(stamp, event);
+    if (std::holds_alternative<sim::ProcessStopped>(event)) run_.running.erase(stamp.process.value);
     if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
         run_.referee.assumption_broken({stamp.at, stamp.process, stamp.ordinal},
                                        {broken->assumption, broken->kind});
+}
+
+std::string KitService::tell_standstill() const {
+    note_standstill(run_.running, run_.referee, run_.recorder);
+    return name_standstill(run_.running, run_.referee);
 }
 
 void KitService::amend(std::vector<properties::Report>& reports) const {

@@ -35,6 +35,7 @@ public:
     bool ignores_kind(std::size_t kind) const override { return own_.ignores_kind(kind); }
 
     void amend(std::vector<properties::Report>& reports) const override;
+    std::string tell_standstill() const override;
 
 private:
     services::RaftService own_;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <string_view>
 
 namespace lockstep::raft_kit {
 
@@ -60,6 +61,7 @@ public:
 
     virtual std::uint64_t term() const = 0;  ///< zero on a new disk
     virtual ServerId vote() const = 0;
+    virtual const Bytes& extra() const = 0;  ///< empty on a new disk
     virtual const Snapshot& snapshot() const = 0;
     /// The log has the entries from first() to last(). If it is empty, first() is last() + 1.
     virtual Index first() const = 0;
@@ -70,6 +72,8 @@ public:
     virtual std::span<const Entry> entries() const = 0;
 
     virtual void set_term_and_vote(std::uint64_t term, ServerId vote) = 0;
+    /// Replaces whatever else your library keeps beside term and vote, such as its commit index.
+    virtual void set_extra(std::string_view bytes) = 0;
     /// The first of these entries gets the index last() + 1.
     virtual void append(std::span<const Entry> entries) = 0;
     void append(const Entry& entry) { append({&entry, 1}); }
@@ -106,6 +110,7 @@ public:
     virtual void truncated(Index from) = 0;
     virtual void snapshot_saved(const Snapshot& snapshot) = 0;
     virtual void snapshot_installed(const Snapshot& snapshot) = 0;
+    /// Also report a new term without a vote, with the vote 0.
     virtual void vote_durable(std::uint64_t term, ServerId vote) = 0;
     /// The disk has the present log up to this index, and no other entries before it.
     virtual void log_durable(Index last) = 0;

@@ -31,6 +31,10 @@ std::string to_string(const Node& entry) {
     return fmt::format("entry {} (term {})", entry.index, entry.term);
 }
 
+std::string end_of(const Node& log) {
+    return log.index == 0 ? "is empty" : "ends with " + to_string(log);
+}
+
 LogTree::LogTree(Members first) : members_{std::move(first)}, nodes_(1) {
     Node& root = nodes_.front();
     root.change = root.jump = &root;

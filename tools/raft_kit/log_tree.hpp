@@ -42,6 +42,8 @@ const Node& last_shared(const Node& a, const Node& b);
 bool was_ever_member(const Node& log, ServerId server);
 /// Returns "entry 7 (term 2)".
 std::string to_string(const Node& entry);
+/// Returns "ends with entry 7 (term 2)", or "is empty".
+std::string end_of(const Node& log);
 
 /// Every log that any server had in a run. Equal logs are the same Node.
 class LogTree {

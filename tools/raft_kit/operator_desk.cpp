@@ -43,6 +43,8 @@ void OperatorDesk::take(NodeId from, const services::ChangeRequest& request) {
     const Status status = witness_.look(true);
     services::ChangeReply reply{request.number, ChangeStatus::NotLeader, {}, {}};
     if (status.leads) reply.status = carry_out(request.change);
+    run_.running[witness_.self()].refused = reply.status == ChangeStatus::Busy &&
+                                            witness_.log().change == &run_.referee.settled_change();
     if (status.leader <= run_.settings.servers.size())
         reply.leader = NodeId(static_cast<std::uint32_t>(status.leader));
     process_.send_value(from, std::move(reply));

@@ -80,7 +80,8 @@ public:
     /// Use this in place of `store`, with Library::own_files.
     virtual LogReport& report() = 0;
 
-    /// `kind` is a position in Library::messages. Messages to unknown servers are dropped.
+    /// `kind` is a position in Library::messages. A message to server 0 is dropped. Any other id
+    /// that no server of the run has violates RAFT-9.
     virtual void send(ServerId to, std::size_t kind, std::string_view bytes) = 0;
     /// Calls the function in a step of its own, after the steps that already wait.
     virtual void post(std::function<void()> step) = 0;
@@ -157,6 +158,13 @@ public:
     virtual std::set<ServerId> voters() const { return {}; }
 };
 
+/// What a message promises to its receiver. Most messages promise nothing.
+struct Promise {
+    std::uint64_t term = 0;  ///< of the message
+    bool vote = false;       ///< the sender votes for the receiver; false for a pre-vote
+    Index stored = 0;        ///< the sender has stored the receiver's log up to this entry
+};
+
 /// What your library can do, and what it promises.
 struct Library {
     std::string about = "a lock on a Raft library";  ///< one line for `list`
@@ -180,6 +188,10 @@ struct Library {
     /// Properties that are not judged, such as "AVAIL-3".
     std::vector<std::string> not_promised = {};
     std::vector<world::SettingFace> settings = {};  ///< your own, for [service_settings]
+
+    /// Reads the promise in a message. The kit then checks at each vote and acknowledgement that a
+    /// power loss would keep it. If this is null, the kit checks only at elections and commits.
+    Promise (*promise)(std::size_t kind, std::string_view bytes) = nullptr;
 };
 
 using MakeServer = std::function<std::unique_ptr<Server>(Host&)>;

@@ -45,7 +45,7 @@ Referee::Referee(const scenario::Resolved& settings, bool members_at_commit)
 }
 
 bool Referee::may_found(ServerId server) const {
-    return led_terms_.empty() && !tree_.has_entries() && is_voter(*tree_.empty().members, server);
+    return leaders_.empty() && !tree_.has_entries() && is_voter(*tree_.empty().members, server);
 }
 
 void Referee::has_lost_disk(ServerId server) {
@@ -53,36 +53,39 @@ void Referee::has_lost_disk(ServerId server) {
     servers_[server].durable = nullptr;
 }
 
-void Referee::stored_vote(ServerId server, std::uint64_t term, ServerId candidate) {
-    servers_[server].votes.emplace(term, candidate);
+bool Referee::has_stored_term(ServerId server, std::uint64_t term) const {
+    const Known& known = servers_[server];
+    return known.term >= term || (known.durable != nullptr && known.durable->term >= term);
 }
 
 void Referee::stored_log(const Stamp& stamp, const Node& log) {
     const Node* before = std::exchange(servers_[stamp.process.value].durable, &log);
     if (before != nullptr && before->contains(*committed_) && !log.contains(*committed_))
         must_survive(stamp, *committed_, "removed from its disk the committed");
+    keeps_acknowledged(stamp, log);
+}
+
+bool Referee::elects(const Servers& votes, const Node& log) const {
+    // If members count at their commit, the last change may not count yet. Those before it do,
+    // because a leader waits for the commit of one change before it appends the next.
+    const Node* before = members_at_commit_ ? last_change_of_voters(log).parent : nullptr;
+    return is_quorum(votes, *log.members) ||
+           (before != nullptr && is_quorum(votes, *before->members));
 }
 
 void Referee::elected(const Stamp& stamp, std::uint64_t term) {
     const ServerId leader = stamp.process.value;
-    led_terms_.insert(term);
+    leads(leader, term);
     Servers votes;
     for (ServerId id = 1; id < servers_.size(); ++id)
-        if (servers_[id].votes.contains({term, leader})) votes.insert(id);
-    // Nobody can compete with the only voter, so it need not store a vote.
-    const auto suffices = [&](const Members& members) {
-        return is_quorum(votes, members) || is_quorum({leader}, members);
-    };
+        if (supports(id, term, leader)) votes.insert(id);
     const Node& log = log_of(leader);
     check(stamp, PropertyId::Raft8, "leader-is-no-member", was_ever_member(log, leader), [&] {
         return fmt::format("became leader of term {}, although no entry of its log has added it",
                            term);
     });
-    // If members count at their commit, the last change may not count yet. Those before it do,
-    // because a leader waits for the commit of one change before it appends the next.
-    const Node* before = members_at_commit_ ? last_change_of_voters(log).parent : nullptr;
-    const bool has_votes =
-        suffices(*log.members) || (before != nullptr && suffices(*before->members));
+    // Nobody can compete with the only voter, so it need not store a vote.
+    const bool has_votes = elects(votes, log) || needs_no_votes(leader);
     check(stamp, PropertyId::Raft8, "leader-without-votes", has_votes, [&] {
         return fmt::format(
             "became leader of term {} with the stored votes of {}, although its log names the "
@@ -106,7 +109,7 @@ void Referee::changed_members(const Stamp& stamp, const Node& change, bool leads
            "although old and new majorities need not share a server");
     const Node& previous = last_change_of_voters(*change.parent);
     demand("two-changes-at-once",
-           committed_->contains(previous) || !led_terms_.contains(previous.term),
+           committed_->contains(previous) || !leaders_.contains(previous.term),
            fmt::format("before the change in {} was committed", to_string(previous)));
     // Once this term has a commit, no change of an earlier term can take effect any more.
     if (members_at_commit_ || committed_->term >= change.term) return;
@@ -128,7 +131,7 @@ void Referee::counts_on(const Stamp& stamp, const Servers& voters, Index commit)
     // A log may begin with one entry for each founder. A server that is still among these entries
     // knows only some founders. RAFT-8 objects if it leads with their votes alone.
     const Node& reached = log.at(std::max<Index>(commit, voters.size()));
-    if (reached.index >= voters.size() && !led_terms_.contains(reached.term) &&
+    if (reached.index >= voters.size() && !leaders_.contains(reached.term) &&
         std::ranges::includes(tree_.empty().members->voters, voters))
         return;
     // A library may follow a change late: when it is durable, or committed.
@@ -156,7 +159,7 @@ void Referee::commits(const Stamp& stamp, const Node& entry) {
                            to_string(other));
     });
     // No leader wrote the entries that found a group, and each founder takes them for committed.
-    if (agrees && is_new && led_terms_.contains(entry.term)) {
+    if (agrees && is_new && leaders_.contains(entry.term)) {
         committed_ = &entry;
         must_survive(stamp, entry, "committed");
     }
@@ -164,11 +167,15 @@ void Referee::commits(const Stamp& stamp, const Node& entry) {
 }
 
 void Referee::applies_ahead(const Stamp& stamp, Index index) {
-    const auto has_it = [index](const Known& server) {
-        return server.durable != nullptr && server.durable->index >= index;
-    };
-    check(stamp, PropertyId::Quorum1, "commit-without-quorum",
-          index <= committed_->index || std::ranges::any_of(servers_, has_it),
+    if (index <= committed_->index) return;
+    // The server's log does not tell which entry it means. So any entry that is safe will do.
+    const Node* entry = nullptr;
+    for (const Known& server : servers_)
+        if (server.durable != nullptr && server.durable->index >= index &&
+            (entry == nullptr || electable_without(*entry) != 0))
+            entry = &server.durable->at(index);
+    if (entry != nullptr) return must_survive(stamp, *entry, "applied");
+    check(stamp, PropertyId::Quorum1, "commit-without-quorum", false,
           [&] { return fmt::format("applied entry {}, which is on no disk", index); });
 }
 
@@ -180,10 +187,8 @@ Servers Referee::would_vote_for(const Node& log) const {
     return voters;
 }
 
-/// If all servers lost power now, no server without the entry must be able to win an election.
-/// Every rule by which a Raft commits exists to ensure this.
-void Referee::must_survive(const Stamp& stamp, const Node& entry, const std::string& deed) {
-    ledger_.checked(PropertyId::Quorum1);
+/// Returns a server that could win an election without the entry if all lost power now, or zero.
+ServerId Referee::electable_without(const Node& entry) const {
     for (ServerId rival = 1; rival < servers_.size(); ++rival) {
         const Node* log = servers_[rival].durable;
         if (log == nullptr || log->contains(entry)) continue;
@@ -193,23 +198,34 @@ void Referee::must_survive(const Stamp& stamp, const Node& entry, const std::str
                    (is_voter(*change->members, rival) && is_quorum(votes, *change->members));
         };
         // If members count at their commit, the rival may not know which of the last two do.
-        if (!wins_with(log->change) || (members_at_commit_ && !wins_with(log->previous_change())))
-            continue;
-        Servers holders;
-        for (ServerId id = 1; id < servers_.size(); ++id)
-            if (servers_[id].durable != nullptr && servers_[id].durable->contains(entry))
-                holders.insert(id);
-        const bool stored = is_quorum(holders, *log_of(stamp.process.value).members);
-        check(stamp, stored ? PropertyId::Raft4 : PropertyId::Quorum1,
-              stored ? "commit-can-be-lost" : "commit-without-quorum", false, [&] {
-                  return fmt::format(
-                      "{} {}, which is on the disk of {}; {} could be elected without it by {}, "
-                      "because its log {}",
-                      deed, to_string(entry), names(holders), name(rival), names(votes),
-                      log->index == 0 ? "is as empty as theirs" : "ends with " + to_string(*log));
-              });
-        return;
+        if (wins_with(log->change) && (!members_at_commit_ || wins_with(log->previous_change())))
+            return rival;
     }
+    return 0;
+}
+
+/// If all servers lost power now, no server without the entry must be able to win an election.
+/// Every rule by which a Raft commits exists to ensure this.
+void Referee::must_survive(const Stamp& stamp, const Node& entry, const std::string& deed) {
+    ledger_.checked(PropertyId::Quorum1);
+    const ServerId rival = electable_without(entry);
+    if (rival == 0) return;
+    const Node* log = servers_[rival].durable;
+    Servers votes = would_vote_for(*log);
+    std::erase_if(votes, [&](ServerId id) { return !is_voter(*log->members, id); });
+    Servers holders;
+    for (ServerId id = 1; id < servers_.size(); ++id)
+        if (servers_[id].durable != nullptr && servers_[id].durable->contains(entry))
+            holders.insert(id);
+    const bool stored = is_quorum(holders, *log_of(stamp.process.value).members);
+    check(stamp, stored ? PropertyId::Raft4 : PropertyId::Quorum1,
+          stored ? "commit-can-be-lost" : "commit-without-quorum", false, [&] {
+              return fmt::format(
+                  "{} {}, which is on the disk of {}; {} could be elected without it by {}, "
+                  "because its log {}",
+                  deed, to_string(entry), names(holders), name(rival), names(votes),
+                  log->index == 0 ? "is as empty as theirs" : end_of(*log));
+          });
 }
 
 void Referee::settle() {

@@ -3,6 +3,7 @@
 #include "scenarios/services/raft/groups.hpp"
 #include "scenarios/services/raft/raft_service.hpp"
 #include "tools/raft_kit/referee.hpp"
+#include "tools/raft_kit/standstill.hpp"
 
 #include <cstdint>
 
@@ -25,6 +26,7 @@ struct Run {
     services::FirstApplier applier;
     Index shown_change = 0;  ///< the last change of members that a leader reported as committed
     Blob roster{};           ///< the voters, for clients; empty while they are the founders
+    RunningServers running{};
 };
 
 inline constexpr world::Setting<bool> pre_vote{"pre_vote", true,

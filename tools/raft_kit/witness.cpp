@@ -24,6 +24,18 @@ properties::Stamp Witness::stamp() const {
     return {process_.true_now(), process_.id(), run_.recorder.events()};
 }
 
+void Witness::emit(const events::Event& event) {
+    if (withheld_.empty() || std::holds_alternative<events::StorageFailed>(event))
+        run_.recorder.emit(process_.id(), event);
+    else
+        withheld_.push_back(event);
+}
+
+void Witness::reveal_election() {
+    for (const events::Event& event : std::exchange(withheld_, {}))
+        run_.recorder.emit(process_.id(), event);
+}
+
 void Witness::recovered(std::uint64_t term, ServerId vote, const Snapshot& snapshot,
                         std::span<const Entry> entries) {
     has_recovered_ = true;
@@ -34,7 +46,7 @@ void Witness::recovered(std::uint64_t term, ServerId vote, const Snapshot& snaps
     emit(events::Recovered{Term(term), LogIndex(snapshot.index), LogIndex(log().index),
                            Term(log().term), log().hash, NodeId(static_cast<std::uint32_t>(vote))});
     follow_members(referee.tree().empty());
-    if (vote != 0) referee.stored_vote(self(), term, vote);
+    referee.stored_vote(self(), term, vote);
     referee.stored_log(stamp(), log());
 }
 
@@ -44,6 +56,7 @@ void Witness::extend(const Entry& entry, bool report) {
         before, entry, run_.binding.library.changes_members ? server_ : nullptr);
     run_.referee.has_log(self(), *node);
     if (!report) return;
+    if (leads_ == node->term) run_.referee.leads(self(), node->term);
     emit(events::Appended{LogIndex(node->index), Term(node->term), node->hash});
     follow_members(before);
     if (is_new && node->change == node)
@@ -136,13 +149,31 @@ void Witness::check_state(const Snapshot& snapshot) {
     });
 }
 
+void Witness::vote_written(std::uint64_t term, ServerId vote) {
+    if (in_sight_) run_.referee.writes_vote(stamp(), term, vote);
+}
+
 void Witness::vote_durable(std::uint64_t term, ServerId vote) {
-    if (vote == 0) return;
+    if (term >= withheld_term_) reveal_election();
+    // The vote before this one may have become durable only after this one was written.
+    vote_written(term, vote);
     run_.referee.stored_vote(self(), term, vote);
+    if (vote == 0) return;
     emit(events::VoteCast{Term(term), NodeId(static_cast<std::uint32_t>(vote))});
+    run_.referee.compare_logs(stamp(), term, vote);
+}
+
+void Witness::sends(ServerId to, const Promise& promise) {
+    reveal_election();
+    has_sent_ = true;
+    LOCKSTEP_ASSERT(promise.term != 0 || (!promise.vote && promise.stored == 0),
+                    "Library::promise returned a promise of term 0; set Promise::term");
+    if (promise.vote) run_.referee.sends_vote(stamp(), promise.term, to);
+    if (promise.stored != 0) run_.referee.acknowledges(stamp(), promise.term, to, promise.stored);
 }
 
 void Witness::durable(const Mark& mark) {
+    if (mark.log->term >= withheld_term_) reveal_election();
     // The event is about the present log, which may have lost these entries since.
     if (mark.cuts == cuts_ && std::exchange(told_, mark.log) != mark.log)
         emit(events::LogDurable{LogIndex(mark.log->index), Term(mark.log->term)});
@@ -163,7 +194,9 @@ Status Witness::look(bool step_is_over) {
                         "with Library::own_files, call LogReport::recovered first");
         return {};
     }
+    run_.referee.is_in_term(self(), status.term);
     follow_role(status);
+    has_sent_ = false;
     if (in_sight_ && (step_is_over || status.leads)) follow_commit(status);
     if (step_is_over && std::exchange(has_news_, false) && in_sight_ && run_.groups != nullptr)
         run_.referee.counts_on(stamp(), server_->voters(), commit_);
@@ -184,6 +217,7 @@ void Witness::follow_commit(const Status& status) {
     if (as_leader) run_.shown_change = std::max(run_.shown_change, entry.change->index);
     commit_ = std::max(commit_, entry.index);
     has_news_ = true;
+    if (entry.index > run_.referee.committed().index) reveal_election();
     emit(events::CommitAdvanced{LogIndex(entry.index), Term(status.term), entry.hash, as_leader});
     run_.referee.commits(stamp(), entry);
 }
@@ -201,15 +235,23 @@ void Witness::follow_role(const Status& status) {
     if (leads_ || !status.leads) return;
     leads_ = status.term;
     has_news_ = true;
-    emit(events::BecameLeader{Term(status.term), LogIndex(log().index), log().hash});
+    if (withheld_.empty()) withheld_term_ = status.term;
+    withheld_.emplace_back(
+        events::BecameLeader{Term(status.term), LogIndex(log().index), log().hash});
+    if (has_sent_ || !run_.referee.needs_no_votes(self()) ||
+        run_.referee.has_stored_term(self(), status.term))
+        reveal_election();
     run_.referee.elected(stamp(), status.term);
 }
 
 void Witness::applied(Index index, std::uint64_t state_hash) {
     const Node& entry = log().at(index);
+    reveal_election();
     emit(events::Applied{LogIndex(index), Term(entry.term), state_hash});
-    if (in_sight_ && entry.index == index) run_.referee.commits(stamp(), entry);
-    if (entry.index < index) run_.referee.applies_ahead(stamp(), index);
+    if (in_sight_ && entry.index == index)
+        run_.referee.commits(stamp(), entry);
+    else
+        run_.referee.applies_ahead(stamp(), index);
     run_.referee.applied(index, state_hash);
 }
 

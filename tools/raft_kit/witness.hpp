@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace lockstep::raft_kit {
 
@@ -31,6 +32,9 @@ public:
     void vote_durable(std::uint64_t term, ServerId vote) override;
     void log_durable(Index last) override { durable({&log().at(last), cuts_}); }
 
+    void vote_written(std::uint64_t term, ServerId vote);
+    void sends(ServerId to, const Promise& promise);
+
     Mark mark() const { return {&log(), cuts_}; }
     void durable(const Mark& mark);
     /// The library has learned that a write failed. From now on, its log in memory is unknown.
@@ -43,7 +47,7 @@ public:
 
     const Node& log() const { return run_.referee.log_of(self()); }
     ServerId self() const { return process_.id().value; }
-    void emit(const events::Event& event) { run_.recorder.emit(process_.id(), event); }
+    void emit(const events::Event& event);
     template <class Evidence>
     bool check(properties::PropertyId id, const char* kind, bool holds, const Evidence& evidence) {
         return run_.referee.check(stamp(), id, kind, holds, evidence);
@@ -57,18 +61,25 @@ private:
     void follow_members(const Node& before);
     void follow_commit(const Status& status);
     void follow_role(const Status& status);
+    void reveal_election();
 
     Run& run_;
     sim::Process& process_;
     const Server* server_ = nullptr;
     bool has_recovered_ = false;
     bool in_sight_ = true;
+    bool has_sent_ = false;               ///< since the last look
     bool has_news_ = false;               ///< it was elected in this step, or has committed more
     std::optional<std::uint64_t> leads_;  ///< the term
     Index commit_ = 0;
     Index snapshot_ = 0;
     std::uint64_t cuts_ = 0;      ///< how often entries were removed from the end of the log
     const Node* told_ = nullptr;  ///< the last log that was reported as durable
+    /// The only voter may lead before it has stored its term. If it crashes before it stores, sends
+    /// or commits anything, the election has left no trace, and the term is free again. So its
+    /// events wait here until then. The first one is the election.
+    std::vector<events::Event> withheld_;
+    std::uint64_t withheld_term_ = 0;
 };
 
 }  // namespace lockstep::raft_kit

@@ -64,7 +64,7 @@ Fingerprint fingerprint_of(const Outcome& outcome, const properties::Violation& 
 
 std::vector<Fingerprint> fingerprints(const Outcome& outcome) {
     std::vector<Fingerprint> all;
-    if (outcome.end == End::Stuck) all.push_back({std::nullopt, "stuck"});
+    if (outcome.end == End::Stuck) all.push_back({std::nullopt, stuck_kind(outcome.end_detail)});
     if (outcome.end == End::Crashed) all.push_back({std::nullopt, crash_kind(outcome.end_detail)});
     std::vector<const properties::Violation*> violations;
     for (const auto& report : outcome.reports)

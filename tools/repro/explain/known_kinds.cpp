@@ -16,6 +16,7 @@ constexpr std::pair<properties::PropertyId, std::string_view> known_kinds[] = {
     {Raft2, "leader-truncated-log"},
     {Raft2, "leader-installed-snapshot"},
     {Raft3, "logs-differ"},
+    {Raft3, "leader-reuses-index"},
     {Raft4, "leader-lacks-commit"},
     {Raft4, "leader-has-other-entry"},
     {Raft4, "commit-missing-at-later-leader"},

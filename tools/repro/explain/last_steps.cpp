@@ -1,5 +1,6 @@
 #include "tools/repro/explain/last_steps.hpp"
 
+#include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
@@ -7,6 +8,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <string_view>
@@ -54,8 +56,21 @@ bool is_replica(const Chronicle& log, sim::ProcessId process, Place end) {
     return false;
 }
 
+/// A server reports its members again at each restart. Returns where it first reported these.
+Place origin_of_members(const Chronicle& log, Place last) {
+    const auto& members = *log.event<events::MembersChanged>(last);
+    Place origin = last;
+    for (Place place = last; place-- > 0;) {
+        const auto* earlier = log.event<events::MembersChanged>(place);
+        if (earlier == nullptr || log.process(place) != log.process(last)) continue;
+        if (earlier->index != members.index || earlier->voters != members.voters) break;
+        origin = place;
+    }
+    return origin;
+}
+
 /// If an operator has not finished, returns its last answer, the last election, and each server's
-/// last members, the latest first. Otherwise returns nothing.
+/// last members and state, the latest first. Otherwise returns nothing.
 std::vector<Place> unfinished_change(const Chronicle& log) {
     std::vector<Place> places;
     std::set<std::pair<sim::ProcessId, std::string>> kinds;
@@ -67,9 +82,14 @@ std::vector<Place> unfinished_change(const Chronicle& log) {
                            events::MembersChanged>(log, place);
         if (!kind.empty() &&
             kinds.emplace(own ? log.process(place) : sim::ProcessId(), kind).second)
-            places.push_back(place);
-        operated = operated || kind == events::ChangeTold::name;
+            places.push_back(own ? origin_of_members(log, place) : place);
+        const auto* note = std::get_if<MessageLine>(&log.at(place).what);
+        const bool is_state =
+            note != nullptr && note->is_note && note->text.starts_with(at_standstill);
+        if (is_state) places.push_back(place);
+        operated = operated || is_state || kind == events::ChangeTold::name;
     }
+    std::ranges::sort(places, std::greater());
     return operated ? places : std::vector<Place>();
 }
 

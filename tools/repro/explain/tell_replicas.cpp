@@ -141,6 +141,40 @@ void tell_shutdown(Telling& t, sim::ProcessId server) {
                             t.words.when(transfer), began->term.value));
 }
 
+/// For a message or a write that breaks a promise. It is no event, so the evidence ends the story.
+void tell_deed(Telling& t, sim::ProcessId server) {
+    t.by_event = false;
+    t.at = t.log.last_by(t.violation.at);
+    for (const Place place : last_places(t.log, server, t.at)) t.step(place, Rank::Linked);
+    show_trigger(t, server);
+}
+
+void tell_early_answer(Telling& t, sim::ProcessId server) {
+    tell_deed(t, server);
+    t.step(last_of<events::LogDurable>(t, server, t.at), Rank::Needed);
+    t.looks_like = "a server that promises what is not on its disk";
+}
+
+void tell_other_entry(Telling& t, sim::ProcessId server) {
+    tell_deed(t, server);
+    t.step(last_of<events::Appended>(t, server, t.at), Rank::Needed);
+    if (const LeaderTale* leader = t.log.leader_at(t.at)) t.step(leader->from, Rank::Needed);
+    t.looks_like = "a follower that acknowledges entries which differ from its leader's";
+}
+
+void tell_revoked_vote(Telling& t, sim::ProcessId server) {
+    tell_deed(t, server);
+    t.step(last_of<events::VoteCast>(t, server, t.at), Rank::Needed);
+    t.looks_like = "a library that takes back its term or its vote";
+}
+
+void tell_careless_vote(Telling& t, sim::ProcessId server) {
+    show_trigger(t, server);
+    for (const sim::ProcessId named : t.focus.processes)
+        t.step(last_of<events::Appended>(t, named, t.at), Rank::Needed);
+    t.looks_like = "a vote for a candidate whose log is not up to date";
+}
+
 }  // namespace
 
 bool tell_replica_kind(Telling& t) {
@@ -157,6 +191,15 @@ bool tell_replica_kind(Telling& t) {
         {"applied-twice", tell_wrong_order},
         {"entry-skipped", tell_wrong_order},
         {"server-shut-down", tell_shutdown},
+        {"vote-sent-before-durable", tell_early_answer},
+        {"acknowledged-before-durable", tell_early_answer},
+        {"other-entry-acknowledged", tell_other_entry},
+        {"acknowledged-entry-removed", tell_cut_commit},
+        {"term-lowered", tell_revoked_vote},
+        {"vote-erased", tell_revoked_vote},
+        {"second-vote-sent", tell_revoked_vote},
+        {"vote-for-older-log", tell_careless_vote},
+        {"message-to-unknown-server", tell_deed},
     };
     const auto* kind =
         std::ranges::find(kinds, t.violation.kind, [](const auto& known) { return known.first; });

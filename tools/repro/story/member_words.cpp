@@ -28,7 +28,7 @@ std::string sentence(const Names& names, const events::ChangeTold& e) {
         "done",
         "begun",
         "this server does not lead",
-        "not yet, the leader is new or busy with another change",
+        "not now, the leader declines",
         "not yet, that server is behind or does not answer",
         "REFUSED for now, no majority of the new voters answers",
         "REFUSED, that server is no member",

@@ -146,8 +146,7 @@ void Storyteller::tell(const events::Truncated& e) {
 }
 void Storyteller::tell(const events::SnapshotInstalled& e) {
     ordinary("snapshots",
-             in_group(fmt::format("installs a snapshot from the leader, up to index {}",
-                                  e.index.value)));
+             in_group(fmt::format("installs a snapshot, up to index {}", e.index.value)));
 }
 void Storyteller::tell(const events::MembersChanged& e) {
     if (e.index && leaders_[group_] == process_)
