@@ -73,6 +73,10 @@ void allow_operations(std::string service) {
     operated_services().push_back(std::move(service));
 }
 
+bool allows_operations(const std::string& service) {
+    return std::ranges::count(operated_services(), service) > 0;
+}
+
 bool may_be_own_service(std::string_view service) {
     if (service == "raft") return true;
     constexpr std::string_view displaced = "lockstep-";
@@ -163,7 +167,7 @@ std::vector<Operation> draw_operations(const Scenario& scenario, std::uint64_t s
 
 std::optional<Objection> check_groups(const Scenario& s) {
     const Cluster& cluster = s.cluster;
-    const bool is_operated = std::ranges::count(operated_services(), s.service) > 0;
+    const bool is_operated = allows_operations(s.service);
     const std::pair<const char*, bool> used[] = {
         {"cluster.shards", cluster.shards != 1},
         {"cluster.group_size", cluster.group_size != 0},

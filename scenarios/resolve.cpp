@@ -3,6 +3,7 @@
 #include "core/base/assert.hpp"
 #include "scenarios/choices.hpp"
 #include "scenarios/drawer.hpp"
+#include "scenarios/operated_services.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/pinned_check.hpp"
 #include "scenarios/scenario_fields.hpp"
@@ -163,7 +164,8 @@ sim::Rhythm rhythm_of(const Resolved& r) {
          "session-opened", "session-ended", "granted", "queued", "cancel-sent", "hold-ended",
          "delay-started", "leases-checkpointed", "checkpoint-cleared", "lease-inherited",
          "renewal-answered", "limit-met", "write-accepted"}};
-    rhythm.message_patterns = may_be_own_service(r.service);
+    // These are the services on a Raft: ours, and those of the Raft kit.
+    rhythm.message_patterns = may_be_own_service(r.service) || allows_operations(r.service);
     if (!r.has_groups()) return rhythm;
     for (int i = 0; i < 4; ++i) {
         rhythm.election_steps.insert(rhythm.election_steps.end(),

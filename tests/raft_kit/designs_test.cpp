@@ -1,8 +1,12 @@
 // Whole Rafts in the kit's scenarios.
 #include "harness/bound_rafts.hpp"
+#include "scenarios/scenario_fields.hpp"
 #include "tests/raft_kit/puppet.hpp"
 #include "tests/raft_kit/replica_binding.hpp"
 #include "tests/raft_kit/toy_raft.hpp"
+#include "tools/repro/explain/explanation.hpp"
+#include "tools/repro/explain/last_steps.hpp"
+#include "tools/repro/fingerprint.hpp"
 
 #include <cstdint>
 #include <set>
@@ -58,6 +62,26 @@ harness::Outcome with_flaw(const std::string& flaw, const std::string& more = ""
     return harness::run(with_service(text + flaw + "\"\n" + more, "toy-boasting"), 1);
 }
 
+scenario::Scenario of_kit(const char* name, const std::string& flaw = "none") {
+    add_rafts();
+    scenario::Scenario scenario = with_service(harness::bound_scenario(name)->text, "toy-joint");
+    REQUIRE(!scenario::set_value(scenario, "service_settings.flaw", flaw));
+    return scenario;
+}
+
+/// Returns the explanation of the first run with this kind of violation, or "".
+std::string hunt(const scenario::Scenario& scenario, std::string_view kind) {
+    for (std::uint64_t seed = 1; seed <= 150; ++seed)
+        for (const properties::Report& report : harness::run(scenario, seed).reports) {
+            if (!report.first || report.first->kind != kind) continue;
+            const harness::Explanation told = harness::explain(
+                harness::run(scenario, seed, {.keep_log = true, .keep_messages = true}),
+                harness::resolve(scenario, seed), *report.first);
+            return told.harm + ". " + told.cause;
+        }
+    return "";
+}
+
 std::string refusal_of(const std::string& service, const std::string& text) {
     add_rafts();
     const auto parsed =
@@ -106,6 +130,84 @@ TEST_CASE("designs: a bug of the Raft shows as what it costs the lock") {
         for = "8s")");
     for (const char* code : {"QUORUM-1/", "RAFT-5/", "LOCK-1/", "GRANT-1/", "BELIEF-1/", "LIN-1/"})
         expect_in(outcome, code);
+}
+
+TEST_CASE("designs: the kit's scenarios find and explain each broken promise") {
+    struct Planted {
+        const char* flaw;
+        const char* scenario;
+        const char* kind;
+        const char* words;
+    };
+    for (const Planted& bug : std::initializer_list<Planted>{
+             {"votes-early", "kit-calm", "vote-sent-before-durable", "is not on its disk"},
+             {"votes-twice", "kit-storm", "second-vote-sent", "although it had voted for"},
+             {"votes-blindly", "kit-storm", "vote-for-older-log", "is not up to date"},
+             {"erases-vote", "kit-crowd", "vote-erased", "takes back its term or its vote"},
+             {"lowers-term", "kit-storm", "term-lowered", "takes back its term or its vote"},
+             {"acknowledges-early", "kit-calm", "acknowledged-before-durable",
+              "is not on its disk"},
+             {"acknowledges-all", "kit-transfers", "other-entry-acknowledged",
+              "differ from its leader's"},
+             {"cuts-what-agrees", "kit-crowd", "acknowledged-entry-removed", "had acknowledged"},
+             {"answers-stranger", "kit-slow-writes", "message-to-unknown-server",
+              "sent appended to an id that no server ever had"}}) {
+        const std::string told = hunt(of_kit(bug.scenario, bug.flaw), bug.kind);
+        INFO(bug.flaw << ": " << told);
+        CHECK(told.find(bug.words) != std::string::npos);
+    }
+}
+
+TEST_CASE("designs: a command must not take effect after its write has failed") {
+    const std::string broken =
+        "[cluster]\nservers = 1\n[[fault]]\nkind = 'disk-full'\naim = 'n1'\nat = '2s'\nfor = '1s'";
+    CHECK(violations_in(with_flaw("none", broken)) == "");
+    const harness::Outcome outcome = with_flaw("ignores-failed-sync", broken);
+    expect_in(outcome, "QUORUM-1/commit-without-quorum: server n1 applied entry");
+}
+
+TEST_CASE("designs: the kit draws quick restarts, lasting losses and late copies") {
+    const scenario::Scenario chaos = of_kit("kit-chaos");
+    std::string drawn;
+    for (std::uint64_t seed = 1; seed <= 30; ++seed)
+        for (const std::string& line : harness::resolve(chaos, seed).drawn) drawn += line;
+    for (const char* pattern : {"quick restarts", "is lost for long", "late copies"})
+        CHECK(drawn.find(pattern) != std::string::npos);
+}
+
+TEST_CASE("designs: workers get the lock in the storms") {
+    for (const char* name : {"kit-storm", "kit-transfers", "kit-roles"}) {
+        const scenario::Scenario storm = of_kit(name);
+        for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+            INFO(name << " " << seed);
+            CHECK(!harness::run(storm, seed).exercise.no_grant);
+        }
+    }
+}
+
+TEST_CASE("designs: a stuck group tells its state, and each state has its fingerprint") {
+    const auto ending = [](const std::string& flaw) {
+        const auto scenario = with_service(
+            "[run]\nfaults_for = '2s'\n[[operation]]\nkind = 'remove'\naim = 'n3'\nat = "
+            "'1s'\n[service_settings]\nflaw = '" +
+                flaw + "'",
+            "toy-joint");
+        const harness::Outcome outcome = harness::run(scenario, 1, {.keep_log = true});
+        const harness::Fingerprint why = harness::fingerprints(outcome).at(0);
+        CHECK(harness::covers({std::nullopt, "stuck"}, why));
+        std::string text = to_string(why) + "\n";
+        for (const auto& step : harness::last_steps(outcome, harness::resolve(scenario, 1)).story)
+            text += step.text + "\n";
+        return text;
+    };
+    const std::string refused = ending("refuses-changes");
+    const std::string leaderless = ending("grants-no-vote");
+    INFO(refused << leaderless);
+    CHECK(refused.starts_with("end/stuck-the-leader-refuses\n"));
+    CHECK(refused.find("the leader declines") != std::string::npos);
+    CHECK(leaderless.starts_with("end/stuck-no-leader\n"));
+    for (const char* words : {"is in term", "its log is empty", "counts on n1, n2, n3", ": vote"})
+        CHECK(leaderless.find(words) != std::string::npos);
 }
 
 TEST_CASE("designs: availability is judged") {
@@ -164,7 +266,7 @@ TEST_CASE("designs: scenarios that the library or the lock would ignore are refu
     says(refusal_of("replica", roles + add), "could undo the operations");
     says(refusal_of("replica", "[lease]\nlock_delay = '1s'"), "only plain leases");
     says(refusal_of("replica", "[cluster]\nshards = 2"), "have shards");
-    CHECK(harness::bound_raft("puppet-files")->scenarios.size() == 4);
+    CHECK(harness::bound_raft("puppet-files")->scenarios.size() == 6);
 }
 
 }  // namespace lockstep::test::designs

@@ -1,5 +1,6 @@
 // The store and the help for C, as a binding sees them.
 #include "tests/raft_kit/puppet.hpp"
+#include "tools/repro/story/story.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -45,6 +46,28 @@ TEST_CASE("host: the next life finds what was synced") {
         "servers = 1");
     CHECK(violations_in(outcome).empty());
     CHECK(found == "4 1 3e 3..5 5");
+}
+
+TEST_CASE("host: a library keeps bytes of its own beside term and vote") {
+    std::string found;
+    play(
+        [&](Puppet& p) {
+            found += "[" + p.store().extra() + "]";
+            p.at(1, {1}, [&] {
+                p.store().set_extra("commit 6");
+                p.store().set_extra("commit 7");
+                p.store().install_snapshot({1, 1, ""});
+                p.vote(2, 1);
+            });
+        },
+        "servers = 1");
+    CHECK(found == "[][commit 7]");
+}
+
+TEST_CASE("host: a founder's snapshot comes from no leader") {
+    const std::string story = harness::tell_story(
+        alone([](Puppet& p) { p.store().install_snapshot({1, 1, ""}); }), {}, {});
+    CHECK(story.find("installs a snapshot, up to index 1") != std::string::npos);
 }
 
 TEST_CASE("host: syncs end in order, and no step overtakes a blocking sync") {

@@ -1,5 +1,6 @@
 // Each judge objects through the kit, and names the entry, vote or snapshot.
 #include "tests/raft_kit/puppet.hpp"
+#include "tools/raft_kit/standstill.hpp"
 
 namespace lockstep::test::judges {
 namespace {
@@ -57,6 +58,96 @@ TEST_CASE("judges: a vote counts only when it is synced") {
               }),
               "RAFT-8/leader-without-votes: server n1 became leader of term 1 with the stored "
               "votes of n1, although its log names the voters n1, n2, n3");
+}
+
+TEST_CASE("judges: a stored later term stands for a vote, unless the vote went elsewhere") {
+    const auto elected_after = [](const Puppet::Script& voter) {
+        return play([&](Puppet& p) {
+            p.at(1, {1}, [&] { p.vote(1, 1); });
+            p.at(1, {2}, [&] { voter(p); });
+            p.at(2, {1}, [&] { p.lead(1); });
+        });
+    };
+    CHECK(violations_in(elected_after([](Puppet& p) { p.vote(2, 0); })) == "");
+    expect_in(elected_after([](Puppet& p) { p.vote(1, 0); }), "RAFT-8/");
+    expect_in(elected_after([](Puppet& p) { p.store().set_term_and_vote(2, 0); }), "RAFT-8/");
+    expect_in(elected_after([](Puppet& p) {
+                  p.vote(1, 3);
+                  p.vote(2, 0);
+              }),
+              "RAFT-8/");
+}
+
+TEST_CASE("judges: the election of the only voter counts once it has left a trace") {
+    // n1 leads term 1 and crashes. Then n2 claims that term.
+    const auto has_two_leaders = [](const Puppet::Script& deed) {
+        const auto script = [&](Puppet& p) {
+            p.at(1, {1}, [&] { p.lead(1); });
+            p.at(1, {1}, [&] { deed(p); });
+            p.at(4, {2}, [&] { p.lead(1); });
+        };
+        return violations_in(play(script,
+                                  "servers = 1\nspares = 1\n[[fault]]\nkind = 'crash-kill'\naim = "
+                                  "'n1'\nat = '2s'\nfor = '1s'"))
+                   .find("RAFT-1/") != std::string::npos;
+    };
+    CHECK(!has_two_leaders([](Puppet&) {}));
+    CHECK(has_two_leaders([](Puppet& p) { p.host.send(2, 0, ""); }));
+    CHECK(has_two_leaders([](Puppet& p) { p.vote(1, 0); }));
+    CHECK(has_two_leaders([](Puppet& p) { p.add(1); }));
+    CHECK(has_two_leaders(apply_first));
+}
+
+TEST_CASE("judges: a leader that fills an index twice is told from two logs that differ") {
+    const auto script = [](Puppet& p) {
+        p.at(1, {1}, [&] { p.lead(1); });
+        p.at(2, {1}, [&] { p.add(1); });
+        p.at(3, {1}, [&] { p.store().truncate(1); });
+        p.at(4, {1}, [&] { p.add(1, 7); });
+    };
+    expect_in(play(script, "servers = 1"),
+              "RAFT-3/leader-reuses-index: server n1 has had two different logs up to index 1");
+}
+
+TEST_CASE("judges: an entry that is applied must be safe, and only voters could undo it") {
+    const auto script = [](Puppet& p) {
+        found(p);
+        p.at(3, {2}, [&] { p.add(1); });
+        p.at(4, {1}, [&] { p.host.apply(2, Puppet::command()); });
+    };
+    expect_in(play(script, "servers = 3\nspares = 2"),
+              "server n1 applied entry 2 (term 1), which is on the disk of n2; n1 could be elected "
+              "without it by n1, n3, because");
+}
+
+TEST_CASE("judges: a message may go to nobody, but not to an id that never existed") {
+    const auto sending_to = [](raft_kit::ServerId id) {
+        return play(
+            [id](Puppet& p) {
+                p.host.report().recovered(0, 0, {}, {});
+                p.host.send(id, 0, "");
+            },
+            "servers = 3", "puppet-files");
+    };
+    CHECK(violations_in(sending_to(0)) == "");
+    expect_in(sending_to(4), "RAFT-9/message-to-unknown-server");
+}
+
+TEST_CASE("judges: the logs tell why a group has no leader") {
+    // Only n1 has the entry that changes the voters.
+    const auto after_change = [](std::uint32_t spares, const raft_kit::Members& members) {
+        scenario::Scenario two;
+        two.cluster.servers = 2 - spares;
+        two.cluster.spares = spares;
+        const scenario::Resolved settings = scenario::resolve(two, 1);
+        raft_kit::Referee referee(settings, false);
+        const raft_kit::Node change{.index = 1, .term = 1, .members = &members};
+        referee.has_log(1, change);
+        return raft_kit::name_standstill({{1, {}}, {2, {}}}, referee);
+    };
+    CHECK(after_change(1, {{1, 2}}) == "no leader, and a voter missed its promotion");
+    CHECK(after_change(0, {{2}}) == "no leader, and no voter has the newest log");
+    CHECK(after_change(0, {{1}}) == "no leader");
 }
 
 TEST_CASE("judges: a spare server must not lead") {
@@ -150,7 +241,7 @@ TEST_CASE("judges: a committed entry stays") {
         found(p);
         p.at(3, {1, 2}, [&] { p.add(1); });
         p.at(4, {1}, [&] { p.believes.commit = 2; });
-        p.at(5, {2, 3}, [&] { p.vote(2, 3); });
+        p.at(5, {3}, [&] { p.vote(2, 3); });
         p.at(6, {3}, [&] { p.lead(2); });
         p.at(7, {3}, [&] { p.add(2); });
         p.at(8, {3}, [&] { p.believes.commit = 2; });

@@ -95,7 +95,7 @@ inline harness::Outcome play(Puppet::Script script, const std::string& cluster =
         "puppet.toml", {"raft", harness::check_service});
     INFO((scenario ? "" : harness::error_text(scenario.error())));
     REQUIRE(scenario.ok());
-    return harness::run(scenario.value(), 1);
+    return harness::run(scenario.value(), 1, {.keep_log = true});
 }
 
 /// Returns each violation as "RAFT-1/two-leaders: evidence", on a line of its own.

@@ -31,14 +31,27 @@ enum class Flaw : std::uint8_t {
     Oversleeps,
     RefusesWork,
     DrawsNothing,
-    GrantsNoVote
+    GrantsNoVote,
+    VotesEarly,
+    VotesTwice,
+    VotesBlindly,
+    ErasesVote,
+    LowersTerm,
+    AcknowledgesEarly,
+    AcknowledgesAll,
+    CutsWhatAgrees,
+    IgnoresFailedSync,
+    AnswersStranger,
+    RefusesChanges
 };
-constexpr world::Choice<Flaw, 8> flaw{
+constexpr world::Choice<Flaw, 19> flaw{
     "flaw",
     Flaw::None,
     "a planted bug",
     {"none", "commits-alone", "starves-one", "resigns", "oversleeps", "refuses-work",
-     "draws-nothing", "grants-no-vote"}};
+     "draws-nothing", "grants-no-vote", "votes-early", "votes-twice", "votes-blindly",
+     "erases-vote", "lowers-term", "acknowledges-early", "acknowledges-all", "cuts-what-agrees",
+     "ignores-failed-sync", "answers-stranger", "refuses-changes"}};
 
 struct Message {
     std::uint64_t term = 0;
@@ -59,6 +72,15 @@ struct Message {
         field("snapshot", self.snapshot);
     }
 };
+
+raft_kit::Promise promise_in(std::size_t number, std::string_view bytes) {
+    const auto kind = static_cast<Kind>(number);
+    if (kind != Kind::Voted && kind != Kind::Appended) return {};
+    Message reply;
+    raft_kit::unpack(bytes, reply);
+    if (!reply.yes) return {};
+    return {reply.term, kind == Kind::Voted, kind == Kind::Appended ? reply.index : 0};
+}
 
 Bytes bytes_of(const Members& members) {
     const auto list = [](const Ids& ids) { return std::vector(ids.begin(), ids.end()); };
@@ -126,7 +148,8 @@ public:
 
     bool change(Change change, ServerId server) override {
         const auto& [since, before] = *changes_.rbegin();
-        if (since > commit_ || !before.outgoing.empty()) return false;
+        if (since > commit_ || !before.outgoing.empty() || flaw_ == Flaw::RefusesChanges)
+            return false;
         Members next = before;
         next.voters.erase(server);
         next.learners.erase(server);
@@ -206,7 +229,7 @@ private:
     }
 
     bool sync() {
-        const bool ok = log_.sync();
+        const bool ok = log_.sync() || flaw_ == Flaw::IgnoresFailedSync;
         if (!ok) host_.shut_down("the disk has failed");
         return ok;
     }
@@ -241,13 +264,20 @@ private:
     }
 
     void on_vote(ServerId from, const Message& asked) {
-        if ((log_.vote() != 0 && log_.vote() != from) || leads() || flaw_ == Flaw::GrantsNoVote ||
-            std::pair(asked.log_term, asked.index) < std::pair(term_at(log_.last()), log_.last()))
+        const Message grant{0, 0, 0, 0, true};
+        const bool has_voted = log_.vote() != 0 && log_.vote() != from;
+        const bool is_behind =
+            flaw_ != Flaw::VotesBlindly &&
+            std::pair(asked.log_term, asked.index) < std::pair(term_at(log_.last()), log_.last());
+        if (has_voted && flaw_ == Flaw::VotesTwice) return send(from, Kind::Voted, grant);
+        if (has_voted || is_behind || leads() || flaw_ == Flaw::GrantsNoVote)
             // The candidate may not know yet that this server's removal is committed.
             return send(from, Kind::Voted, {0, commit_, term_at(commit_)});
+        if (flaw_ == Flaw::ErasesVote) log_.set_term_and_vote(log_.term(), 0);
         log_.set_term_and_vote(log_.term(), from);
+        if (flaw_ == Flaw::VotesEarly) send(from, Kind::Voted, grant);
         wait_for_leader();
-        if (sync()) send(from, Kind::Voted, {0, 0, 0, 0, true});
+        if (sync()) send(from, Kind::Voted, grant);
     }
 
     void count_vote(ServerId from) {
@@ -302,19 +332,25 @@ private:
             log_.install_snapshot(sent.snapshot);
             host_.restore(sent.snapshot.state);
             commit_ = sent.index;
+            if (flaw_ == Flaw::LowersTerm) log_.set_term_and_vote(sent.log_term, log_.vote());
+            if (flaw_ == Flaw::AnswersStranger) send(from + 100, Kind::Appended, {});
         }
         Index index = sent.index;
         bool wrote = !fits;
         for (const Entry& entry : sent.entries) {
             ++index;
-            if (index <= commit_ || term_at(index) == entry.term) continue;
+            const bool agrees = term_at(index) == entry.term && flaw_ != Flaw::CutsWhatAgrees;
+            if (index <= commit_ || agrees) continue;
             log_.truncate(index);
             log_.append(entry);
             wrote = true;
         }
         if (wrote) read_changes();
+        if (wrote && flaw_ == Flaw::AcknowledgesEarly)
+            send(from, Kind::Appended, {0, index, 0, 0, true});
         if (wrote && !sync()) return;
         commit(std::min(sent.commit, index));
+        if (flaw_ == Flaw::AcknowledgesAll) index = log_.last();
         send(from, Kind::Appended, {0, index, 0, 0, true});
     }
 
@@ -374,6 +410,7 @@ void add_toy_rafts() {
     library.transfers = library.changes_members = library.demotes = library.readmits = true;
     library.takes_failed_writes = true;
     library.settings = {toy::flaw};
+    library.promise = toy::promise_in;
     for (const bool joint : {true, false}) {
         library.members_at_commit = !joint;
         raft_kit::add_raft(

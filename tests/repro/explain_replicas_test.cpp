@@ -198,11 +198,13 @@ TEST_CASE("explain: an operator that cannot finish is shown with each server's m
     log.at(4, n1, voters({n2}));
     log.at(5, store,
            events::ChangeTold{events::ChangeKind::Remove, n1, events::ChangeStatus::Begun});
+    log.at(6, n1, voters({n2}));  // again, as after a restart
     for (int ms = 10; ms < 50; ++ms) log.at(ms, worker_a, events::OpenSent{});
     log.outcome().end = harness::End::Stuck;
     const auto steps = harness::last_steps(log.outcome(), log.settings());
     tells(steps, {"did not finish", "is elected", "voters n1, n2", "voters n2\n", "remove n1"});
     CHECK(steps.story.size() == 4);
+    CHECK(steps.story.at(2).at == sim::SimTime() + milliseconds(4));
 }
 
 TEST_CASE("explain: a server that lags behind its inbox is named if a time limit passes soon") {

@@ -1,8 +1,9 @@
 # The kit for anybody's Raft. No program of Lockstep links it.
 lockstep_library(raft_kit FOLDERS . LINKS lockstep::cli)
-foreach(name IN ITEMS calm chaos members patterns roles storm transfers)
+foreach(name IN ITEMS calm chaos crowd members patterns roles slow-writes storm transfers)
+  string(REPLACE - _ function kit_${name})
   lockstep_embed_text(lockstep_raft_kit tools/raft_kit/scenarios/kit-${name}.toml
-    tools/raft_kit/scenario_files.hpp raft_kit::kit_${name})
+    tools/raft_kit/scenario_files.hpp raft_kit::${function})
 endforeach()
 # Whoever has built the program can install.
 if(LOCKSTEP_INSTALL)

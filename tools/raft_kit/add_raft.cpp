@@ -40,7 +40,7 @@ world::ServiceFace face_of(const Binding& binding) {
     std::uint16_t kind = binding.first_kind;
     for (const std::string& name : binding.library.messages)
         face.messages.push_back({name, kind++, Way::BetweenServers});
-    face.settings = {pre_vote, transfer_every, change_every, least_voters};
+    face.settings = {pre_vote, transfer_every, transfer_from, change_every, least_voters};
     face.settings.insert(face.settings.end(), binding.library.settings.begin(),
                          binding.library.settings.end());
     face.has_sessions = true;
@@ -67,10 +67,10 @@ std::vector<properties::PropertyId> judged_for(const std::string& name, const Li
 
 std::vector<harness::CatalogueFile> scenarios_for(const Library& library) {
     constexpr std::string_view folder = "raft_kit";
-    std::vector<harness::CatalogueFile> files{{folder, "kit-calm", kit_calm()},
-                                              {folder, "kit-chaos", kit_chaos()},
-                                              {folder, "kit-patterns", kit_patterns()},
-                                              {folder, "kit-storm", kit_storm()}};
+    std::vector<harness::CatalogueFile> files{
+        {folder, "kit-calm", kit_calm()},         {folder, "kit-chaos", kit_chaos()},
+        {folder, "kit-patterns", kit_patterns()}, {folder, "kit-storm", kit_storm()},
+        {folder, "kit-crowd", kit_crowd()},       {folder, "kit-slow-writes", kit_slow_writes()}};
     if (library.transfers) files.push_back({folder, "kit-transfers", kit_transfers()});
     if (library.changes_members) {
         files.push_back({folder, "kit-members", kit_members()});

@@ -114,6 +114,7 @@ sim::SimTime OperatorDesk::advance(Series& series, const world::Setting<Duration
 }
 
 void OperatorDesk::transfer_at_random(Prng& luck) {
+    if (process_.true_now().ns < transfer_from.in(run_.settings).ns) return;
     Servers others = witness_.log().members->voters;
     others.erase(witness_.self());
     if (!others.empty()) transfer(one_of(others, luck));

@@ -74,7 +74,10 @@ void Referee::sends_vote(const Stamp& stamp, std::uint64_t term, ServerId candid
     sees_sent_votes_ = true;
     voter.sent_votes.emplace(term, candidate);
     const ServerId other = voter.other_vote(term, candidate);
-    check(stamp, PropertyId::Raft6, "second-vote-sent", other == 0, [&] {
+    // The checker of events objects to two stored votes.
+    const bool stored_both =
+        voter.votes.contains({term, other}) && voter.votes.contains({term, candidate});
+    check(stamp, PropertyId::Raft6, "second-vote-sent", other == 0 || stored_both, [&] {
         return fmt::format("sent its vote of term {} to {}, although it had voted for {}", term,
                            name(candidate), name(other));
     });
@@ -105,7 +108,9 @@ void Referee::acknowledges(const Stamp& stamp, std::uint64_t term, ServerId to, 
     check(stamp, PropertyId::Raft3, "other-entry-acknowledged", !differs, [&] {
         return fmt::format("{}, but has another entry there, of term {}", deed(), own.term);
     });
-    check(stamp, PropertyId::Raft7, "acknowledged-before-durable", is_stored || differs, [&] {
+    // No commit depends on the acknowledgement of an entry that is committed already.
+    const bool is_safe = is_stored || committed_->contains(entry);
+    check(stamp, PropertyId::Raft7, "acknowledged-before-durable", is_safe || differs, [&] {
         return fmt::format("{}, but a power loss now could leave it with a log that {}", deed(),
                            end_of(*follower.durable));
     });

@@ -35,6 +35,8 @@ inline constexpr world::Setting<Duration> transfer_every{
     "transfer_every",
     {},
     "while faults last, ask each leader this often to hand over to a random voter; 0s: never"};
+inline constexpr world::Setting<Duration> transfer_from{
+    "transfer_from", {}, "transfer_every begins at this time"};
 inline constexpr world::Setting<Duration> change_every{
     "change_every",
     {},

@@ -39,6 +39,7 @@ void note_standstill(const RunningServers& servers, const Referee& referee,
     for (const auto& [id, seen] : servers) {
         const sim::ProcessId process(static_cast<std::uint32_t>(id));
         const Node& log = referee.log_of(id);
+        if (!was_ever_member(referee.committed(), id) && seen.sent_to == 0) continue;  // a spare
         recorder.note(process, "{} {} term {}; its log {} and names the voters {}{}",
                       harness::at_standstill, seen.status.leads ? "leads" : "is in",
                       seen.status.term, end_of(log), referee.voters_of(*log.members),

@@ -18,6 +18,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <numeric>
+#include <set>
 #include <string>
 #include <unistd.h>
 #include <utility>
@@ -30,7 +31,7 @@ using harness::Failure;
 using harness::Fingerprint;
 using harness::Tally;
 
-/// Shrinks at most this many kinds of failures. The others get a repro that is not shrunk, because
+/// Explains at most this many kinds of failures. The others get a repro that is not shrunk, because
 /// a broken build can fail in very many ways.
 constexpr std::size_t kinds_told = 5;
 /// Runs at most this many failures again to find out their causes, the same number of each
@@ -167,8 +168,11 @@ std::string folder_of(const ExploreArguments& arguments) {
     return (std::filesystem::path(arguments.out) / "repros").string();
 }
 
-void tell(const ExploreArguments& arguments, const harness::Batch& batch,
-          const scenario::Scenario& scenario, const Kind& kind, bool shrinks) {
+/// Returns the kind of bug that the failure looks like. If `told_before` has it, prints only a
+/// line.
+std::string tell(const ExploreArguments& arguments, const harness::Batch& batch,
+                 const scenario::Scenario& scenario, const Kind& kind, bool shrinks,
+                 const std::set<std::string>& told_before) {
     const auto shrink_for = parse_wall_time("--shrink-for", arguments.shrink_for);
     ShrinkProgress progress;
     harness::ShrinkOptions options;
@@ -195,10 +199,17 @@ void tell(const ExploreArguments& arguments, const harness::Batch& batch,
         else
             fmt::print(stderr, "explore: {}: {}\n", path.error().file, path.error().message);
     }
-    if (!shrinks) return;
+    if (!shrinks) return "";
+    std::string bug = told.facts.explanation.looks_like;
+    if (told_before.contains(bug)) {
+        fmt::print("\n{} in {}, seed {}, also looks like {}.\n", name_without_cause(kind.why),
+                   tally.scenario(), kind.seed, bug);
+        return bug;
+    }
     if (told.facts.story_again.empty()) harness::tell_without_repro(failure, told);
     fmt::print("\n{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
                                                harness::width_for(STDOUT_FILENO)));
+    return bug;
 }
 
 /// Returns each fingerprint once. Those to explain come first.
@@ -222,13 +233,21 @@ void tell_failures(const ExploreArguments& arguments, const harness::Batch& batc
                              : kinds_of(batch, scenarios, jobs_of(arguments.jobs));
     if (!many && found.all.size() > 1) fmt::print("\n{}", list_of(found, batch));
     const std::vector<const Kind*> kinds = distinct_kinds(found.all);
+    std::size_t shrunk = kinds_told;
+    std::set<std::string> bugs;
     for (std::size_t i = 0; i < kinds.size(); ++i) {
         if (harness::StopSignals::caught()) return;
-        if (i == kinds_told)
+        if (i == shrunk)
             fmt::print("\n{} more kinds of failures were not shrunk; use `{} shrink` for them\n",
-                       kinds.size() - kinds_told, harness::program_name());
-        if (i < kinds_told || !arguments.no_out)
-            tell(arguments, batch, scenarios[kinds[i]->subject], *kinds[i], i < kinds_told);
+                       kinds.size() - shrunk, harness::program_name());
+        if (i >= shrunk && arguments.no_out) return;
+        // One bug may show as several kinds. It gives up its second place if another kind waits.
+        const bool another_waits =
+            shrunk < std::min(kinds.size(), 2 * kinds_told) && kinds[shrunk]->leads;
+        if (!another_waits) bugs.clear();
+        const std::string bug =
+            tell(arguments, batch, scenarios[kinds[i]->subject], *kinds[i], i < shrunk, bugs);
+        if (!bug.empty() && !bugs.insert(bug).second) ++shrunk;
     }
 }
 

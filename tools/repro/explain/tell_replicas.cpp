@@ -144,8 +144,12 @@ void tell_shutdown(Telling& t, sim::ProcessId server) {
 /// For a message or a write that breaks a promise. It is no event, so the evidence ends the story.
 void tell_deed(Telling& t, sim::ProcessId server) {
     t.by_event = false;
-    t.at = t.log.last_by(t.violation.at);
+    t.steps.clear();
+    // Go on to the next event, or to the last record of the instant.
+    const Place next = t.log.of_ordinal(t.violation.ordinal + 1);
+    t.at = std::min(next, t.log.last_by(t.violation.at));
     for (const Place place : last_places(t.log, server, t.at)) t.step(place, Rank::Linked);
+    t.troubles({server}, t.at, t.at, Rank::Linked);
     show_trigger(t, server);
 }
 
