@@ -206,6 +206,22 @@ TEST_CASE("judges: logs") {
               "RAFT-5/committed-entry-removed: server n2 removed entry 1 (term 1)");
 }
 
+TEST_CASE("judges: entries behind the snapshot may be written again, but not changed") {
+    const auto rewriting = [](const std::vector<std::uint64_t>& commands) {
+        return after_founding(2, [&](Puppet& p) {
+            p.store().save_snapshot({1, 1, ""});
+            p.store().truncate(1);
+            for (const std::uint64_t number : commands)
+                p.store().append({1, 0, Puppet::command(number)});
+            p.store().sync();
+            p.host.check("same-indexes", p.store().last() == commands.size(), "");
+        });
+    };
+    CHECK(violations_in(rewriting({0, 7})) == "");
+    expect_in(rewriting({7}), "RAFT-5/committed-entry-removed: server n2 removed entry 1");
+    expect_in(rewriting({}), "RAFT-5/committed-entry-removed: server n2 removed entry 1");
+}
+
 TEST_CASE("judges: a commit needs a quorum on disk") {
     expect_in(play([](Puppet& p) {
                   found(p);

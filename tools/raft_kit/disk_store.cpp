@@ -95,15 +95,33 @@ void DiskStore::set_extra(std::string_view bytes) {
     if (bytes != extra_) write(Write::Extra, Bytes(bytes));
 }
 
+bool DiskStore::rewrites(const Entry& entry) {
+    const Node& log = witness_.log();
+    if (rewrite_from_ == 0 ||
+        hash_after(log.at(rewrite_from_ - 1), entry) != log.at(rewrite_from_).hash)
+        return false;
+    rewrite_from_ = rewrite_from_ < snapshot_.index ? rewrite_from_ + 1 : 0;
+    return true;
+}
+
+/// The library meant to remove the entries that have not come back by now.
+void DiskStore::end_rewrite() {
+    if (rewrite_from_ != 0) witness_.truncated(std::exchange(rewrite_from_, 0));
+}
+
 void DiskStore::append(std::span<const Entry> entries) {
     for (const Entry& entry : entries) {
+        if (rewrites(entry)) continue;
+        end_rewrite();
         witness_.appended(entry);
         write(Write::Append, entry);
     }
 }
 
 void DiskStore::truncate(Index from) {
-    witness_.truncated(from);
+    if (from > rewrite_from_) end_rewrite();
+    if (from <= snapshot_.index) rewrite_from_ = from;
+    witness_.truncated(rewrite_from_ != 0 ? snapshot_.index + 1 : from);
     from = std::max(from, snapshot_.index + 1);
     if (from <= last()) write(Write::Truncate, from);
 }
@@ -122,12 +140,14 @@ void DiskStore::compact(Index first) {
 
 void DiskStore::install_snapshot(Snapshot snapshot) {
     LOCKSTEP_ASSERT(snapshot.index > 0, "install_snapshot: expected the index of an entry");
+    end_rewrite();
     witness_.snapshot_installed(snapshot);
     write(Write::Install, snapshot);
 }
 
 template <class Done>
 void DiskStore::begin_sync(Done done) {
+    end_rewrite();
     auto on_synced = [this, done = std::move(done), complete = !failed_, mark = witness_.mark(),
                       votes = std::exchange(new_votes_, {})](bool ok) mutable {
         sync_failed_ = sync_failed_ || !ok;

@@ -47,6 +47,8 @@ private:
     void play(std::span<const std::byte> record);
     template <class Done>
     void begin_sync(Done done);
+    bool rewrites(const Entry& entry);
+    void end_rewrite();
     void fail(bool full);
 
     Host& host_;
@@ -66,6 +68,8 @@ private:
     /// Terms and votes that were written since the last sync began.
     std::vector<std::pair<std::uint64_t, ServerId>> new_votes_;
     Index synced_snapshot_ = 0;  ///< the snapshot when the last sync began
+    /// The first entry of the snapshot that was truncated and not yet appended again, or zero.
+    Index rewrite_from_ = 0;
     bool failed_ = false;
     bool sync_failed_ = false;  ///< then later syncs mean nothing, even if they succeed
 };

@@ -77,7 +77,9 @@ public:
     /// The first of these entries gets the index last() + 1.
     virtual void append(std::span<const Entry> entries) = 0;
     void append(const Entry& entry) { append({&entry, 1}); }
-    /// Removes the entry `from` and all later ones.
+    /// Removes the entry `from` and all later ones. Entries that the snapshot covers stay. If you
+    /// remove any of them, append the same entries again before the next sync; the store skips
+    /// those.
     virtual void truncate(Index from) = 0;
     /// Stores a snapshot of an entry that the log has. The log stays. Does nothing if a newer
     /// snapshot is stored.

@@ -15,6 +15,12 @@ const Node& Node::at(Index wanted) const {
     return *node;
 }
 
+std::uint64_t hash_after(const Node& log, const Entry& entry) {
+    return hash_bytes(std::as_bytes(std::span(entry.data)),
+                      hash_words(log.hash, entry.term, static_cast<std::uint64_t>(entry.type),
+                                 static_cast<std::uint64_t>(entry.tag)));
+}
+
 const Node& last_shared(const Node& a, const Node& b) {
     const Node* shared = &a.at(b.index);
     while (!b.contains(*shared)) shared = shared->parent;
@@ -43,10 +49,7 @@ LogTree::LogTree(Members first) : members_{std::move(first)}, nodes_(1) {
 
 std::pair<const Node*, bool> LogTree::extend(const Node& log, const Entry& entry,
                                              const Server* reader) {
-    const std::uint64_t hash =
-        hash_bytes(std::as_bytes(std::span(entry.data)),
-                   hash_words(log.hash, entry.term, static_cast<std::uint64_t>(entry.type),
-                              static_cast<std::uint64_t>(entry.tag)));
+    const std::uint64_t hash = hash_after(log, entry);
     if (const auto known = by_hash_.find(hash); known != by_hash_.end())
         return {known->second, false};
     Node& node = add(log, log.index + 1, entry.term, hash);

@@ -37,6 +37,8 @@ struct Node {
     }
 };
 
+/// Returns the Node::hash of the log with one more entry.
+std::uint64_t hash_after(const Node& log, const Entry& entry);
 /// Returns the last entry that both logs have.
 const Node& last_shared(const Node& a, const Node& b);
 bool was_ever_member(const Node& log, ServerId server);
