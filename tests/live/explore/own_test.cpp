@@ -3,6 +3,7 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
+#include "tools/live/explore/disturbances.hpp"
 #include "tools/live/explore/own_episode.hpp"
 #include "tools/live/explore/own_verdict.hpp"
 #include "tools/live/own/service.hpp"
@@ -164,6 +165,17 @@ TEST_CASE("own-clients: only servers drift, and only as far as their service pro
             drifts += fault.kind == Kind::ClockDrift ? 1 : 0;
     }
     CHECK(drifts > 0);
+}
+
+TEST_CASE("own-clients: servers may be silent after a cut for as long as TCP backs off") {
+    const auto left = [](sim::FaultKind kind, Duration now) {
+        return adapter::back_off_left(
+            {{own_fault(kind, "n1"), {true, 0}, {}, seconds(2).ns, seconds(58).ns}}, now.ns);
+    };
+    // After this cut, ZooKeeper grants a lock again only 54 s later.
+    CHECK(left(sim::FaultKind::Cut, seconds(58)) == seconds(57));
+    CHECK(left(sim::FaultKind::Cut, seconds(200)) == Duration{});
+    CHECK(left(sim::FaultKind::Pause, seconds(58)) == Duration{});
 }
 
 TEST_CASE("own-clients: an expected violation hides no other") {

@@ -54,10 +54,10 @@ struct LockProject : Folder {
 /// Finds a bug that all clients have, and replays it when only some have it.
 Answer replay_with_bug_only_if(const std::string& condition) {
     const LockProject project;
-    project.edit("lock.py", "main()",
+    project.edit("lock.py", "if __name__",
                  "if True:\n"
                  "    Mutex.acquire = Mutex.check = lambda self: True\n"
-                 "main()");
+                 "if __name__");
     REQUIRE(project.explore("mutex", "--seeds 1").code == 1);
     project.edit("lock.py", "if True:", "if " + condition + ":");
     return project.run("replay .lockstep/repros/*.toml");
@@ -116,10 +116,10 @@ TEST_CASE("seeds: a repro fails again, and replay names a changed program", "[lo
 TEST_CASE("seeds: the same programs never count as repaired", "[long]") {
     if (!can_explore_redis()) return;
     const LockProject project;
-    project.edit("lock.py", "main()",
+    project.edit("lock.py", "if __name__",
                  "if 'LUCKY' not in os.environ:\n"
                  "    Mutex.acquire = Mutex.check = lambda self: True\n"
-                 "main()");
+                 "if __name__");
     REQUIRE(project.explore("mutex", "--seeds 1 --no-shrink").code == 1);
     const Answer lucky = shell("cd " + project.path() + " && LUCKY=1 " + places::program +
                                " replay .lockstep/repros/*.toml");
@@ -188,12 +188,12 @@ TEST_CASE("seeds: a failure is shrunk, and replays twenty times", "[long]") {
 TEST_CASE("seeds: a guest that is not deterministic is named, and no replay is promised") {
     if (!can_explore_redis()) return;
     const LockProject project;
-    project.edit("lock.py", "main()",
+    project.edit("lock.py", "if __name__",
                  "with open('runs', 'a') as runs:\n"
                  "    print('this is run', runs.tell(), flush=True)\n"
                  "    runs.write('x')\n"
                  "Mutex.acquire = Mutex.check = lambda self: True\n"
-                 "main()");
+                 "if __name__");
     const Answer answer = project.explore("mutex", "--seeds 1 --json a.json");
     CHECK(answer.code == 1);
     CHECK(says(answer, "NOT DETERMINISTIC"));

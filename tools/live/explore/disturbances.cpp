@@ -199,6 +199,14 @@ std::vector<Fault> disturbances(const std::vector<PlayedFault>& played, const Se
     return Disturbances(played, setup, has_old_leader_limit).faults;
 }
 
+Duration back_off_left(const std::vector<PlayedFault>& played, Time now) {
+    Time end = now;
+    for (const PlayedFault& one : played)
+        if (one.fault.kind == sim::FaultKind::Cut && one.to != never)
+            end = std::max(end, end_of_back_off(played, one));
+    return {end - now};
+}
+
 Time able_since(const std::vector<PlayedFault>& played, const Setup& setup, std::size_t client,
                 Time now) {
     Time since = 0;

@@ -24,6 +24,8 @@ bool expires_by_wall_clock(const Setup& setup);
 std::vector<Fault> disturbances(const std::vector<PlayedFault>& played, const Setup& setup,
                                 bool has_old_leader_limit);
 
+/// For how long from now TCP may keep a connection silent, after the cuts that have ended.
+Duration back_off_left(const std::vector<PlayedFault>& played, Time now);
 /// Since when the client could have worked: it runs and reaches a majority of the servers, nobody
 /// can keep the lock unseen, and no fault has begun or ended. `never` if it cannot work now.
 Time able_since(const std::vector<PlayedFault>& played, const Setup& setup, std::size_t client,

@@ -111,13 +111,14 @@ private:
         if (is_broken_) return {};
         player.heal();
         const Time healed = engine_->now();
+        const Duration recovery = patience + back_off_left(player.played(), healed);
         const auto works = [&] { return clients_.has_written_since(healed) || has_broken(); };
-        if (!run_until(healed + patience.ns, works))
-            return stuck("no client got the lock and wrote within {} after the faults", patience);
+        if (!run_until(healed + recovery.ns, works))
+            return stuck("no client got the lock and wrote within {} after the faults", recovery);
         // The role of a Redis server may have changed, so it has no fixed sign of being ready.
         if (subject_.setup.teamwork() != Teamwork::Consensus || is_broken_) return {};
-        if (!run_until(healed + patience.ns, [&] { return engine_->are_servers_ready(); }))
-            return stuck("a restarted server did not serve within {} after the faults", patience);
+        if (!run_until(healed + recovery.ns, [&] { return engine_->are_servers_ready(); }))
+            return stuck("a restarted server did not serve within {} after the faults", recovery);
         return {};
     }
 
