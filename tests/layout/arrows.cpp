@@ -111,7 +111,8 @@ const std::vector<Arrows>& arrows() {
         {"tests/bench/client", {"serve/client"}},
         {"tests/bench/simgrid", {}},
         {"tests/bench/service", {"support/posix"}},
-        {"tests", {"serve/daemon", "serve/ctl", "tools/raft_kit", "tools/testing"}},
+        {"tests",
+         {"serve/daemon", "serve/ctl", "tools/raft_kit", "tools/testing", "tools/sandbox/calls"}},
     };
     return all;
 }

@@ -48,7 +48,8 @@ TEST_CASE("gaps: a watch outside the folder is named only if it misses a guest's
         expect(stage.world->lacks().empty());
         expect(guest.ask("write " + file), "ok");
         expect(stage.world->lacks().size() == 1);
-        expect(stage.world->outputs() == std::vector{file});
+        expect(guest.ask("mkdir " + file + "s"), "ok");
+        expect(stage.world->outputs() == std::vector{file, file + "s"});
     });
 }
 

@@ -202,8 +202,8 @@ public:
     /// The real paths of all programs that were executed, and of the files outside the folder and
     /// /etc that were only read. Sorted.
     virtual std::vector<std::string> inputs() const = 0;
-    /// The real paths of the files outside the folder that guests opened for writing, such as
-    /// caches. They may change the next run. Sorted.
+    /// The real paths of the files outside the folder that guests made, removed or opened for
+    /// writing, such as caches. They may change the next run. Sorted.
     virtual std::vector<std::string> outputs() const = 0;
 };
 

@@ -205,6 +205,8 @@ bool act(const Order& order) {
         race();
     } else if (order.is("write")) {
         answer(put(open(order.word, O_WRONLY | O_CREAT, 0644), "written"));
+    } else if (order.is("mkdir")) {
+        answer(mkdir(order.word, 0755));
     } else if (order.is("replace")) {
         unlink(order.word);
         answer(close(creat(order.word, 0644)));

@@ -6,6 +6,7 @@
 #include "tools/live/drivers/child_run.hpp"
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/real/loopback.hpp"
+#include "tools/live/simulated/simulated_engine.hpp"
 
 #include <fmt/core.h>
 
@@ -111,6 +112,7 @@ private:
         Purpose purpose = Purpose::Verdict;
         std::size_t tries = 0;
         std::size_t lucky_passes = 0;
+        bool was_warm = false;                 ///< has_filled_caches() at its start
         std::unique_ptr<ChildRun> child = {};  ///< while it starts or runs
 
         const Situation* situation() const { return work.trial.play.situation; }
@@ -182,6 +184,8 @@ private:
     bool has_room() const {
         const std::size_t starting = count(State::Starting);
         const std::size_t active = starting + count(State::Running);
+        // A trial beside the first might read a cache that is half filled.
+        if (plan_.seed && !has_worked_) return active == 0;
         // Simulated trials never wait.
         return active < plan_.parallel &&
                (plan_.seed ? active < cores_ : starting < std::max<std::size_t>(2, cores_));
@@ -209,6 +213,7 @@ private:
         Slot& slot = slots_[number];
         const std::filesystem::path folder = folder_of(number);
         LOCKSTEP_ASSERT(!slot.child, "{} runs already", slot.work.trial.stem);
+        slot.was_warm = has_filled_caches(setup_);
         slot.child = std::make_unique<ChildRun>(folder, [&] {
             return live::packed(slot.purpose == Purpose::Trace
                                     ? trace_trial(slot.trial(), setup_for(slot), folder / "traced")
@@ -231,6 +236,7 @@ private:
         if (is_own_bug(result.error))
             throw AssertionFailed(
                 fmt::format("{}\nThe log: {}.log", result.error, slot.trial().stem));
+        if (!slot.was_warm && has_filled_caches(setup_)) return;
         if (!is_final(slot, result)) return;
         slot.state = State::Done;
         if (slot.situation() == nullptr) return take_survey_result(result.survey);

@@ -3,6 +3,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "tools/live/drivers/child_run.hpp"
 #include "tools/live/drivers/own_bug.hpp"
+#include "tools/live/simulated/simulated_engine.hpp"
 
 #include <fmt/core.h>
 
@@ -60,16 +61,21 @@ std::optional<Result<Value>> call_apart(
     const fs::path own = runner.folder / "runs" / fmt::format("{:07}", ::getpid());
     Subject subject = runner.subject;
     subject.setup.store = runner.folder / "store";
-    ChildRun run(
-        own, [&] { return live::packed(body(subject, {ChildRun::world_in(own), own / "run"})); });
-    const auto began = WallClock::now();
-    const auto gives_up = [&] {
-        return harness::StopSignals::caught() ||
-               std::chrono::duration_cast<std::chrono::milliseconds>(WallClock::now() - began) >=
-                   runner.watchdog;
-    };
-    if (!run.wait(gives_up)) return std::nullopt;
-    return run.result<Value>();
+    for (;;) {
+        const bool was_warm = has_filled_caches(subject.setup);
+        ChildRun run(own, [&] {
+            return live::packed(body(subject, {ChildRun::world_in(own), own / "run"}));
+        });
+        const auto began = WallClock::now();
+        const auto gives_up = [&] {
+            return harness::StopSignals::caught() ||
+                   std::chrono::duration_cast<std::chrono::milliseconds>(WallClock::now() -
+                                                                         began) >= runner.watchdog;
+        };
+        if (!run.wait(gives_up)) return std::nullopt;
+        Result<Value> result = run.result<Value>();
+        if (!result || was_warm || !has_filled_caches(subject.setup)) return result;
+    }
 } catch (const std::system_error& error) {
     return Error{error.what(), {}};
 }

@@ -99,6 +99,7 @@ std::vector<std::string> users_environment(const std::filesystem::path& folder,
     return overlaid(
         variables_for(commands),
         {"TMPDIR=" + temporary_folder_in(folder), "PYTHONDONTWRITEBYTECODE=1",
+         "npm_config_logs_dir=" + temporary_folder_in(folder), "npm_config_update_notifier=false",
          "JAVA_TOOL_OPTIONS=-XX:-UsePerfData -Djava.io.tmpdir=" + temporary_folder_in(folder) +
              (java == nullptr ? "" : std::string(" ") + java)});
 }

@@ -25,6 +25,8 @@ constexpr std::size_t first_server_place = 11;
 constexpr std::size_t first_client_place = 101;
 constexpr std::size_t store_place = 250;
 
+constexpr const char* cache_mark = "filled-caches";
+
 std::string address_at(std::size_t place) {
     return fmt::format("127.0.{}.{}", place / 256, place % 256);
 }
@@ -56,6 +58,12 @@ public:
         for (std::size_t i = 0; i < setup.servers(); ++i) add_server(i);
         const sandbox::NodeId next = world_->add_node({"prober", address_at(prober_place), true});
         LOCKSTEP_ASSERT(next == prober_, "{} nodes for {} servers", next, prober_);
+    }
+
+    ~SandboxEngine() override {
+        if (setup_.store.empty() || world_->outputs().empty()) return;
+        std::error_code ignored;
+        std::filesystem::create_directories(setup_.store / cache_mark, ignored);
     }
 
     /// The world stands still between two waits. But verdicts ask whether a check began after a
@@ -220,6 +228,11 @@ std::unique_ptr<SimulatedEngine> make_simulated_engine(const Setup& setup,
     return engine;
 } catch (const sandbox::Failure& failure) {
     throw Refusal(failure.what());
+}
+
+bool has_filled_caches(const Setup& setup) {
+    std::error_code unknown;
+    return std::filesystem::exists(setup.store / cache_mark, unknown);
 }
 
 std::string lacks_text(const sandbox::World& world) {

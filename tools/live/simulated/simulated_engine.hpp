@@ -51,4 +51,8 @@ std::string lacks_text(const sandbox::World& world);
 /// one user. Sorted.
 std::vector<std::string> inherited_environment();
 
+/// True once a run with this Setup::store has written a file outside its folder. The first such run
+/// may have met a cold cache, so it must be repeated to give what all later runs of its seed give.
+bool has_filled_caches(const Setup& setup);
+
 }  // namespace lockstep::adapter

@@ -59,9 +59,10 @@ std::shared_ptr<File> file_behind(const Call& call, const Location& place, Answe
         stamp = disk.touch(file, call.clock(Clock::Wall), is_new);
     std::error_code gone;
     const std::string path = std::filesystem::read_symlink(link, gone);
-    if (S_ISREG(file.st_mode) && (writes || !stamp) && !place.real.starts_with("/proc/")) {
-        if (!writes) call.kernel.record.inputs.insert(path);
-        if (writes && disk.seen_path(path) == path) note_output(call, path);
+    if (S_ISREG(file.st_mode) && (writes || is_new || !stamp) &&
+        !place.real.starts_with("/proc/")) {
+        if (!stamp) call.kernel.record.inputs.insert(path);
+        if (stamp && disk.seen_path(path) == path) note_output(call, path);
     }
     if (!stamp) return nullptr;
     call.area = std::max(call.area, disk.area_of(path));
@@ -197,6 +198,10 @@ Answer with_paths(const Call& call) {
                               ? take_name(call, changed, places.back())
                               : call.really(call.number, changed);
     if (answer != 0) return answer;
+    if (call.area == Area::Outside) {
+        std::error_code gone;
+        note_output(call, std::filesystem::weakly_canonical(places.back().for_us(call), gone));
+    }
     if (effect == Effect::SetsRights) touch_status(call, places.back());
     if (effect == Effect::Links || effect == Effect::Moves)
         touch_status(call, places.back(), AT_SYMLINK_NOFOLLOW);

@@ -61,7 +61,7 @@ void Watcher::update() {
 
 void Kernel::update_watchers() {
     std::erase_if(watchers, [](const auto& watcher) { return watcher.expired(); });
-    for (const auto& watcher : watchers) watcher.lock()->update();
+    for (const auto& watcher : watchers) std::shared_ptr(watcher)->update();
 }
 
 }  // namespace lockstep::sandbox
