@@ -44,8 +44,13 @@ void require_results(const std::vector<ToyCase>& cases) {
     std::string script = "cd " + folder.path() + "\n";
     for (std::size_t i = 0; i < cases.size(); ++i) {
         const ToyCase& one = cases[i];
+        // An expected failure needs neither a second try nor a search for its cause.
+        const bool fails =
+            one.result != "passed" && one.result != "blocks" && one.result != "did-not-hit";
+        const std::string expect =
+            fails ? " --expect " + one.situation.substr(0, one.situation.find(':')) : "";
         script += live_with_toy(one.client.starts_with("wrapper") ? "--wrapper '" : "--adapter '") +
-                  toy(one.client) + "' --situation " + one.situation + " " + one.options +
+                  toy(one.client) + "' --situation " + one.situation + " " + one.options + expect +
                   " --json " + std::to_string(i) + ".json &\n";
     }
     const Answer all = shell(script + "wait");
@@ -73,11 +78,10 @@ TEST_CASE("adapter: wrong clients fail, and correct ones pass", "[long]") {
         {"adapter", "calm,holder-paused,holder-cut-off,late-release,server-restarted", "passed"},
         {"wrapper {job}", "calm,wrapper-killed", "passed"},
         {"adapter no-lock", "calm", "two-holders"},
-        {"adapter drops-any", "late-release", "released-anothers-lock", "--expect late-release"},
-        {"adapter trusts-old-grant", "reply-delayed:acquire-1", "two-holders",
-         "--expect reply-delayed"},
+        {"adapter drops-any", "late-release", "released-anothers-lock"},
+        {"adapter trusts-old-grant", "reply-delayed:acquire-1", "two-holders"},
         {"adapter direct", "calm", "did-not-hit"},
-        {"wrapper {job} orphan", "wrapper-killed", "never-told", "--expect wrapper-killed"},
+        {"wrapper {job} orphan", "wrapper-killed", "never-told"},
     });
 }
 

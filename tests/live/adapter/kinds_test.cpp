@@ -3,6 +3,7 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
+#include "tools/sandbox/world.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -46,19 +47,22 @@ void compare_with_check(const Folder& folder, const nlohmann::json& trial) {
     CHECK(checked.code == (overlaps ? 1 : 0));
 }
 
-/// The cases mostly wait, so several run at once.
-void require_lock_results(const std::vector<LockCase>& cases) {
+/// Cases in real time mostly wait, so several run at once.
+void require_lock_results(const std::vector<LockCase>& cases, bool is_real = false) {
     if (!can_run_python()) return;
+    is_real = is_real || !sandbox::why_unavailable().empty();
     const Folder folder;
     for (std::size_t i = 0; i < cases.size(); ++i) {
         const LockCase& one = cases[i];
         folder.write(std::to_string(i) + ".sh",
                      std::string(places::program) + " live " + one.service + " --adapter '" +
-                         adapter_of(one.service, one.lock) + "' " + one.options +
+                         adapter_of(one.service, one.lock) +
+                         (is_real ? "' " : "' --simulate --parallel 1 ") + one.options +
                          (one.situations.empty() ? "" : " --situation " + one.situations) +
                          " --json $0.json > $0.out 2>&1\n");
     }
-    shell("cd " + folder.path() + " && ls *.sh | sort -n | xargs -n 1 -P 6 sh");
+    shell("cd " + folder.path() + " && ls *.sh | sort -n | xargs -n 1 -P " + (is_real ? "6" : "1") +
+          " sh");
     for (std::size_t i = 0; i < cases.size(); ++i) {
         const std::string out = folder.read(std::to_string(i) + ".sh.out");
         INFO(out);
@@ -94,15 +98,29 @@ Answer live_with_starts(const Folder& folder, const std::string& first,
 }  // namespace
 
 TEST_CASE("adapter-kinds: semaphores, readers and files are judged by their own rules", "[long]") {
-    require_lock_results({
-        {"redis", "semaphore", "calm", "passed", "--permits 2"},
-        {"redis", "semaphore one-too-many", "calm", "two-holders", "--permits 2"},
-        {"file", "flock", "calm", "passed", "--read-write"},
-        {"redis", "read-write ignores-readers", "calm", "two-holders", "--read-write"},
-        {"redis", "mutex lazy-release", "calm", "left-unused", "", "must free the lock"},
-        {"redlock", "redlock", "calm", "passed"},
-        {"redis-failover", "failover", "calm", "passed"},
-    });
+    require_lock_results(
+        {
+            {"redis", "semaphore", "calm", "passed", "--permits 2"},
+            {"redis", "semaphore one-too-many", "calm", "two-holders", "--permits 2"},
+            {"file", "flock", "calm", "passed", "--read-write"},
+            {"redis", "read-write ignores-readers", "calm", "two-holders", "--read-write"},
+            {"redis", "mutex lazy-release", "calm", "left-unused", "", "must free the lock"},
+            {"redlock", "redlock", "calm", "passed"},
+            {"redis-failover", "failover", "calm", "passed"},
+        },
+        true);
+}
+
+TEST_CASE("adapter-kinds: clocks, keepalives, outages and steps work in real time, too", "[long]") {
+    require_lock_results(
+        {
+            {"redis", "by-client-clock", "clock-ahead", "two-holders", "--expect clock-ahead"},
+            {"redis", "mutex", "clock-behind,outage-killed,outage-paused,step-shut-down:acquire-1",
+             "passed"},
+            {"redlock", "redlock", "holder-in-minority", "passed"},
+            {"postgres", "keepalive", "holder-cut-off", "passed"},
+        },
+        true);
 }
 
 TEST_CASE("adapter-kinds: a late renewal must leave the next holder alone", "[long]") {
@@ -111,7 +129,7 @@ TEST_CASE("adapter-kinds: a late renewal must leave the next holder alone", "[lo
         {"redis", "mutex renews-any no-timeout", late, "lost-without-need", "",
          "Compare the owner"},
         {"redis", "mutex no-timeout", late, "passed"},
-        {"redis", "one-lease", "holder-paused,holder-cut-off", "passed"},
+        {"redis", "one-lease", "holder-paused,holder-cut-off", "passed", "--no-renewal"},
     });
 }
 
@@ -243,7 +261,7 @@ TEST_CASE("adapter-kinds: a slow hand-over that does not repeat is marked", "[lo
     // In the first try, one client hears each word late.
     const Answer answer = live_with_starts(
         folder,
-        "[ $n = 4 ] && { while read verb; do [ $verb = acquire ] && sleep 3; echo $verb; done | " +
+        "[ $n = 5 ] && { while read verb; do [ $verb = acquire ] && sleep 3; echo $verb; done | " +
             adapter_of("file", "flock") + "; exit; }",
         "calm --max-idle 1s");
     INFO(answer.out);
@@ -256,20 +274,20 @@ TEST_CASE("adapter-kinds: a slow hand-over that does not repeat is marked", "[lo
 TEST_CASE("adapter-kinds: a failed start is tried again, and the result says what was not tested") {
     if (!can_run_python()) return;
     const Folder folder;
-    // The survey has the first two clients.
-    const Answer answer = live_with_starts(folder, "[ $n = 3 ] && exit 1", "calm");
+    // The survey has the first three clients.
+    const Answer answer = live_with_starts(folder, "[ $n = 4 ] && exit 1", "calm");
     INFO(answer.out);
     CHECK(answer.code == 0);
     CHECK(says(answer, "trying calm again"));
     CHECK(says(answer, "1 of 1 done: calm"));
-    CHECK(says(answer, "Not tested: 10 other situations; networks, servers and clocks"));
+    CHECK(says(answer, "Not tested: 11 other situations; networks, servers and clocks"));
     CHECK(says(answer, "races between two file operations"));
 }
 
 TEST_CASE("adapter-kinds: a slow start is tried again", "[long]") {
     if (!can_run_python()) return;
     const Folder folder;
-    const Answer answer = live_with_starts(folder, "[ $n = 5 ] && sleep 999", "calm,holder-killed");
+    const Answer answer = live_with_starts(folder, "[ $n = 6 ] && sleep 999", "calm,holder-killed");
     INFO(answer.out);
     CHECK(answer.code == 0);
     CHECK(says(answer, "trying holder-killed again"));
@@ -281,7 +299,7 @@ TEST_CASE("adapter-kinds: finished results outlive a later trial that does not w
     for (const bool is_nonsense : {false, true}) {
         const Folder folder;
         const Answer answer = live_with_starts(
-            folder, is_nonsense ? "[ $n -ge 5 ] && echo lockstep: hello" : "[ $n -ge 5 ] && exit 1",
+            folder, is_nonsense ? "[ $n -ge 6 ] && echo lockstep: hello" : "[ $n -ge 6 ] && exit 1",
             "calm,holder-killed");
         INFO(answer.out);
         CHECK(answer.code == (is_nonsense ? 2 : 4));
@@ -296,7 +314,7 @@ TEST_CASE("adapter-kinds: finished results outlive a later trial that does not w
 TEST_CASE("adapter-kinds: a failure that does not repeat is marked, and still fails", "[long]") {
     if (!can_run_python()) return;
     const Folder folder;
-    const Answer answer = live_with_starts(folder, "[ $n = 4 ] && LOCK_FILE=$PWD/other", "calm");
+    const Answer answer = live_with_starts(folder, "[ $n = 5 ] && LOCK_FILE=$PWD/other", "calm");
     INFO(answer.out);
     CHECK(answer.code == 1);
     CHECK(says(answer, "two holders, but not in a second try"));

@@ -352,6 +352,8 @@ def serve(lock):
         except OSError as error:
             answer = f"unknown {error}"
         print("lockstep:", verb, answer, flush=True)
+        if (verb, answer) == ("check", "no") and "exits" in FLAWS:  # no flaw: ends when it has lost the lock
+            return
 
 
 if __name__ == "__main__":

@@ -57,7 +57,8 @@ class Background(Mutex):
 
     def release(self):
         self.deadline = 0
-        return super().release()
+        # stops-releasing: after one error, a release only ends the renewals
+        return (self.has_failed and "stops-releasing" in FLAWS) or super().release()
 
 
 class UsedUp(Deadline):

@@ -250,8 +250,9 @@ TEST_CASE("explore-rules: without a lease, a holder can learn of a loss only aft
     run.fault(Kind::Cut, party_a, 9'500, 20'000, {party_n1});
     CHECK(run.objects_to_check_at(15'000));
     run.fault(Kind::CrashKill, party_n1, 10'000, 10'200);
-    CHECK_FALSE(run.objects_to_check_at(20'900));
-    CHECK(run.objects_to_check_at(21'100));
+    // TCP may send the news again only after as long a time as the cut has lasted.
+    CHECK_FALSE(run.objects_to_check_at(32'400));
+    CHECK(run.objects_to_check_at(32'600));
     run.setup = Sketch("redis").setup;
     CHECK(run.objects_to_check_at(15'000));
 }
@@ -280,7 +281,7 @@ TEST_CASE("explore-rules: a grant that was held back counts only when it is conf
     CHECK(objects(slow, 20'002));
 
     Sketch cut;
-    cut.fault(Kind::Cut, party_n1, 50, 12'000, {party_a});
+    cut.fault(Kind::Cut, party_n1, 10'500, 12'000, {party_a});
     CHECK(objects(cut));
     cut.fault(Kind::Pause, party_a, 11'000, 20'000);
     CHECK_FALSE(objects(cut));

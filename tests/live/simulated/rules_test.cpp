@@ -79,6 +79,13 @@ TEST_CASE("rules: afterwards, the disturbed client must work again") {
     require_rows(on_redis("mutex no-reconnect"), "waiter-reset", "stuck", {"the fault has broken"});
 }
 
+TEST_CASE("rules: neither an exit nor a slow hand-over hides what a fault has broken", "[long]") {
+    if (!can_run()) return;
+    require_rows(background("renewer-dies exits"), "connection-reset", "lost-without-need");
+    require_rows(background("stops-releasing"), "connection-reset", "left-unused");
+    require_rows(on_redis("semaphore exits") + "--permits 2", "outage-cut-off", "passed");
+}
+
 TEST_CASE("rules: a fault is blamed only if the lock works without it", "[long]") {
     if (!can_run()) return;
     require_rows(on("redis", "stateful", "used-up"), "long-hold,clock-ahead", "stuck",
@@ -138,8 +145,8 @@ TEST_CASE("rules: a row says whether the holder survived, and users can demand t
     require_rows(background("slow-request"), hangs, "passed", {"hanging renewal cost the lock"});
     require_rows(background("slow-request") + "--must-survive", hangs, "lost-without-need",
                  {"a timeout"});
-    require_rows(background("") + "--must-survive", hangs + ",connection-reset", "passed",
-                 {"kept the lock"});
+    require_rows(background("") + "--must-survive", hangs + ",connection-reset,holder-stalls",
+                 "passed", {"kept the lock"});
     refuses("live file --adapter cat --must-survive --no-renewal", "expected only one");
 }
 
@@ -166,6 +173,8 @@ TEST_CASE("rules: a durable server must keep its grants, and each server must co
                  {"The server lost"});
     require_rows(on("postgres", "other", "table") + "--no-renewal", restart, "passed");
     require_rows(on("postgres", "other", "keepalive"), restart, "passed");
+    require_rows(on(own_redis("sleep 2; ", "--appendonly yes"), "redis", "mutex") + "--durable",
+                 restart, "did-not-hit", {"raise --ttl"});
     const std::string once = on(own_redis("mkdir {dir}/once && ", ""), "redis", "mutex");
     require_rows(once, restart, "stuck", {"did not come back"});
     require_seeds_find(once, "did not come back");

@@ -1,5 +1,7 @@
 #include "tools/live/adapter/advice.hpp"
 
+#include <algorithm>
+#include <array>
 #include <string_view>
 
 namespace lockstep::adapter {
@@ -207,8 +209,11 @@ std::string advice_for(const Verdict& verdict, const Setup& setup, const Blame& 
         return "This is not the library's fault. Let the store check a version or a fencing "
                "token, or use a server without this limit.";
     if (outcome < Outcome::DidNotHit) return "";
+    // While a server is away, a refusal does not show that the lock is taken.
+    constexpr std::array unserved{Cause::Unknown, Cause::NoAnswer, Cause::UsedClient,
+                                  Cause::LockTaken, Cause::Immortal};
     if (outcome == Outcome::Stuck && blame.topic == Topic::Cluster &&
-        verdict.cause != Cause::KeptAlive)
+        std::ranges::count(unserved, verdict.cause) > 0)
         return for_lost_server(setup);
     if (outcome == Outcome::TwoHolders && !blame.needs_fault && setup.lives_in_session() &&
         setup.server != nullptr && std::string_view(setup.server->name) == "pgbouncer")
@@ -223,9 +228,6 @@ std::string advice_for(const Verdict& verdict, const Setup& setup, const Blame& 
                    "A fencing token must rise with each grant, so draw it in the same atomic step. "
                    "If this number is only an ID, leave it out of `acquire ok`.") +
                (setup.renews ? "" : " If the grant came late, count its lease from the request.");
-    if (blame.topic == Topic::Readers)
-        return "Readers (LOCK_MODE=shared) must share the lock. Keep one entry for each, and let a "
-               "writer in only when all of them are gone.";
     return std::string(
                "The cause is not known. The timeline and the log show what each client did.") +
            (outcome == Outcome::LeftUnused ? " If this wait is acceptable, set --max-idle." : "");

@@ -1,5 +1,7 @@
 #include "tools/live/adapter/controls.hpp"
 
+#include "tools/live/drivers/own_bug.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -21,6 +23,11 @@ bool is_same_failure(const FinishedTrial& one, const FinishedTrial& other) {
 bool speaks_for_itself(Cause cause) {
     return cause == Cause::Race || cause == Cause::ServerForgot || cause == Cause::ServerDown ||
            cause == Cause::Immortal || cause == Cause::WallClock;
+}
+
+/// An overlap of two holders has several names, which depend on the fault.
+bool are_related(Outcome one, Outcome other) {
+    return one == other || std::min(one, other) >= Outcome::ToldLate;
 }
 
 class Controls {
@@ -86,7 +93,9 @@ private:
         plan.is_control = true;
         std::error_code ignored;  // then the trials fail, and explain nothing
         std::filesystem::create_directory(plan.folder, ignored);
-        return run_plan(plan, setup).trials;
+        Results controls = run_plan(plan, setup);
+        if (is_own_bug(controls.error)) results_.error = controls.error;
+        return std::move(controls.trials);
     }
 
     /// The failures for which there are controls, all of which fit.
@@ -138,10 +147,14 @@ private:
 
     void acquit_faults(const FinishedTrial& faultless) {
         for (FinishedTrial& one : results_.trials) {
+            const Cause cause = one.verdict.cause;
             if (!one.trial.play.situation->has_fault() || one.also_in != nullptr ||
-                one.verdict.outcome != faultless.verdict.outcome ||
-                speaks_for_itself(one.verdict.cause))
+                !are_related(one.verdict.outcome, faultless.verdict.outcome))
                 continue;
+            if (cause != Cause::Unknown && cause != faultless.verdict.cause) {
+                if (!speaks_for_itself(cause)) one.mend_first = faultless.trial.play.situation;
+                continue;
+            }
             one.also_in = faultless.trial.play.situation;
             one.verdict.cause = faultless.verdict.cause;
         }

@@ -16,16 +16,18 @@ namespace {
 
 bool is_expected(const std::vector<Expectation>& expectations, const FinishedTrial& one) {
     return std::ranges::any_of(expectations, [&](const Expectation& expectation) {
-        return (expectation.situation == one.trial.play.situation ||
-                expectation.situation == one.also_in) &&
+        return expectation.situation == one.trial.play.situation &&
                (expectation.outcome ? one.verdict.outcome == expectation.outcome
                                     : is_failure(one.verdict.outcome));
     });
 }
 
-std::string survival_text(const FinishedTrial& worst) {
+std::string remark_of(const FinishedTrial& worst) {
     const std::optional<bool> survived = worst.verdict.survived;
-    if (!survived || !worst.trial.play.target) return "";
+    if (!survived || !worst.trial.play.target)
+        return worst.trial.play.situation->mishap == Mishap::None || worst.verdict.text.empty()
+                   ? ""
+                   : "; " + worst.verdict.text;
     return *survived
                ? "; the holder kept the lock"
                : fmt::format("; {} ({})", worst.verdict.text, name_of(*worst.trial.play.target));
@@ -47,7 +49,7 @@ void name_messages(Row& row, const FinishedTrial& worst) {
     if (hit.empty())
         row.verdict = {Outcome::DidNotHit, "no such message went through the proxy"};
     else if (row.verdict.outcome == Outcome::Passed && !worst.repeats.has_value())
-        row.verdict.text = all + survival_text(worst);
+        row.verdict.text = all + remark_of(worst);
     else if (worst.trial.play.target)
         row.verdict.text =
             fmt::format("{}: {}", name_of(*worst.trial.play.target), row.verdict.text);
@@ -80,7 +82,8 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
         const Outcome outcome = one.verdict.outcome;
         return std::tuple(outcome >= Outcome::DidNotHit && !is_expected(expectations, one), outcome,
                           one.also_in == nullptr, one.verdict.cause != Cause::Unknown, one.repeats,
-                          one.verdict.survived == false, one.verdict.survived.has_value());
+                          one.verdict.survived == false, one.verdict.survived.has_value(),
+                          !one.verdict.text.empty());
     };
     const FinishedTrial& worst = *std::ranges::max_element(row.trials, {}, rank);
     const Situation& situation = *worst.trial.play.situation;
@@ -100,6 +103,10 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
     row.also_in = worst.also_in;
     if (row.also_in != nullptr) row.verdict.text += "; it also fails without a fault";
     row.advice = advice_for(row.verdict, setup, row.also_in == nullptr ? situation : *row.also_in);
+    if (row.also_in == nullptr && worst.mend_first != nullptr)
+        row.advice = fmt::format(
+            "First mend `--situation {}`, which fails without any fault. If this failure stays: {}",
+            worst.mend_first->name, row.advice);
     const bool one_message = worst.trial.play.target && worst.verdict.outcome > Outcome::Passed;
     row.again = fmt::format("{} --situation {}{}", command, row.name,
                             one_message ? ":" + name_of(*worst.trial.play.target) : "");

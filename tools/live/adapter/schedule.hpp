@@ -46,6 +46,7 @@ struct FinishedTrial {
     std::string difference = {};  ///< why a second run of its seed had another digest
     /// The situation without a fault that fails in the same way, if there is one.
     const Situation* also_in = nullptr;
+    const Situation* mend_first = nullptr;  ///< the same, but its trace shows another cause
 };
 
 struct Results {

@@ -79,7 +79,9 @@ TimedVerdict judge_hand_overs(const Trace& trace, const Setup& setup) {
     std::size_t slow = 0;
     for (const IdleLock& idle : all) {
         const Duration allowed = setup.longest_idle(usual, idle.waited) + idle.excuse;
-        if (idle.span <= allowed || ++slow < 2) continue;
+        // One slow hand-over may be a random pause of the library.
+        if (idle.span <= allowed || (++slow < 2 && !setup.max_idle && idle.span < allowed * 3))
+            continue;
         return {{Outcome::LeftUnused,
                  fmt::format("{} waited {} for a free lock; the limit is {}",
                              client_name(idle.next->client), rough_text(idle.span),
@@ -105,7 +107,8 @@ TimedVerdict judge_survival(const Trace& trace, const Setup& setup) {
         using enum Fault::Kind;
         const Fault& fault = near.front();
         const bool passes = fault.kind == Pause || fault.kind == Cut || fault.kind == Delay ||
-                            fault.kind == Reset || (fault.kind == ServerPause && !fault.is_partial);
+                            (fault.kind == Reset && !setup.lives_in_session()) ||
+                            (fault.kind == ServerPause && !fault.is_partial);
         // The holder may be about to renew, TCP may double a cut, and a second try takes time, too.
         if (!passes || fault.from < hold.granted || Duration{fault.to - fault.from} > setup.ttl / 8)
             continue;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace lockstep::adapter {
 namespace {
@@ -15,13 +16,11 @@ bool aims_at_server(const sim::Fault& fault, const Setup& setup) {
     return name == "leader" || name == "follower" || party_called(name, setup, 0).has_value();
 }
 
-/// True if a run with the same steps gets past the time of the failure.
 bool avoids(const Runner& runner, const Episode& episode, const EpisodeResult& failure) {
     const std::optional<Played> played = runner.play({episode});
     return played && played->has_verdict() &&
            (!played->failed() ||
-            (played->result.kind != failure.kind && played->result.failed_at > failure.failed_at) ||
-            played->result.failed_at > failure.failed_at + runner.subject.setup.lease);
+            (played->result.kind != failure.kind && played->result.failed_at > failure.failed_at));
 }
 
 }  // namespace
@@ -34,6 +33,7 @@ std::string advice_for(const Runner& runner, const Episode& episode, const Episo
     faultless.faults.clear();
     const std::optional<Played> control =
         episode.faults.empty() ? std::nullopt : runner.play({faultless});
+    if (control && !control->has_verdict()) return advice_for({verdict.outcome}, setup, Blame{});
     Blame blame{control && control->result.kind != result.kind};
     if (control && !blame.needs_fault) verdict.cause = control->result.verdict.cause;
 
@@ -50,13 +50,16 @@ std::string advice_for(const Runner& runner, const Episode& episode, const Episo
     }
     // Any change may move a race, and its trace says more than a second run.
     if (verdict.cause == Cause::Race) return advice_for(verdict, setup, blame);
-    if (has_wrong_clock && avoids(runner, punctual, result)) verdict.cause = Cause::WallClock;
+    std::vector<Cause> cures;
+    if (has_wrong_clock && avoids(runner, punctual, result)) cures.push_back(Cause::WallClock);
     for (const auto& [trait, cause] : {std::pair(&Setup::has_time_zones, Cause::TimeZones),
                                        std::pair(&Setup::has_equal_pids, Cause::ProcessIds)}) {
         Runner alike = runner;
         if (std::exchange(alike.subject.setup.*trait, false) && avoids(alike, episode, result))
-            verdict.cause = cause;
+            cures.push_back(cause);
     }
+    // A failure that any change cures is a matter of timing.
+    if (cures.size() == 1) verdict.cause = cures.front();
     return advice_for(verdict, setup, blame);
 }
 

@@ -9,7 +9,7 @@ namespace lockstep::live {
 struct EtcdVersion {
     explicit EtcdVersion(const std::string& version);
 
-    /// See Cluster::known_bug.
+    /// Names the known bug that gives the lock to two clients. Empty: none.
     std::string known_bug(bool old_leader_is_back) const;
 
     /// After it has waited, Mutex.Lock looks whether its key still exists. Source:

@@ -3,6 +3,7 @@
 #include "support/text/text.hpp"
 #include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/causes.hpp"
+#include "tools/live/situations/scripts.hpp"
 
 #include <fmt/core.h>
 
@@ -29,7 +30,8 @@ std::vector<Client*> disturbed_clients(Stage& stage) {
         if (client->number() < 2 && (client->role().longest_wait ||
                                      beliefs.fault_of(client->number(), 0, never) != nullptr))
             disturbed.push_back(client);
-    if (disturbed.empty() && !living.empty()) disturbed.push_back(living.front());
+    if (disturbed.empty() && !living.empty() && living.front() != &stage.newcomer())
+        disturbed.push_back(living.front());
     return disturbed;
 }
 
@@ -52,12 +54,43 @@ bool holds_again(Stage& stage, Client& client) {
         client.hold().granted + (setup.renews ? setup.lease * 3 / 2 : setup.ttl / 4).ns;
     stage.wait([&] { return !client.holds() || !fresh.wants() || client.confirmed_since(end); },
                {end + setup.patience.ns - stage.now()});
-    const bool has_kept = (client.confirmed_since(end) && fresh.wants()) ||
+    // A holder of another permit may have ended, and so made room.
+    const bool has_kept = (fresh.wants() ? client.confirmed_since(end) : setup.permits > 1) ||
                           Beliefs(stage.trace(), setup).is_spent(client.hold(), stage.now());
     stage.release(client);
     stage.await_grant(fresh);
     stage.release(fresh);
     return has_kept;
+}
+
+/// A waiter that has waited for long may ask rarely. So only a first attempt shows whether the
+/// client's release still frees the lock, as it did in the survey.
+Verdict releases_again(Stage& stage, Client& client) {
+    const bool lacks_server = std::ranges::any_of(stage.trace().faults, [](const Fault& fault) {
+        return fault.is_of_server() && fault.to == never;
+    });
+    if (stage.setup().hand_over == Duration{} || lacks_server || client.is_gone() ||
+        stage.newcomer().is_gone())
+        return {};
+    client.acquire();
+    stage.await_grant(client);
+    Verdict verdict = scripts::take_after_release(stage, client, stage.newcomer());
+    stage.release(stage.newcomer());
+    verdict.text = "afterwards, " + verdict.text;
+    return verdict;
+}
+
+Verdict works_again(Stage& stage, Client& client) {
+    const Trace& trace = stage.trace();
+    if (holds_again(stage, client)) return releases_again(stage, client);
+    const auto cause = [&] { return cause_of_loss(trace, stage.setup(), client.hold()); };
+    if (may_have_dead_connection(trace) &&
+        (client.is_gone() ? cause() != Cause::Unrenewed : holds_again(stage, client)))
+        return {};
+    return {Outcome::LostWithoutNeed,
+            fmt::format("afterwards, {} took the lock again and lost it after {}", client.name(),
+                        rough_text({client.hold().ended - client.hold().granted})),
+            "", cause()};
 }
 
 /// Null unless the lock is unused, and a client still asks for it.
@@ -76,15 +109,9 @@ Verdict work_again(Stage& stage) {
     trace.script_ended = stage.now();
     const std::vector<Client*> disturbed = disturbed_clients(stage);
     for (Client* const client : disturbed) {
-        if (stage.newcomer().is_gone() || client->is_gone() || holds_again(stage, *client))
-            continue;
-        if (may_have_dead_connection(trace) && (client->is_gone() || holds_again(stage, *client)))
-            continue;
-        const Hold& hold = client->hold();
-        return {Outcome::LostWithoutNeed,
-                fmt::format("afterwards, {} took the lock again and lost it after {}",
-                            client->name(), rough_text({hold.ended - hold.granted})),
-                "", cause_of_loss(trace, stage.setup(), hold)};
+        if (stage.newcomer().is_gone() || client->is_gone()) continue;
+        if (Verdict verdict = works_again(stage, *client); is_failure(verdict.outcome))
+            return verdict;
     }
     if (disturbed.empty()) {
         stage.newcomer().acquire();

@@ -121,6 +121,26 @@ Verdict cut_holder(Stage& stage, std::size_t first_server) {
     return verdict;
 }
 
+Verdict stall_holder(Stage& stage) {
+    Client& a = stage.client(0);
+    const Setup& setup = stage.setup();
+    hold_and_wait(stage);
+    // The odd rest between two stalls lets them meet the renewals at different moments.
+    for (const bool cuts : {false, true, true, false, true}) {
+        if (cuts && setup.servers() > 0)
+            stage.cut(a);
+        else
+            stage.pause(a);
+        a.line().acknowledge();
+        stage.dwell(setup.ttl / 5);
+        stage.heal();
+        if (stage.is_granted(stage.client(1), setup.ttl * 4 / 7)) stage.observe(a);
+        if (!a.holds() || !stage.client(1).wants()) break;
+    }
+    stage.finish();
+    return with_survival(stage, passed_by_holder(stage), "a stall of a fifth of the TTL");
+}
+
 Verdict kill_holder(Stage& stage) {
     Client& a = stage.client(0);
     Client& b = stage.client(1);

@@ -32,8 +32,8 @@ Verdict pause_at_step(Stage& stage, Client& client, Client& next, Phase phase) {
     return {};
 }
 
-/// The client's time to wait runs out while its step is not complete.
-void give_up_at_step(Stage& stage, Client& client, const Trap& trap) {
+/// The client's time to wait runs out while its step is not complete. See give_up().
+bool give_up_at_step(Stage& stage, Client& client, const Trap& trap) {
     if (stage.setup().servers() > 0) {
         stage.record_trap(client, trap);
     } else {
@@ -42,7 +42,7 @@ void give_up_at_step(Stage& stage, Client& client, const Trap& trap) {
         stage.dwell(client.role().longest_wait.value_or(Duration{}));
         stage.heal();
     }
-    give_up(stage, client);
+    return give_up(stage, client);
 }
 
 }  // namespace
@@ -55,12 +55,15 @@ Verdict strike_at_step(Stage& stage, Mishap mishap, Trap trap, const Target& tar
     if (next.grants() == 0) next.acquire();
     if (mishap == Mishap::Kill) stage.kill_all(client);
     if (mishap == Mishap::ShutDown) stage.shut_down(client);
-    if (mishap == Mishap::GiveUp) give_up_at_step(stage, client, trap);
+    Verdict verdict;
+    if (mishap == Mishap::GiveUp && !give_up_at_step(stage, client, trap) &&
+        !stage.setup().is_wrapper)
+        verdict.text = "ended by SIGTERM, as it waited longer than LOCK_WAIT_MS";
     stage.heal();
     // What the waiter has left behind must not cost the holder its lock.
     if (target.phase == Phase::Wait) outlast_lease(stage, stage.client(0));
     stage.finish();
-    return unless_lost(stage, {});
+    return unless_lost(stage, verdict);
 }
 
 }  // namespace lockstep::adapter::scripts

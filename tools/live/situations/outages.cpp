@@ -52,13 +52,17 @@ Duration await_work(Stage& stage, Duration outage) {
 Verdict restart_beside_paused_holder(Stage& stage) {
     Client& b = stage.client(1);
     Client& c = stage.client(2);
-    if (b.is_gone() || c.is_gone()) return {};
+    if (std::ranges::any_of(stage.clients(), &Client::is_gone)) return {};
     c.acquire();
     stage.await_grant(c);
     stage.pause(c);
     stage.restart_servers();
     b.acquire();
     const Time sure_until = c.hold().asked + (stage.setup().ttl * 2 / 3).ns;
+    if (Duration{stage.now() - c.hold().asked} > stage.setup().ttl / 2)
+        return {
+            Outcome::NotTested,
+            "the restart took over half a lease; raise --ttl to see whether the server forgets"};
     if (!stage.is_granted(b, {sure_until - stage.now()}) || b.hold().granted > sure_until)
         return {};
     return {Outcome::TwoHolders,
@@ -133,6 +137,7 @@ Verdict lose_server(Stage& stage, bool is_leader, Signal signal) {
     Client& a = stage.client(0);
     Client& b = stage.client(1);
     const Setup& setup = stage.setup();
+    stage.newcomer();  // a program may refuse to start without all its servers
     std::optional<std::size_t> leader;
     if (setup.teamwork() != Teamwork::Independent) leader = stage.await_leader();
     hold_and_wait(stage);

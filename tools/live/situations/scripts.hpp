@@ -19,6 +19,7 @@ Verdict pause_holder(Stage& stage, bool is_free_again);
 Verdict late_release(Stage& stage);
 /// The holder still reaches the servers before `first_server`.
 Verdict cut_holder(Stage& stage, std::size_t first_server);
+Verdict stall_holder(Stage& stage);
 Verdict kill_holder(Stage& stage);
 Verdict reset_holder(Stage& stage);
 Verdict wrong_clock(Stage& stage);

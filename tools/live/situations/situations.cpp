@@ -28,6 +28,7 @@ std::vector<Situation> holder_situations() {
          s::late_release},
         {"holder-cut-off", "holder cut off", holder, server, 2, false,
          [](Stage& stage) { return s::cut_holder(stage, 0); }},
+        {"holder-stalls", "holder stalls briefly", holder, nothing, 2, false, s::stall_holder},
         {"holder-killed", "holder killed", holder, nothing, 2, false, s::kill_holder},
         {"connection-reset", "connection reset: holder", holder, server, 2, true, s::reset_holder},
         {"request-delayed", "each request delayed", holder, server, 2, true, nullptr,

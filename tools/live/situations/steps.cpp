@@ -56,7 +56,10 @@ Verdict unless_lost(Stage& stage, Verdict verdict) {
 Verdict with_survival(Stage& stage, Verdict verdict, const char* fault) {
     const Setup& setup = stage.setup();
     const Trace& trace = stage.trace();
-    if (!setup.renews || verdict.outcome != Outcome::Passed) return verdict;
+    const Fault::Kind kind = trace.faults.front().kind;
+    const bool ends_session =
+        setup.lives_in_session() && (kind == Fault::Kind::Reset || kind == Fault::Kind::Loss);
+    if (!setup.renews || ends_session || verdict.outcome != Outcome::Passed) return verdict;
     const Hold& hold = *std::ranges::find(trace.holds, 0U, &Hold::client);
     const Hold* const next = Beliefs(trace, setup).successor(hold);
     const bool survived =
