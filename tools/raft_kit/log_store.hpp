@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <stdexcept>
 #include <string_view>
 
 namespace lockstep::raft_kit {
@@ -61,7 +62,11 @@ public:
 
     virtual std::uint64_t term() const = 0;  ///< zero on a new disk
     virtual ServerId vote() const = 0;
-    virtual const Bytes& extra() const = 0;  ///< empty on a new disk
+    /// Empty on a new disk.
+    virtual const Bytes& extra() const {
+        static const Bytes none;
+        return none;
+    }
     virtual const Snapshot& snapshot() const = 0;
     /// The log has the entries from first() to last(). If it is empty, first() is last() + 1.
     virtual Index first() const = 0;
@@ -73,7 +78,9 @@ public:
 
     virtual void set_term_and_vote(std::uint64_t term, ServerId vote) = 0;
     /// Replaces whatever else your library keeps beside term and vote, such as its commit index.
-    virtual void set_extra(std::string_view bytes) = 0;
+    virtual void set_extra(std::string_view /*bytes*/) {
+        throw std::logic_error("this LogStore keeps no extra bytes; override set_extra()");
+    }
     /// The first of these entries gets the index last() + 1.
     virtual void append(std::span<const Entry> entries) = 0;
     void append(const Entry& entry) { append({&entry, 1}); }

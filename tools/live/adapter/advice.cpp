@@ -121,7 +121,8 @@ std::string for_cause(Cause cause, const Setup& setup, const Blame& blame) {
             return "A waiter left before the second grant. It must remove only its own entry. When "
                    "the entry before yours is gone, look again whether yours is the first.";
         case Cause::ForeignChange:
-            return "A renewal or a cleanup may arrive when another client has the lock. Compare "
+            return "A renewal, release or cleanup may arrive when another client has the lock. "
+                   "Compare "
                    "the owner and change the entry in one atomic step.";
         case Cause::Unrenewed:
             return for_unrenewed(setup, blame);
@@ -159,8 +160,8 @@ std::string for_cause(Cause cause, const Setup& setup, const Blame& blame) {
             return for_used_client(blame);
         case Cause::LockTaken:
             return "The lock is taken, although no client believes that it holds it. Each entry "
-                   "must end when its owner has died or given up. If that only takes long, raise "
-                   "--patience.";
+                   "must get its expiry in the step that makes it, and no renewal once its owner "
+                   "has given up. If the lease is only long, raise --patience.";
         case Cause::KeptAlive:
             return "A running client keeps an entry alive that it does not use. When an acquire or "
                    "a release fails or is given up, stop renewing that entry, or close its "

@@ -26,6 +26,20 @@ bool is_within_lease(const Setup& setup, const Hold& hold, const Fault& fault, T
            Duration{time - hold.asked} < setup.ttl / 2;
 }
 
+/// True if the fault has put off another client's release into this hold, and before that time.
+bool has_delayed_release(const Trace& trace, const Setup& setup, const Fault& fault,
+                         const Hold& hold, Time time) {
+    return fault.to < time &&
+           std::ranges::any_of(
+               trace.calls,
+               [&](const Call& call) {
+                   return call.verb == Verb::Release && call.client != hold.client &&
+                          fault.hits(call.client) && call.asked < time &&
+                          touches(fault, call.asked - setup.past_lease().ns, call.answered) &&
+                          std::max(call.asked, fault.to) > hold.granted;
+               });
+}
+
 /// Collects each cause that the trace offers for two holds that overlap.
 class Suspects {
 public:
@@ -38,7 +52,7 @@ public:
                 causes.insert(Cause::FailedRequest);
             else if (fault.hits(next.client) && touches(fault, next.asked, next.granted))
                 causes.insert(of_stalled_acquire(fault));
-            else if (has_delayed_release(fault))
+            else if (has_delayed_release(trace, setup, fault, hold, next.granted))
                 causes.insert(Cause::LateRelease);
             else if (touches(fault, hold.granted, next.granted) && !has_ended_earlier(fault))
                 causes.insert(has_removed_waiter(fault) ? Cause::WaiterLeft : Cause::Unknown);
@@ -83,15 +97,6 @@ private:
             return setup_.permits == 1 && one.granted < from && one.ended > from;
         });
         return is_long && was_taken ? Cause::Unknown : Cause::Race;
-    }
-
-    bool has_delayed_release(const Fault& fault) const {
-        return fault.to != never && std::ranges::any_of(trace_.calls, [&](const Call& call) {
-                   return call.verb == Verb::Release && call.client != hold_.client &&
-                          fault.hits(call.client) && call.asked < next_.granted &&
-                          touches(fault, call.asked - setup_.past_lease().ns, call.answered) &&
-                          std::max(call.asked, fault.to) > hold_.granted;
-               });
     }
 
     /// True for the death of a client that was out of the way before both grants.
@@ -159,13 +164,23 @@ Cause cause_of_late_stop(const Trace& trace, const Setup& setup, const Hold& hol
 }
 
 Cause cause_of_loss(const Trace& trace, const Setup& setup, const Hold& hold) {
+    // A client that had lost the lock before its release may also have sent a late renewal.
+    for (const Fault& fault : trace.faults)
+        if (has_delayed_release(trace, setup, fault, hold, hold.ended) &&
+            Duration{hold.ended - fault.to} < setup.ttl / 2)
+            return Cause::ForeignChange;
     const Time age = hold.ended - hold.granted;
     const bool met_trouble = has_given_up(trace, hold.granted, hold.ended) ||
                              std::ranges::any_of(trace.faults, [&](const Fault& fault) {
                                  return touches(fault, hold.granted, hold.ended) &&
                                         (fault.from > hold.granted || fault.to < hold.ended);
                              });
-    if (is_about_one_lease(age, setup)) return met_trouble ? Cause::Unknown : Cause::Unrenewed;
+    const bool renewals_work = std::ranges::any_of(trace.holds, [&](const Hold& one) {
+        return !one.confirmations.empty() &&
+               Duration{one.confirmations.back().asked - one.granted} > setup.lease;
+    });
+    if (is_about_one_lease(age, setup) && !(met_trouble && renewals_work))
+        return met_trouble ? Cause::Unknown : Cause::Unrenewed;
     if (met_trouble) return Cause::ForeignChange;
     return Duration{age} < setup.ttl && Duration{hold.ended - hold.asked} > setup.ttl * 3 / 5
                ? Cause::CountsWait
