@@ -237,7 +237,7 @@ constexpr std::array<std::string_view, 2> world_for_properties = {"sim/world_eve
                                                                   "sim/types.hpp"};
 
 bool is_interface_of_sandbox(std::string_view path) {
-    return path == "tools/sandbox/world.hpp" || path == "tools/sandbox/request.hpp";
+    return path == "tools/sandbox/world.hpp";
 }
 
 std::optional<std::string> objection_to_guest(std::string_view path, std::string_view name) {

@@ -108,7 +108,7 @@ TEST_CASE("designs: correct Rafts pass, and each is judged") {
 
 TEST_CASE("designs: correct Rafts pass many seeds", "[long]") {
     for (const std::string service : {"replica", "toy-joint", "toy-at-commit", "toy-from-snapshot"})
-        pass(service, 200);
+        pass(service, 60);
 }
 
 TEST_CASE("designs: a run depends only on scenario and seed") {

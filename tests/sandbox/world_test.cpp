@@ -1,7 +1,6 @@
 #include "core/base/assert.hpp"
 #include "tests/sandbox/stage.hpp"
 #include "tests/support/catch.hpp"
-#include "tools/sandbox/request.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -170,17 +169,6 @@ TEST_CASE("world: with equal clocks, a process can move without noticing") {
         return guest.ask("host");
     });
     CHECK(outcome == "node-2");
-}
-
-TEST_CASE("world: the caller answers a request") {
-    on_stage([](Stage& stage) {
-        Puppet& guest = stage.puppet();
-        stage.world->on_request([&](sandbox::Pid from, const sandbox::Request& words) {
-            return from == guest.started.id && words == sandbox::Request{1, 2, 3, 4} ? 42 : 0;
-        });
-        expect(guest.ask("request - " + std::to_string(sandbox::request_call)), "42");
-    });
-    CHECK(sandbox::request({}) == -1);
 }
 
 TEST_CASE("world: the seed alone decides random numbers and the order of threads") {

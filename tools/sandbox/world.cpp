@@ -149,10 +149,6 @@ public:
         return std::make_unique<OurListener>(kernel_, socket);
     }
 
-    void on_request(std::function<std::int64_t(Pid, const Request&)> answer) override {
-        kernel_->on_request = std::move(answer);
-    }
-
     void set_paused(NodeId node, bool is_paused) override { node_at(node).is_paused = is_paused; }
     void kill(NodeId node) override {
         for (const auto& [id, process] : std::map(kernel_->unreaped))

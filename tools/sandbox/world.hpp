@@ -2,11 +2,9 @@
 
 #include "core/base/time.hpp"
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -136,9 +134,6 @@ public:
     virtual bool stops_after(std::string_view /*call*/) { return false; }
 };
 
-/// The arguments of request() (sandbox/request.hpp).
-using Request = std::array<std::int64_t, 4>;
-
 /// A process may have one world at a time, and must have neither threads nor children beside it.
 /// The world takes SIGALRM and SIGSEGV, and binds the process to one core. Its guests end with it,
 /// also after kill -9. Each function may throw Failure.
@@ -171,8 +166,6 @@ public:
                                              std::uint16_t port) = 0;
     /// Listens on a Unix socket, for streams and packets.
     virtual std::unique_ptr<Listener> listen(const std::filesystem::path& socket) = 0;
-    /// The function answers request(). It may call the world, but not run_until().
-    virtual void on_request(std::function<std::int64_t(Pid, const Request&)> answer) = 0;
 
     /// No thread of a paused node runs. Its clocks go on, and its kernel takes connections.
     virtual void set_paused(NodeId node, bool is_paused) = 0;

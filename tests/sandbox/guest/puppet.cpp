@@ -188,8 +188,6 @@ bool tell(const Order& order) {
         struct stat status = {};
         MUST(stat(order.word, &status));
         say("%lu", status.st_ino);
-    } else if (order.is("request")) {
-        say("%ld", syscall(order.numbers[0], 1L, 2L, 3L, 4L));
     } else {
         return false;
     }

@@ -1,6 +1,5 @@
 // What the machine looks like: one core, 4 GB, a name of its own, and random numbers from the seed.
 #include "tools/sandbox/calls/call.hpp"
-#include "tools/sandbox/request.hpp"
 
 #include <algorithm>
 #include <sys/sysinfo.h>
@@ -68,12 +67,6 @@ Answer use_capabilities(const Call& call) {
     return answer;
 }
 
-Answer answer_request(const Call& call) {
-    Request request{};
-    std::copy_n(call.args.begin(), request.size(), request.begin());
-    return call.kernel.on_request ? call.kernel.on_request(call.process.id, request) : -ENOSYS;
-}
-
 }  // namespace
 
 Handlers machine_calls() {
@@ -97,8 +90,7 @@ Handlers machine_calls() {
             {SYS_ioprio_get, always<0>},
             {SYS_mlock, always<0>},
             {SYS_mlock2, always<0>},
-            {SYS_mlockall, always<0>},
-            {request_call, answer_request}};
+            {SYS_mlockall, always<0>}};
 }
 
 }  // namespace lockstep::sandbox

@@ -94,7 +94,6 @@ public:
     std::set<std::size_t> removed_segments;
     std::map<std::pair<dev_t, ino_t>, std::shared_ptr<PipeBuffer>> named_pipes;  ///< made by guests
     std::vector<std::weak_ptr<Watcher>> watchers;
-    std::function<std::int64_t(Pid, const Request&)> on_request;
     Thread* current = nullptr;   ///< whose call is served, or was last
     Time first_wake_up = never;  ///< no sleeping thread is due before this time
     std::uint64_t tickets = 0;   ///< numbers files, futex waiters and unnamed sockets
