@@ -145,6 +145,7 @@ TEST_CASE("adapter-kinds: errors without a fault are named") {
     }
     CHECK(answer.code == 0);
     CHECK(says(answer, "without any fault"));
+    CHECK(says(answer, "the lock is taken"));
 }
 
 TEST_CASE("adapter-kinds: each situation with waiters or clocks catches a flaw", "[long]") {

@@ -246,6 +246,9 @@ class Queue(Mutex):
         first = self.number - 1 if "looks-at-one" in FLAWS else 0  # looks only at the entry before its own
         is_first = self.redis.ask("EXISTS", *(f"job{n}" for n in range(first, self.number))) == 0
         if not self.check():
+            time.sleep(1e6 if "sleeps-on" in FLAWS else 0)  # waits behind an entry of its own that has expired
+            self.number = None
+        if not is_first and "litters" in FLAWS:  # each refused attempt leaves its entry behind
             self.number = None
         return is_first and self.number
 

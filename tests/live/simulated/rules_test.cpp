@@ -86,6 +86,22 @@ TEST_CASE("rules: neither an exit nor a slow hand-over hides what a fault has br
     require_rows(on_redis("semaphore exits") + "--permits 2", "outage-cut-off", "passed");
 }
 
+TEST_CASE("rules: new clients show why a waiter is stuck", "[long]") {
+    if (!can_run()) return;
+    require_rows(on_redis("queue litters"), "calm", "stuck", {"each attempt that fails"});
+    require_rows(on_redis("queue sleeps-on"), "waiter-paused", "stuck", {"never returned"});
+}
+
+TEST_CASE("rules: a row with several causes names each", "[long]") {
+    if (!can_run()) return;
+    const Answer answer = Folder().lockstep_says(
+        "live " + on_redis("one-lease looks-then-takes two-step-release no-timeout") +
+        "--no-renewal --simulate --situation request-delayed");
+    INFO(answer.out);
+    CHECK(says(answer, "request-delayed:acquire-2"));
+    CHECK(says(answer, "request-delayed:release-2"));
+}
+
 TEST_CASE("rules: a fault is blamed only if the lock works without it", "[long]") {
     if (!can_run()) return;
     require_rows(on("redis", "stateful", "used-up"), "long-hold,clock-ahead", "stuck",

@@ -116,7 +116,9 @@ std::string for_cause(Cause cause, const Setup& setup, const Blame& blame) {
                    "Do not take that for a grant, clean up only your own entry, and repeat only "
                    "requests that may arrive twice.";
         case Cause::LateRelease:
-            return for_late_release(setup);
+            return for_late_release(setup) +
+                   (setup.renews ? " The same holds for a renewal, which may have come late, too."
+                                 : "");
         case Cause::WaiterLeft:
             return "A waiter left before the second grant. It must remove only its own entry. When "
                    "the entry before yours is gone, look again whether yours is the first.";
@@ -162,10 +164,14 @@ std::string for_cause(Cause cause, const Setup& setup, const Blame& blame) {
             return "The lock is taken, although no client believes that it holds it. Each entry "
                    "must get its expiry in the step that makes it, and no renewal once its owner "
                    "has given up. If the lease is only long, raise --patience.";
+        case Cause::EndlessWait:
+            return "The lock is free, but this client waits for something that does not come. Give "
+                   "each wait and request a timeout. Then look again at the lock, and at whether "
+                   "your own entry still exists.";
         case Cause::KeptAlive:
-            return "A running client keeps an entry alive that it does not use. When an acquire or "
-                   "a release fails or is given up, stop renewing that entry, or close its "
-                   "session.";
+            return "A running client keeps an entry alive that it does not use. Each release must "
+                   "end its entry at the server, and so must each attempt that fails or is given "
+                   "up. If the lease is only long, raise --patience.";
         case Cause::Immortal:
             return for_immortal(setup);
         case Cause::WallClock:
@@ -211,8 +217,8 @@ std::string advice_for(const Verdict& verdict, const Setup& setup, const Blame& 
                "token, or use a server without this limit.";
     if (outcome < Outcome::DidNotHit) return "";
     // While a server is away, a refusal does not show that the lock is taken.
-    constexpr std::array unserved{Cause::Unknown, Cause::NoAnswer, Cause::UsedClient,
-                                  Cause::LockTaken, Cause::Immortal};
+    constexpr std::array unserved{Cause::EndlessWait, Cause::Unknown,   Cause::NoAnswer,
+                                  Cause::UsedClient,  Cause::LockTaken, Cause::Immortal};
     if (outcome == Outcome::Stuck && blame.topic == Topic::Cluster &&
         std::ranges::count(unserved, verdict.cause) > 0)
         return for_lost_server(setup);

@@ -82,6 +82,10 @@ std::string summary_of(const Report& report) {
         text +=
             "A short fault cost the holder its lock. That is safe; --must-survive makes it a "
             "failure.\n";
+    if ((report.interrupted || !report.error.empty()) && counts.contains("failed"))
+        text +=
+            "The advice is provisional: no trial has shown that these failures need their "
+            "faults.\n";
     if (!report.lacks.empty())
         text +=
             "The programs needed what the sandbox lacks, so they may act otherwise without it:\n";
@@ -111,7 +115,7 @@ std::string texts_json(const std::vector<std::string>& texts) {
     return "[" + joined(objects, ",") + "]";
 }
 
-std::string row_json(const Row& row) {
+history::JsonObject row_members(const Row& row) {
     std::vector<std::string> trials;
     for (const FinishedTrial& one : row.trials) {
         history::JsonObject trial;
@@ -135,8 +139,14 @@ std::string row_json(const Row& row) {
         .raw("repeats", truth_json(row.repeats))
         .text("advice", row.advice)
         .text("again", harness::printable(row.again))
-        .raw("trials", "[" + joined(trials, ",") + "]")
-        .str();
+        .raw("trials", "[" + joined(trials, ",") + "]");
+}
+
+std::string row_json(const Row& row) {
+    std::vector<std::string> others;
+    others.reserve(row.other_causes.size());
+    for (const Row& other : row.other_causes) others.push_back(row_members(other).str());
+    return row_members(row).raw("other_causes", "[" + joined(others, ",") + "]").str();
 }
 
 }  // namespace
@@ -153,14 +163,19 @@ std::string report_text(const Report& report, const harness::Printing& printing)
     for (const Row& row : report.rows)
         table.row({{row.title}, {result_words(row), tone_of(row)}, {row.verdict.text}});
     text += "\n" + table.text(printing.paint, "  ", printing.width) + "\n";
+    const auto explain = [&](const Row& row) {
+        text += fmt::format("{}: {}\n{}\n", printing.paint(tone_of(row), row.title),
+                            row.verdict.text, next_steps(row, printing.width));
+    };
     // A failure that needs no fault is explained once.
     std::set<std::string> explained;
-    for (const Row& row : report.rows)
-        if ((needs_attention(row) || row.verdict.outcome == Outcome::ServerLimit) &&
-            (explained.insert(row.also_in == nullptr ? row.name : row.also_in->name).second ||
-             row.also_in == nullptr))
-            text += fmt::format("{}: {}\n{}\n", printing.paint(tone_of(row), row.title),
-                                row.verdict.text, next_steps(row, printing.width));
+    for (const Row& row : report.rows) {
+        if (!needs_attention(row) && row.verdict.outcome != Outcome::ServerLimit) continue;
+        const bool is_new =
+            explained.insert(row.also_in == nullptr ? row.name : row.also_in->name).second;
+        if (is_new || row.also_in == nullptr) explain(row);
+        for (const Row& other : row.other_causes) explain(other);
+    }
     constexpr std::string_view heading = "Not tested: ";
     return fmt::format("{}{}{}{}.\n", text, summary_of(report), heading,
                        harness::wrapped(harness::printable(joined(report.not_tested, "; ")),

@@ -38,6 +38,7 @@ struct Row {
     std::vector<std::string> missed = {};  ///< the messages that were not disturbed
     std::string difference = {};           ///< see FinishedTrial
     const Situation* also_in = nullptr;    ///< see FinishedTrial
+    std::vector<Row> other_causes = {};    ///< each with one trial that shows it
 };
 
 struct Report {

@@ -47,13 +47,15 @@ void name_messages(Row& row, const FinishedTrial& worst) {
                     worst.trial.play.situation->mishap == Mishap::None ? "message" : "step",
                     hit.size() == 1 ? "" : "s");
     if (hit.empty())
-        row.verdict = {Outcome::DidNotHit, "no such message went through the proxy"};
+        row.verdict = {Outcome::DidNotHit,
+                       "the client took no such step, or none through its proxy"};
     else if (row.verdict.outcome == Outcome::Passed && !worst.repeats.has_value())
         row.verdict.text = all + remark_of(worst);
     else if (worst.trial.play.target)
         row.verdict.text =
             fmt::format("{}: {}", name_of(*worst.trial.play.target), row.verdict.text);
-    if (!failed.empty()) row.verdict.text += fmt::format(" ({} of {} failed)", failed.size(), all);
+    if (!failed.empty() && hit.size() > 1)
+        row.verdict.text += fmt::format(" ({} of {} failed)", failed.size(), all);
 }
 
 /// Names the messages that came in no run.
@@ -107,6 +109,8 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
         row.advice = fmt::format(
             "First mend `--situation {}`, which fails without any fault. If this failure stays: {}",
             worst.mend_first->name, row.advice);
+    if (worst.verdict.outcome == Outcome::NoSuchMessage && setup.is_simulated)
+        row.advice = "This is not a pass. Without a name after the colon, each step is tried.";
     const bool one_message = worst.trial.play.target && worst.verdict.outcome > Outcome::Passed;
     row.again = fmt::format("{} --situation {}{}", command, row.name,
                             one_message ? ":" + name_of(*worst.trial.play.target) : "");
@@ -122,6 +126,23 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
     row.runs_alike = alike.size();
 }
 
+/// One row for each further cause that the trials of this row show.
+std::vector<Row> other_causes_in(const Row& row, const Setup& setup,
+                                 const std::vector<Expectation>& expectations,
+                                 const std::string& command) {
+    std::vector<Row> others;
+    std::set<Cause> named{row.verdict.cause, Cause::Unknown};
+    for (const FinishedTrial& one : row.trials) {
+        if (!is_failure(one.verdict.outcome) || one.also_in != nullptr ||
+            is_expected(expectations, one) || !named.insert(one.verdict.cause).second)
+            continue;
+        Row& other = others.emplace_back();
+        other.trials = {one};
+        sum_up(other, setup, expectations, command);
+    }
+    return others;
+}
+
 }  // namespace
 
 std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& results,
@@ -133,9 +154,11 @@ std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& re
             if (one.choice == choice) row.trials.push_back(one);
         if (row.trials.empty()) continue;
         sum_up(row, setup, expectations, command);
+        row.other_causes = other_causes_in(row, setup, expectations, command);
         row.missed = missed_messages(row, setup);
         if (std::ranges::find(results.cut_short, choice) != results.cut_short.end())
-            row.missed.push_back(fmt::format("those after the first {}", most_steps(setup)));
+            row.missed.push_back(
+                fmt::format("those after the first {} of a call", most_steps(setup)));
         // Half a situation can fail, but it cannot pass.
         if (results.is_complete[choice] || is_failure(row.verdict.outcome))
             rows.push_back(std::move(row));

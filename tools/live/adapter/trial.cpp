@@ -34,8 +34,8 @@ std::string errors_without_fault(const Trace& trace) {
         return call.answer == Answer::Unknown && call.answered != never;
     });
     if (errors == 0 || !trace.faults.empty()) return "";
-    return fmt::format("; {} error{} without any fault, see the log", errors,
-                       errors == 1 ? "" : "s");
+    return fmt::format("; {} error{} without any fault: {}", errors, errors == 1 ? "" : "s",
+                       trace.first_error);
 }
 
 void judge(const Trial& trial, Stage& stage, TrialResult& result) {

@@ -1,6 +1,5 @@
 #include "tools/live/situations/aftermath.hpp"
 
-#include "support/text/text.hpp"
 #include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/causes.hpp"
 #include "tools/live/situations/scripts.hpp"
@@ -124,8 +123,7 @@ Verdict work_again(Stage& stage) {
 Verdict used_client_fails(const Client& client) {
     return {Outcome::Stuck,
             fmt::format("{} was in use and cannot acquire again, while a new client can{}{}",
-                        client.name(), client.error().empty() ? "" : ": ",
-                        harness::printable(client.error().substr(0, 120))),
+                        client.name(), client.error().empty() ? "" : ": ", client.error()),
             client.last_lines(), Cause::UsedClient};
 }
 
@@ -137,22 +135,29 @@ void examine_stuck(Stage& stage, Verdict& verdict) try {
         verdict.text += how;
     };
     const Duration span = stage.setup().past_lease() + time_to_notice;
-    Client& fresh = stage.newcomer();
+    const std::size_t refusals = waiter->refusals();
+    Client& fresh = stage.start_client();
     fresh.acquire();
     if (stage.wait([&] { return !fresh.wants() || !waiter->wants(); }, span)) {
         if (!waiter->wants()) return found(Cause::Unknown, "; it came later");
         stage.release(fresh);
         if (stage.is_granted(*waiter, span))
             return found(Cause::MissedRelease, "; it woke when a new client had used the lock");
+        if (waiter->refusals() == refusals && waiter->open_call())
+            return found(Cause::EndlessWait,
+                         "; its acquire never returned, while a new client got the lock");
         verdict = used_client_fails(*waiter);
         return;
     }
-    for (Client* const client : living_clients(stage))
-        if (client != &fresh) stage.kill_all(*client);
-    if (stage.is_granted(fresh, span))
-        return found(Cause::KeptAlive, "; it became free when the old clients were killed");
+    // The attempts of the new client may leave entries, too.
+    for (Client* const client : living_clients(stage)) stage.kill_all(*client);
+    stage.dwell(span);
+    Client& last = stage.start_client();
+    last.acquire();
+    if (stage.is_granted(last, span))
+        return found(Cause::KeptAlive, "; it became free when all clients had been killed");
     // Errors do not show that the lock is taken.
-    found(fresh.error().empty() ? Cause::Immortal : Cause::Unknown,
+    found(last.error().empty() ? Cause::Immortal : Cause::Unknown,
           "; a new client did not get it either");
 } catch (const Curtain&) {
     verdict.text += "; a new client failed, too";

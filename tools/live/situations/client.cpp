@@ -144,10 +144,15 @@ void Client::replied(const Message& message) {
     }
     if (call.verb == Verb::Acquire && call.answer == Answer::Ok) return granted(call, message);
     trace_.calls.push_back(call);
+    constexpr std::size_t longest_error = 120;
+    const std::string error = call.answer == Answer::Unknown
+                                  ? harness::printable(message.line.substr(
+                                        message.line.find(name_of(call.verb)), longest_error))
+                                  : "";
+    if (trace_.first_error.empty()) trace_.first_error = error;
     if (call.verb == Verb::Acquire) {
         ++refusals_;
-        error_ =
-            call.answer == Answer::Unknown ? message.line.substr(message.line.find("acquire")) : "";
+        error_ = error;
         unknowns_ = call.answer == Answer::Unknown ? unknowns_ + 1 : 0;
         next_attempt_ = call.answered + acquire_again_after.ns;
         return;

@@ -103,11 +103,13 @@ void Stage::start_clients(std::size_t count) {
                                        rough_text(limit), flush_hint));
 }
 
+Client& Stage::start_client() {
+    start_clients(clients_.size() - (setup_.permits - 1) + 1);
+    return clients_.back();
+}
+
 Client& Stage::newcomer() {
-    if (newcomer_ == nullptr) {
-        start_clients(clients_.size() - (setup_.permits - 1) + 1);
-        newcomer_ = &clients_.back();
-    }
+    if (newcomer_ == nullptr) newcomer_ = &start_client();
     return *newcomer_;
 }
 

@@ -45,7 +45,8 @@ public:
     void begin(const std::array<Role, scripted_clients>& roles, std::size_t count);
     /// Starts more scripted clients until there are so many, and waits for them.
     void start_clients(std::size_t count);
-    /// Starts one more scripted client at the first call, and returns that client.
+    Client& start_client();
+    /// Starts a client at the first call, and always returns that one.
     Client& newcomer();
 
     /// Returns false if the time was over first.

@@ -16,9 +16,9 @@ namespace lockstep::adapter {
 using Time = std::int64_t;
 inline constexpr Time never = INT64_MAX;
 
-/// Scripts lead up to three clients, and a new one comes afterwards. With several permits, each
+/// Scripts lead up to three clients, and as many new ones may follow. With several permits, each
 /// further client takes one of them and keeps it, so that the scripts are about the last permit.
-inline constexpr std::size_t scripted_clients = 4;
+inline constexpr std::size_t scripted_clients = 6;
 
 /// "client-a" for number 0.
 inline std::string client_name(std::size_t client) {
@@ -92,6 +92,7 @@ struct Trace {
     std::vector<Call> calls;     ///< all releases, and the acquires without a grant
     std::vector<Fault> faults;   ///< in the order of their starts
     std::vector<Time> give_ups;  ///< of waiters
+    std::string first_error;     ///< the first answer `unknown` to an acquire or a release
     /// When a release was let through whose client had lost the lock to another one.
     Time stale_release = never;
     /// When a leader came back that is known to give the lock to a second client, and how it does.

@@ -67,10 +67,11 @@ enum class Cause : std::uint8_t {
     ServerForgot,
     ServerDown,
     // A new client shows these.
-    UsedClient,  ///< it got the lock that an older client could not get
-    LockTaken,   ///< it did not
-    KeptAlive,   ///< it did once the older clients were dead
-    Immortal,    ///< not even then
+    UsedClient,   ///< it got the lock that an older client could not get
+    EndlessWait,  ///< it got the lock while an acquire of an older client did not return
+    LockTaken,    ///< it did not get the lock
+    KeptAlive,    ///< it did once the older clients were dead
+    Immortal,     ///< not even then
     // A second trial with one difference shows these.
     WallClock,
     TimeZones,
