@@ -127,6 +127,10 @@ TEST_CASE("cause: fingerprints have a cause, or stand for all") {
     REQUIRE(any);
     CHECK(covers(*any, *one));
     CHECK_FALSE(covers(*one, *any));
+    const auto whole = parse_fingerprint("RAFT-3/logs-differ").value();
+    const auto part = parse_fingerprint("RAFT-3/leader-reuses-index").value();
+    CHECK(covers(whole, part));
+    CHECK_FALSE(covers(part, whole));
     CHECK_FALSE(covers(parse_fingerprint("LOCK-1/a-b/server-clock").value(), *one));
     for (const char* bad : {"LOCK-1/a-b/", "LOCK-1/a-b/clock", "LOCK-1/a-b/client-failover",
                             "LOCK-1/a-b/failover/failover", "LOCK-1//failover"}) {

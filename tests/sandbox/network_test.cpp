@@ -1,6 +1,8 @@
 #include "tests/sandbox/stage.hpp"
 #include "tests/support/catch.hpp"
 
+#include <csignal>
+
 namespace lockstep::test::worlds {
 namespace {
 
@@ -299,6 +301,15 @@ TEST_CASE("network: a killed node closes its connections, and frees its ports") 
         stage.link(server, client, {});
         expect(client.answer(seconds(10)), "end");
         expect(client.ask("connect 192.0.2.1 7000"), "ECONNREFUSED");
+        Puppet again(stage, server.node, server.address, guest_case("part.puppet"));
+        again.accept(client);
+    });
+}
+
+TEST_CASE("network: the port of a process that has ended stays taken for a minute") {
+    on_connection([](Stage& stage, Puppet& server, Puppet& client) {
+        stage.world->signal(server.started.id, SIGKILL);
+        expect(client.ask("receive"), "end");
         Puppet again(stage, server.node, server.address, guest_case("part.puppet"));
         expect(again.ask("listen 0.0.0.0 7000"), "EADDRINUSE");  // without SO_REUSEADDR
         stage.pass(seconds(60));

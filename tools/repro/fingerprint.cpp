@@ -18,6 +18,12 @@ std::string kind_today(const Fingerprint& why) {
     return why.property ? stable_kind(*why.property, why.kind) : why.kind;
 }
 
+/// A kind that was split still covers its parts, because files of earlier releases name it.
+bool covers_kind(const Fingerprint& named, const std::string& found) {
+    const std::string kind = kind_today(named);
+    return kind == found || (kind == "logs-differ" && found == "leader-reuses-index");
+}
+
 bool is_kind(std::string_view text) {
     return !text.empty() && !text.starts_with('-') && !text.ends_with('-') &&
            text.find("--") == text.npos &&
@@ -29,7 +35,7 @@ bool is_kind(std::string_view text) {
 bool covers(const Fingerprint& named, const Fingerprint& found) {
     if (!named.property && !found.property)
         return covers_crash(named.kind, found.kind) && (!named.cause || named.cause == found.cause);
-    return named.property == found.property && kind_today(named) == found.kind &&
+    return named.property == found.property && covers_kind(named, found.kind) &&
            (!named.cause || named.cause == found.cause);
 }
 
@@ -95,7 +101,7 @@ std::optional<sim::SimTime> violated_at(const Outcome& outcome, const Fingerprin
     for (const auto& report : outcome.reports)
         if (report.id == why.property && report.first &&
             (report.verdict == Verdict::Violated || with_excused) &&
-            fingerprint_of(outcome, *report.first).kind == kind_today(why))
+            covers_kind(why, fingerprint_of(outcome, *report.first).kind))
             return report.first->at;
     return std::nullopt;
 }

@@ -155,6 +155,7 @@ public:
             if (process->node->id == node) signal(id, SIGKILL);
         set_paused(node, false);
         kernel_->renew_pids(node_at(node));
+        kernel_->network.end_time_waits(node);
     }
     void set_drift(NodeId node, Ppm drift) override {
         node_at(node).clocks.set_drift(drift, now());

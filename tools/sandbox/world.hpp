@@ -169,7 +169,8 @@ public:
 
     /// No thread of a paused node runs. Its clocks go on, and its kernel takes connections.
     virtual void set_paused(NodeId node, bool is_paused) = 0;
-    /// Kills all its processes. Files keep all that was written. Also ends a pause.
+    /// Kills all its processes, and frees their ports. Files keep all that was written. Also ends a
+    /// pause.
     virtual void kill(NodeId node) = 0;
     /// From now on, all its clocks run faster than simulated time by this much. May be negative.
     virtual void set_drift(NodeId node, Ppm drift) = 0;

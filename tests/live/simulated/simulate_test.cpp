@@ -293,7 +293,7 @@ TEST_CASE("simulate: a cluster of lockstepd forms, loses its leader and restarts
     if (!can_simulate("test -x " + control)) return;
     const std::string subject = "lockstepd-cluster --wrapper '" + control +
                                 " --server {servers} lock --lease {ttl_ms}ms {lock} -- {job}'";
-    require_result(subject, "leader-killed,server-restarted", "passed");
+    require_result(subject, "leader-killed,server-restarted,step-killed:release-1", "passed");
     const Answer real = Folder().lockstep_says("live " + subject + " --situation leader-killed");
     INFO(real.out);
     CHECK((real.code == 0 || says(real, "the machine stalled")));

@@ -1,5 +1,7 @@
 #include "tools/live/situations/causes.hpp"
 
+#include "tools/live/situations/beliefs.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <set>
@@ -36,7 +38,7 @@ bool has_delayed_release(const Trace& trace, const Setup& setup, const Fault& fa
                    return call.verb == Verb::Release && call.client != hold.client &&
                           fault.hits(call.client) && call.asked < time &&
                           touches(fault, call.asked - setup.past_lease().ns, call.answered) &&
-                          std::max(call.asked, fault.to) > hold.granted;
+                          std::max(call.asked, fault.to) > hold.granted - time_under_way.ns;
                });
 }
 

@@ -255,10 +255,18 @@ Verdict judge_messages(const Trace& trace) {
 }
 
 bool has_moved(const Trace& trace) {
-    return trace.faults.empty() || std::ranges::any_of(trace.holds, [&](const Hold& hold) {
-               return hold.client < scripted_clients && hold.granted > trace.faults.front().from &&
-                      hold.granted < trace.script_ended;
-           });
+    if (trace.faults.empty()) return true;
+    const Fault& first = trace.faults.front();
+    // The fault may hit a release that has already passed the lock on.
+    Time since = first.from;
+    for (const Call& call : trace.calls)
+        if (call.verb == Verb::Release && first.hits(call.client) &&
+            call.answered > first.from - (time_under_way * 5).ns)
+            since = std::min(since, call.asked);
+    return std::ranges::any_of(trace.holds, [&](const Hold& hold) {
+        return hold.client < scripted_clients && hold.granted > since &&
+               hold.granted < trace.script_ended;
+    });
 }
 
 std::string fate_of_first_holder(const Trace& trace, const Setup& setup) {

@@ -78,6 +78,8 @@ public:
     bool reset(NodeId one, NodeId other);
     void abandon(NodeId node, NodeId other);
     void release(NodeId node);
+    /// Ends TIME_WAIT for all its ports.
+    void end_time_waits(NodeId node);
 
 private:
     struct Path {

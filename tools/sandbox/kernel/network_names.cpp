@@ -48,6 +48,10 @@ void Network::begin_time_wait(const Socket& socket) {
         socket.option(SOL_SOCKET, SO_REUSEPORT) != 0};
 }
 
+void Network::end_time_waits(NodeId node) {
+    std::erase_if(used_ports_, [&](const auto& used) { return used.first.first == node; });
+}
+
 bool Network::is_in_time_wait(const Socket& socket, std::uint16_t port) const {
     const auto found = used_ports_.find({socket.node.id, port});
     if (!socket.is_tcp() || found == used_ports_.end()) return false;
