@@ -3,6 +3,7 @@
 #include "tools/sandbox/world.hpp"
 
 #include <deque>
+#include <functional>
 #include <source_location>
 
 namespace lockstep::test::worlds {

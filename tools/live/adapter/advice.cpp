@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <string_view>
+#include <utility>
 
 namespace lockstep::adapter {
 namespace {
@@ -94,98 +95,102 @@ std::string for_used_client(const Blame& blame) {
                  "before. Keep no state from one grant to the next.";
 }
 
+/// For the causes whose advice is the same for each kind of lock.
+constexpr auto fixed_advice = std::to_array<std::pair<Cause, const char*>>({
+    {Cause::NoMessage,
+     "Something in the client answered in place of the server, such as a cache or a "
+     "count of earlier grants. Each acquire and each release must reach the server."},
+    {Cause::NoExclusion,
+     "The first holder kept nobody out. All clients must use the same lock, as "
+     "different owners, and a refusal must not count as a grant."},
+    {Cause::LateGrant,
+     "A grant or a place in the queue may be over when the client hears of it. Count "
+     "the lease from when the request was sent, and after a wait, ask the server "
+     "whether you still have the lock."},
+    {Cause::FailedRequest,
+     "After an error or a timeout, nobody knows whether the request was carried out. "
+     "Do not take that for a grant, clean up only your own entry, and repeat only "
+     "requests that may arrive twice."},
+    {Cause::WaiterLeft,
+     "A waiter left before the second grant. It must remove only its own entry. When "
+     "the entry before yours is gone, look again whether yours is the first."},
+    {Cause::ForeignChange,
+     "A renewal, release or cleanup may arrive when another client has the lock. "
+     "Compare "
+     "the owner and change the entry in one atomic step."},
+    {Cause::CountsWait,
+     "The lock was lost soon after a long wait. Do not count the time of waiting as "
+     "part of the lease."},
+    {Cause::Orphan,
+     "Make the job die with its wrapper, for example with `setpriv --pdeathsig TERM "
+     "{job}`."},
+    {Cause::FreedAtShutDown,
+     "The work went on after SIGTERM, without the lock. End the work first, and go "
+     "on renewing until it has ended. Release only then."},
+    {Cause::ShortFault,
+     "Give each renewal a timeout well below the time that is left. After an error, "
+     "try again on a new connection until the lease is nearly over."},
+    {Cause::NotFreed,
+     "A release must free the lock at the server. If this wait is acceptable, set "
+     "--max-idle."},
+    {Cause::MissedRelease,
+     "The waiter slept beside a free lock. Begin to listen for the release before "
+     "the last look at the lock. Look again after each reconnect, and when the "
+     "holder's lease ends."},
+    {Cause::NoAnswer, "Each call must return, so give each of its waits a timeout."},
+    {Cause::ServerForgot,
+     "The server lost in its restart what it had granted. It must store each grant "
+     "and token before it answers, in a place that it reads again after a crash."},
+    {Cause::ServerDown,
+     "The server must start from the files that a kill leaves behind. Its last lines "
+     "are in the log."},
+    {Cause::LockTaken,
+     "The lock is taken, although no client believes that it holds it. Each entry "
+     "must get its expiry in the step that makes it, and no renewal once its owner "
+     "has given up. If the lease is only long, raise --patience."},
+    {Cause::EndlessWait,
+     "The lock is free, but this client waits for something that does not come. Give "
+     "each wait and request a timeout. Then look again at the lock, and at whether "
+     "your own entry still exists."},
+    {Cause::KeptAlive,
+     "A running client keeps an entry alive that it does not use. Each release must "
+     "end its entry at the server, and so must each attempt that fails or is given "
+     "up. If the lease is only long, raise --patience."},
+    {Cause::WallClock,
+     "It passes with the right time. Never compare the wall clocks of two machines: "
+     "let the server's clock end a lease, and keep the holder's deadline on a "
+     "monotonic clock."},
+    {Cause::TimeZones,
+     "It passes if all clients use UTC. Store and compare times in UTC, not in local "
+     "time. If all your machines use UTC, put TZ=UTC before your command."},
+    {Cause::ProcessIds,
+     "It passes if the clients have different process IDs, but containers often have "
+     "equal ones. Name each owner by a random value."},
+});
+
 /// Empty if the cause is not known.
 std::string for_cause(Cause cause, const Setup& setup, const Blame& blame) {
     switch (cause) {
-        case Cause::Unknown:
-            break;
-        case Cause::NoMessage:
-            return "Something in the client answered in place of the server, such as a cache or a "
-                   "count of earlier grants. Each acquire and each release must reach the server.";
-        case Cause::NoExclusion:
-            return "The first holder kept nobody out. All clients must use the same lock, as "
-                   "different owners, and a refusal must not count as a grant.";
         case Cause::Race:
             return for_race(setup);
-        case Cause::LateGrant:
-            return "A grant or a place in the queue may be over when the client hears of it. Count "
-                   "the lease from when the request was sent, and after a wait, ask the server "
-                   "whether you still have the lock.";
-        case Cause::FailedRequest:
-            return "After an error or a timeout, nobody knows whether the request was carried out. "
-                   "Do not take that for a grant, clean up only your own entry, and repeat only "
-                   "requests that may arrive twice.";
         case Cause::LateRelease:
             return for_late_release(setup) +
                    (setup.renews ? " The same holds for a renewal, which may have come late, too."
                                  : "");
-        case Cause::WaiterLeft:
-            return "A waiter left before the second grant. It must remove only its own entry. When "
-                   "the entry before yours is gone, look again whether yours is the first.";
-        case Cause::ForeignChange:
-            return "A renewal, release or cleanup may arrive when another client has the lock. "
-                   "Compare "
-                   "the owner and change the entry in one atomic step.";
         case Cause::Unrenewed:
             return for_unrenewed(setup, blame);
-        case Cause::CountsWait:
-            return "The lock was lost soon after a long wait. Do not count the time of waiting as "
-                   "part of the lease.";
         case Cause::NoDeadline:
         case Cause::Deaf:
             return for_late_holder(cause, setup, blame);
-        case Cause::Orphan:
-            return "Make the job die with its wrapper, for example with `setpriv --pdeathsig TERM "
-                   "{job}`.";
-        case Cause::FreedAtShutDown:
-            return "The work went on after SIGTERM, without the lock. End the work first, and go "
-                   "on renewing until it has ended. Release only then.";
-        case Cause::ShortFault:
-            return "Give each renewal a timeout well below the time that is left. After an error, "
-                   "try again on a new connection until the lease is nearly over.";
-        case Cause::NotFreed:
-            return "A release must free the lock at the server. If this wait is acceptable, set "
-                   "--max-idle.";
-        case Cause::MissedRelease:
-            return "The waiter slept beside a free lock. Begin to listen for the release before "
-                   "the last look at the lock. Look again after each reconnect, and when the "
-                   "holder's lease ends.";
-        case Cause::NoAnswer:
-            return "Each call must return, so give each of its waits a timeout.";
-        case Cause::ServerForgot:
-            return "The server lost in its restart what it had granted. It must store each grant "
-                   "and token before it answers, in a place that it reads again after a crash.";
-        case Cause::ServerDown:
-            return "The server must start from the files that a kill leaves behind. Its last lines "
-                   "are in the log.";
         case Cause::UsedClient:
             return for_used_client(blame);
-        case Cause::LockTaken:
-            return "The lock is taken, although no client believes that it holds it. Each entry "
-                   "must get its expiry in the step that makes it, and no renewal once its owner "
-                   "has given up. If the lease is only long, raise --patience.";
-        case Cause::EndlessWait:
-            return "The lock is free, but this client waits for something that does not come. Give "
-                   "each wait and request a timeout. Then look again at the lock, and at whether "
-                   "your own entry still exists.";
-        case Cause::KeptAlive:
-            return "A running client keeps an entry alive that it does not use. Each release must "
-                   "end its entry at the server, and so must each attempt that fails or is given "
-                   "up. If the lease is only long, raise --patience.";
         case Cause::Immortal:
             return for_immortal(setup);
-        case Cause::WallClock:
-            return "It passes with the right time. Never compare the wall clocks of two machines: "
-                   "let the server's clock end a lease, and keep the holder's deadline on a "
-                   "monotonic clock.";
-        case Cause::TimeZones:
-            return "It passes if all clients use UTC. Store and compare times in UTC, not in local "
-                   "time. If all your machines use UTC, put TZ=UTC before your command.";
-        case Cause::ProcessIds:
-            return "It passes if the clients have different process IDs, but containers often have "
-                   "equal ones. Name each owner by a random value.";
+        default:
+            for (const auto& [one, text] : fixed_advice)
+                if (one == cause) return text;
+            return "";
     }
-    return "";
 }
 
 std::string for_missed_fault(const Situation& situation, const Setup& setup) {
