@@ -286,6 +286,13 @@ TEST_CASE("explore-rules: a grant that was held back counts only when it is conf
     cut.fault(Kind::Pause, party_a, 11'000, 20'000);
     CHECK_FALSE(objects(cut));
 
+    // A third client may have stopped with the file locked.
+    Sketch file("file");
+    CHECK(objects(file));
+    file.fault(Kind::Pause, Party{false, 2}, 15'000, 20'000);
+    CHECK_FALSE(objects(file));
+    CHECK(objects(file, 20'002));
+
     Sketch votes("redlock");
     votes.fault(Kind::Cut, party_a, 50, 30'000, {party_n3});
     CHECK_FALSE(objects(votes));

@@ -16,6 +16,16 @@ bool ends_connection(Fault::Kind kind) {
            kind == Fault::Kind::KillWrapper;
 }
 
+/// True if the acquire may have waited for a file or a row that another client had locked when it
+/// stalled.
+bool may_have_been_blocked(const Trace& trace, const Setup& setup, const Hold& hold) {
+    return setup.expiry != Expiry::Lease &&
+           std::ranges::any_of(trace.faults, [&](const Fault& fault) {
+               return !fault.hits(hold.client) && fault.to <= hold.granted &&
+                      Duration{fault.to - std::max(fault.from, hold.asked)} > setup.ttl / 4;
+           });
+}
+
 }  // namespace
 
 Duration Beliefs::notice() const {
@@ -51,6 +61,7 @@ bool Beliefs::has_caught_grant(const Fault& pause, const Hold& hold) const {
 
 /// True if the grant may have been valid when it was made, and faults have kept it from the client.
 bool Beliefs::is_held_back(const Hold& hold) const {
+    if (may_have_been_blocked(trace_, setup_, hold)) return true;
     // The first votes of independent servers grow old for as long as the last one takes.
     const auto reach = [&](Time time) {
         return setup_.teamwork() == Teamwork::Independent
@@ -238,11 +249,8 @@ bool Beliefs::is_undisturbed(const Hold& hold, Time time) const {
     const Time since = std::min(hold.asked, hold.granted - setup_.past_lease().ns);
     const Duration settling = setup_.server == nullptr ? Duration{} : setup_.server->slowness;
     return fault_of(hold.client, since, time) == nullptr &&
+           !may_have_been_blocked(trace_, setup_, hold) &&
            std::ranges::none_of(trace_.faults, [&](const Fault& fault) {
-               // The acquire may have waited for a file or a row that a stalled client had locked.
-               if (setup_.expiry != Expiry::Lease && fault.to <= hold.granted &&
-                   Duration{fault.to - std::max(fault.from, hold.asked)} > setup_.ttl / 4)
-                   return true;
                return fault.is_of_server() && fault.from <= time &&
                       fault.to >= since - (settling * (fault.may_unseat ? 2 : 1)).ns;
            });
