@@ -1,7 +1,7 @@
 #include "tools/live/explore/availability.hpp"
 
+#include "tools/live/situations/aftermath.hpp"
 #include "tools/live/situations/beliefs.hpp"
-#include "tools/live/situations/causes.hpp"
 
 #include <fmt/core.h>
 
@@ -129,11 +129,7 @@ TimedVerdict judge_recovery(const Trace& trace, const Setup& setup) {
             beliefs.is_spent(hold, hold.ended) || !beliefs.is_undisturbed(hold, hold.ended) ||
             ++losses[hold.client] < 2)
             continue;
-        return {{Outcome::LostWithoutNeed,
-                 fmt::format("afterwards, {} took the lock again and lost it after {}",
-                             client_name(hold.client), rough_text({hold.ended - hold.granted})),
-                 "", cause_of_loss(trace, setup, hold)},
-                hold.ended};
+        return {lost_afterwards(trace, setup, hold), hold.ended};
     }
     return {};
 }

@@ -12,7 +12,7 @@ struct TimedVerdict {
     Time at = 0;
 };
 
-/// Finds a released lock that has stayed unused for too long, beside a waiter.
+/// Finds a released lock that a waiting client got too late.
 TimedVerdict judge_hand_overs(const Trace& trace, const Setup& setup);
 /// Finds a holder that has lost its lock to one fault that left it time to renew.
 TimedVerdict judge_survival(const Trace& trace, const Setup& setup);

@@ -36,8 +36,8 @@ public:
     /// tell their steps have the names of plans. Others are numbered: client-1, client-2, ...
     OwnClients(HostedEngine& engine, live::GuestJob job, std::size_t count);
 
-    /// Returns the news, and tells the player, which may be null. Throws Refusal if a process has
-    /// ended that no fault has hit.
+    /// Returns what the clients have reported. A `player` hears of it, too, for its triggers.
+    /// Throws Refusal if a process has ended that no fault has hit.
     std::vector<live::ClientNews> listen(FaultPlayer* player);
     /// Lets the clients finish for at most so long, and then kills them and the store.
     void finish(Duration longest);

@@ -9,7 +9,7 @@
 /// This program as a client or as the store of a test, in real time or in a sandbox.
 namespace lockstep::live {
 
-/// The first argument of such a guest. The second is its name.
+/// `lockstep --live-guest NAME` runs as the client or store of that name.
 inline constexpr std::string_view guest_option = "--live-guest";
 
 struct GuestJob {
@@ -20,7 +20,7 @@ struct GuestJob {
     bool is_store = false;  ///< it prints the reading of its clock when it listens
 };
 
-/// In WorkerOptions::folder.
+/// The name of the store's log file in WorkerOptions::folder.
 inline constexpr const char* guest_store_log = "store.log";
 
 posix::Launch guest_launch(const GuestJob& job);

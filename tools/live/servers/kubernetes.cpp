@@ -114,7 +114,7 @@ std::vector<ServerStep> kubernetes_steps(const ServerPlace& place) {
         server_kind("etcd")->steps({etcd_for(place.program).value_or("etcd"), {store}});
     steps.front().probe.before_version.clear();
 
-    // The server makes this key for its certificate, before it needs one for service accounts.
+    // Service accounts need a key, too. They reuse the one that the server generates for TLS.
     const std::string key = node.seen("certificates/apiserver.key");
     const std::string tokens =
         node.write("tokens", fmt::format("{},lockstep,1,system:masters\n", api_token));

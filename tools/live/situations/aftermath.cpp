@@ -79,17 +79,14 @@ Verdict releases_again(Stage& stage, Client& client) {
     return verdict;
 }
 
-Verdict works_again(Stage& stage, Client& client) {
+Verdict judge_client(Stage& stage, Client& client) {
     const Trace& trace = stage.trace();
     if (holds_again(stage, client)) return releases_again(stage, client);
     const auto cause = [&] { return cause_of_loss(trace, stage.setup(), client.hold()); };
     if (may_have_dead_connection(trace) &&
         (client.is_gone() ? cause() != Cause::Unrenewed : holds_again(stage, client)))
         return {};
-    return {Outcome::LostWithoutNeed,
-            fmt::format("afterwards, {} took the lock again and lost it after {}", client.name(),
-                        rough_text({client.hold().ended - client.hold().granted})),
-            "", cause()};
+    return lost_afterwards(trace, stage.setup(), client.hold());
 }
 
 /// Null unless the lock is unused, and a client still asks for it.
@@ -109,7 +106,7 @@ Verdict work_again(Stage& stage) {
     const std::vector<Client*> disturbed = disturbed_clients(stage);
     for (Client* const client : disturbed) {
         if (stage.newcomer().is_gone() || client->is_gone()) continue;
-        if (Verdict verdict = works_again(stage, *client); is_failure(verdict.outcome))
+        if (Verdict verdict = judge_client(stage, *client); is_failure(verdict.outcome))
             return verdict;
     }
     if (disturbed.empty()) {
@@ -118,6 +115,13 @@ Verdict work_again(Stage& stage) {
         stage.release(stage.newcomer());
     }
     return {};
+}
+
+Verdict lost_afterwards(const Trace& trace, const Setup& setup, const Hold& hold) {
+    return {Outcome::LostWithoutNeed,
+            fmt::format("afterwards, {} took the lock again and lost it after {}",
+                        client_name(hold.client), rough_text({hold.ended - hold.granted})),
+            "", cause_of_loss(trace, setup, hold)};
 }
 
 Verdict used_client_fails(const Client& client) {

@@ -13,6 +13,8 @@ Verdict work_again(Stage& stage);
 /// Finds out with a new client why a waiter is stuck, and adds that to the verdict.
 void examine_stuck(Stage& stage, Verdict& verdict);
 
+/// For a hold that began after the faults, and was lost all the same.
+Verdict lost_afterwards(const Trace& trace, const Setup& setup, const Hold& hold);
 /// For a client that does not get the lock, although a new client did.
 Verdict used_client_fails(const Client& client);
 

@@ -132,7 +132,8 @@ LoopFinding find_loop(Reaper& reaper, Thread& thread) {
     return {};
 }
 
-// A loop that ends at some count compares that count, and then the parity flag varies.
+// A loop that will end by itself compares its counter with a limit. That shows in the processor's
+// parity flag, which then differs from round to round.
 LoopFinding find_counting_loop(Reaper& reaper, Thread& thread, Address& suspect) {
     constexpr std::size_t longest_round = 100;
     Tracee& tracee = thread.tracee;
