@@ -51,10 +51,11 @@ bool holds_again(Stage& stage, Client& client) {
     stage.queue(fresh);
     const Time end =
         client.hold().granted + (setup.renews ? setup.lease * 3 / 2 : setup.ttl / 4).ns;
-    stage.wait([&] { return !client.holds() || !fresh.wants() || client.confirmed_since(end); },
+    // With several permits, another holder may have ended, and so made room.
+    const auto is_overtaken = [&] { return !fresh.wants() && setup.permits == 1; };
+    stage.wait([&] { return !client.holds() || is_overtaken() || client.confirmed_since(end); },
                {end + setup.patience.ns - stage.now()});
-    // A holder of another permit may have ended, and so made room.
-    const bool has_kept = (fresh.wants() ? client.confirmed_since(end) : setup.permits > 1) ||
+    const bool has_kept = (!is_overtaken() && client.confirmed_since(end)) ||
                           Beliefs(stage.trace(), setup).is_spent(client.hold(), stage.now());
     stage.release(client);
     stage.await_grant(fresh);
