@@ -5,7 +5,7 @@ import socket
 import threading
 import time
 
-from redis_locks import FLAWS, KIND, SERVERS, TTL, TTL_MS, Deadline, Mutex, Redis, serve
+from redis_locks import FLAWS, KIND, SERVERS, TTL, TTL_MS, Deadline, Mutex, Redis, Semaphore, serve
 
 
 class Background(Mutex):
@@ -75,4 +75,26 @@ class UsedUp(Deadline):
         return super().check()
 
 
-serve({"background": Background, "used-up": UsedUp}[KIND]())
+class TiredSemaphore(Semaphore):
+    """Always wrong. After an error, a check only looks at its permit, and no longer renews it."""
+
+    def check(self):
+        try:
+            return super().check()
+        except OSError:
+            self.RENEW = self.EXPIRE + "return redis.call('zscore', KEYS[1], ARGV[1]) and 1 or 0"
+            raise
+
+
+class ClosedClub(Mutex):
+    """Always wrong. A client that starts after the first grant never gets the lock."""
+
+    def __init__(self):
+        super().__init__()
+        self.is_late = self.redis.ask("EXISTS", "token")
+
+    def acquire(self):
+        return not self.is_late and super().acquire()
+
+
+serve({"background": Background, "tired": TiredSemaphore, "closed": ClosedClub, "used-up": UsedUp}[KIND]())

@@ -84,6 +84,8 @@ TEST_CASE("rules: neither an exit nor a slow hand-over hides what a fault has br
     require_rows(background("renewer-dies exits"), "connection-reset", "lost-without-need");
     require_rows(background("stops-releasing"), "connection-reset", "left-unused");
     require_rows(on_redis("semaphore exits") + "--permits 2", "outage-cut-off", "passed");
+    require_rows(on("redis", "stateful", "tired") + "--permits 2", "holder-cut-off",
+                 "lost-without-need", {"afterwards"});
 }
 
 TEST_CASE("rules: new clients show why a waiter is stuck", "[long]") {
@@ -202,6 +204,19 @@ TEST_CASE("rules: seeds judge what the situations judge", "[long]") {
     require_seeds_find(background("renewer-dies"), "lost-without-need");
     require_seeds_find(on("redis", "stateful", "used-up"), "cannot acquire again");
     require_seeds_find(on_redis("by-client-clock local-time"), "use UTC");
+    require_seeds_find(on("redis", "stateful", "closed"), "FAIL seed 1  stuck");
+}
+
+TEST_CASE("rules: a seed shuts a client down, and so does its repro", "[long]") {
+    if (!can_run()) return;
+    const Folder folder;
+    const std::string seed = "--simulate --first-seed 27 --seeds 1";
+    const Answer answer = folder.lockstep_says("live " + background("works-on") + seed);
+    INFO(answer.out);
+    CHECK(says(answer, "by SIGTERM"));
+    CHECK(says(answer, "The work went on after SIGTERM"));
+    CHECK(folder.lockstep_says("replay .lockstep/repros/*.toml").code == 1);
+    CHECK(folder.lockstep_says("live " + background("") + seed).code == 0);
 }
 
 }  // namespace lockstep::test::program::rules

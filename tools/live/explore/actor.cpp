@@ -37,6 +37,12 @@ void Actor::kill() {
     is_killed_ = true;
 }
 
+void Actor::terminate() {
+    client().stop_acquiring();
+    if (!client().is_gone()) client().terminate();
+    is_killed_ = true;
+}
+
 void Actor::set_paused(bool is_paused) {
     is_paused_ = is_paused;
     if (client().is_gone()) return;
@@ -100,7 +106,7 @@ void Actor::act() {
         hooks_.tell(client().name() + " starts again");
         restart();
     }
-    if (began_ != never && client().is_ready()) {
+    if (began_ != never && !is_killed_ && client().is_ready()) {
         if (client().owes_release())
             end_hold();
         else if (!is_paused_ && !is_served_)

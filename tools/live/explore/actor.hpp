@@ -50,6 +50,8 @@ public:
     void set_paused(bool is_paused);
     /// The client stays down until restart().
     void kill();
+    /// Sends SIGTERM. Until restart(), the client is only asked whether it still holds the lock.
+    void terminate();
     void restart();
 
 private:

@@ -32,6 +32,8 @@ public:
           random_(hash_words(seed, std::uint64_t{0xfa17})),
           steps_back_(hash_words(seed, hash_name("steps back"))) {
         episode_.seed = seed;
+        episode_.shuts_down =
+            !subject.own && Prng(hash_words(seed, hash_name("shuts down"))).below(3) == 0;
         episode_.clients =
             subject.own ? pick({2U, 3U, 3U}) : setup_.permits + pick({1U, 2U, 2U, 3U});
         episode_.clients = std::min(episode_.clients, most_clients);

@@ -41,6 +41,8 @@ struct Episode {
     std::size_t clients = 3;
     Duration length;  ///< then all faults end, and the lock has to work again
     sim::FaultPlan faults = {};
+    /// The `crash-kill` of a library's client begins with SIGTERM, and kills only at its end.
+    bool shuts_down = false;
 };
 
 struct StoryLine {

@@ -78,6 +78,11 @@ std::optional<Party> party_called(std::string_view name, const Setup& setup, std
     return std::nullopt;
 }
 
+bool aims_at_server(const sim::Fault& fault, const Setup& setup) {
+    const std::string& name = fault.aim.name;
+    return name == "leader" || name == "follower" || party_called(name, setup, 0).has_value();
+}
+
 std::string why_unplayable(const sim::FaultPlan& plan, const Setup& setup, std::size_t clients) {
     for (std::size_t i = 0; i < plan.size(); ++i)
         if (const std::string why = why_unplayable(plan[i], setup, clients); !why.empty())

@@ -52,6 +52,7 @@ std::string change_text(const PlayedFault& played, bool begins) {
         case sim::FaultKind::Pause:
             return begins ? name + " is paused" : "the pause of " + name + " ends";
         case sim::FaultKind::CrashKill:
+            if (begins && played.is_shut_down) return name + " gets SIGTERM";
             return name + (begins ? " is killed" : " starts again");
         case sim::FaultKind::Cut:
             return begins ? "the network is cut " + links_text(played)
@@ -196,6 +197,8 @@ void FaultPlayer::seek(std::size_t fault) {
     LOCKSTEP_ASSERT(target->number < (target->is_server ? setup_.servers() : clients_),
                     "a fault is aimed at {}", name_of(*target));
     PlayedFault played{what, *target, {}, engine_.now()};
+    played.is_shut_down =
+        what.kind == sim::FaultKind::CrashKill && !target->is_server && cast_.shuts_down();
     if (sim::fields_of(what.kind).peers) {
         auto peers = peers_of(what, *target);
         if (!peers) return;
@@ -299,22 +302,30 @@ void FaultPlayer::set_links(const PlayedFault& played) {
 
 void FaultPlayer::set_running(const PlayedFault& played, bool begins) {
     const Party& party = played.target;
-    const bool is_dead = active(sim::FaultKind::CrashKill, party) > 0;
+    const bool is_dead =
+        active(sim::FaultKind::CrashKill, party) > 0 && (party.is_server || !cast_.shuts_down());
     if (played.fault.kind == sim::FaultKind::Pause) {
         if (!is_dead) set_paused(party, begins);
+    } else if (begins && played.is_shut_down) {
+        cast_.terminate(party.number);
     } else if (begins) {
-        if (party.is_server)
-            engine_.signal_server(party.number, Signal::Kill);
-        else
-            cast_.kill(party.number);
-        engine_.world().kill(node_of(party));
+        kill(party);
     } else {
+        if (played.is_shut_down) kill(party);
         if (party.is_server)
             engine_.restart_server(party.number);
         else
             cast_.restart(party.number);
         if (active(sim::FaultKind::Pause, party) > 0) set_paused(party, true);
     }
+}
+
+void FaultPlayer::kill(const Party& party) {
+    if (party.is_server)
+        engine_.signal_server(party.number, Signal::Kill);
+    else
+        cast_.kill(party.number);
+    engine_.world().kill(node_of(party));
 }
 
 void FaultPlayer::set_paused(const Party& party, bool is_paused) {

@@ -19,6 +19,7 @@ namespace lockstep::adapter {
 std::string name_of(const Party& party);
 /// Also knows the scenarios' names of clients, worker-a and so on.
 std::optional<Party> party_called(std::string_view name, const Setup& setup, std::size_t clients);
+bool aims_at_server(const sim::Fault& fault, const Setup& setup);
 
 /// A fault that has started, with the processes that it has hit. Times are those of the engine.
 struct PlayedFault {
@@ -31,6 +32,7 @@ struct PlayedFault {
     Time ready = never;
     /// False if the target is known not to have led the servers when it was paused.
     bool may_have_led = true;
+    bool is_shut_down = false;  ///< see Episode::shuts_down
 };
 
 /// What the player needs from those who run the clients.
@@ -49,6 +51,9 @@ public:
     virtual void set_paused(std::size_t client, bool is_paused) = 0;
     virtual void kill(std::size_t client) = 0;
     virtual void restart(std::size_t client) = 0;
+    /// If so, a kill begins with terminate(), and kill() comes right before restart().
+    virtual bool shuts_down() const { return false; }
+    virtual void terminate(std::size_t /*client*/) {}
     /// A line for the story: a fault starts or ends now.
     virtual void tell(const std::string& text) = 0;
 };
@@ -121,6 +126,7 @@ private:
     void apply(const PlayedFault& played, bool begins);
     void set_links(const PlayedFault& played);
     void set_running(const PlayedFault& played, bool begins);
+    void kill(const Party& party);
     void set_paused(const Party& party, bool is_paused);
     std::optional<std::size_t> leader();
     std::size_t active(sim::FaultKind kind, const Party& party) const;

@@ -86,6 +86,8 @@ public:
     }
     void kill(std::size_t client) override { actors_[client].kill(); }
     void restart(std::size_t client) override { actors_[client].restart(); }
+    bool shuts_down() const override { return episode_.shuts_down; }
+    void terminate(std::size_t client) override { actors_[client].terminate(); }
     void tell(const std::string& text) override {
         if (began_ != never) result_.story.push_back({{now() - began_}, text});
         has_news_ = true;
@@ -104,16 +106,7 @@ private:
         result_.version = engine_.version();
         if (setup_.server != nullptr && setup_.servers() > 1)
             trace_.old_leader_limit = live::old_leader_limit(*setup_.server, result_.version);
-        for (std::size_t i = 0; i < episode_.clients; ++i) {
-            const auto reach = [this, i](std::string_view point) { arrive(i, point); };
-            const auto must_stay = [this] {
-                judge();
-                return suspected_ != never || fallen_.has_value();
-            };
-            actors_.emplace_back(
-                i, episode_.seed, setup_, engine_, trace_,
-                Actor::Hooks{reach, [this](const auto& text) { tell(text); }, must_stay});
-        }
+        while (actors_.size() < episode_.clients) add_actor();
         const Time limit = now() + std::max(longest_start, setup_.patience).ns;
         for (const Actor& actor : actors_)
             for (const Client& one = actor.client(); !one.is_ready(); turn(never))
@@ -125,8 +118,32 @@ private:
         for (Actor& actor : actors_) actor.begin();
     }
 
+    Actor& add_actor() {
+        const std::size_t number = actors_.size();
+        const auto reach = [this, number](std::string_view point) { arrive(number, point); };
+        const auto must_stay = [this] {
+            judge();
+            return suspected_ != never || fallen_.has_value();
+        };
+        return actors_.emplace_back(
+            number, episode_.seed, setup_, engine_, trace_,
+            Actor::Hooks{reach, [this](const auto& text) { tell(text); }, must_stay});
+    }
+
+    /// When all clients have had the lock after the faults, a new one takes it.
+    void end_or_add_newcomer() {
+        if (actors_.size() > episode_.clients || actors_.size() == most_clients) {
+            is_over_ = true;
+            return;
+        }
+        Actor& newcomer = add_actor();
+        tell(newcomer.client().name() + " starts");
+        newcomer.begin();
+        newcomer.wind_up(false);
+    }
+
     void arrive(std::size_t client, std::string_view point) {
-        if (!player_) return;
+        if (!player_ || client >= episode_.clients) return;
         const std::uint64_t bytes = player_->bytes_sent(client);
         if (point == "before-acquire") bytes_before_[client] = bytes;
         if (point == "after-grant")
@@ -206,6 +223,7 @@ private:
         if (began_ == never ||
             (!one.is_ready() && std::ranges::any_of(trace_.faults, [&](const Fault& fault) {
                 return fault.hits(one.number()) && fault.kind != Fault::Kind::Kill &&
+                       fault.kind != Fault::Kind::ShutDown &&
                        fault.to >= actor.started() - setup_.patience.ns;
             })))
             return;
@@ -326,9 +344,7 @@ private:
         // Sentinels may never find a primary again. No library can help that.
         const bool are_servers_lost =
             setup_.teamwork() == Teamwork::Failover && !engine_.are_servers_ready();
-        bool is_finished = healed_ != never;
         for (const Actor& actor : actors_) {
-            is_finished = is_finished && actor.is_done();
             const Time able = able_since(played(), setup_, actor.client().number(), now());
             if (able == never) continue;
             if (const Verdict verdict = unless_stuck(actor, able); is_failure(verdict.outcome)) {
@@ -341,7 +357,7 @@ private:
                 return;
             }
         }
-        if (is_finished) is_over_ = true;
+        if (!is_over_ && std::ranges::all_of(actors_, &Actor::is_done)) end_or_add_newcomer();
         if (healed_ == never ||
             now() - std::max(healed_, last_use()) < (longest_wait() * 3 + longest_start).ns)
             return;

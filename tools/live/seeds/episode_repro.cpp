@@ -47,6 +47,7 @@ void visit_keys(EpisodeRepro& repro, Bookkeeping& more, F&& f) {
     f("episode.seed", repro.episode.seed);
     f("episode.clients", more.clients);
     f("episode.length", repro.episode.length);
+    f("episode.shuts_down", repro.episode.shuts_down);
     f("survey.lease", repro.lease);
     f("survey.hand_over", repro.hand_over);
     f("survey.patience", repro.patience);

@@ -5,6 +5,7 @@
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
+#include "tools/live/explore/fault_player.hpp"
 #include "tools/live/seeds/episode_repro.hpp"
 #include "tools/live/seeds/seed_advice.hpp"
 #include "tools/live/seeds/shrink_episode.hpp"
@@ -95,9 +96,14 @@ void work_out(Finding& finding, const Runner& runner, const SubjectOptions& opti
         finding.episode = std::move(shrunk.failure.episode);
         finding.played.result = std::move(shrunk.failure.result);
         finding.reduction = std::move(shrunk.reduction);
-        for (const sim::Fault& fault : finding.episode.faults)
-            finding.faults.push_back(
-                fmt::format("from {}: {}", harness::span_text(fault.start), fault.label()));
+        for (const sim::Fault& fault : finding.episode.faults) {
+            const bool is_shut_down = finding.episode.shuts_down &&
+                                      fault.kind == sim::FaultKind::CrashKill &&
+                                      !aims_at_server(fault, runner.subject.setup);
+            finding.faults.push_back(fmt::format("from {}: {}{}", harness::span_text(fault.start),
+                                                 fault.label(),
+                                                 is_shut_down ? ", by SIGTERM" : ""));
+        }
     }
     finding.advice = advice_for(runner, finding.episode, finding.played.result);
     std::string kind = finding.kind;

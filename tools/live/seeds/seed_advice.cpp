@@ -11,11 +11,6 @@
 namespace lockstep::adapter {
 namespace {
 
-bool aims_at_server(const sim::Fault& fault, const Setup& setup) {
-    const std::string& name = fault.aim.name;
-    return name == "leader" || name == "follower" || party_called(name, setup, 0).has_value();
-}
-
 bool avoids(const Runner& runner, const Episode& episode, const EpisodeResult& failure) {
     const std::optional<Played> played = runner.play({episode});
     return played && played->has_verdict() &&

@@ -133,7 +133,6 @@ std::vector<std::string> SeedsReport::not_tested() const {
     if (!idle.empty()) gaps.push_back(fmt::format("{} (no such fault fired)", joined(idle)));
     if (rows.size() < seeds.count)
         gaps.insert(gaps.begin(), fmt::format("{} of the seeds", seeds.count - rows.size()));
-    if (!subject.own) gaps.emplace_back("a client that gets SIGTERM (the situations test that)");
     if (!subject.own && !subject.setup.is_wrapper)
         gaps.emplace_back("a lease that ends while a check is delayed or paused");
     if (subject.setup.is_wrapper) gaps.emplace_back("a wrapper that dies without its job");

@@ -49,11 +49,6 @@ Scenario carrier_of(const Episode& episode) {
     return carrier;
 }
 
-Episode episode_in(const Scenario& carrier, std::uint64_t seed) {
-    return {seed, carrier.cluster.clients, carrier.run.faults_for,
-            renamed(carrier.faults, "worker-", "client-")};
-}
-
 std::vector<Duration> starts_in(const Scenario& carrier) {
     std::vector<Duration> starts;
     starts.reserve(carrier.faults.size());
@@ -179,6 +174,10 @@ public:
     ShrunkEpisode shrink();
 
 private:
+    Episode episode_in(const Scenario& carrier, std::uint64_t seed) const {
+        return {seed, carrier.cluster.clients, carrier.run.faults_for,
+                renamed(carrier.faults, "worker-", "client-"), best_.episode.shuts_down};
+    }
     std::chrono::milliseconds elapsed() const {
         return std::chrono::duration_cast<std::chrono::milliseconds>(
             std::chrono::steady_clock::now() - begun_);

@@ -141,10 +141,13 @@ private:
 Cause cause_of_second_grant(const Trace& trace, const Setup& setup, const Hold& hold,
                             const Hold& next) {
     if (hold.is_unasked || next.is_unasked) return Cause::NoMessage;
+    // An older fault has not cost the lease, because the holder has outlived it.
+    const Time since = std::max(hold.granted, next.granted - setup.lease.ns);
+    std::set<Fault::Kind> suffered;
     for (const Fault& fault : trace.faults)
-        if (fault.kind == Fault::Kind::ShutDown && fault.client == hold.client &&
-            fault.from < next.granted)
-            return Cause::FreedAtShutDown;
+        if (fault.hits(hold.client) && touches(fault, since, next.granted))
+            suffered.insert(fault.kind);
+    if (suffered == std::set{Fault::Kind::ShutDown}) return Cause::FreedAtShutDown;
     const std::set<Cause> causes = Suspects(trace, setup, hold, next).causes;
     return causes.size() == 1 ? *causes.begin() : Cause::Unknown;
 }
@@ -156,6 +159,7 @@ Cause cause_of_late_stop(const Trace& trace, const Setup& setup, const Hold& hol
     const Fault* first = &fault;
     for (const Fault& one : trace.faults) {
         if (!one.hits(hold.client) || !touches(one, hold.asked, next.granted)) continue;
+        if (one.kind == ShutDown) return Cause::Unknown;
         if (one.kind == Restart || one.kind == ServerClock) return Cause::Deaf;
         if (one.from < first->from) first = &one;
     }
