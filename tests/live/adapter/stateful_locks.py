@@ -97,4 +97,34 @@ class ClosedClub(Mutex):
         return not self.is_late and super().acquire()
 
 
-serve({"background": Background, "tired": TiredSemaphore, "closed": ClosedClub, "used-up": UsedUp}[KIND]())
+class Forgetful(Mutex):
+    """Keeps some changes out of the server's file."""
+    UNSTORED = "redis.set_repl(redis.REPL_NONE) "
+    if "renewals" in FLAWS:
+        RENEW = UNSTORED + Mutex.RENEW
+    if "idle-token" in FLAWS:  # the counter is stored only while the lock is taken
+        TAKE = ("if not redis.call('set', KEYS[1], ARGV[1], 'nx', 'px', ARGV[2]) then return 0 end "
+                "local n = redis.call('incr', 'token') redis.call('set', 'token', n) return n")
+        DROP = ("if redis.call('get', KEYS[1]) ~= ARGV[1] then return 0 end redis.call('del', KEYS[1]) "
+                "local n = redis.call('getdel', 'token') " + UNSTORED + "redis.call('set', 'token', n) return 1")
+
+
+class Clinging(Mutex):
+    """Always wrong. A release frees nothing after a `long-hold`, or after the client's first `loss`."""
+    has_lost = False
+
+    def acquire(self):
+        self.since = time.monotonic()
+        return super().acquire()
+
+    def check(self):
+        holds = super().check()
+        self.has_lost = self.has_lost or not holds
+        return holds
+
+    def release(self):
+        return (self.has_lost if "loss" in FLAWS else time.monotonic() > self.since + TTL) or super().release()
+
+
+serve({"background": Background, "tired": TiredSemaphore, "closed": ClosedClub, "forgetful": Forgetful,
+       "clinging": Clinging, "used-up": UsedUp}[KIND]())

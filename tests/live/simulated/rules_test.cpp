@@ -198,6 +198,33 @@ TEST_CASE("rules: a durable server must keep its grants, and each server must co
     require_seeds_find(once, "did not come back");
 }
 
+TEST_CASE("rules: a durable server also keeps renewals, and the token of a free lock", "[long]") {
+    if (!can_run()) return;
+    const auto forgets = [](const std::string& what) {
+        return on(own_redis("", "--appendonly yes"), "stateful", "forgetful " + what) + "--durable";
+    };
+    require_rows(forgets("renewals"), "server-restarted", "two-holders", {"The server lost"});
+    require_rows(forgets("idle-token"), "server-restarted", "bad-token", {"The server lost"});
+    require_seeds_find(on(own_redis("", ""), "redis", "redlock") + "--durable", "after a restart");
+}
+
+TEST_CASE("rules: a release must free the lock after a long hold, and after a loss", "[long]") {
+    if (!can_run()) return;
+    require_rows(on("redis", "stateful", "clinging long-hold"), "long-hold", "left-unused");
+    require_rows(on("redis", "stateful", "clinging loss"), "holder-paused", "left-unused");
+    require_rows(on_redis("mutex lazy-release"), "holder-paused", "passed");
+    require_seeds_find(on("redis", "stateful", "clinging long-hold"), "left-unused");
+    require_seeds_find(on_redis("semaphore lazy-release") + "--permits 2", "left-unused");
+}
+
+TEST_CASE("rules: a holder that sends nothing is shut down, too") {
+    if (!can_run()) return;
+    const std::string holding = "step-shut-down:hold-1";
+    require_rows("file --wrapper 'flock --close {file} {job}'", holding, "two-holders",
+                 {"SIGTERM"});
+    require_rows("file --wrapper 'flock {file} {job}'", holding, "passed");
+}
+
 TEST_CASE("rules: seeds judge what the situations judge", "[long]") {
     if (!can_run()) return;
     require_seeds_find(on_redis("mutex lazy-release"), "left-unused");

@@ -139,8 +139,8 @@ constexpr auto fixed_advice = std::to_array<std::pair<Cause, const char*>>({
      "holder's lease ends."},
     {Cause::NoAnswer, "Each call must return, so give each of its waits a timeout."},
     {Cause::ServerForgot,
-     "The server lost in its restart what it had granted. It must store each grant "
-     "and token before it answers, in a place that it reads again after a crash."},
+     "The server lost in its restart what it had granted. It must store each grant, "
+     "renewal and token before it answers, in a place that it reads again after a crash."},
     {Cause::ServerDown,
      "The server must start from the files that a kill leaves behind. Its last lines "
      "are in the log."},

@@ -63,7 +63,7 @@ std::optional<IdleLock> idle_before(const Trace& trace, const Setup& setup, cons
 
 }  // namespace
 
-TimedVerdict judge_hand_overs(const Trace& trace, const Setup& setup) {
+TimedVerdict judge_hand_overs(const Trace& trace, const Setup& setup, std::size_t newcomer) {
     std::vector<IdleLock> all;
     std::vector<Duration> spans;
     for (const Hold& next : trace.holds)
@@ -78,10 +78,14 @@ TimedVerdict judge_hand_overs(const Trace& trace, const Setup& setup) {
     if (is_freed && !spans.empty()) usual = std::max(usual, spans[spans.size() / 2]);
     std::size_t slow = 0;
     for (const IdleLock& idle : all) {
-        const Duration allowed = setup.longest_idle(usual, idle.waited) + idle.excuse;
-        // One slow hand-over may be a random pause of the library.
-        if (idle.span <= allowed || (++slow < 2 && !setup.max_idle && idle.span < allowed * 3))
-            continue;
+        Duration allowed = setup.longest_idle(usual, idle.waited) + idle.excuse;
+        const bool is_new = idle.next->client == newcomer;
+        // A library may need more time for its first grant.
+        if (is_new) allowed += {trace.holds.front().granted - trace.holds.front().wanted};
+        // One slow hand-over may be a random pause of a library that has been refused.
+        const bool may_be_chance =
+            is_freed && !is_new && !setup.max_idle && idle.span < allowed * 3;
+        if (idle.span <= allowed || (++slow < 2 && may_be_chance)) continue;
         return {{Outcome::LeftUnused,
                  fmt::format("{} waited {} for a free lock; the limit is {}",
                              client_name(idle.next->client), rough_text(idle.span),
@@ -97,8 +101,8 @@ TimedVerdict judge_survival(const Trace& trace, const Setup& setup) {
         if (hold.ending != Hold::Ending::Told) continue;
         std::vector<Fault> near;
         for (const Fault& fault : trace.faults) {
-            const bool is_back_off = !near.empty() && near.back().kind == Fault::Kind::Cut &&
-                                     fault.from == near.back().to;
+            const bool is_back_off =
+                fault.is_back_off && !near.empty() && fault.from == near.back().to;
             if (fault.hits(hold.client) && fault.from <= hold.ended && !is_back_off &&
                 fault.to >= hold.asked - setup.past_lease().ns)
                 near.push_back(fault);

@@ -106,7 +106,7 @@ private:
         if (played.to == never) return;
         Fault& back_off = add(Fault::Kind::Delay, played, client);
         back_off.from = played.to;
-        back_off.is_partial = true;
+        back_off.is_partial = back_off.is_back_off = true;
     }
 
     void add_of_network(const PlayedFault& played) {

@@ -61,6 +61,7 @@ public:
             at = (rests ? std::max(at, end) : at) + leases(20, rests ? 250 : 100);
         }
         if (has_outage) add_outage();
+        if (knows_calls_ && setup_.tests_durability() && in_tenths(5)) add_quick_restarts();
         return episode_;
     }
 
@@ -217,6 +218,27 @@ private:
         step.duration = stall.duration;
         step.amount = -stall.duration;
         episode_.faults.push_back(step);
+    }
+
+    /// Most other kills outlast the lease that the server should have kept. See durability.hpp.
+    void add_quick_restarts() {
+        sim::Fault kill;
+        kill.kind = sim::FaultKind::CrashKill;
+        kill.aim = {sim::Aim::By::Process, any_server()};
+        kill.duration = leases(1, 2);
+        if (in_tenths(6)) {
+            for (int i = 0; i < 3; ++i) {
+                kill.start += leases(110, 250);
+                episode_.faults.push_back(kill);
+            }
+            return;
+        }
+        kill.trigger = sim::Trigger{sim::Trigger::On::Point, "after-grant", std::nullopt};
+        sim::Fault pause;
+        pause.aim = {sim::Aim::By::Trigger, ""};
+        pause.trigger = kill.trigger;
+        pause.duration = in_whole_ms(setup_.lease);
+        episode_.faults.insert(episode_.faults.begin(), {pause, kill});
     }
 
     /// One server stays away for so long that a library that waits for it runs out of patience.

@@ -7,6 +7,7 @@
 #include "tools/live/explore/fault_player.hpp"
 #include "tools/live/situations/aftermath.hpp"
 #include "tools/live/situations/beliefs.hpp"
+#include "tools/live/situations/durability.hpp"
 #include "tools/live/situations/judge.hpp"
 
 #include <fmt/core.h>
@@ -238,8 +239,9 @@ private:
         update_trace();
         judge_grants();
         if (suspected_ != never) return;
-        if (const Verdict verdict = judge_losses(trace_, setup_); is_failure(verdict.outcome))
-            fail(verdict, now());
+        for (const Verdict& verdict :
+             {judge_durability(trace_, setup_), judge_losses(trace_, setup_)})
+            if (is_failure(verdict.outcome)) fail(verdict, now());
         for (const TimedVerdict& one :
              {judge_recovery(trace_, setup_),
               setup_.must_survive ? judge_survival(trace_, setup_) : TimedVerdict{}})
@@ -433,7 +435,7 @@ private:
             verdict = last;
             result_.failed_at = {now() - began_};
         }
-        if (const TimedVerdict idle = judge_hand_overs(trace_, setup_);
+        if (const TimedVerdict idle = judge_hand_overs(trace_, setup_, episode_.clients);
             is_failure(idle.verdict.outcome) &&
             (!is_failure(verdict.outcome) || is_known(verdict)) &&
             !(is_failure(verdict.outcome) && is_known(idle.verdict))) {

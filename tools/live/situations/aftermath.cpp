@@ -64,19 +64,27 @@ bool holds_again(Stage& stage, Client& client) {
 }
 
 /// A waiter that has waited for long may ask rarely. So only a first attempt shows whether the
-/// client's release still frees the lock, as it did in the survey.
+/// client's release still frees the lock. `calm` reports a release that never does.
 Verdict releases_again(Stage& stage, Client& client) {
+    const Setup& setup = stage.setup();
+    Client& fresh = stage.newcomer();
     const bool lacks_server = std::ranges::any_of(stage.trace().faults, [](const Fault& fault) {
         return fault.is_of_server() && fault.to == never;
     });
-    if (stage.setup().hand_over == Duration{} || lacks_server || client.is_gone() ||
-        stage.newcomer().is_gone())
-        return {};
+    if (setup.frees_nothing || lacks_server || client.is_gone() || fresh.is_gone()) return {};
+    const Hold last = client.hold();
+    const bool was_slow = Duration{fresh.hold().granted - last.ended} > setup.ttl / 2;
     client.acquire();
     stage.await_grant(client);
-    Verdict verdict = scripts::take_after_release(stage, client, stage.newcomer());
-    stage.release(stage.newcomer());
+    // A release may fail only after renewals.
+    if (was_slow && setup.renews) stage.dwell({last.ended - last.granted});
+    Verdict verdict = scripts::take_after_release(stage, client, fresh);
     verdict.text = "afterwards, " + verdict.text;
+    const bool lacks_survey = setup.hand_over == Duration{};
+    if (is_failure(verdict.outcome) && lacks_survey &&
+        is_failure(scripts::take_after_release(stage, fresh, client).outcome))
+        verdict = {};
+    for (Client* const one : {&fresh, &client}) stage.release(*one);
     return verdict;
 }
 

@@ -42,6 +42,14 @@ bool has_delayed_release(const Trace& trace, const Setup& setup, const Fault& fa
                });
 }
 
+/// True if another acquire ran beside that of the hold, and succeeded just before it.
+bool may_have_raced(const Trace& trace, const Hold& hold) {
+    return std::ranges::any_of(trace.holds, [&](const Hold& other) {
+        return &other < &hold && compete(other, hold) &&
+               other.granted > std::max(hold.asked, hold.granted - time_under_way.ns);
+    });
+}
+
 /// Collects each cause that the trace offers for two holds that overlap.
 class Suspects {
 public:
@@ -59,6 +67,8 @@ public:
             else if (touches(fault, hold.granted, next.granted) && !has_ended_earlier(fault))
                 causes.insert(has_removed_waiter(fault) ? Cause::WaiterLeft : Cause::Unknown);
         }
+        if (causes.contains(Cause::LateRelease) && may_have_raced(trace, next))
+            causes.insert(Cause::Race);
         if (causes.empty()) causes.insert(without_fault());
     }
 
@@ -68,9 +78,9 @@ private:
     bool has_made_server_forget(const Fault& fault) const {
         // A client may reach the server a moment before its probe does.
         constexpr Duration probe_lag = milliseconds(150);
-        return fault.kind == Fault::Kind::ServerKill && setup_.keeps_locks_when_killed() &&
-               setup_.expiry != Expiry::Lease && fault.from > hold_.granted &&
-               fault.from < next_.granted && fault.to < next_.granted + probe_lag.ns &&
+        return fault.kind == Fault::Kind::ServerKill && setup_.tests_durability() &&
+               fault.from > hold_.granted && fault.from < next_.granted &&
+               fault.to < next_.granted + probe_lag.ns &&
                is_within_lease(setup_, hold_, fault, next_.granted);
     }
 
@@ -156,10 +166,13 @@ Cause cause_of_late_stop(const Trace& trace, const Setup& setup, const Hold& hol
                          const Fault& fault) {
     using enum Fault::Kind;
     if (fault.kind == KillWrapper) return Cause::Orphan;
+    if (may_have_raced(trace, next)) return Cause::Unknown;
     const Fault* first = &fault;
     for (const Fault& one : trace.faults) {
         if (!one.hits(hold.client) || !touches(one, hold.asked, next.granted)) continue;
-        if (one.kind == ShutDown) return Cause::Unknown;
+        const bool may_have_forgotten = one.kind == ServerKill && setup.tests_durability() &&
+                                        Duration{next.granted - one.from} < setup.ttl;
+        if (one.kind == ShutDown || may_have_forgotten) return Cause::Unknown;
         if (one.kind == Restart || one.kind == ServerClock) return Cause::Deaf;
         if (one.from < first->from) first = &one;
     }

@@ -43,6 +43,9 @@ Verdict long_hold(Stage& stage) {
                 a.last_lines()};
     stage.release(a);
     stage.await_grant(b);
+    if (const Duration idle{b.hold().granted - a.hold().ended};
+        a.hold().ending == Hold::Ending::Released && idle > stage.setup().max_idle.value_or(idle))
+        return {Outcome::LeftUnused, "the lock moved within " + rough_text(idle)};
     // A lease that is counted from the start of the wait is over by now.
     stage.wait([&] { return !b.holds(); }, stage.setup().ttl / 2);
     stage.release(b);

@@ -63,8 +63,8 @@ Verdict late_stop(const Trace& trace, const Setup& setup, const Hold& hold, cons
     if (!stopped && !hold.is_in_doubt)
         return {Outcome::NeverTold, job + "still not told " + after(until_end ? end : last)};
     const bool is_cut = fault.kind == Fault::Kind::Cut;
-    if ((is_cut || fault.kind == Fault::Kind::Delay) && end > fault.to && fault.to > next.granted &&
-        last > fault.to - still_confirming.ns)
+    if ((is_cut || (fault.kind == Fault::Kind::Delay && !fault.is_back_off)) && end > fault.to &&
+        fault.to > next.granted && last > fault.to - still_confirming.ns)
         return {Outcome::ToldLate,
                 fmt::format("{}still not told {}; told only when the {} had ended", job,
                             after(fault.to), is_cut ? "cut" : "delay")};
@@ -95,7 +95,12 @@ Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const 
             Outcome::TwoHolders,
             two_holders(setup, hold, next) + "; " + unasked_grant(hold.is_unasked ? hold : next),
             "", cause};
-    if (fault == nullptr || cause == Cause::ServerForgot || cause == Cause::FreedAtShutDown ||
+    // A grant shows that the client's connection works again.
+    const bool is_spared =
+        fault == nullptr ||
+        (fault->is_back_off && Duration{next.granted - hold.granted} < setup.ttl / 4 &&
+         fault->from < hold.asked);
+    if (is_spared || cause == Cause::ServerForgot || cause == Cause::FreedAtShutDown ||
         (hold.ending != Hold::Ending::Told && may_be_harmless(*fault, setup, next)))
         return {Outcome::TwoHolders, two_holders(setup, hold, next), "", cause};
     Verdict verdict = late_stop(trace, setup, hold, next, *fault);

@@ -45,6 +45,7 @@ void run_into(Stage& stage, const Trap& trap, Phase phase) {
             stage.wait([&] { return caught() || !a.owes_release(); }, setup.patience);
             stage.wait(caught, milliseconds(100));  // it may not wait for the reply
             break;
+        case Phase::Hold:
         case Phase::Wait:
         case Phase::Handover:
         case Phase::Wake:
@@ -208,6 +209,10 @@ void wait_into(Stage& stage, const Trap& trap, Phase phase) {
 }  // namespace
 
 Client& scripts::reach_step(Stage& stage, const Trap& trap, Phase phase) {
+    if (phase == Phase::Hold && trap.number == 1) {
+        hold_and_wait(stage);
+        return stage.client(0);
+    }
     const bool is_waiter = Target{phase}.is_of_waiter();
     (is_waiter ? wait_into : run_into)(stage, trap, phase);
     Client& client = stage.client(is_waiter ? 1 : 0);

@@ -1,4 +1,5 @@
 // The scripts that take servers away.
+#include "tools/live/situations/durability.hpp"
 #include "tools/live/situations/judge.hpp"
 #include "tools/live/situations/scripts.hpp"
 
@@ -47,30 +48,6 @@ Duration await_work(Stage& stage, Duration outage) {
     return {stage.now() - from};
 }
 
-/// A holder that asks the server before each write hides that the server forgets. A paused one
-/// neither asks nor releases, so only the server can end its lease early.
-Verdict restart_beside_paused_holder(Stage& stage) {
-    Client& b = stage.client(1);
-    Client& c = stage.client(2);
-    if (std::ranges::any_of(stage.clients(), &Client::is_gone)) return {};
-    c.acquire();
-    stage.await_grant(c);
-    stage.pause(c);
-    stage.restart_servers();
-    b.acquire();
-    const Time sure_until = c.hold().asked + (stage.setup().ttl * 2 / 3).ns;
-    if (Duration{stage.now() - c.hold().asked} > stage.setup().ttl / 2)
-        return {
-            Outcome::NotTested,
-            "the restart took over half a lease; raise --ttl to see whether the server forgets"};
-    if (!stage.is_granted(b, {sure_until - stage.now()}) || b.hold().granted > sure_until)
-        return {};
-    return {Outcome::TwoHolders,
-            fmt::format("after a restart, client-b got the lock {} into the lease of client-c",
-                        rough_text({b.hold().granted - c.hold().granted})),
-            "", Cause::ServerForgot};
-}
-
 }  // namespace
 
 Verdict restart(Stage& stage) {
@@ -93,8 +70,8 @@ Verdict restart(Stage& stage) {
     if (const Fault& kill = stage.trace().faults.front();
         Duration{kill.to - kill.from} < setup.ttl / 4)
         verdict = with_survival(stage, verdict, "a quick restart");
-    if (setup.expiry != Expiry::Lease && !is_failure(judge_holds(stage.trace(), setup).outcome))
-        verdict.add(restart_beside_paused_holder(stage));
+    if (setup.tests_durability() && !is_failure(judge_holds(stage.trace(), setup).outcome))
+        verdict.add(restart_in_each_state(stage));
     return verdict;
 }
 

@@ -43,6 +43,7 @@ struct Setup {
     /// `ttl`.
     Duration lease;
     Duration hand_over;  ///< from a release to the next grant, as the survey has measured it
+    bool frees_nothing = false;  ///< the survey has found that a release leaves the lock taken
     /// The survey has found that a dead holder keeps the lock, as with a row in a table.
     bool outlives_connection = false;
     /// Where simulated runs may keep files for each other, to start faster. It changes no run.
@@ -50,6 +51,8 @@ struct Setup {
 
     /// Zero for locks in files.
     std::size_t servers() const { return server == nullptr ? 1 : server->nodes; }
+    /// Only the sandbox sees calls on files.
+    bool has_steps() const { return servers() > 0 || is_simulated; }
     Teamwork teamwork() const { return server == nullptr ? Teamwork::Alone : server->teamwork; }
     bool runs_on(std::string_view product) const {
         return server != nullptr && std::string_view(server->product).ends_with(product);
@@ -60,7 +63,11 @@ struct Setup {
         return expiry == Expiry::Connection && servers() > 0 && !outlives_connection;
     }
     bool keeps_locks_when_killed() const { return is_durable() && !lives_in_session(); }
-    /// The same for clients that differ in nothing but their process IDs.
+    /// True if the server must keep its locks, and how it stores them is up to the user.
+    bool tests_durability() const {
+        return servers() > 0 && keeps_locks_when_killed() && expiry != Expiry::Lease;
+    }
+    /// This setup for clients that differ in nothing but their process IDs.
     Setup on_one_machine() const {
         Setup alike = *this;
         alike.has_time_zones = alike.has_equal_pids = false;

@@ -82,7 +82,8 @@ std::vector<Situation> step_situations() {
     return {
         at_each_step("step-paused", "paused after each step", Needs::Steps, Mishap::Pause),
         at_each_step("step-killed", "killed after each step", Needs::Steps, Mishap::Kill),
-        at_each_step("step-shut-down", "shut down after each step", Needs::Steps, Mishap::ShutDown),
+        at_each_step("step-shut-down", "shut down after each step", Needs::Nothing,
+                     Mishap::ShutDown),
         at_each_step("step-gives-up", "gives up after each step", Needs::Steps, Mishap::GiveUp),
     };
 }
@@ -140,6 +141,7 @@ bool Situation::has_fault() const {
 
 bool Situation::disturbs(Phase phase) const {
     if (!trap) return false;
+    if (phase == Phase::Hold) return mishap == Mishap::ShutDown;
     if (phase == Phase::Takeover) return mishap == Mishap::Pause || mishap == Mishap::Kill;
     if (mishap == Mishap::None) return Target{phase}.is_of_waiter() == (topic == Topic::Waiter);
     if (mishap == Mishap::GiveUp)
@@ -175,9 +177,7 @@ std::string what_is_missing(const Situation& situation, const Setup& setup) {
     if (situation.needs == Needs::Readers)
         return setup.has_readers ? "" : "readers and writers (--read-write)";
     if (situation.needs == Needs::Steps)
-        return setup.servers() > 0 || setup.is_simulated
-                   ? ""
-                   : "races between two file operations (--simulate)";
+        return setup.has_steps() ? "" : "races between two file operations (--simulate)";
     if (setup.servers() == 0) return "networks, servers and clocks (a file has none of its own)";
     if (situation.needs == Needs::Server) return "";
     if (situation.needs == Needs::Clock)

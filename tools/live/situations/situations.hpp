@@ -22,15 +22,16 @@ enum class Phase : std::uint8_t {
     Acquire,  ///< it takes the free lock
     Check,
     Renew,  ///< it holds, and is not asked
+    Hold,   ///< the same, but it need not send anything
     Release,
     Wait,      ///< it asks for the lock of a holder that stays
     Handover,  ///< the same messages, but the holder releases during the fault
     Wake,      ///< it has waited, and the holder has released
     Takeover,  ///< it asks when the lease of a dead holder is over
 };
-inline constexpr std::array all_phases{Phase::Acquire, Phase::Check,   Phase::Renew,
-                                       Phase::Release, Phase::Wait,    Phase::Handover,
-                                       Phase::Wake,    Phase::Takeover};
+inline constexpr std::array all_phases{Phase::Acquire,  Phase::Check,   Phase::Renew,
+                                       Phase::Hold,     Phase::Release, Phase::Wait,
+                                       Phase::Handover, Phase::Wake,    Phase::Takeover};
 
 /// One message of a client, such as the second one while it acquires.
 struct Target {

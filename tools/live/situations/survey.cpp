@@ -11,7 +11,7 @@ namespace lockstep::adapter {
 namespace {
 
 constexpr std::array<std::string_view, all_phases.size()> phase_names{
-    "acquire", "check", "renew", "release", "wait", "handover", "wake", "takeover"};
+    "acquire", "check", "renew", "hold", "release", "wait", "handover", "wake", "takeover"};
 /// The first renewal often differs from the later ones, because it loads a script.
 constexpr std::size_t renewals_disturbed = 2;
 constexpr std::size_t steps_of_removal = 2;
@@ -53,6 +53,7 @@ void time_moves(Stage& stage, Survey& survey) {
 /// How many messages of the phase the situation is about.
 std::size_t messages_in(const Survey& survey, const Situation& situation, Phase phase) {
     if (!situation.trap || !situation.disturbs(phase)) return 0;
+    if (phase == Phase::Hold) return 1;
     const auto direction = static_cast<std::size_t>(situation.trap->direction);
     const auto of = [&](Phase one) {
         return survey.messages[static_cast<std::size_t>(one)][direction];
@@ -80,6 +81,7 @@ std::optional<Target> target_named(std::string_view name) {
 void Survey::apply_to(Setup& setup) const {
     setup.lease = std::max(setup.ttl, takeover);
     setup.hand_over = hand_over;
+    setup.frees_nothing = hand_over == Duration{};
     setup.outlives_connection = outlives_connection && setup.expiry == Expiry::Connection;
 }
 
@@ -135,6 +137,7 @@ Survey take_survey(Stage& stage) {
 std::vector<Target> targets_in(const Survey& survey, const Situation& situation,
                                const Setup& setup) {
     if (!situation.trap) return {};
+    if (!setup.has_steps()) return {{Phase::Hold}};
     const bool of_waiter = situation.topic == Topic::Waiter;
     std::vector<Target> targets;
     for (const Phase phase : all_phases) {

@@ -82,6 +82,7 @@ struct Fault {
     Duration downtime = {};   ///< of a server, before its Restart
     /// While it lasts, nothing that the client sends reaches a server.
     bool stops_requests = false;
+    bool is_back_off = false;  ///< a Delay that TCP may add after a cut
 
     bool is_of_server() const { return kind >= Kind::Restart; }
     bool hits(std::size_t one) const { return is_of_server() || client == one; }

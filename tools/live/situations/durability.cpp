@@ -1,0 +1,92 @@
+#include "tools/live/situations/durability.hpp"
+
+#include "tools/live/situations/beliefs.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace lockstep::adapter {
+namespace {
+
+/// Until when the lease must last, if its holder worked undisturbed until the pause. At whatever
+/// interval a holder renews, it has done so in the second half of its first TTL.
+Time sure_end_of_lease(const Setup& setup, const Hold& hold, Time pause) {
+    const bool is_renewed = setup.renews && Duration{pause - hold.granted} >= setup.ttl;
+    return hold.asked + (is_renewed ? setup.ttl * 7 / 5 : setup.ttl * 2 / 3).ns;
+}
+
+Verdict forgotten(const Hold& hold, const Hold& next) {
+    return {Outcome::TwoHolders,
+            fmt::format("after a restart, {} got the lock {} into the hold of {}",
+                        client_name(next.client), rough_text({next.granted - hold.granted}),
+                        client_name(hold.client)),
+            "", Cause::ServerForgot};
+}
+
+Verdict restart_beside_paused_holder(Stage& stage, Duration age) {
+    Client& b = stage.client(1);
+    Client& c = stage.client(2);
+    const Setup& setup = stage.setup();
+    if (std::ranges::any_of(stage.clients(), &Client::is_gone)) return {};
+    c.acquire();
+    stage.await_grant(c);
+    if (age > Duration{} &&
+        !stage.wait([&] { return c.confirmed_since(c.hold().granted + age.ns); }, age * 2))
+        return {};
+    const Time sure_until = sure_end_of_lease(setup, c.hold(), stage.now());
+    stage.pause(c);
+    stage.restart_servers();
+    b.acquire();
+    if (Duration{sure_until - stage.now()} < setup.ttl / 8)
+        return {Outcome::NotTested,
+                fmt::format(
+                    "the restart took too long; raise --ttl to see whether the server forgets {}",
+                    age > Duration{} ? "renewals" : "grants")};
+    if (!stage.is_granted(b, {sure_until - stage.now()}) || b.hold().granted > sure_until)
+        return {};
+    return forgotten(c.hold(), b.hold());
+}
+
+}  // namespace
+
+Verdict restart_in_each_state(Stage& stage) {
+    Verdict verdict = restart_beside_paused_holder(stage, {});
+    if (verdict.outcome == Outcome::Passed && stage.setup().renews) {
+        stage.finish();
+        verdict = restart_beside_paused_holder(stage, stage.setup().ttl);
+    }
+    if (is_failure(verdict.outcome)) return verdict;
+    // The grants that follow show whether the tokens go on.
+    stage.finish();
+    stage.stop_server(std::nullopt, Signal::Kill);
+    stage.restart_servers();
+    return verdict;
+}
+
+Verdict judge_durability(const Trace& trace, const Setup& setup) {
+    if (!setup.tests_durability() || setup.permits > 1) return {};
+    const Beliefs beliefs(trace, setup);
+    for (const Fault& pause : trace.faults)
+        for (const Hold& hold : trace.holds) {
+            if (pause.kind != Fault::Kind::Pause || pause.client != hold.client ||
+                pause.from < hold.granted || pause.from > hold.ended ||
+                !beliefs.is_undisturbed(hold, pause.from - 1))
+                continue;
+            const Hold* const next = beliefs.successor(hold);
+            const auto came_between = [&](Fault::Kind kind) {
+                return std::ranges::any_of(trace.faults, [&](const Fault& fault) {
+                    return fault.kind == kind && pause.from <= fault.from &&
+                           fault.from <= next->granted;
+                });
+            };
+            const Time end =
+                std::min({sure_end_of_lease(setup, hold, pause.from), pause.to, hold.ended});
+            if (next != nullptr && next->granted < end && came_between(Fault::Kind::ServerKill) &&
+                !came_between(Fault::Kind::ServerClock))
+                return forgotten(hold, *next);
+        }
+    return {};
+}
+
+}  // namespace lockstep::adapter
