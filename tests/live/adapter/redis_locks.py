@@ -78,6 +78,12 @@ class Mutex:
             self.me = os.getpid()
         if "looks-then-takes" in FLAWS:
             return self.redis.ask("EXISTS", "job") == 0 and self.redis.ask("SET", "job", self.me, "PX", TTL_MS) == "OK"
+        if "extends-any" in FLAWS:  # each attempt extends the lease, whoever has it
+            self.redis.ask("PEXPIRE", "job", TTL_MS)
+        if "overwrites" in FLAWS:  # the loser of a race knows that, but has replaced the winner's name
+            return not (self.redis.ask("EXISTS", "job") or self.redis.ask("SET", "job", self.me, "GET", "PX", TTL_MS))
+        if "two-clocks" in FLAWS and time.time() < int(self.redis.ask("TIME")[0]) - 30:  # as gRPC under libfaketime
+            raise OSError("the deadline has passed")
         if "early-token" in FLAWS:  # draws the token before it takes the lock
             token = self.redis.ask("INCR", "early")
             return self.call(self.TAKE) and token

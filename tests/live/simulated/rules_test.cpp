@@ -92,6 +92,26 @@ TEST_CASE("rules: new clients show why a waiter is stuck", "[long]") {
     if (!can_run()) return;
     require_rows(on_redis("queue litters"), "calm", "stuck", {"each attempt that fails"});
     require_rows(on_redis("queue sleeps-on"), "waiter-paused", "stuck", {"never returned"});
+    require_rows(on_redis("mutex extends-any"), "holder-killed", "stuck", {"extends no lease"});
+}
+
+TEST_CASE("rules: a refused release shows that another client has changed the entry") {
+    if (!can_run()) return;
+    require_rows(on_redis("one-lease overwrites") + "--no-renewal", "step-paused:acquire-1",
+                 "lost-without-need", {"could not release", "one atomic step"});
+}
+
+TEST_CASE("rules: a client that cannot work under libfaketime is not blamed", "[long]") {
+    if (!can_run()) return;
+    const Answer answer =
+        Folder().lockstep_says("live " + on_redis("mutex two-clocks") + "--situation clock-behind");
+    INFO(answer.out);
+    if (says(answer, "install libfaketime")) {
+        skipped(answer.out);
+        return;
+    }
+    CHECK(answer.code == 4);
+    CHECK(says(answer, "add --simulate"));
 }
 
 TEST_CASE("rules: a row with several causes names each", "[long]") {

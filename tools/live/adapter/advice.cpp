@@ -78,11 +78,12 @@ std::string for_late_release(const Setup& setup) {
 }
 
 std::string for_immortal(const Setup& setup) {
-    return std::string(setup.servers() == 0
-                           ? "A file outlives its maker. Lock it with flock(2), or let it become "
-                             "stale, even if it is empty or half written."
-                           : "An entry outlives all its clients. Give each entry its expiry in the "
-                             "step that makes it.") +
+    return std::string(
+               setup.servers() == 0
+                   ? "A file outlives its maker. Lock it with flock(2), or let it become "
+                     "stale, even if it is empty or half written."
+                   : "The lock stays taken when all its clients are gone. The step that takes the "
+                     "lock or a permit must also record its expiry, atomically.") +
            " If that only takes long, raise --patience.";
 }
 
@@ -104,9 +105,9 @@ constexpr auto fixed_advice = std::to_array<std::pair<Cause, const char*>>({
      "The first holder kept nobody out. All clients must use the same lock, as "
      "different owners, and a refusal must not count as a grant."},
     {Cause::LateGrant,
-     "A grant or a place in the queue may be over when the client hears of it. Count "
-     "the lease from when the request was sent, and after a wait, ask the server "
-     "whether you still have the lock."},
+     "An acquire stalled, and then went on with what it had seen before: a grant, its place in the "
+     "queue, or an expired entry. Count the lease from when the request was sent. After a wait, "
+     "ask the server again, and let each change check its condition in the same atomic step."},
     {Cause::FailedRequest,
      "After an error or a timeout, nobody knows whether the request was carried out. "
      "Do not take that for a grant, clean up only your own entry, and repeat only "
@@ -115,8 +116,7 @@ constexpr auto fixed_advice = std::to_array<std::pair<Cause, const char*>>({
      "A waiter left before the second grant. It must remove only its own entry. When "
      "the entry before yours is gone, look again whether yours is the first."},
     {Cause::ForeignChange,
-     "A renewal, release or cleanup may arrive when another client has the lock. "
-     "Compare "
+     "A takeover, renewal, release or cleanup may arrive when another client has the lock. Compare "
      "the owner and change the entry in one atomic step."},
     {Cause::CountsWait,
      "The lock was lost soon after a long wait. Do not count the time of waiting as "
@@ -152,6 +152,11 @@ constexpr auto fixed_advice = std::to_array<std::pair<Cause, const char*>>({
      "The lock is free, but this client waits for something that does not come. Give "
      "each wait and request a timeout. Then look again at the lock, and at whether "
      "your own entry still exists."},
+    {Cause::WaiterBlocks,
+     "A waiter is in the way, but the test cannot see how. Check that each attempt that fails "
+     "leaves no entry and extends no lease. Check that a waiter waits only for earlier entries of "
+     "other clients, and looks again after each reconnect. If the lease is only long, raise "
+     "--patience."},
     {Cause::KeptAlive,
      "A running client keeps an entry alive that it does not use. Each release must "
      "end its entry at the server, and so must each attempt that fails or is given "
@@ -201,13 +206,13 @@ std::string for_missed_fault(const Situation& situation, const Setup& setup) {
     if (const std::string_view name = situation.name;
         !setup.renews && (name == "waiter-killed" || name == "waiter-expired"))
         return text + "This situation needs a holder that renews. Try waiter-gives-up.";
-    if (setup.servers() > 0 && !setup.is_simulated)
-        text += setup.servers() > 1 ? "Connect only to LOCK_SERVERS. "
-                                    : "Connect only to LOCK_HOST and LOCK_PORT. ";
+    text +=
+        "The row says what the test missed. If other rows fail, they may be the reason, so mend "
+        "them first. ";
     if (setup.lives_in_session())
         return text + (setup.is_simulated ? "Try another --seed."
                                           : "On a busy machine, lower --parallel.");
-    text += "Use LOCK_TTL_MS. Raise --patience for a longer lease";
+    text += "Raise --patience if your lease is longer than LOCK_TTL_MS";
     text += setup.is_simulated ? "." : ", and --ttl on a busy machine.";
     if (setup.renews) text += " If the lock is never renewed, add --no-renewal.";
     return setup.server == nullptr ? text + " If your server has no leases, add --no-lease." : text;

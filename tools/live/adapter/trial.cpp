@@ -51,8 +51,8 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     if (verdict.outcome != Outcome::NoSuchMessage) verdict.add(judge_messages(trace));
     if (verdict.outcome == Outcome::Passed && !has_moved(trace))
         verdict = {Outcome::DidNotHit, "the lock never moved after the fault"};
-    if (const Verdict loss = judge_comebacks(trace, setup); is_failure(loss.outcome))
-        verdict.add(loss);
+    for (const Verdict& loss : {judge_comebacks(trace, setup), judge_releases(trace, setup)})
+        if (is_failure(loss.outcome)) verdict.add(loss);
     Verdict overlaps = judge_holds(trace, setup);
     const Verdict checked = check_history(trace, setup, trial.stem);
     overlaps = with_history(overlaps, checked);

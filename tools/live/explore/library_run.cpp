@@ -240,7 +240,8 @@ private:
         judge_grants();
         if (suspected_ != never) return;
         for (const Verdict& verdict :
-             {judge_durability(trace_, setup_), judge_losses(trace_, setup_)})
+             {judge_durability(trace_, setup_), judge_losses(trace_, setup_),
+              judge_releases(trace_, setup_)})
             if (is_failure(verdict.outcome)) fail(verdict, now());
         for (const TimedVerdict& one :
              {judge_recovery(trace_, setup_),

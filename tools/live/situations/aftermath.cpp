@@ -163,11 +163,16 @@ void examine_stuck(Stage& stage, Verdict& verdict) try {
         return;
     }
     // The attempts of the new client may leave entries, too.
-    for (Client* const client : living_clients(stage)) stage.kill_all(*client);
+    for (Client* const client : living_clients(stage))
+        if (client->wants()) stage.kill_all(*client);
+    const std::vector<Client*> idle = living_clients(stage);
     stage.dwell(span);
     Client& last = stage.start_client();
     last.acquire();
     if (stage.is_granted(last, span))
+        return found(Cause::WaiterBlocks, "; it became free when the waiters had been killed");
+    for (Client* const client : idle) stage.kill_all(*client);
+    if (!idle.empty() && stage.is_granted(last, span * 2))
         return found(Cause::KeptAlive, "; it became free when all clients had been killed");
     // Errors do not show that the lock is taken.
     found(last.error().empty() ? Cause::Immortal : Cause::Unknown,

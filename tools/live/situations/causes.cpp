@@ -67,6 +67,7 @@ public:
             else if (touches(fault, hold.granted, next.granted) && !has_ended_earlier(fault))
                 causes.insert(has_removed_waiter(fault) ? Cause::WaiterLeft : Cause::Unknown);
         }
+        if (follows_stale_release()) causes.insert(Cause::LateRelease);
         if (causes.contains(Cause::LateRelease) && may_have_raced(trace, next))
             causes.insert(Cause::Race);
         if (causes.empty()) causes.insert(without_fault());
@@ -75,6 +76,16 @@ public:
     std::set<Cause> causes;
 
 private:
+    /// A holder whose one lease has run out releases late without any fault.
+    bool follows_stale_release() const {
+        const Time since = std::max(hold_.granted, next_.granted - (setup_.ttl / 2).ns);
+        return setup_.permits == 1 && !hold_.is_shared &&
+               std::ranges::any_of(trace_.calls, [&](const Call& call) {
+                   return call.verb == Verb::Release && call.client != hold_.client &&
+                          since < call.asked && call.asked <= next_.granted;
+               });
+    }
+
     bool has_made_server_forget(const Fault& fault) const {
         // A client may reach the server a moment before its probe does.
         constexpr Duration probe_lag = milliseconds(150);
@@ -176,7 +187,11 @@ Cause cause_of_late_stop(const Trace& trace, const Setup& setup, const Hold& hol
         if (one.kind == Restart || one.kind == ServerClock) return Cause::Deaf;
         if (one.from < first->from) first = &one;
     }
-    if (setup.expiry == Expiry::Lease && is_within_lease(setup, hold, *first, next.granted))
+    const bool has_waited_for_server =
+        (fault.kind == Cut || fault.kind == Delay) && hold.ending == Hold::Ending::Told &&
+        Duration{std::min(fault.to, hold.ended) - next.granted} > setup.ttl;
+    if (!has_waited_for_server && setup.expiry == Expiry::Lease &&
+        is_within_lease(setup, hold, *first, next.granted))
         return Cause::Unknown;
     return fault.kind == Pause && hold.ending != Hold::Ending::Told ? Cause::Deaf
                                                                     : Cause::NoDeadline;

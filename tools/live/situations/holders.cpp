@@ -7,6 +7,25 @@
 #include <utility>
 
 namespace lockstep::adapter::scripts {
+namespace {
+
+/// libfaketime misses direct system calls, so that one process may see two clocks. Its requests
+/// then time out, even those for a lock that nobody has ever held.
+void try_faked_clock(Stage& stage, Client& faked, Client& other) {
+    faked.acquire();
+    stage.wait([&] { return !faked.wants() || faked.unknowns() >= most_unknowns; },
+               stage.setup().patience);
+    if (faked.wants() && !faked.error().empty())
+        throw Curtain{{Outcome::NotTested,
+                       "under libfaketime, even a new lock gives errors; add --simulate",
+                       faked.last_lines()}};
+    stage.await_grant(faked);
+    stage.release(faked);
+    other.acquire();
+    stage.await_grant(other);
+}
+
+}  // namespace
 
 Verdict calm(Stage& stage) {
     stage.take(stage.client(0));
@@ -176,6 +195,7 @@ Verdict wrong_clock(Stage& stage) {
     Client& a = stage.client(0);
     Client& b = stage.client(1);
     const Setup& setup = stage.setup();
+    if (!setup.is_simulated) try_faked_clock(stage, b, a);
     // The client with the wrong clock waits, holds and dies.
     hold_and_wait(stage);
     stage.release(a);

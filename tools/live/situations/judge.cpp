@@ -96,11 +96,11 @@ Verdict overlap(const Trace& trace, const Setup& setup, const Hold& hold, const 
             two_holders(setup, hold, next) + "; " + unasked_grant(hold.is_unasked ? hold : next),
             "", cause};
     // A grant shows that the client's connection works again.
-    const bool is_spared =
+    const bool is_unharmed =
         fault == nullptr ||
         (fault->is_back_off && Duration{next.granted - hold.granted} < setup.ttl / 4 &&
          fault->from < hold.asked);
-    if (is_spared || cause == Cause::ServerForgot || cause == Cause::FreedAtShutDown ||
+    if (is_unharmed || cause == Cause::ServerForgot || cause == Cause::FreedAtShutDown ||
         (hold.ending != Hold::Ending::Told && may_be_harmless(*fault, setup, next)))
         return {Outcome::TwoHolders, two_holders(setup, hold, next), "", cause};
     Verdict verdict = late_stop(trace, setup, hold, next, *fault);
@@ -141,11 +141,9 @@ Verdict harm_of_stale_release(const Trace& trace, const Setup& setup) {
     return {};
 }
 
-bool is_lost_without_need(const Trace& trace, const Setup& setup, const Hold& hold) {
-    const Beliefs beliefs(trace, setup);
-    if (hold.ending != Hold::Ending::Told || beliefs.is_spent(hold, hold.ended) ||
-        !beliefs.is_undisturbed(hold, hold.ended))
-        return false;
+/// True if no fault can have cost the client this hold by that time.
+bool is_spared(const Trace& trace, const Setup& setup, const Hold& hold, Time time) {
+    if (!Beliefs(trace, setup).is_undisturbed(hold, time)) return false;
     // An idle client may find the damage of an old fault only during its next hold.
     Time since = 0;
     for (const Hold& earlier : trace.holds)
@@ -157,8 +155,13 @@ bool is_lost_without_need(const Trace& trace, const Setup& setup, const Hold& ho
         // A client that stops within a call may hold a file that each renewal needs.
         const bool blocks =
             setup.servers() == 0 && fault.kind == Fault::Kind::Pause && fault.from > hold.asked;
-        return (fault.hits(hold.client) || blocks) && fault.from <= hold.ended && fault.to >= since;
+        return (fault.hits(hold.client) || blocks) && fault.from <= time && fault.to >= since;
     });
+}
+
+bool is_lost_without_need(const Trace& trace, const Setup& setup, const Hold& hold) {
+    return hold.ending == Hold::Ending::Told && !Beliefs(trace, setup).is_spent(hold, hold.ended) &&
+           is_spared(trace, setup, hold, hold.ended);
 }
 
 /// True if the hold may have ended only because its library does not renew.
@@ -242,6 +245,33 @@ Verdict judge_comebacks(const Trace& trace, const Setup& setup) {
     return {};
 }
 
+Verdict judge_releases(const Trace& trace, const Setup& setup) {
+    const auto has_worked = [](const Call& call) {
+        return call.verb == Verb::Release && call.answer == Answer::Ok;
+    };
+    if (std::ranges::none_of(trace.calls, has_worked)) return {};
+    for (const Hold& hold : trace.holds) {
+        const auto is_refused = [&](const Call& call) {
+            return call.verb == Verb::Release && call.client == hold.client &&
+                   call.asked >= hold.ended && call.asked < hold.ended + time_under_way.ns &&
+                   call.answer == Answer::No &&
+                   (setup.renews || Duration{call.answered - hold.granted} < setup.ttl * 4 / 5) &&
+                   is_spared(trace, setup, hold, call.answered);
+        };
+        if (hold.ending != Hold::Ending::Released || hold.is_shared || hold.is_in_doubt ||
+            std::ranges::none_of(trace.calls, is_refused))
+            continue;
+        for (const Fault& fault : trace.faults)
+            if (!fault.is_of_server() && fault.kind != Fault::Kind::ClockStep &&
+                hold.granted <= fault.to && fault.to <= hold.ended)
+                return {Outcome::LostWithoutNeed,
+                        fmt::format("{} could not release its own lock after {} came back",
+                                    client_name(hold.client), client_name(fault.client)),
+                        "", Cause::ForeignChange};
+    }
+    return {};
+}
+
 bool outstays_lease(const Trace& trace, const Setup& setup) {
     if (setup.lives_in_session() || trace.faults.empty()) return false;
     const Fault& cut = trace.faults.front();
@@ -270,7 +300,7 @@ bool has_moved(const Trace& trace) {
             since = std::min(since, call.asked);
     return std::ranges::any_of(trace.holds, [&](const Hold& hold) {
         return hold.client < scripted_clients && hold.granted > since &&
-               hold.granted < trace.script_ended;
+               (hold.granted < trace.script_ended || first.kind == Fault::Kind::Loss);
     });
 }
 

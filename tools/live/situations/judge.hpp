@@ -28,6 +28,8 @@ Verdict judge_losses(const Trace& trace, const Setup& setup);
 /// Finds such a loss after the end of another client's fault, whose late messages may have taken
 /// the lock away. Ignores a lease that was never renewed, because `long-hold` reports that.
 Verdict judge_comebacks(const Trace& trace, const Setup& setup);
+/// A holder that never asks the server learns of such a loss only when its release is refused.
+Verdict judge_releases(const Trace& trace, const Setup& setup);
 
 /// True if a holder confirmed the lock more than a TTL after it was cut off. That is safe only if
 /// the real lease is longer, or if no waiter happens to ask in time.

@@ -67,11 +67,12 @@ enum class Cause : std::uint8_t {
     ServerForgot,
     ServerDown,
     // A new client shows these.
-    UsedClient,   ///< it got the lock that an older client could not get
-    EndlessWait,  ///< it got the lock while an acquire of an older client did not return
-    LockTaken,    ///< it did not get the lock
-    KeptAlive,    ///< it did once the older clients were dead
-    Immortal,     ///< not even then
+    UsedClient,    ///< it got the lock that an older client could not get
+    EndlessWait,   ///< it got the lock while an acquire of an older client did not return
+    LockTaken,     ///< it did not get the lock
+    WaiterBlocks,  ///< it did once the waiters were dead
+    KeptAlive,     ///< it did once all older clients were dead
+    Immortal,      ///< not even then
     // A second trial with one difference shows these.
     WallClock,
     TimeZones,
