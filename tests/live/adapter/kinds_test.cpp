@@ -281,7 +281,7 @@ TEST_CASE("adapter-kinds: a failed start is tried again, and the result says wha
     CHECK(answer.code == 0);
     CHECK(says(answer, "trying calm again"));
     CHECK(says(answer, "1 of 1 done: calm"));
-    CHECK(says(answer, "Not tested: 11 other situations; networks, servers and clocks"));
+    CHECK(says(answer, "Not tested: 12 other situations; networks, servers and clocks"));
     CHECK(says(answer, "races between two file operations"));
 }
 
