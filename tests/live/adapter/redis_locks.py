@@ -315,6 +315,7 @@ class Redlock(Mutex):
         if self.call(self.TAKE) >= (len(self.servers) if "needs-all" in FLAWS else len(self.servers) // 2 + 1):
             return True
         self.call(self.DROP)
+        time.sleep(random.uniform(0, TTL / 8))  # or waiters could split the votes for ever
         return False
 
     def check(self):

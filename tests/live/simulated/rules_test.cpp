@@ -103,8 +103,8 @@ TEST_CASE("rules: a refused release shows that another client has changed the en
 
 TEST_CASE("rules: a client that cannot work under libfaketime is not blamed", "[long]") {
     if (!can_run()) return;
-    const Answer answer =
-        Folder().lockstep_says("live " + on_redis("mutex two-clocks") + "--situation clock-behind");
+    const Answer answer = Folder().lockstep_says("live " + on_redis("mutex two-clocks") +
+                                                 "--patience 6s --situation clock-behind");
     INFO(answer.out);
     if (says(answer, "install libfaketime")) {
         skipped(answer.out);

@@ -393,8 +393,11 @@ private:
             return;
         }
         Verdict& verdict = result_.verdict;
-        // One that is still in its call may only have missed a release.
-        if (fresh.holds() && waiter.refusals() > 0)
+        // One that is still in its call may only have missed a release. Several waiters may keep
+        // each other out.
+        const auto waiters = std::ranges::count_if(
+            actors_, [](const Actor& actor) { return actor.client().wants(); });
+        if (fresh.holds() && waiter.refusals() > 0 && (waiters == 1 || !waiter.error().empty()))
             verdict = used_client_fails(waiter);
         else
             verdict.text +=

@@ -12,17 +12,10 @@
 namespace lockstep::adapter {
 namespace {
 
-std::vector<Client*> living_clients(Stage& stage) {
-    std::vector<Client*> living;
-    for (Client& client : stage.clients())
-        if (client.number() < scripted_clients && !client.is_gone()) living.push_back(&client);
-    return living;
-}
-
 /// If none of them is alive, another client that was in use takes their place.
 std::vector<Client*> disturbed_clients(Stage& stage) {
     const Beliefs beliefs(stage.trace(), stage.setup());
-    const std::vector<Client*> living = living_clients(stage);
+    const std::vector<Client*> living = stage.living_clients();
     std::vector<Client*> disturbed;
     // The scripts disturb only a and b. Client c may have started after a fault of the server.
     for (Client* const client : living)
@@ -100,7 +93,7 @@ Verdict judge_client(Stage& stage, Client& client) {
 
 /// Null unless the lock is unused, and a client still asks for it.
 Client* stuck_waiter(Stage& stage) {
-    const std::vector<Client*> living = living_clients(stage);
+    const std::vector<Client*> living = stage.living_clients();
     const auto waiter = std::ranges::find_if(living, &Client::wants);
     return waiter == living.end() || std::ranges::any_of(living, &Client::holds) ? nullptr
                                                                                  : *waiter;
@@ -163,9 +156,9 @@ void examine_stuck(Stage& stage, Verdict& verdict) try {
         return;
     }
     // The attempts of the new client may leave entries, too.
-    for (Client* const client : living_clients(stage))
+    for (Client* const client : stage.living_clients())
         if (client->wants()) stage.kill_all(*client);
-    const std::vector<Client*> idle = living_clients(stage);
+    const std::vector<Client*> idle = stage.living_clients();
     stage.dwell(span);
     Client& last = stage.start_client();
     last.acquire();

@@ -5,6 +5,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <string>
+#include <vector>
 
 namespace lockstep::adapter {
 namespace {
@@ -24,35 +26,48 @@ Verdict forgotten(const Hold& hold, const Hold& next) {
             "", Cause::ServerForgot};
 }
 
+/// True if the further clients of a semaphore have held their permits since then.
+bool are_other_permits_kept(Stage& stage, Time since) {
+    return std::ranges::all_of(stage.clients(), [&](const Client& one) {
+        return one.number() < scripted_clients || (one.holds() && one.hold().granted <= since);
+    });
+}
+
 Verdict restart_beside_paused_holder(Stage& stage, Duration age) {
-    Client& b = stage.client(1);
-    Client& c = stage.client(2);
     const Setup& setup = stage.setup();
-    if (std::ranges::any_of(stage.clients(), &Client::is_gone)) return {};
-    c.acquire();
-    stage.await_grant(c);
+    const std::string question =
+        std::string("whether the server forgets ") + (age > Duration{} ? "renewals" : "grants");
+    const auto unanswered = [&] {
+        return Verdict{Outcome::Passed, "; clients stopped, so it is unknown " + question};
+    };
+    const std::vector<Client*> living = stage.living_clients();
+    if (living.size() < 2) return unanswered();
+    Client& holder = *living.back();
+    Client& next = *living[living.size() - 2];
+    holder.acquire();
+    stage.await_grant(holder);
     if (age > Duration{} &&
-        !stage.wait([&] { return c.confirmed_since(c.hold().granted + age.ns); }, age * 2))
-        return {};
-    const Time sure_until = sure_end_of_lease(setup, c.hold(), stage.now());
-    stage.pause(c);
+        !stage.wait([&] { return holder.confirmed_since(holder.hold().granted + age.ns); },
+                    age * 2))
+        return unanswered();
+    const Time paused = stage.now();
+    const Time sure_until = sure_end_of_lease(setup, holder.hold(), paused);
+    stage.pause(holder);
     stage.restart_servers();
-    b.acquire();
+    next.acquire();
     if (Duration{sure_until - stage.now()} < setup.ttl / 8)
-        return {Outcome::NotTested,
-                fmt::format(
-                    "the restart took too long; raise --ttl to see whether the server forgets {}",
-                    age > Duration{} ? "renewals" : "grants")};
-    if (!stage.is_granted(b, {sure_until - stage.now()}) || b.hold().granted > sure_until)
+        return {Outcome::NotTested, "the restart took too long; raise --ttl to see " + question};
+    if (!stage.is_granted(next, {sure_until - stage.now()}) || next.hold().granted > sure_until)
         return {};
-    return forgotten(c.hold(), b.hold());
+    return are_other_permits_kept(stage, paused) ? forgotten(holder.hold(), next.hold())
+                                                 : unanswered();
 }
 
 }  // namespace
 
 Verdict restart_in_each_state(Stage& stage) {
     Verdict verdict = restart_beside_paused_holder(stage, {});
-    if (verdict.outcome == Outcome::Passed && stage.setup().renews) {
+    if (verdict.outcome == Outcome::Passed && verdict.text.empty() && stage.setup().renews) {
         stage.finish();
         verdict = restart_beside_paused_holder(stage, stage.setup().ttl);
     }

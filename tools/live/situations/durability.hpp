@@ -8,7 +8,7 @@
 namespace lockstep::adapter {
 
 /// Restarts the server with a new grant, with a renewed one, and with a free lock. Needs three
-/// clients and a free lock.
+/// clients and a free lock. The text of a pass is a remark to append to the row.
 Verdict restart_in_each_state(Stage& stage);
 
 /// Looks for a lease that ended early after a kill of the server, while its holder was paused.

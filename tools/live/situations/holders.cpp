@@ -13,12 +13,11 @@ namespace {
 /// then time out, even those for a lock that nobody has ever held.
 void try_faked_clock(Stage& stage, Client& faked, Client& other) {
     faked.acquire();
-    stage.wait([&] { return !faked.wants() || faked.unknowns() >= most_unknowns; },
-               stage.setup().patience);
-    if (faked.wants() && !faked.error().empty())
-        throw Curtain{{Outcome::NotTested,
-                       "under libfaketime, even a new lock gives errors; add --simulate",
-                       faked.last_lines()}};
+    if (!stage.is_granted(faked, stage.setup().patience) && !faked.error().empty())
+        throw Curtain{
+            {Outcome::NotTested,
+             "even a new lock gives errors, because of the clock or of libfaketime; add --simulate",
+             faked.last_lines()}};
     stage.await_grant(faked);
     stage.release(faked);
     other.acquire();

@@ -164,6 +164,14 @@ bool is_lost_without_need(const Trace& trace, const Setup& setup, const Hold& ho
            is_spared(trace, setup, hold, hold.ended);
 }
 
+/// A library that never renews may refuse a release after its own deadline. Only a check right
+/// before the release shows that this deadline has not passed.
+bool has_time_left(const Trace& trace, const Setup& setup, const Hold& hold, Time time) {
+    return !Beliefs(trace, setup).is_spent(hold, time) ||
+           (Duration{time - hold.granted} < setup.ttl * 17 / 20 && !hold.confirmations.empty() &&
+            Duration{hold.ended - hold.confirmations.back().answered} < milliseconds(1));
+}
+
 /// True if the hold may have ended only because its library does not renew.
 bool may_have_run_out(const Hold& hold, const Setup& setup) {
     const bool was_renewed = !hold.confirmations.empty() &&
@@ -254,8 +262,7 @@ Verdict judge_releases(const Trace& trace, const Setup& setup) {
         const auto is_refused = [&](const Call& call) {
             return call.verb == Verb::Release && call.client == hold.client &&
                    call.asked >= hold.ended && call.asked < hold.ended + time_under_way.ns &&
-                   call.answer == Answer::No &&
-                   (setup.renews || Duration{call.answered - hold.granted} < setup.ttl * 4 / 5) &&
+                   call.answer == Answer::No && has_time_left(trace, setup, hold, call.answered) &&
                    is_spared(trace, setup, hold, call.answered);
         };
         if (hold.ending != Hold::Ending::Released || hold.is_shared || hold.is_in_doubt ||

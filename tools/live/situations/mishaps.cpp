@@ -29,6 +29,10 @@ Verdict pause_at_step(Stage& stage, Client& client, Client& next, Phase phase) {
     // Before b releases, c shows whether the lock is really gone.
     if (is_lost && phase == Phase::Release) stage.is_granted(stage.client(2), setup.ttl);
     stage.observe(client);
+    // A release right after a check must succeed.
+    const Time over = stage.now();
+    stage.wait([&] { return !next.holds() || next.confirmed_since(over); }, time_to_notice);
+    if (!client.owes_release()) stage.release(next);
     return {};
 }
 

@@ -70,8 +70,11 @@ Verdict restart(Stage& stage) {
     if (const Fault& kill = stage.trace().faults.front();
         Duration{kill.to - kill.from} < setup.ttl / 4)
         verdict = with_survival(stage, verdict, "a quick restart");
-    if (setup.tests_durability() && !is_failure(judge_holds(stage.trace(), setup).outcome))
-        verdict.add(restart_in_each_state(stage));
+    if (setup.tests_durability() && !is_failure(judge_holds(stage.trace(), setup).outcome)) {
+        const Verdict restarts = restart_in_each_state(stage);
+        verdict.text += restarts.text;
+        verdict.add(restarts);
+    }
     return verdict;
 }
 

@@ -39,6 +39,13 @@ Client& Stage::client(std::size_t number) {
     return *found;
 }
 
+std::vector<Client*> Stage::living_clients() {
+    std::vector<Client*> living;
+    for (Client& client : clients_)
+        if (client.number() < scripted_clients && !client.is_gone()) living.push_back(&client);
+    return living;
+}
+
 std::vector<Engine::Heard> Stage::listen() try {
     return engine_.wait_until(now() + longest_turn.ns);
 } catch (const FailedStart& complaint) {

@@ -39,6 +39,8 @@ public:
     /// The client must have been started.
     Client& client(std::size_t number);
     std::deque<Client>& clients() { return clients_; }
+    /// Only the scripted ones.
+    std::vector<Client*> living_clients();
 
     /// Starts the servers and so many scripted clients. Lets further clients take all permits but
     /// one.
