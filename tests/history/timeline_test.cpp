@@ -11,7 +11,7 @@ namespace {
 
 using timeline::json;
 
-json page_of(const std::string& text) {
+json page_of(const std::string& text, const std::string& failure = "") {
     std::FILE* file = std::tmpfile();
     REQUIRE(file != nullptr);
     REQUIRE(std::fwrite(text.data(), 1, text.size(), file) == text.size());
@@ -19,8 +19,8 @@ json page_of(const std::string& text) {
     const auto report = history::judge_file(::fileno(file), "dir/h.jsonl", {});
     REQUIRE(report.ok());
     std::rewind(file);
-    const auto page =
-        history::timeline_page({{::fileno(file), "dir/h.jsonl"}}, report.value(), "command");
+    const auto page = history::timeline_page({{::fileno(file), "dir/h.jsonl"}}, report.value(),
+                                             "command", failure);
     std::fclose(file);
     REQUIRE(page.ok());
     return timeline::data_of(page.value());
@@ -45,6 +45,13 @@ std::string late_write() {
 }
 
 }  // namespace
+
+TEST_CASE("histories: the page names a failure that only the test has seen") {
+    const std::string text =
+        line(0, "a", "acquire", "call", R"("lock":"job")") + line(10, "a", "acquire", "ok");
+    CHECK(page_of(text, "stuck: nobody got the lock")["failure"] == "stuck: nobody got the lock");
+    CHECK_FALSE(page_of(text).contains("failure"));
+}
 
 TEST_CASE("histories: the page tells how a late write came about") {
     const json page = page_of(late_write());

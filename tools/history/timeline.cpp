@@ -140,7 +140,8 @@ std::string facts_of(const HistoryReport& report) {
 }  // namespace
 
 Result<std::string> timeline_page(const std::vector<HistoryFile>& files,
-                                  const HistoryReport& report, const std::string& command) {
+                                  const HistoryReport& report, const std::string& command,
+                                  const std::string& failure) {
     const Finding* violated = first_violation(report);
     const Finding* doubt = violated == nullptr ? first_doubt(report) : nullptr;
     const std::int64_t focus = violated != nullptr ? violated->violation.time
@@ -174,7 +175,7 @@ Result<std::string> timeline_page(const std::vector<HistoryFile>& files,
     harness::TimelineOptions options;
     options.title = title_of(report.files);
     options.command = command;
-    options.history = {facts_of(report), "", {}, shown.model.end};
+    options.history = {facts_of(report), "", {}, shown.model.end, failure};
     if (!whole && !shown.outcome.log.empty()) options.history->from = shown.outcome.log.front().at;
     shown.model.end = tracks.at(report.last_time);
     if (doubt != nullptr)

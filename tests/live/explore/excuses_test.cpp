@@ -60,7 +60,7 @@ struct Sketch {
         trace.faults = disturbances(played, setup, has_old_leader_limit);
         const test::program::Folder folder;
         return with_history(judge_holds(trace, setup),
-                            check_history(trace, setup, folder.path() + "/run", false))
+                            check_history(trace, setup, folder.path() + "/run"))
             .outcome;
     }
     bool objects() { return is_failure(outcome()); }

@@ -160,20 +160,16 @@ void write_whole(const std::string& path, const std::string& text) {
     if (!(std::ofstream(path) << text).flush()) throw Refusal(path + ": " + std::strerror(errno));
 }
 
+posix::Descriptor opened_history(const std::string& path) {
+    return posix::Descriptor(posix::checked(::open(path.c_str(), O_RDONLY | O_CLOEXEC), "open"));
+}
+
 history::HistoryReport judged_history(const Trace& trace, const Setup& setup,
-                                      const std::string& stem, bool has_timeline) {
+                                      const std::string& stem) {
     const std::string path = stem + ".jsonl";
     write_whole(path, history_text(trace, setup));
-    const posix::Descriptor file(
-        posix::checked(::open(path.c_str(), O_RDONLY | O_CLOEXEC), "open"));
-    auto report = history::judge_file(file.get(), path, {});
+    auto report = history::judge_file(opened_history(path).get(), path, {});
     if (!report) throw Refusal(path + ": " + report.error().message);
-    if (!has_timeline) return std::move(report).value();
-    posix::checked(static_cast<int>(::lseek(file.get(), 0, SEEK_SET)), "lseek");
-    const auto page = history::timeline_page({{file.get(), path}}, report.value(),
-                                             "lockstep check " + harness::shell_path(path));
-    if (!page) throw Refusal(path + ": " + page.error().message);
-    write_whole(stem + ".html", page.value());
     return std::move(report).value();
 }
 
@@ -226,7 +222,7 @@ Verdict check_stretches(const Trace& trace, const Setup& setup, const std::strin
     }
     Verdict verdict;
     for (const auto& [losses, part] : stretches) {
-        const history::HistoryReport report = judged_history(part, setup, stem + ".tokens", false);
+        const history::HistoryReport report = judged_history(part, setup, stem + ".tokens");
         if (const history::Finding& tokens = report.of(history::PropertyId::Lock2);
             tokens.violations > 0)
             verdict.add({Outcome::BadToken, tokens.violation.text});
@@ -252,6 +248,18 @@ std::string history_text(const Trace& trace, const Setup& setup) {
     return HistoryLines(trace, setup).text();
 }
 
+void draw_history(const Trace& trace, const Setup& setup, const std::string& stem,
+                  const Verdict& verdict) {
+    const history::HistoryReport report = judged_history(trace, setup, stem);
+    const std::string path = stem + ".jsonl";
+    const auto page = history::timeline_page(
+        {{opened_history(path).get(), path}}, report, "lockstep check " + harness::shell_path(path),
+        is_failure(verdict.outcome) ? fmt::format("{}: {}", words_of(verdict.outcome), verdict.text)
+                                    : "");
+    if (!page) throw Refusal(path + ": " + page.error().message);
+    write_whole(stem + ".html", page.value());
+}
+
 Verdict with_history(Verdict overlaps, const Verdict& checked) {
     const bool explains = overlaps.outcome == Outcome::ServerLimit
                               ? checked.outcome != Outcome::BadToken
@@ -260,9 +268,8 @@ Verdict with_history(Verdict overlaps, const Verdict& checked) {
     return overlaps;
 }
 
-Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem,
-                      bool has_timeline) {
-    const history::HistoryReport report = judged_history(trace, setup, stem, has_timeline);
+Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem) {
+    const history::HistoryReport report = judged_history(trace, setup, stem);
     for (const auto id : {history::PropertyId::Fence2, history::PropertyId::Belief1})
         if (const history::Finding& finding = report.of(id); finding.violations > 0)
             return {Outcome::TwoHolders, finding.violation.text};

@@ -12,10 +12,12 @@ namespace lockstep::adapter {
 /// update of a counter, computed from the version that this holder saw last.
 std::string history_text(const Trace& trace, const Setup& setup);
 
-/// Writes STEM.jsonl, judges it as `lockstep check` does, and may draw it in STEM.html. Throws
-/// Refusal.
-Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem,
-                      bool has_timeline = true);
+/// Writes STEM.jsonl, and judges it as `lockstep check` does. Throws Refusal.
+Verdict check_history(const Trace& trace, const Setup& setup, const std::string& stem);
+
+/// Draws the history in STEM.html, with the verdict if that is a failure. Throws Refusal.
+void draw_history(const Trace& trace, const Setup& setup, const std::string& stem,
+                  const Verdict& verdict);
 
 /// Judges only the tokens, within each stretch in which the servers must have kept their counters.
 /// Throws Refusal.

@@ -73,6 +73,7 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     // A slow client may have used up its lease before the fault.
     if (verdict.outcome == Outcome::DidNotHit && trace.faults.empty() && !around)
         result.may_be_chance = true;
+    draw_history(trace, setup, trial.stem, verdict);
 }
 
 /// A call that the sandbox lacks may be the reason for an error or a crash.

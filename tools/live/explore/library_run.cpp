@@ -50,6 +50,7 @@ public:
         result_.faults = player.counts();
         if (stuck_ && actors_.size() < most_clients) examine(actors_[*stuck_].client());
         conclude();
+        if (files_.has_timeline) draw_history(trace_, setup_, files_.stem, result_.verdict);
         return result_;
     }
 
@@ -425,8 +426,7 @@ private:
         assert_sound(trace_);
         Verdict& verdict = result_.verdict;
         Verdict last =
-            with_history(judge_holds(trace_, setup_),
-                         check_history(trace_, setup_, files_.stem, files_.has_timeline));
+            with_history(judge_holds(trace_, setup_), check_history(trace_, setup_, files_.stem));
         // Two holders that are known, or the server's doing, must not hide a bad token.
         if (last.outcome == Outcome::ServerLimit || is_known(last))
             if (const Verdict tokens = check_tokens(trace_, setup_, files_.stem);

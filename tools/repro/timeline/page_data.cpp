@@ -243,6 +243,8 @@ private:
         run["tokens"] = settings_.has_tokens;
         if (settings_.shards > 1) run["groups"] = {settings_.shards, shown_group(outcome_)};
         run["facts"] = options_.history ? shortened(options_.history->facts) : "";
+        if (options_.history && !options_.history->failure.empty())
+            run["failure"] = shortened(options_.history->failure);
         run["undecided"] = options_.history ? shortened(options_.history->undecided) : "";
         run["processes"] = Json::array();
         for (std::size_t i = 0; i < outcome_.process_names.size(); ++i)

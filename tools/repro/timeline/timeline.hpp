@@ -24,6 +24,8 @@ struct HistoryNotes {
     /// The log contains only this part of the history.
     sim::SimTime from;
     sim::SimTime to;
+    /// How the test failed that made the history. A history cannot show a stuck lock, for example.
+    std::string failure = {};
 };
 
 struct TimelineOptions {

@@ -26,6 +26,13 @@ function drawVerdict() {
   box.classList.add(bad ? "bad" : violation ? "excused" : "good");
   const head = html("p", { class: "verdict-head" });
   head.append(html("span", { class: "sign", "aria-hidden": "true" }, bad ? "✕" : violation ? "!" : "✓"));
+  if (!violation && run.failure) {
+    box.classList.replace("good", "bad");
+    head.firstChild.textContent = "✕";
+    head.append(html("strong", {}, "The test failed, which this history alone does not show"));
+    box.append(head, html("p", { class: "harm" }, run.failure));
+    return;
+  }
   if (!violation && run.undecided) {
     box.classList.replace("good", "excused");
     head.firstChild.textContent = "!";
