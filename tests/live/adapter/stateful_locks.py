@@ -11,7 +11,7 @@ from redis_locks import FLAWS, KIND, SERVERS, TTL, TTL_MS, Deadline, Mutex, Redi
 class Background(Mutex):
     """A thread renews. The holder steps down after two thirds of a lease without a renewal."""
     LIMIT = TTL * (1.5 if "outstays" in FLAWS else 2 / 3)  # outstays: works on for half a lease too long
-    deadline, has_renewer, has_failed = 0, False, False
+    deadline, has_renewer, has_failed, is_ending = 0, False, False, False
 
     def __init__(self):
         self.redis = Redis(SERVERS[0], int(os.environ.get("LOCK_WAIT_MS", TTL_MS * 100)) / 1000)
@@ -19,7 +19,7 @@ class Background(Mutex):
 
     def shut_down(self, *_):
         if "works-on" not in FLAWS:  # releases at SIGTERM, and ends its work only then
-            self.deadline = 0
+            self.is_ending = True
         if self.has_renewer:
             Redis(SERVERS[0]).run(self.DROP, self.me)
         threading.Timer(0.5, os._exit, [0]).start()
@@ -50,10 +50,10 @@ class Background(Mutex):
             raise
         if token:
             self.start_renewer(sent)
-        return token
+        return not self.is_ending and token
 
     def check(self):
-        return time.monotonic() < self.deadline
+        return time.monotonic() < self.deadline and not self.is_ending
 
     def release(self):
         self.deadline = 0
