@@ -82,7 +82,7 @@ TimedVerdict judge_hand_overs(const Trace& trace, const Setup& setup, std::size_
         const bool is_new = idle.next->client == newcomer;
         // A library may need more time for its first grant.
         if (is_new) allowed += {trace.holds.front().granted - trace.holds.front().wanted};
-        // One slow hand-over may be a random pause of a library that has been refused.
+        // A waiter may sleep for a random time between attempts, so one slow hand-over can be luck.
         const bool may_be_chance =
             is_freed && !is_new && !setup.max_idle && idle.span < allowed * 3;
         if (idle.span <= allowed || (++slow < 2 && may_be_chance)) continue;

@@ -13,7 +13,7 @@ struct TimedVerdict {
 };
 
 /// Finds a released lock that a waiting client got too late.
-/// `newcomer` is the client that first asks when all others are done.
+/// `newcomer` is the number of the client that starts when all others are done.
 TimedVerdict judge_hand_overs(const Trace& trace, const Setup& setup, std::size_t newcomer);
 /// Finds a holder that has lost its lock to one fault that left it time to renew.
 TimedVerdict judge_survival(const Trace& trace, const Setup& setup);

@@ -220,7 +220,7 @@ private:
         episode_.faults.push_back(step);
     }
 
-    /// Most other kills outlast the lease that the server should have kept. See durability.hpp.
+    /// Only a restart that is over before the lease can show that the server has forgotten it.
     void add_quick_restarts() {
         sim::Fault kill;
         kill.kind = sim::FaultKind::CrashKill;

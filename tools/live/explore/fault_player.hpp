@@ -51,7 +51,7 @@ public:
     virtual void set_paused(std::size_t client, bool is_paused) = 0;
     virtual void kill(std::size_t client) = 0;
     virtual void restart(std::size_t client) = 0;
-    /// If so, a kill begins with terminate(), and kill() comes right before restart().
+    /// True if a client's `crash-kill` calls terminate() at its start, and kill() at its end.
     virtual bool shuts_down() const { return false; }
     virtual void terminate(std::size_t /*client*/) {}
     /// A line for the story: a fault starts or ends now.

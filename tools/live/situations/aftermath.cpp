@@ -69,7 +69,7 @@ Verdict releases_again(Stage& stage, Client& client) {
     const bool was_slow = Duration{fresh.hold().granted - last.ended} > setup.ttl / 2;
     client.acquire();
     stage.await_grant(client);
-    // A release may fail only after renewals.
+    // Some releases fail only for a renewed grant, so hold as long as before.
     if (was_slow && setup.renews) stage.dwell({last.ended - last.granted});
     Verdict verdict = scripts::take_after_release(stage, client, fresh);
     verdict.text = "afterwards, " + verdict.text;

@@ -26,7 +26,7 @@ Verdict forgotten(const Hold& hold, const Hold& next) {
             "", Cause::ServerForgot};
 }
 
-/// True if the further clients of a semaphore have held their permits since then.
+/// True if the clients that fill a semaphore's other permits have kept them since this time.
 bool are_other_permits_kept(Stage& stage, Time since) {
     return std::ranges::all_of(stage.clients(), [&](const Client& one) {
         return one.number() < scripted_clients || (one.holds() && one.hold().granted <= since);
