@@ -113,7 +113,14 @@ class Mutex:
             return True
         if "two-step-release" in FLAWS:  # the key may change hands between the look and the deletion
             return self.redis.ask("GET", "job") == self.me and self.redis.ask("DEL", "job") > 0
-        return self.call(self.DROP) > 0
+        try:
+            return self.call(self.DROP) > 0
+        except ConnectionError:
+            if "forces-release" in FLAWS:  # takes a broken connection to mean that the key is still its own
+                return self.redis.ask("DEL", "job") > 0
+            if "repeats-release" in FLAWS:  # no flaw: the second try compares the owner again
+                return self.call(self.DROP) > 0
+            raise
 
 
 class OneLease(Mutex):

@@ -154,6 +154,14 @@ TEST_CASE("rules: a client is killed, shut down, or gives up after each step", "
                  "passed");
 }
 
+TEST_CASE("rules: a release that is repeated after a lost reply meets the next holder") {
+    if (!can_run()) return;
+    for (int seed = 1; seed <= 4; ++seed)
+        require_rows(on_redis("mutex forces-release") + "--seed " + std::to_string(seed),
+                     "reply-lost:release-1", "released-anothers-lock");
+    require_rows(on_redis("mutex repeats-release"), "reply-lost:release-1", "passed");
+}
+
 TEST_CASE("rules: a step that never comes is no pass") {
     if (!can_run()) return;
     require_rows(on_redis("mutex"), "step-killed:acquire-9,reply-lost:release-9", "did-not-hit");

@@ -206,6 +206,15 @@ void wait_into(Stage& stage, const Trap& trap, Phase phase) {
         stage.wait(caught, setup.renews ? setup.ttl : setup.ttl / 4);
 }
 
+/// A client repeats a release as soon as its connection breaks, and would come before the next
+/// grant. So the reply hangs for a moment before it is lost.
+Client& lose_reply_to_release(Stage& stage, std::size_t number) {
+    Client& a = scripts::reach_step(stage, {Direction::Reply, number, false}, Phase::Release);
+    stage.is_granted(stage.client(1), stage.setup().ttl / 4);
+    a.line().reset();
+    return a;
+}
+
 }  // namespace
 
 Client& scripts::reach_step(Stage& stage, const Trap& trap, Phase phase) {
@@ -225,7 +234,9 @@ Client& scripts::reach_step(Stage& stage, const Trap& trap, Phase phase) {
 Verdict scripts::disturb_message(Stage& stage, Trap trap, const Target& target, bool is_forced) {
     trap.number = target.number;
     const Phase phase = target.phase;
-    Client& slow = reach_step(stage, trap, phase);
+    Client& slow = trap.loses && trap.direction == Direction::Reply && phase == Phase::Release
+                       ? lose_reply_to_release(stage, trap.number)
+                       : reach_step(stage, trap, phase);
     stage.record_trap(slow, trap);
     if (phase == Phase::Wait || phase == Phase::Handover)
         return disturb_attempt(stage, trap, phase, is_forced);
