@@ -323,6 +323,28 @@ TEST_CASE("adapter-kinds: a failure that does not repeat is marked, and still fa
           false);
 }
 
+TEST_CASE("adapter-kinds: the command for a failure of some runs repeats all runs", "[long]") {
+    if (!can_run_python()) return;
+    const Folder folder;
+    const Answer answer =
+        live_with_starts(folder, "[ $n = 5 ] && LOCK_FILE=$PWD/other", "calm --runs 2");
+    INFO(answer.out);
+    CHECK(says(answer, "two holders in 1 of 2"));
+    CHECK(says(answer, "--situation calm --runs 2"));
+}
+
+TEST_CASE("adapter-kinds: a long stack trace does not hide its error") {
+    const Folder folder;
+    folder.write("client",
+                 "exec >&2; echo 'no such table'; printf '\\tat frame %s.\\n' $(seq 40)\n");
+    const Answer answer = folder.lockstep_says("live file --adapter 'sh client' --situation calm");
+    INFO(answer.out);
+    CHECK(answer.code == 2);
+    for (const char* line : {"no such table", " at frame 1.", "...", " at frame 40."})
+        CHECK(says(answer, line));
+    CHECK_FALSE(says(answer, "at frame 20."));
+}
+
 TEST_CASE("adapter-kinds: the job of a wrapper is the program that has handed over", "[long]") {
     const Folder folder;
     folder.write("first", "#!/bin/bash\ntouch " + folder.path() + "/used\nexec -a \"$0\" " +

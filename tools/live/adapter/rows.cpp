@@ -124,6 +124,9 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
     }
     row.runs = runs.size();
     row.runs_alike = alike.size();
+    // Without a seed, one run may miss a race.
+    if (!worst.trial.seed && row.runs_alike < row.runs)
+        row.again += fmt::format(" --runs {}", row.runs);
 }
 
 /// One row for each further cause that the trials of this row show.

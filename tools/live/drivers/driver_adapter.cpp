@@ -1,9 +1,9 @@
 // A client that is one long-lived process, and speaks the line protocol.
 #include "tools/live/drivers/driver.hpp"
 #include "tools/live/drivers/shell.hpp"
+#include "tools/live/situations/transcript.hpp"
 
 #include <optional>
-#include <utility>
 
 namespace lockstep::adapter {
 namespace {
@@ -26,8 +26,8 @@ public:
         // Looks for the end first, so that the last lines come before it.
         const std::optional<int> status = process_ == 0 ? std::nullopt : host().status_of(process_);
         std::vector<Message> messages;
-        for (std::string& line : errors_.add(host().errors()))
-            messages.push_back({Message::Kind::Log, "(stderr) " + std::move(line)});
+        for (const std::string& line : errors_.add(host().errors()))
+            messages.push_back({Message::Kind::Log, std::string(stderr_mark) + line});
         for (const std::string& line : output_.add(host().output()))
             messages.push_back(parse_line(line));
         if (status) {

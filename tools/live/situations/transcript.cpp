@@ -4,9 +4,25 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace lockstep::adapter {
+namespace {
+
+bool is_indented(std::string_view line) {
+    if (line.starts_with(stderr_mark)) line.remove_prefix(stderr_mark.size());
+    return line.starts_with(' ');
+}
+
+/// Keeps both ends of a stack trace, because many runtimes print the error above it.
+void fold_stack_trace(std::deque<std::string>& lines) {
+    constexpr std::ptrdiff_t at_each_end = 3;
+    const auto depth = std::find_if_not(lines.rbegin(), lines.rend(), is_indented) - lines.rbegin();
+    if (depth > 2 * at_each_end + 1) *lines.erase(lines.end() - depth + at_each_end) = "    ...";
+}
+
+}  // namespace
 
 Transcript::Transcript(const std::filesystem::path& file, std::function<std::int64_t()> clock)
     : file_(file), clock_(std::move(clock)), began_(clock_()) {}
@@ -16,6 +32,8 @@ void Transcript::add(const std::string& speaker, const std::string& line) {
     constexpr std::size_t most_bytes = 1'000'000;
     std::deque<std::string>& last = last_[speaker];
     last.push_back(line);
+    std::ranges::replace(last.back(), '\t', ' ');
+    fold_stack_trace(last);
     if (last.size() > lines_kept) last.pop_front();
     std::size_t& bytes = bytes_[speaker];
     if (bytes > most_bytes) return;

@@ -8,8 +8,12 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 
 namespace lockstep::adapter {
+
+/// Stands before each line that an adapter writes to its standard error.
+inline constexpr std::string_view stderr_mark = "(stderr) ";
 
 /// The log of one situation: all that its processes were asked and have printed, and the faults.
 class Transcript {
