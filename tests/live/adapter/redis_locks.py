@@ -165,6 +165,32 @@ class Deadline(Mutex):
         return (began if "looks-first" in FLAWS else time.monotonic()) < self.deadline
 
 
+class Watching(Mutex):
+    """The key never expires. A call replaces a value that it has seen unchanged for a lease."""
+    SWAP = "return (redis.call('get', KEYS[1]) or 'free') == ARGV[1] and redis.call('set', KEYS[1], ARGV[2]) and 1 or 0"
+    gave_up = False
+
+    def replace(self, old):
+        self.me, sent = os.urandom(8).hex(), time.monotonic()
+        return self.redis.run(self.SWAP, old, self.me) > 0 and time.monotonic() < sent + TTL / 2
+
+    def acquire(self):
+        seen, since = None, time.monotonic()
+        end = since + float(os.environ.get("LOCK_WAIT_MS", "inf")) / 1000
+        while time.monotonic() < end:
+            if (value := self.redis.ask("GET", "job") or "free") != seen:
+                seen, since = value, time.monotonic()
+            is_abandoned = time.monotonic() > since + TTL and "only-watches" not in FLAWS  # never takes over
+            if (seen == "free" or is_abandoned) and not self.gave_up and self.replace(seen):
+                return True
+            time.sleep(TTL / 20)
+        self.gave_up = "stays-cancelled" in FLAWS  # one call that runs out of time spoils all later ones
+        return False
+
+    def check(self):
+        return self.replace(self.me)
+
+
 class Resending(OneLease):
     """Always wrong. While it has no reply, it asks again, and so keeps the lock taken without knowing it."""
 
@@ -356,7 +382,7 @@ def main():
     kinds = {"mutex": Mutex, "one-lease": OneLease, "resending": Resending, "listening": Listening,
              "by-client-clock": ByClientClock, "queue": Queue, "semaphore": Semaphore, "read-write": ReadWrite,
              "remembering": Remembering, "brittle": Brittle, "deadline": Deadline, "redlock": Redlock,
-             "failover": Failover}
+             "failover": Failover, "watching": Watching}
     serve(kinds[KIND]())
 
 

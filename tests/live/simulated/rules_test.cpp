@@ -4,6 +4,7 @@
 #include "tests/support/places.hpp"
 #include "tools/sandbox/world.hpp"
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <filesystem>
@@ -160,6 +161,42 @@ TEST_CASE("rules: a release that is repeated after a lost reply meets the next h
         require_rows(on_redis("mutex forces-release") + "--seed " + std::to_string(seed),
                      "reply-lost:release-1", "released-anothers-lock");
     require_rows(on_redis("mutex repeats-release"), "reply-lost:release-1", "passed");
+}
+
+TEST_CASE("rules: calls that are too short to take over do not make a lock stuck") {
+    if (!can_run()) return;
+    // In this seed, each client gives up after less than a lease.
+    const auto replay = [](const std::string& flaw) {
+        const Folder folder;
+        folder.write("r.toml", fmt::format(R"([live]
+format = 1
+service = "redis"
+adapter = "/usr/bin/python3 -S {}/tests/live/adapter/redis_locks.py watching {}"
+ttl = "2s"
+folder = "."
+[repro]
+kind = "stuck"
+version = "0.4.0"
+digest = "0000000000000000"
+[episode]
+seed = 156
+clients = 2
+length = "10s"
+[[fault]]
+kind = "crash-kill"
+aim = "holder"
+at = "3s"
+for = "1s"
+)",
+                                           places::source_dir, flaw));
+        return folder.lockstep_says("replay r.toml");
+    };
+    for (const std::string flaw : {"", "only-watches", "stays-cancelled"}) {
+        const Answer answer = replay(flaw);
+        INFO(flaw << '\n' << answer.out);
+        CHECK(answer.code == (flaw.empty() ? 0 : 1));
+        CHECK(says(answer, flaw.empty() ? "HELD" : "stuck: "));
+    }
 }
 
 TEST_CASE("rules: a step that never comes is no pass") {

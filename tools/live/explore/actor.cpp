@@ -15,18 +15,20 @@ constexpr Duration last_hold = milliseconds(200);
 }  // namespace
 
 Actor::Actor(std::size_t number, std::uint64_t seed, const Setup& setup, Engine& engine,
-             Trace& trace, Hooks hooks)
+             Trace& trace, Hooks hooks, bool is_patient)
     : number_(number),
       setup_(setup),
       engine_(engine),
       trace_(trace),
       hooks_(std::move(hooks)),
-      agenda_(setup, seed, number) {
+      agenda_(setup, seed, number),
+      role_(agenda_.role()) {
+    if (is_patient) role_.longest_wait.reset();
     restart();
 }
 
 void Actor::restart() {
-    client_ = std::make_unique<Client>(number_, agenda_.role(), setup_, engine_, trace_);
+    client_ = std::make_unique<Client>(number_, role_, setup_, engine_, trace_);
     started_ = engine_.now();
     restart_at_ = never;
     is_killed_ = is_paused_ = is_releasing_ = false;

@@ -26,9 +26,9 @@ public:
         std::function<bool()> must_stay;
     };
 
-    /// Starts the client.
+    /// Starts the client. A patient one gets no time limit for its acquires.
     Actor(std::size_t number, std::uint64_t seed, const Setup& setup, Engine& engine, Trace& trace,
-          Hooks hooks);
+          Hooks hooks, bool is_patient);
 
     Client& client() { return *client_; }
     const Client& client() const { return *client_; }
@@ -65,6 +65,7 @@ private:
     Trace& trace_;
     const Hooks hooks_;
     Agenda agenda_;
+    Role role_;
     std::unique_ptr<Client> client_;  ///< never null
 
     Time started_ = 0;

@@ -16,6 +16,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -129,19 +130,20 @@ private:
         };
         return actors_.emplace_back(
             number, episode_.seed, setup_, engine_, trace_,
-            Actor::Hooks{reach, [this](const auto& text) { tell(text); }, must_stay});
+            Actor::Hooks{reach, [this](const auto& text) { tell(text); }, must_stay},
+            number >= episode_.clients);
     }
 
-    /// When all clients have had the lock after the faults, a new one takes it.
-    void end_or_add_newcomer() {
-        if (actors_.size() > episode_.clients || actors_.size() == most_clients) {
-            is_over_ = true;
-            return;
-        }
+    bool has_newcomer() const { return actors_.size() > episode_.clients; }
+
+    /// After the faults, one new client takes the lock. Returns false if there can be no more.
+    bool add_newcomer() {
+        if (has_newcomer() || actors_.size() == most_clients) return false;
         Actor& newcomer = add_actor();
         tell(newcomer.client().name() + " starts");
         newcomer.begin();
         newcomer.wind_up(false);
+        return true;
     }
 
     void arrive(std::size_t client, std::string_view point) {
@@ -344,7 +346,22 @@ private:
         return {};
     }
 
+    /// Some locks take over an abandoned entry only after one call has watched it for a lease. A
+    /// client whose calls run out of time cannot do that, so a patient one must go first.
+    bool may_need_newcomer(const Client& one) const {
+        const std::optional<Duration> limit = one.role().longest_wait;
+        if (!limit || !one.wants() || played().empty() ||
+            (has_newcomer() && actors_.back().client().grants() > 0))
+            return false;
+        const auto calls = std::views::reverse(trace_.calls);
+        const auto last = std::ranges::find(calls, one.number(), &Call::client);
+        return last != calls.end() && last->verb == Verb::Acquire && last->answered != never &&
+               Duration{last->answered - last->asked} >= *limit / 2 &&
+               Duration{now() - last->answered} <= *limit * 2 + time_to_notice;
+    }
+
     void judge_progress() {
+        bool needs_newcomer = false;
         // Sentinels may never find a primary again. No library can help that.
         const bool are_servers_lost =
             setup_.teamwork() == Teamwork::Failover && !engine_.are_servers_ready();
@@ -353,6 +370,10 @@ private:
             if (able == never) continue;
             if (const Verdict verdict = unless_stuck(actor, able); is_failure(verdict.outcome)) {
                 if (are_servers_lost) break;
+                if (may_need_newcomer(actor.client())) {
+                    needs_newcomer = healed_ != never;
+                    continue;
+                }
                 if (!is_over_ && !is_known(verdict) && verdict.cause == Cause::Unknown &&
                     actor.client().wants())
                     stuck_ = actor.client().number();
@@ -361,7 +382,8 @@ private:
                 return;
             }
         }
-        if (!is_over_ && std::ranges::all_of(actors_, &Actor::is_done)) end_or_add_newcomer();
+        if (!is_over_ && needs_newcomer) add_newcomer();
+        if (!is_over_ && std::ranges::all_of(actors_, &Actor::is_done)) is_over_ = !add_newcomer();
         if (healed_ == never ||
             now() - std::max(healed_, last_use()) < (longest_wait() * 3 + longest_start).ns)
             return;
