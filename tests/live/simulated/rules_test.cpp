@@ -160,6 +160,8 @@ TEST_CASE("rules: a release that is repeated after a lost reply meets the next h
     for (int seed = 1; seed <= 4; ++seed)
         require_rows(on_redis("mutex forces-release") + "--seed " + std::to_string(seed),
                      "reply-lost:release-1", "released-anothers-lock");
+    require_rows(on_redis("mutex forces-release backs-off"), "reply-lost:release-1",
+                 "released-anothers-lock");
     require_rows(on_redis("mutex repeats-release"), "reply-lost:release-1", "passed");
 }
 

@@ -18,8 +18,9 @@ std::optional<Trap> CountingLine::count(const Sent& sent) {
     const std::size_t number = ++messages_[index(sent.direction)];
     if (!trap_ || trap_->direction != sent.direction || trap_->number != number)
         return std::nullopt;
-    caught_at_ = sent.at;
-    return std::exchange(trap_, std::nullopt);
+    if (!caught_at_) caught_at_ = sent.at;
+    const Trap retry{Direction::Request, messages_[index(Direction::Request)] + 1};
+    return std::exchange(trap_, trap_->delays_retry ? std::optional(retry) : std::nullopt);
 }
 
 bool CountingLine::count_call(Time at) {

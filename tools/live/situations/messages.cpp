@@ -86,6 +86,9 @@ Verdict overtake(Stage& stage, Client& slow, Client& next, const Trap& trap, Pha
     const Setup& setup = stage.setup();
     const bool is_release = phase == Phase::Release;
     const bool moved = move_lock(stage, slow, next, trap, is_forced);
+    // A release that was repeated at once may have come before the next grant, and done no harm.
+    if (moved && is_release && trap.loses && trap.direction == Direction::Reply && !is_forced)
+        stage.trace().needs_force = slow.line().messages(Direction::Request) > trap.number;
     // The delay goes on, so that a holder that waits for its renewal shows whether it knows.
     // With renewals, wait for more than a lease. If those of `next` are broken, it loses the lock
     // before the late message arrives, so that message does not get the blame.
@@ -206,15 +209,6 @@ void wait_into(Stage& stage, const Trap& trap, Phase phase) {
         stage.wait(caught, setup.renews ? setup.ttl : setup.ttl / 4);
 }
 
-/// A client repeats a release as soon as its connection breaks, and would come before the next
-/// grant. So the reply hangs for a moment before it is lost.
-Client& lose_reply_to_release(Stage& stage, std::size_t number) {
-    Client& a = scripts::reach_step(stage, {Direction::Reply, number, false}, Phase::Release);
-    stage.is_granted(stage.client(1), stage.setup().ttl / 4);
-    a.line().reset();
-    return a;
-}
-
 }  // namespace
 
 Client& scripts::reach_step(Stage& stage, const Trap& trap, Phase phase) {
@@ -233,10 +227,9 @@ Client& scripts::reach_step(Stage& stage, const Trap& trap, Phase phase) {
 
 Verdict scripts::disturb_message(Stage& stage, Trap trap, const Target& target, bool is_forced) {
     trap.number = target.number;
+    trap.delays_retry = trap.loses && is_forced;
     const Phase phase = target.phase;
-    Client& slow = trap.loses && trap.direction == Direction::Reply && phase == Phase::Release
-                       ? lose_reply_to_release(stage, trap.number)
-                       : reach_step(stage, trap, phase);
+    Client& slow = reach_step(stage, trap, phase);
     stage.record_trap(slow, trap);
     if (phase == Phase::Wait || phase == Phase::Handover)
         return disturb_attempt(stage, trap, phase, is_forced);

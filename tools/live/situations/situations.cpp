@@ -226,7 +226,8 @@ Verdict perform(Stage& stage, const Play& play) {
         verdict = follow_script(stage, play);
         Trace& trace = stage.trace();
         trace.end = stage.now();
-        if (play.situation->script != s::calm && !trace.needs_force &&
+        if (play.situation->script != s::calm &&
+            (!trace.needs_force || verdict.outcome == Outcome::Passed) &&
             !is_failure(verdict.outcome) &&
             judge_holds(trace, stage.setup()).outcome == Outcome::Passed)
             verdict.add(work_again(stage));
