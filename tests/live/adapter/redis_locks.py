@@ -180,7 +180,9 @@ class Watching(Mutex):
         while time.monotonic() < end:
             if (value := self.redis.ask("GET", "job") or "free") != seen:
                 seen, since = value, time.monotonic()
-            is_abandoned = time.monotonic() > since + TTL and "only-watches" not in FLAWS  # never takes over
+            is_abandoned = time.monotonic() > since + TTL
+            if "only-watches" in FLAWS and "LOCK_WAIT_MS" in os.environ:  # a call with a time limit never takes over
+                is_abandoned = False
             if (seen == "free" or is_abandoned) and not self.gave_up and self.replace(seen):
                 return True
             time.sleep(TTL / 20)

@@ -15,7 +15,7 @@ constexpr Duration last_hold = milliseconds(200);
 }  // namespace
 
 Actor::Actor(std::size_t number, std::uint64_t seed, const Setup& setup, Engine& engine,
-             Trace& trace, Hooks hooks, bool is_patient)
+             Trace& trace, Hooks hooks, std::optional<Duration> longest_wait)
     : number_(number),
       setup_(setup),
       engine_(engine),
@@ -23,7 +23,7 @@ Actor::Actor(std::size_t number, std::uint64_t seed, const Setup& setup, Engine&
       hooks_(std::move(hooks)),
       agenda_(setup, seed, number),
       role_(agenda_.role()) {
-    if (is_patient) role_.longest_wait.reset();
+    if (longest_wait) role_.longest_wait = longest_wait;
     restart();
 }
 

@@ -26,9 +26,9 @@ public:
         std::function<bool()> must_stay;
     };
 
-    /// Starts the client. A patient one gets no time limit for its acquires.
+    /// Starts the client. `longest_wait` replaces the time limit that the seed draws for it.
     Actor(std::size_t number, std::uint64_t seed, const Setup& setup, Engine& engine, Trace& trace,
-          Hooks hooks, bool is_patient);
+          Hooks hooks, std::optional<Duration> longest_wait);
 
     Client& client() { return *client_; }
     const Client& client() const { return *client_; }

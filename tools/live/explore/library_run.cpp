@@ -121,7 +121,7 @@ private:
         for (Actor& actor : actors_) actor.begin();
     }
 
-    Actor& add_actor() {
+    Actor& add_actor(std::optional<Duration> time_limit = {}) {
         const std::size_t number = actors_.size();
         const auto reach = [this, number](std::string_view point) { arrive(number, point); };
         const auto must_stay = [this] {
@@ -130,16 +130,15 @@ private:
         };
         return actors_.emplace_back(
             number, episode_.seed, setup_, engine_, trace_,
-            Actor::Hooks{reach, [this](const auto& text) { tell(text); }, must_stay},
-            number >= episode_.clients);
+            Actor::Hooks{reach, [this](const auto& text) { tell(text); }, must_stay}, time_limit);
     }
 
     bool has_newcomer() const { return actors_.size() > episode_.clients; }
 
     /// After the faults, one new client takes the lock. Returns false if there can be no more.
-    bool add_newcomer() {
+    bool add_newcomer(std::optional<Duration> time_limit = {}) {
         if (has_newcomer() || actors_.size() == most_clients) return false;
-        Actor& newcomer = add_actor();
+        Actor& newcomer = add_actor(time_limit);
         tell(newcomer.client().name() + " starts");
         newcomer.begin();
         newcomer.wind_up(false);
@@ -347,10 +346,10 @@ private:
     }
 
     /// Some locks take over an abandoned entry only after one call has watched it for a lease. A
-    /// client whose calls run out of time cannot do that, so a patient one must go first.
+    /// client whose calls run out of time cannot do that, so one with more time must go first.
     bool may_need_newcomer(const Client& one) const {
         const std::optional<Duration> limit = one.role().longest_wait;
-        if (!limit || !one.wants() || played().empty() ||
+        if (!limit || !one.wants() || played().empty() || one.number() >= episode_.clients ||
             (has_newcomer() && actors_.back().client().grants() > 0))
             return false;
         const auto calls = std::views::reverse(trace_.calls);
@@ -382,7 +381,7 @@ private:
                 return;
             }
         }
-        if (!is_over_ && needs_newcomer) add_newcomer();
+        if (!is_over_ && needs_newcomer) add_newcomer(setup_.lease * 3);
         if (!is_over_ && std::ranges::all_of(actors_, &Actor::is_done)) is_over_ = !add_newcomer();
         if (healed_ == never ||
             now() - std::max(healed_, last_use()) < (longest_wait() * 3 + longest_start).ns)
