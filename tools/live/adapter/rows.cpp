@@ -142,6 +142,7 @@ std::vector<Row> other_causes_in(const Row& row, const Setup& setup,
         Row& other = others.emplace_back();
         other.trials = {one};
         sum_up(other, setup, expectations, command);
+        if (!one.trial.seed && row.runs > 1) other.again += fmt::format(" --runs {}", row.runs);
     }
     return others;
 }

@@ -15,11 +15,11 @@ bool is_indented(std::string_view line) {
     return line.starts_with(' ');
 }
 
-/// Keeps both ends of a stack trace, because many runtimes print the error above it.
+/// Takes a line out of the middle of a long stack trace. Many runtimes print the error above it.
 void fold_stack_trace(std::deque<std::string>& lines) {
     constexpr std::ptrdiff_t at_each_end = 3;
-    const auto depth = std::find_if_not(lines.rbegin(), lines.rend(), is_indented) - lines.rbegin();
-    if (depth > 2 * at_each_end + 1) *lines.erase(lines.end() - depth + at_each_end) = "    ...";
+    const auto frames = std::ranges::search_n(lines, 2 * at_each_end + 2, true, {}, is_indented);
+    if (!frames.empty()) *lines.erase(frames.begin() + at_each_end) = "    ...";
 }
 
 }  // namespace
@@ -33,7 +33,7 @@ void Transcript::add(const std::string& speaker, const std::string& line) {
     std::deque<std::string>& last = last_[speaker];
     last.push_back(line);
     std::ranges::replace(last.back(), '\t', ' ');
-    fold_stack_trace(last);
+    if (last.size() > lines_kept) fold_stack_trace(last);
     if (last.size() > lines_kept) last.pop_front();
     std::size_t& bytes = bytes_[speaker];
     if (bytes > most_bytes) return;
