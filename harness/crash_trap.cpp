@@ -199,7 +199,7 @@ CrashTrap::CrashTrap() {
 }
 
 CrashTrap::~CrashTrap() {
-    if (armed().record == record_) {
+    if (armed().record != nullptr && armed().record == record_) {
         forget_run();
         armed().record = nullptr;
     }
