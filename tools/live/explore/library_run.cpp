@@ -135,7 +135,7 @@ private:
 
     bool has_newcomer() const { return actors_.size() > episode_.clients; }
 
-    /// After the faults, one new client takes the lock. Returns false if there can be no more.
+    /// Starts the one new client of a run. Returns false if it exists, or there is no room for it.
     bool add_newcomer(std::optional<Duration> time_limit = {}) {
         if (has_newcomer() || actors_.size() == most_clients) return false;
         Actor& newcomer = add_actor(time_limit);

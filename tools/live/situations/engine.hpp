@@ -38,7 +38,7 @@ struct Trap {
     /// False: the message and all after it in that direction wait until Line::heal().
     /// True: the message is not delivered, and its connection is reset.
     bool loses = false;
-    bool delays_retry = false;  ///< then the next request waits until Line::heal()
+    bool delays_retry = false;  ///< after the loss, the next request waits until Line::heal()
 };
 
 /// The network between one client and the servers. It does only what TCP can do: bytes and the end

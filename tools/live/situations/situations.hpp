@@ -108,7 +108,7 @@ struct Play {
     std::optional<Target> target = {};       ///< given if the situation has a trap
     std::optional<std::size_t> reader = {};  ///< the client that reads; the others write
     /// Also cuts off the client whose message is delayed, because the delay alone moved no lock.
-    /// After a lost message, delays the next request in this way.
+    /// If the message is lost instead, the client's next request is the one that is delayed.
     bool is_forced = false;
     /// Runs the client with the wrong clock in the same way, but with the right time.
     bool is_control = false;
