@@ -146,6 +146,9 @@ class Holding(WithClients):
             self.assertTrue(grant.ended.wait(PATIENCE))
             self.assertFalse(grant.held())
             self.assertTrue(SERVER.lock(self.name)["held"])
+            # This clock stands still, so only one more renewal comes. It must find the grant given up.
+            passed = 991
+            until(lambda: self.name not in client._turns, "the end of the lease")
             passed = 1400
             until(lambda: not SERVER.lock(self.name)["held"], "the release of a lost lock")
 
