@@ -81,9 +81,11 @@ class Lock:
         self.owner, self.grant = None, {"until": 0, "over": True}
 
     def acquire(self):
-        self.owner = os.urandom(8).hex()
+        self.owner, began = os.urandom(8).hex(), time.monotonic()
         while True:
             sent = time.monotonic()
+            if "impatient" in self.flaws:  # forgets that a holder renews
+                assert sent < began + self.ttl, "no wait outlasts a lease"
             token = self.calls.ask("wait" if "trusts-old-grant" in self.flaws else "take", self.owner, self.lease)
             if "trusts-old-grant" in self.flaws:  # counts the lease from the reply
                 sent = time.monotonic()
@@ -122,7 +124,12 @@ def adapt(lock):
     print("a line of the library's log\nlockstep: ready", flush=True)
     for verb in map(str.strip, sys.stdin):
         if verb == "acquire":
-            answer = f"ok {lock.acquire()}"
+            try:
+                answer = f"ok {lock.acquire()}"
+            except AssertionError as error:
+                if "catches-all" not in lock.flaws:  # takes a bug for a request that has failed
+                    raise
+                answer = f"unknown {error}"
         elif verb == "check":
             answer = "ok" if lock.holds(lock.grant) else "no"
         else:

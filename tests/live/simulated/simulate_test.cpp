@@ -106,6 +106,21 @@ TEST_CASE("simulate: a wrong clock needs no library, and a lock in a file no ser
     require_result("file --wrapper 'flock {file} {job}'", "calm", "passed");
 }
 
+TEST_CASE("simulate: a library's failed assertion shows, even if the adapter catches it") {
+    if (!can_simulate("true")) return;
+    const auto row_of = [](const std::string& client) -> nlohmann::json {
+        const Folder folder;
+        return report_of(folder, with_toy(client) + " --situation long-hold")
+            .at("situations")
+            .at(0);
+    };
+    const nlohmann::json thrown = row_of("adapter impatient");
+    CHECK(thrown.at("result") == "crashed");
+    CHECK(thrown.at("advice").get<std::string>().find("hides the bug") != std::string::npos);
+    const std::string caught = row_of("adapter impatient catches-all").at("text");
+    CHECK(caught.find("no wait outlasts a lease") != std::string::npos);
+}
+
 TEST_CASE("simulate: each kind of fault catches its flaw", "[long]") {
     if (!can_simulate("command -v redis-server")) return;
     require_result(with_toy("adapter drops-any"), "late-release", "released-anothers-lock");

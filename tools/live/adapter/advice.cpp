@@ -238,8 +238,9 @@ std::string advice_for(const Verdict& verdict, const Setup& setup, const Blame& 
                "Connect directly, or hold the lock within one transaction.";
     if (std::string text = for_cause(verdict.cause, setup, blame); !text.empty()) return text;
     if (outcome == Outcome::Crashed)
-        return "The client's last lines show why it ended. After an error, also of a background "
-               "task, answer `unknown` or print `lockstep: lost`.";
+        return "The client's last lines show why it ended. If callers must expect that error, "
+               "such as a timeout, answer `unknown`, or print `lockstep: lost` if it ends the "
+               "hold. Mend any other error, such as a failed assertion: catching it hides the bug.";
     if (outcome == Outcome::BadToken)
         return std::string(
                    "A fencing token must rise with each grant, so draw it in the same atomic step. "
