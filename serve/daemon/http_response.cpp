@@ -4,6 +4,7 @@
 
 #include <array>
 #include <ctime>
+#include <ostream>  // Boost's status.hpp needs it
 
 namespace lockstep::serve {
 namespace {
