@@ -83,4 +83,23 @@ TEST_CASE("mutants: an exploration finds five planted bugs", "[long]") {
     CHECK(says(answer, "5 of 5 planted bugs found"));
 }
 
+TEST_CASE("mutants: a change is not harmless if it fails, or if it never ran", "[long]") {
+    const Folder folder;
+    const auto called_harmless = [&](const std::string& scenario) {
+        const Answer text =
+            shell("sed 's/^found by: .*/found by: nothing\\nscenarios: " + scenario + "/' " +
+                  places::source_dir + "/tests/mutants/cancel-not-sent.txt");
+        return mutants("--starts 1 " + folder.write("mislabelled.txt", text.out));
+    };
+    const Answer failed = called_harmless("chaos");
+    INFO(failed.out);
+    CHECK(failed.code == 1);
+    CHECK(says(failed, "FAIL  chaos seed "));
+
+    const Answer refused = called_harmless("no-such-scenario");
+    INFO(refused.out);
+    CHECK(refused.code == 1);
+    CHECK(says(refused, "no-such-scenario"));
+}
+
 }  // namespace lockstep::test::program
