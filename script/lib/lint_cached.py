@@ -54,9 +54,10 @@ def main(batches: Path, header_filter: str, options: list[str], unit: Path) -> i
     if state == state_of(files, header_filter):
         return 0
     began = time.time()
-    with tempfile.NamedTemporaryFile("r") as rule:
-        status = subprocess.run([*command, f"--extra-arg=-Wp,-MD,{rule.name}"], check=False).returncode
-        words = re.findall(r"(?:\\ |[^\s\\])+", rule.read().partition(": ")[2])
+    with tempfile.TemporaryDirectory() as folder:
+        rule = Path(folder) / "rule"  # the compiler leaves none if a header is missing
+        status = subprocess.run([*command, f"--extra-arg=-Wp,-MD,{rule}"], check=False).returncode
+        words = re.findall(r"(?:\\ |[^\s\\])+", rule.read_text().partition(": ")[2]) if rule.is_file() else []
     read = {Path(word.replace("\\ ", " ")).resolve() for word in words} - {unit}
     # A file that was saved during the check may not have been seen.
     if status == 0 and words and all(file.is_file() and file.stat().st_mtime < began for file in read | {unit}):
