@@ -87,9 +87,13 @@ bool Replica::reaches(NodeId id, LocalTime now) const {
     return peer != nullptr && peer->listens() && now - peer->heard_at() < retransmit_after_;
 }
 
-/// True if the peer is less than an election timeout behind (§4.2.1).
+/// True if the peer is less than an election timeout behind (§4.2.1). A new entry does not
+/// change the answer, so a server can ask first, and then append its last entry before a transfer.
 bool Replica::keeps_up(NodeId id, LocalTime now) const {
-    return reaches(id, now) && peer_of(id)->match() >= std::get<Leader>(role_).committed_lately;
+    if (!reaches(id, now)) return false;
+    const Peer& peer = *peer_of(id);
+    const bool snapshot_due = peer.may_send() && peer.next() <= log_.oldest_index();
+    return !snapshot_due && peer.match() >= std::get<Leader>(role_).committed_lately;
 }
 
 ChangeStatus Replica::may_change(const Change& asked, LocalTime now) const {
