@@ -87,8 +87,9 @@ bool Replica::reaches(NodeId id, LocalTime now) const {
     return peer != nullptr && peer->listens() && now - peer->heard_at() < retransmit_after_;
 }
 
-/// True if the peer is less than an election timeout behind (§4.2.1). A new entry does not
-/// change the answer, so a server can ask first, and then append its last entry before a transfer.
+/// True if the peer is less than an election timeout behind (§4.2.1).
+/// A peer that is about to get a snapshot is behind. Otherwise the checkpoint before a transfer
+/// would start that snapshot, and the transfer would be refused after the checkpoint was written.
 bool Replica::keeps_up(NodeId id, LocalTime now) const {
     if (!reaches(id, now)) return false;
     const Peer& peer = *peer_of(id);
