@@ -102,4 +102,26 @@ TEST_CASE("mutants: a change is not harmless if it fails, or if it never ran", "
     CHECK(says(refused, "no-such-scenario"));
 }
 
+TEST_CASE("mutants: a change is not harmless if a run never ends", "[long]") {
+    const Folder folder;
+    const Answer answer = mutants("--starts 1 " + folder.write("loop.txt", R"(A replica hangs
+
+Its budget ends long before the watchdog.
+
+file: core/raft/replica.cpp
+found by: nothing
+scenarios: chaos
+budget: 1s
+--- replace
+void Replica::tick(Step& s) {
+--- with
+void Replica::tick(Step& s) {
+    for (volatile bool on = true; on;) {}
+---
+)"));
+    INFO(answer.out);
+    CHECK(answer.code == 1);
+    CHECK(says(answer, "hang in chaos"));
+}
+
 }  // namespace lockstep::test::program
