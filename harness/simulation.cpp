@@ -332,6 +332,7 @@ properties::Setup Simulation::setup() const {
     setup.large_table = settings_.large_table;
     setup.leaders_make_way = bound_raft(settings_.service) == nullptr &&
                              (settings_.service != "raft" || services::pre_vote.in(settings_));
+    setup.client_delay = settings_.client_link.delay.max;
     setup.vote_time = settings_.server_link.delay.max * 2 + settings_.disk.sync_max;
     setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
     setup.entry_time =

@@ -95,6 +95,8 @@ struct Setup {
     bool leaders_make_way = true;
     /// Each link between two servers may have heartbeats of its own, also between followers.
     bool link_heartbeats = false;
+    /// The longest time for a message to a client, without faults, losses and tails.
+    Duration client_delay{};
 
     /// How long after healing there must be a leader again.
     Duration live1_bound() const { return election_timeout_max * 10; }

@@ -16,6 +16,15 @@ constexpr std::uint64_t opener(Nonce nonce) {
     return nonce.value >> 24;
 }
 
+/// A call may be redirected, be passed on, and wait for an earlier append before its own.
+std::string doubt_about_slack(const Setup& setup, Duration waited) {
+    const Duration call = setup.vote_time * 4;
+    if (call <= waited) return "";
+    return fmt::format(
+        "; run.slack allows {}, but network and disks alone can take {}, so raise it first",
+        say(setup.slack), say(call));
+}
+
 }  // namespace
 
 // Changes of processes and links
@@ -236,10 +245,11 @@ void Availability::late(const Stamp& stamp, sim::ProcessId client, const Operati
                                return fmt::format(
                                    "client {} tried to {} at {}, but had no final answer by {}, "
                                    "although it could reach a "
-                                   "majority of servers that had been up and steady since {}",
+                                   "majority of servers that had been up and steady since {}{}",
                                    context_.name(client),
                                    actions[static_cast<std::size_t>(operation.kind)],
-                                   say(operation.called), say(due), say(majority_.since()));
+                                   say(operation.called), say(due), say(majority_.since()),
+                                   doubt_about_slack(context_.setup, due - operation.called));
                            });
 }
 

@@ -286,7 +286,9 @@ void WaitersServed::noticed(const Stamp& stamp, const Wait& wait) {
     // The notice itself may have been delayed.
     if (held_up_until_[wait.client] >= *wait.granted) return;
     ++notices_;
-    if (stamp.at - *wait.granted <= prompt + context_.setup.renew_every / 10) return;
+    const Setup& setup = context_.setup;
+    if (stamp.at - *wait.granted <= prompt + std::max(setup.renew_every / 10, setup.client_delay))
+        return;
     ++late_notices_;
     last_late_ = stamp;
 }

@@ -129,4 +129,20 @@ TEST_CASE("failures: exploring shrinks one failure of each kind") {
     CHECK(!says(plain, "shrunk"));
 }
 
+TEST_CASE("failures: a slow network is no bug of the service") {
+    const Folder folder;
+    const auto explore = [&](const std::string& arguments) {
+        return folder.lockstep_says("explore --seeds 6 --no-out --no-shrink " + arguments);
+    };
+    const Answer tight = explore("calm --set network.delay=280ms..300ms");
+    CHECK(tight.code == 1);
+    CHECK(says(tight, "run.slack allows 1.0"));
+    for (const char* slow : {"calm zone-loss --set network.delay=280ms..300ms --set run.slack=3s",
+                             "etcd-trouble --set network.delay=60ms..80ms"}) {
+        const Answer answer = explore(slow);
+        INFO(answer.out);
+        CHECK(answer.code == 0);
+    }
+}
+
 }  // namespace lockstep::test::program

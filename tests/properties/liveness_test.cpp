@@ -209,5 +209,23 @@ TEST_CASE("properties: WAKE-2 knows of notices that the network held up") {
     CHECK(story.end(Wake2).verdict == (held_up ? Verdict::NotExercised : Verdict::Violated));
 }
 
+TEST_CASE("properties: WAKE-2 gives a notice the time that it travels, and no more") {
+    const bool late = GENERATE(false, true);
+    Setup setup = cast();
+    setup.client_delay = seconds(1);
+    Story story(setup);
+    all_up(story);
+    does(story, 1);
+    for (unsigned i = 1; i <= 4; ++i) {
+        const Duration granted_at = seconds(10) * i;
+        story.at(granted_at);
+        story.by(alice, acquires(5, i, Duration::max())).by(n1, queued(5, i, 10 * i));
+        story.by(n1, granted(5, i, 10 * i + 1));
+        story.at(granted_at + milliseconds(late ? 1'100 : 1'000));
+        story.by(alice, told(5, i, 10 * i + 1)).by(n1, released(5, i, 10 * i + 1, 10 * i + 2));
+    }
+    CHECK(story.end(Wake2).verdict == (late ? Verdict::Violated : Verdict::Held));
+}
+
 }  // namespace
 }  // namespace lockstep::properties::test

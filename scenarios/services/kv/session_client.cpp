@@ -8,9 +8,18 @@
 #include <utility>
 
 namespace lockstep::kv {
+namespace {
+
+/// Enough for one call to a healthy store. With a shorter timeout, no call might ever succeed.
+Duration slowest_call(const scenario::Resolved& settings) {
+    return (settings.client_link.delay.max + settings.disk.sync_max) * 8;
+}
+
+}  // namespace
 
 SessionClient::Settings SessionClient::Settings::usual(const scenario::Resolved& settings) {
-    return {settings.ttl, settings.renew_every, settings.usable_ttl(), settings.renew_every / 2};
+    return {settings.ttl, settings.renew_every, settings.usable_ttl(),
+            std::max(settings.renew_every / 2, slowest_call(settings))};
 }
 
 SessionClient::Settings SessionClient::Settings::of_library(const scenario::Resolved& settings,
@@ -21,8 +30,7 @@ SessionClient::Settings SessionClient::Settings::of_library(const scenario::Reso
     session.usable = Duration::max();
     session.retry_every = std::min(retry_every, settings.renew_every);
     // Real clients are back soon after a cut has healed, however long their lease is.
-    const Duration slowest_step = settings.client_link.delay.max + settings.disk.sync_max;
-    session.timeout = std::min(session.timeout, seconds(2) + slowest_step * 8);
+    session.timeout = std::min(session.timeout, seconds(2) + slowest_call(settings));
     return session;
 }
 
