@@ -16,7 +16,7 @@ constexpr std::uint64_t opener(Nonce nonce) {
     return nonce.value >> 24;
 }
 
-/// A call may be redirected, be passed on, and wait for an earlier append before its own.
+/// Returns advice if even a healthy call, of up to four round trips, can take longer than `waited`.
 std::string doubt_about_slack(const Setup& setup, Duration waited) {
     const Duration call = setup.vote_time * 4;
     if (call <= waited) return "";
