@@ -1,4 +1,5 @@
 // The options, JSON keys, defaults, fingerprints and headers of each release are still there.
+#include "core/base/format.hpp"
 #include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
@@ -8,7 +9,6 @@
 #include "tools/repro/fingerprint.hpp"
 #include "tools/repro/former_fingerprints.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -72,7 +72,7 @@ TEST_CASE("released: the hidden options of lease work") {
     const std::string full = "lease --fidelity full --lease 10s --span 1h --pauses '48/day x 20s' ";
     files.expect(full + "--json -", 0, "\"fidelity\": \"full\"");
     files.expect(full + "--outages '1/day x 5s'", 2, "the whole cluster");
-    files.expect("lease --compare --json -", 2, "--compare excludes");  // .ci/run runs it whole
+    files.expect("lease --compare --json -", 2, "--compare excludes");  // the stage leases runs it
     CHECK_FALSE(program::says(files.lockstep_says("completion bash"), "--fidelity"));
 }
 

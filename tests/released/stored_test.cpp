@@ -97,15 +97,20 @@ TEST_CASE("released: shards of lease merge across releases, unless their results
         "lease --lease 10s..30s --points 2 --span 2d --without-defaults --shard 2/2 ";
     files.expect(sweep + "--pauses '2/day x 2s..20s' --json same.json", 0, "Part 2/2");
     files.expect(sweep + "--pauses '3/day x 2s..20s' --json other.json", 0, "Part 2/2");
-    const std::string whole = files.lockstep_says("lease --from lease.json").out;
+    // Reports have expected losses from version 2 on. A sweep has them only if all its parts do.
+    const auto whole = [&](const std::string& one, const std::string& other) {
+        const std::string& older = one == "52cbd3b" ? other : one;
+        const std::string like = older == "52cbd3b" ? older : "157646f";
+        return files.lockstep_says("lease --from " + stored_by(like) + "/lease.json").out;
+    };
     for (const char* release : releases) {
         const std::string from = "lease --from " + stored_by(release) + "/lease-1.json ";
-        files.expect(from + "same.json", 0, whole);
+        files.expect(from + "same.json", 0, whole(release, release));
         for (const char* other : releases)
-            files.expect(from + stored_by(other) + "/lease-2.json", 0, whole);
+            files.expect(from + stored_by(other) + "/lease-2.json", 0, whole(release, other));
         // The two releases of version 0.1.0 are named by their commits.
-        const std::map<std::string, std::string> names{{"67e10b6", "release 0.2.0"},
-                                                       {"a2db2d0", "release 0.3.0"}};
+        const std::map<std::string, std::string> names{
+            {"67e10b6", "release 0.2.0"}, {"a2db2d0", "release 0.3.0"}, {"52cbd3b", "differ"}};
         files.expect(from + "other.json", 2, names.contains(release) ? names.at(release) : release);
     }
 }
