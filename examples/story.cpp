@@ -3,13 +3,12 @@
 // code.
 #include "tools/repro/story/story.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/verdict.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <string>
 #include <unistd.h>

@@ -16,6 +16,9 @@ std::vector<ServiceEntry> models();
 /// nothing.
 void add_built_in(const std::string& name, MakeService make, world::ServiceFace face);
 
+/// `call` runs before a scenario is refused because this program lacks its service.
+void on_unknown_service(void (*call)());
+
 /// True if this program has the service, and it is the one of scenarios/services/adversary.
 bool is_adversary(const std::string& service);
 

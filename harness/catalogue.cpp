@@ -1,5 +1,6 @@
 #include "harness/catalogue.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/bound_rafts.hpp"
 #include "harness/judge.hpp"
 #include "harness/marks.hpp"
@@ -9,8 +10,6 @@
 #include "harness/variants.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_toml.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

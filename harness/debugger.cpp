@@ -1,11 +1,10 @@
 #include "harness/debugger.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "scenarios/world/recorder.hpp"
 #include "sim/strand.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <csignal>

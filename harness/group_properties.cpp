@@ -1,8 +1,7 @@
 #include "harness/group_properties.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/services/raft/groups.hpp"
-
-#include <fmt/core.h>
 
 #include <tuple>
 

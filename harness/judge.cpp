@@ -1,12 +1,11 @@
 #include "harness/judge.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/marks.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_fields.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

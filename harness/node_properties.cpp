@@ -1,9 +1,8 @@
 #include "harness/node_properties.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/services/lockstepd/hosts.hpp"
 #include "sim/process.hpp"
-
-#include <fmt/core.h>
 
 #include <variant>
 

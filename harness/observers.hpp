@@ -1,8 +1,7 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "harness/simulation.hpp"
-
-#include <fmt/core.h>
 
 #include <map>
 #include <string>

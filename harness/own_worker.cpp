@@ -1,13 +1,12 @@
 #include "harness/own_worker.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/joined.hpp"
 #include "harness/built_in.hpp"
 #include "harness/services.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/scenario_fields.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,10 +1,9 @@
 #include "harness/server_names.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_values.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,7 @@
 #include "harness/services.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
@@ -16,8 +17,6 @@
 #include "scenarios/services/raft/raft_service.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/world/payloads.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -67,6 +66,7 @@ struct ThisProgram {
     std::string name = "lockstep";
     std::string service = "raft";
     std::vector<ServiceEntry> services = built_in();
+    void (*on_unknown_service)() = nullptr;
 };
 ThisProgram& this_program() {
     static ThisProgram program;
@@ -425,6 +425,7 @@ std::unique_ptr<world::Service> make_service(const scenario::Resolved& settings,
 std::optional<scenario::Objection> check_service(const scenario::Scenario& scenario) {
     const ServiceEntry* entry = find_service(scenario.service);
     if (entry == nullptr) {
+        if (const auto call = this_program().on_unknown_service) call();
         Words names;
         for (const ServiceEntry& known : registry()) names.push_back(known.name);
         return scenario::Objection{"service",
@@ -578,6 +579,10 @@ void begin_program(std::string name) {
     ThisProgram& program = this_program();
     if (!name.empty()) program.name = std::move(name);
     if (first_added() != program.services.end()) program.service = first_added()->name;
+}
+
+void on_unknown_service(void (*call)()) {
+    this_program().on_unknown_service = call;
 }
 
 bool is_adversary(const std::string& service) {

@@ -1,6 +1,7 @@
 #include "harness/simulation.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "harness/bound_rafts.hpp"
 #include "harness/findings.hpp"
 #include "harness/group_properties.hpp"
@@ -19,8 +20,6 @@
 #include "scenarios/world/resource_program.hpp"
 #include "sim/disk.hpp"
 #include "sim/network.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,10 +1,9 @@
 #include "harness/stall_check.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/group_properties.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/context.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstddef>

@@ -1,9 +1,8 @@
 #include "harness/variants.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_fields.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::harness {
 

@@ -1,10 +1,9 @@
 #include "scenarios/choices.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "scenarios/drawer.hpp"
 #include "scenarios/workable_times.hpp"
-
-#include <fmt/core.h>
 
 #include <utility>
 

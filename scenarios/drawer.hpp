@@ -1,12 +1,11 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "sim/network.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdint>
 #include <string>

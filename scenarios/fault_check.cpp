@@ -1,10 +1,9 @@
 // Checks the faults of a scenario.
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "core/events/event.hpp"
 #include "scenarios/scenario_checker.hpp"
 #include "scenarios/scenario_values.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::scenario {
 

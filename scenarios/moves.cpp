@@ -1,10 +1,9 @@
 #include "scenarios/moves.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/joined.hpp"
 #include "core/base/prng.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,10 +1,9 @@
 #include "scenarios/operations.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
 #include "scenarios/operated_services.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,7 @@
 #include "scenarios/resolve.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "scenarios/choices.hpp"
 #include "scenarios/drawer.hpp"
 #include "scenarios/operated_services.hpp"
@@ -10,8 +11,6 @@
 #include "scenarios/scenario_values.hpp"
 #include "sim/swarm.hpp"
 #include "sim/swarm_patterns.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

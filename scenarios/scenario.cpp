@@ -1,8 +1,7 @@
 #include "scenarios/scenario.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/operations.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,4 +1,5 @@
 // Checks the values of a scenario together.
+#include "core/base/format.hpp"
 #include "core/events/event.hpp"
 #include "scenarios/choices.hpp"
 #include "scenarios/operations.hpp"
@@ -7,8 +8,6 @@
 #include "scenarios/scenario_checker.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>

@@ -1,12 +1,11 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/scenario.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,9 +1,8 @@
 #include "scenarios/scenario_fields.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "scenarios/scenario_spelling.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

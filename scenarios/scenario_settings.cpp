@@ -1,9 +1,8 @@
 // Settings from the command line, and helpers for keys and names.
+#include "core/base/format.hpp"
 #include "scenarios/choices.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <numeric>

@@ -1,10 +1,9 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
-
-#include <fmt/core.h>
 
 #include <optional>
 #include <string>

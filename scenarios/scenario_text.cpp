@@ -1,8 +1,7 @@
 #include "scenarios/scenario_text.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/utf8.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdint>

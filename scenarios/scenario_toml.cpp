@@ -1,5 +1,6 @@
 #include "scenarios/scenario_toml.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "scenarios/fault_file.hpp"
 #include "scenarios/repro_layout.hpp"
@@ -8,7 +9,6 @@
 #include "scenarios/toml_hints.hpp"
 #include "support/input/document.hpp"
 
-#include <fmt/core.h>
 #include <toml.hpp>
 
 #include <algorithm>

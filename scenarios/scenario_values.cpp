@@ -1,9 +1,8 @@
 #include "scenarios/scenario_values.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "scenarios/scenario_fields.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

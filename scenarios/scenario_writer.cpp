@@ -1,11 +1,10 @@
 // Writes scenarios as TOML.
+#include "core/base/format.hpp"
 #include "scenarios/fault_file.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/repro_layout.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "scenarios/scenario_values.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cctype>

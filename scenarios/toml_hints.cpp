@@ -1,9 +1,8 @@
 #include "scenarios/toml_hints.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/words.hpp"
 #include "support/text/utf8.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

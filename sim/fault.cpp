@@ -1,8 +1,7 @@
 #include "sim/fault.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 

@@ -1,9 +1,8 @@
 #include "sim/swarm.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "sim/swarm_dimension.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

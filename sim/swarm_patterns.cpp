@@ -1,9 +1,8 @@
 #include "sim/swarm_patterns.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

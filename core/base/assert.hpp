@@ -1,6 +1,6 @@
 #pragma once
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <stdexcept>
 #include <string>
@@ -37,7 +37,7 @@ template <class... Values>
     Values&&... values) {
     format_failed_assertion<std::conditional_t<std::is_scalar_v<std::remove_cvref_t<Values>>,
                                                std::remove_cvref_t<Values>, Values&>...>(
-        condition, file, line, format, values...);
+        condition, file, line, text_of_format(format), values...);
 }
 
 }  // namespace lockstep

@@ -1,6 +1,6 @@
 #include "core/events/event_lines.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <string>
 #include <variant>

@@ -1,9 +1,8 @@
 #include "core/node/ask.hpp"
 
+#include "core/base/format.hpp"
 #include "core/raft/codec.hpp"
 #include "core/raft/identity.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,9 +1,8 @@
 #include "core/node/backup.hpp"
 
+#include "core/base/format.hpp"
 #include "core/node/config.hpp"
 #include "core/node/json_members.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>

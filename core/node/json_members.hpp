@@ -1,6 +1,7 @@
 #pragma once
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
+
 #include <nlohmann/json.hpp>
 
 #include <cstdint>

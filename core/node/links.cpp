@@ -1,8 +1,7 @@
 #include "core/node/links.hpp"
 
 #include "core/base/assert.hpp"
-
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <utility>

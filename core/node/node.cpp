@@ -1,13 +1,12 @@
 #include "core/node/node.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "core/base/overloaded.hpp"
 #include "core/node/call.hpp"
 #include "core/node/gateway.hpp"
 #include "core/node/leader_side.hpp"
 #include "core/node/releases.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <deque>

@@ -1,9 +1,9 @@
+#include "core/base/format.hpp"
 #include "core/node/call.hpp"
 #include "core/node/target.hpp"
 #include "core/node/views.hpp"
 #include "core/wire/messages.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "core/node/releases.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 

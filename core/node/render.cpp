@@ -1,7 +1,7 @@
+#include "core/base/format.hpp"
 #include "core/node/backup.hpp"
 #include "core/node/call.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

@@ -1,8 +1,7 @@
 #include "core/node/revocations.hpp"
 
+#include "core/base/format.hpp"
 #include "core/node/ask.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>

@@ -1,8 +1,7 @@
 #include "core/raft/codec.hpp"
 
 #include "core/base/assert.hpp"
-
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 namespace lockstep::raft {
 namespace {

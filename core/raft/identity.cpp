@@ -1,6 +1,6 @@
 #include "core/raft/identity.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 namespace lockstep::raft {
 

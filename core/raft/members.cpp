@@ -1,8 +1,7 @@
 #include "core/raft/members.hpp"
 
 #include "core/base/codec.hpp"
-
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 

@@ -1,10 +1,9 @@
 #include "core/raft/wal.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/raft/codec.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstring>

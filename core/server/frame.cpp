@@ -1,8 +1,7 @@
 #include "core/server/frame.hpp"
 
+#include "core/base/format.hpp"
 #include "core/raft/codec.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::server {
 

@@ -1,10 +1,9 @@
 #pragma once
 
 #include "core/base/codec.hpp"
+#include "core/base/format.hpp"
 #include "core/events/event.hpp"
 #include "core/wire/messages.hpp"
-
-#include <fmt/core.h>
 
 #include <concepts>
 #include <cstddef>

@@ -1,11 +1,11 @@
 #include "harness/explore/crash_place.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>
+#include <cstdint>
 #include <cstdlib>
 #include <cxxabi.h>
 #include <initializer_list>
@@ -16,7 +16,18 @@
 #include <utility>
 
 #ifdef LOCKSTEP_BACKTRACE
-#include <backtrace.h>
+// The macro is the prefix of the library's symbols. The copy in libstdc++ has one, and no header.
+extern "C" {
+using BacktraceError = void (*)(void* data, const char* message, int number);
+void* backtrace_create_state(const char* program, int threaded, BacktraceError,
+                             void* data) __asm__(LOCKSTEP_BACKTRACE "backtrace_create_state");
+int backtrace_pcinfo(void* state, std::uintptr_t address,
+                     int (*)(void*, std::uintptr_t, const char*, int, const char*), BacktraceError,
+                     void* data) __asm__(LOCKSTEP_BACKTRACE "backtrace_pcinfo");
+int backtrace_syminfo(void* state, std::uintptr_t address,
+                      void (*)(void*, std::uintptr_t, const char*, std::uintptr_t, std::uintptr_t),
+                      BacktraceError, void* data) __asm__(LOCKSTEP_BACKTRACE "backtrace_syminfo");
+}
 #endif
 
 namespace lockstep::harness {
@@ -97,7 +108,7 @@ std::string readable_symbol(std::string name) {
 std::vector<StackCall> calls_at(std::uintptr_t address) {
     // Missing debug information is an error for libbacktrace, but not here.
     const auto ignore = [](void*, const char*, int) {};
-    static backtrace_state* const symbols = backtrace_create_state(nullptr, 1, ignore, nullptr);
+    static void* const symbols = backtrace_create_state(nullptr, 1, ignore, nullptr);
     std::vector<StackCall> calls;
     if (symbols == nullptr) return calls;
     backtrace_pcinfo(

@@ -1,11 +1,10 @@
 #include "harness/explore/determinism.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/explore.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/verdict/describe.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <type_traits>

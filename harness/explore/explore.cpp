@@ -1,14 +1,13 @@
 #include "harness/explore/explore.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/explore/worker.hpp"
 #include "harness/verdict/failure_kinds.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <csignal>

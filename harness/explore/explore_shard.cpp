@@ -1,6 +1,6 @@
 #include "harness/explore/explore_shard.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <charconv>
 #include <string_view>

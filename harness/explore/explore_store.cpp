@@ -1,12 +1,11 @@
 #include "harness/explore/explore_store.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "harness/explore/results_file.hpp"
 #include "harness/explore/summary.hpp"
 #include "scenarios/scenario_toml.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 #include <cerrno>

@@ -1,6 +1,6 @@
 #include "harness/explore/worker.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <array>
 #include <cerrno>

@@ -1,10 +1,9 @@
 #include "harness/history_export/writer.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/history_export/record.hpp"
 #include "harness/services.hpp"
 #include "support/text/json_writer.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>

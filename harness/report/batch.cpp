@@ -1,5 +1,6 @@
 #include "harness/report/batch.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/report/batch_unchecked.hpp"
 #include "harness/report/kind_list.hpp"
@@ -9,8 +10,6 @@
 #include "harness/verdict/promises.hpp"
 #include "harness/verdict/verdict.hpp"
 #include "scenarios/resolve.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,6 @@
 #include "harness/report/export_json.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/report/batch_unchecked.hpp"
 #include "harness/verdict/crash_kind.hpp"
 #include "harness/verdict/describe.hpp"
@@ -8,7 +9,6 @@
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <type_traits>

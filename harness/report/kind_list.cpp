@@ -1,9 +1,8 @@
 #include "harness/report/kind_list.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <map>

@@ -1,10 +1,9 @@
 #include "harness/verdict/crash_kind.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "harness/bound_rafts.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <span>

@@ -1,9 +1,8 @@
 #include "harness/verdict/describe.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <string_view>
 #include <type_traits>

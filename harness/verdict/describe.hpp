@@ -1,10 +1,9 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "harness/run.hpp"
 #include "sim/fault.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <string>
 #include <string_view>

@@ -1,8 +1,7 @@
 #include "harness/verdict/figure_lines.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::harness {
 namespace {

@@ -1,11 +1,10 @@
 #include "harness/verdict/promises.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/marks.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

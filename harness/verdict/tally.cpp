@@ -1,12 +1,11 @@
 #include "harness/verdict/tally.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "harness/verdict/crash_kind.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "harness/verdict/promises.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

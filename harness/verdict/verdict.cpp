@@ -1,5 +1,6 @@
 #include "harness/verdict/verdict.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/crash_kind.hpp"
@@ -8,8 +9,6 @@
 #include "harness/verdict/promises.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string_view>

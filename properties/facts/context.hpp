@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "core/events/lock_events.hpp"
 #include "properties/facts/leadership.hpp"
 #include "properties/facts/ledger.hpp"
@@ -7,8 +8,6 @@
 #include "properties/facts/members.hpp"
 #include "properties/facts/node_map.hpp"
 #include "properties/facts/setup.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>

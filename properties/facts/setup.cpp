@@ -1,6 +1,6 @@
 #include "properties/facts/setup.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 namespace lockstep::properties {
 

@@ -1,8 +1,7 @@
 #pragma once
 
 #include "core/base/assert.hpp"
-
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <string>
 

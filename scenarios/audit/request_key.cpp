@@ -1,9 +1,8 @@
 #include "scenarios/audit/request_key.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/overloaded.hpp"
 #include "core/events/event.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::audit {
 

@@ -1,8 +1,7 @@
 #include "scenarios/workloads/client_program.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/world/payloads.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::workloads {
 

@@ -1,11 +1,10 @@
 #pragma once
 
 #include "core/base/codec.hpp"
+#include "core/base/format.hpp"
 #include "core/base/strong.hpp"
 #include "scenarios/world/payloads.hpp"
 #include "sim/envelope.hpp"
-
-#include <fmt/core.h>
 
 #include <concepts>
 #include <cstddef>

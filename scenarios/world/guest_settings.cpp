@@ -1,6 +1,6 @@
 #include "scenarios/world/guest_settings.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 

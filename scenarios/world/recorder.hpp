@@ -1,9 +1,8 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "core/events/event.hpp"
 #include "sim/world.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 #include <concepts>

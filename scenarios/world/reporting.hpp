@@ -1,10 +1,9 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
+#include "core/base/format.hpp"
 #include "core/base/strong.hpp"
 #include "scenarios/world/recorder.hpp"
-
-#include <fmt/core.h>
 
 #include <string_view>
 #include <utility>

@@ -1,9 +1,9 @@
 #include "serve/client/courier.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/time.hpp"
 
 #include <climits>
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

@@ -1,8 +1,7 @@
 #include "serve/client/shared_session.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/time.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>

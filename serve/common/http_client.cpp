@@ -1,12 +1,11 @@
 #include "serve/common/http_client.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/failure.hpp"
 #include "serve/common/name_cache.hpp"
 #include "serve/common/time.hpp"
 #include "serve/common/trust.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

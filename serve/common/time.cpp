@@ -1,9 +1,8 @@
 #include "serve/common/time.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/failure.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 #include <cmath>

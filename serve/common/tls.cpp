@@ -1,9 +1,8 @@
 #include "serve/common/tls.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/failure.hpp"
 #include "serve/common/trust.hpp"
-
-#include <fmt/core.h>
 
 #include <cstddef>
 #include <openssl/err.h>

@@ -1,9 +1,8 @@
+#include "core/base/format.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/service.hpp"
 #include "support/posix/descriptor.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cerrno>

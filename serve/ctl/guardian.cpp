@@ -1,13 +1,12 @@
 #include "serve/ctl/guardian.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/time.hpp"
 #include "serve/ctl/failure.hpp"
 #include "serve/ctl/guardian_start.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/own_process.hpp"
 #include "support/posix/process_tree.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <csignal>

@@ -1,9 +1,8 @@
+#include "core/base/format.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/service.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdint>
 #include <string>

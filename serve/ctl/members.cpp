@@ -1,8 +1,7 @@
+#include "core/base/format.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/service.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdint>
 #include <string>

@@ -1,8 +1,7 @@
 #include "serve/ctl/service.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/time.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,10 +1,9 @@
+#include "core/base/format.hpp"
 #include "serve/common/time.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/service.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,5 @@
 // `lockstepctl watch`.
+#include "core/base/format.hpp"
 #include "core/holder/watcher.hpp"
 #include "serve/client/courier.hpp"
 #include "serve/common/time.hpp"
@@ -6,8 +7,6 @@
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/service.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <string>
 #include <utility>

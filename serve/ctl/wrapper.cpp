@@ -1,5 +1,6 @@
 // `lockstepctl lock`. The wrapper talks to the servers, and its guardian runs the job. Each stops
 // the job if the other fails. core/holder decides what to ask, and when to give up.
+#include "core/base/format.hpp"
 #include "core/holder/holder.hpp"
 #include "serve/client/courier.hpp"
 #include "serve/common/time.hpp"
@@ -11,8 +12,6 @@
 #include "serve/ctl/service.hpp"
 #include "serve/ctl/waker.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <csignal>

@@ -1,8 +1,7 @@
 #include "serve/daemon/address.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/failure.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,11 +1,10 @@
 #include "serve/daemon/callers.hpp"
 
+#include "core/base/format.hpp"
 #include "core/node/target.hpp"
 #include "serve/common/time.hpp"
 #include "serve/daemon/peer_protocol.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <optional>

@@ -1,11 +1,11 @@
 #include "serve/daemon/certificates.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/failure.hpp"
 #include "serve/daemon/address.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "core/node/backup.hpp"
 #include "core/server/server.hpp"
 #include "serve/common/http_client.hpp"
@@ -9,8 +10,6 @@
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/system.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

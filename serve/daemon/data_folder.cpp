@@ -1,6 +1,7 @@
 #include "serve/daemon/data_folder.hpp"
 
 #include "core/base/codec.hpp"
+#include "core/base/format.hpp"
 #include "core/raft/log_file.hpp"
 #include "core/raft/wal.hpp"
 #include "serve/daemon/fatal.hpp"
@@ -9,8 +10,6 @@
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <cerrno>
 #include <fcntl.h>

@@ -1,8 +1,7 @@
 #include "serve/daemon/files.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/daemon/fatal.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cerrno>

@@ -1,9 +1,9 @@
 #include "serve/daemon/forced_releases.hpp"
 
+#include "core/base/format.hpp"
 #include "core/node/target.hpp"
 #include "serve/daemon/logging.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <string_view>

@@ -1,12 +1,11 @@
 #include "serve/daemon/group_log.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "serve/daemon/data_folder.hpp"
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
-
-#include <fmt/core.h>
 
 #include <exception>
 #include <fcntl.h>

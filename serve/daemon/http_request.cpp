@@ -1,8 +1,9 @@
 #include "serve/daemon/http_request.hpp"
 
+#include "core/base/format.hpp"
+
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cctype>
@@ -68,6 +69,8 @@ private:
         old_version_ = version < 11;
     }
 
+    /// Newer versions of Boost demand this function. Older ones give trailers to the next one.
+    [[maybe_unused]] void on_trailer_field_impl(http::field, Text, Text, Code&) {}
     void on_field_impl(http::field field, Text name, Text value, Code& error) override {
         if (is_header_done()) return;  // a trailer
         if (field == http::field::origin) request_.has_origin = true;

@@ -1,9 +1,8 @@
 #include "serve/daemon/identity_file.hpp"
 
+#include "core/base/format.hpp"
 #include "core/node/config.hpp"
 #include "serve/common/failure.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>

@@ -1,36 +1,37 @@
 #include "serve/daemon/logging.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/time.hpp"
 #include "support/text/text.hpp"
 
-#include <fmt/core.h>
-
-#include <memory>
-#include <spdlog/logger.h>
-#include <spdlog/sinks/stdout_sinks.h>
+#include <cstdio>
+#include <ctime>
 #include <string>
 
 namespace lockstep::serve {
 namespace {
 
-void log_line(spdlog::level::level_enum level, std::string_view text) {
-    static spdlog::logger logger = [] {
-        spdlog::logger made("lockstepd", std::make_shared<spdlog::sinks::stderr_sink_st>());
-        made.set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %l: %v", spdlog::pattern_time_type::utc);
-        return made;
-    }();
-    const std::string line = harness::printable(text);
-    logger.log(level, spdlog::string_view_t(line.data(), line.size()));
+/// A log that cannot be written does not stop the server.
+void log_line(std::string_view level, std::string_view text) {
+    timespec now{};
+    ::clock_gettime(CLOCK_REALTIME, &now);
+    std::tm utc{};
+    ::gmtime_r(&now.tv_sec, &utc);
+    const std::string line =
+        fmt::format("{}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z {}: {}\n", utc.tm_year + 1900,
+                    utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec,
+                    now.tv_nsec / 1'000'000, level, harness::printable(text));
+    (void)std::fwrite(line.data(), 1, line.size(), stderr);
 }
 
 }  // namespace
 
 void log_info(std::string_view text) {
-    log_line(spdlog::level::info, text);
+    log_line("info", text);
 }
 
 void log_warning(std::string_view text) {
-    log_line(spdlog::level::warn, text);
+    log_line("warning", text);
 }
 
 void RareWarnings::log(std::string_view text) {

@@ -1,4 +1,5 @@
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "core/node/backup.hpp"
 #include "serve/common/time.hpp"
 #include "serve/daemon/commands.hpp"
@@ -7,7 +8,6 @@
 #include "support/text/text.hpp"
 
 #include <CLI/CLI.hpp>
-#include <fmt/core.h>
 
 #include <charconv>
 #include <csignal>

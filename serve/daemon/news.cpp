@@ -1,10 +1,9 @@
 #include "serve/daemon/news.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/time.hpp"
 #include "serve/daemon/logging.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdint>

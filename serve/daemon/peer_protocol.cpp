@@ -1,9 +1,8 @@
 #include "serve/daemon/peer_protocol.hpp"
 
 #include "core/base/codec.hpp"
+#include "core/base/format.hpp"
 #include "serve/common/failure.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>

@@ -1,8 +1,7 @@
 #include "serve/daemon/peers.hpp"
 
+#include "core/base/format.hpp"
 #include "serve/common/time.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

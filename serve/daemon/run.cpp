@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "serve/daemon/address.hpp"
 #include "serve/daemon/certificates.hpp"
 #include "serve/daemon/commands.hpp"
@@ -6,8 +7,6 @@
 #include "serve/daemon/fatal.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <csignal>

@@ -1,9 +1,8 @@
 #include "support/input/document.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/file.hpp"
 #include "support/input/line_source.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::data {
 

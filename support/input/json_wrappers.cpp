@@ -1,8 +1,8 @@
+#include "core/base/format.hpp"
 #include "support/input/document.hpp"
 #include "support/input/words.hpp"
 #include "support/input/wrapper.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 namespace lockstep::data {

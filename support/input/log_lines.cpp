@@ -1,9 +1,8 @@
 #include "support/input/log_lines.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/encoding.hpp"
 #include "support/input/words.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstring>

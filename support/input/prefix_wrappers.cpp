@@ -1,8 +1,7 @@
+#include "core/base/format.hpp"
 #include "support/input/words.hpp"
 #include "support/input/wrapper.hpp"
 #include "support/input/zones.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,8 +1,7 @@
 #include "support/input/text_source.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/limits.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

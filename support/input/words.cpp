@@ -1,6 +1,6 @@
 #include "support/input/words.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,10 +1,9 @@
 #include "support/posix/child.hpp"
 
+#include "core/base/format.hpp"
 #include "support/posix/pipe.hpp"
 #include "support/posix/process_tree.hpp"
 #include "support/posix/shared_memory.hpp"
-
-#include <fmt/core.h>
 
 #include <cerrno>
 #include <csignal>

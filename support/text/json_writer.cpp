@@ -1,6 +1,6 @@
 #include "support/text/json_writer.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <cstddef>
 

@@ -1,8 +1,7 @@
 #include "support/text/junit.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <cstddef>
 

@@ -1,8 +1,7 @@
 #include "support/text/paths.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::harness {
 

@@ -1,9 +1,8 @@
 #include "support/text/text.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "support/text/utf8.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>

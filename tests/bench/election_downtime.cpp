@@ -6,13 +6,12 @@
 // The leader of five servers sends its heartbeats together, and crashes at a uniform time before
 // the next ones. Two of the four others have shorter logs. There is no pre-vote. The downtime ends
 // when all others have heard from the new leader.
+#include "core/base/format.hpp"
 #include "core/base/prng.hpp"
 #include "core/base/time.hpp"
 #include "core/raft/replica.hpp"
 #include "support/text/plot/plot_canvas.hpp"
 #include "support/text/plot/plot_scale.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -2,10 +2,9 @@
 // client acquires and releases another lock, PAIRS times. The disk answers at once. Snapshots are
 // taken and encoded for the disk as usual.
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "core/raft/wal.hpp"
 #include "core/server/server.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdint>
 #include <cstdio>

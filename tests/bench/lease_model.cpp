@@ -2,10 +2,9 @@
 //   bench_lease_model [LOG_OF_PAUSES [FOLDER_FOR_PLOTS]]
 // With a log, also replays its longest pause. The exit code is 1 if a row disagrees.
 
+#include "core/base/format.hpp"
 #include "tools/lease/known/comparison.hpp"
 #include "tools/lease/logs/series/read.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdio>

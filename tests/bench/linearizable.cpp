@@ -3,9 +3,8 @@
 // lengths: the time for each operation must not depend on the length. Measures processor time, and
 // takes the best of five runs.
 //   linearizable [operations]
+#include "core/base/format.hpp"
 #include "properties/linearizable/linearizable_history.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

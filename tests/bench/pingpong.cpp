@@ -2,10 +2,9 @@
 // process answers every message from a fiber, and sets its timer again. Prints the number of
 // messages and steps, and the digest.
 //   pingpong [rounds]
+#include "core/base/format.hpp"
 #include "sim/fiber.hpp"
 #include "sim/world.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 #include <cstdint>

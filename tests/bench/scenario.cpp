@@ -3,13 +3,12 @@
 //   bench_scenario NAME [KEY=VALUE...] SEEDS
 // Prints one line of KEY=VALUE pairs. Times are processor time.
 
+#include "core/base/format.hpp"
 #include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "harness/run.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
-
-#include <fmt/core.h>
 
 #include <charconv>
 #include <cstdint>

@@ -2,10 +2,9 @@
 // leader has at most 16 entries on the way to a follower, whose sync takes 5 ms. That limits each
 // group.
 //   bench_shards SHARDS
+#include "core/base/format.hpp"
 #include "harness/run.hpp"
 #include "scenarios/world/recorder.hpp"
-
-#include <fmt/core.h>
 
 #include <string>
 #include <variant>

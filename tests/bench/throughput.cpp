@@ -2,10 +2,9 @@
 // of an acquire and the number of acquires in a simulated second. These are simulated figures: they
 // depend on the models of network and disk, not on the machine.
 //   bench_throughput [SIMULATED_SECONDS]
+#include "core/base/format.hpp"
 #include "harness/run.hpp"
 #include "scenarios/scenario.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>

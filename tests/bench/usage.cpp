@@ -1,6 +1,6 @@
 // bench_usage COMMAND: runs a shell command. Prints its exit code, its processor time, and the peak
 // memory of its largest process.
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <cstdlib>
 #include <sys/resource.h>

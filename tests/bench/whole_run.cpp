@@ -9,12 +9,11 @@
 // Times are processor time. A run has one thread and never waits, so on an idle machine this is
 // equal to wall time.
 
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "harness/run.hpp"
 #include "scenarios/scenario.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>

@@ -1,5 +1,6 @@
 #include "tools/compare/comparison.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "tests/cli/program.hpp"
@@ -10,8 +11,6 @@
 #include "tools/compare/markdown.hpp"
 #include "tools/compare/page.hpp"
 #include "tools/compare/verdict.hpp"
-
-#include <fmt/core.h>
 
 #include <cstddef>
 #include <cstdlib>

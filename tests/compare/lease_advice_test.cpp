@@ -1,4 +1,5 @@
 // Runs the advice of `lockstep lease` through the models of the systems that it is for.
+#include "core/base/format.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "sim/fault.hpp"
 #include "tests/support/catch.hpp"
@@ -8,8 +9,6 @@
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/sweep.hpp"
 #include "tools/lease/model/system_rules.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>

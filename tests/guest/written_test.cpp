@@ -1,4 +1,5 @@
 // Every repro that is written can be read again, and gives the same run.
+#include "core/base/format.hpp"
 #include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
@@ -11,8 +12,6 @@
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/explain/every_fault.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <optional>

@@ -1,13 +1,12 @@
 #include "harness/verdict/failure_kinds.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/report/batch.hpp"
 #include "harness/report/kind_list.hpp"
 #include "harness/verdict/crash_kind.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/gate/junit.hpp"
-
-#include <fmt/core.h>
 
 #include <set>
 #include <string>

@@ -1,7 +1,6 @@
+#include "core/base/format.hpp"
 #include "core/base/prng.hpp"
 #include "tests/history/histories.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 

@@ -1,8 +1,7 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "core/base/prng.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdint>
 #include <string>

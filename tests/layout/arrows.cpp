@@ -125,8 +125,7 @@ struct Guest {
 
 const std::vector<Guest>& guests() {
     static const std::vector<Guest> all = {
-        {"fmt/core.h", {""}},
-        {"fmt/", {}},  // whoever includes format.h compiles fmt's formatting again, for seconds
+        {"fmt/", {"core/base/format.hpp"}},
         {"boost/", {"sim/fiber"}},
         {"sanitizer/", {"sim/fiber"}},
         {"valgrind/", {"sim/fiber", "tests/bench/"}},
@@ -134,7 +133,6 @@ const std::vector<Guest>& guests() {
          {"tools/testing/simulated_worker", "sim/fiber", "harness/explore/crash_place"}},
         {"lockstep_state_machines.hpp", {"scenarios/services/"}},
         {"lockstep/", {"tests/manual/"}},
-        {"backtrace.h", {"harness/explore/crash_place"}},
         {"link.h", {"harness/crash_trap"}},
         {"ucontext.h", {"harness/crash_trap"}},
         {"unwind.h", {"harness/crash_trap"}},
@@ -153,13 +151,12 @@ const std::vector<Guest>& guests() {
         {"rapidcheck",
          {"tools/testing/rapidcheck", "tests/testing/", "tests/rapid/", "tests/support/rapid.hpp"}},
         {"yaml-cpp/", {"tests/released/"}},
-        {"catch2/", {"tests/"}},
+        {"catch2/", {"tools/testing/testing.hpp", "tests/"}},
         {"benchmark/", {"tests/bench/"}},
         {"simgrid/", {"tests/bench/simgrid/"}},
         {"zlib.h",
          {"support/input/unzip.cpp", "tools/repro/timeline/page_data.cpp", "tests/repro/timeline/",
           "tests/input/"}},
-        {"libfccp/", {"tools/lease/logs/series/table_rows.cpp"}},
         {"pcre2.h", {"tools/lease/logs/formats/line_pattern.cpp"}},
         {"simdjson.h",
          {"tools/history/read/json_members.cpp", "scenarios/services/lockstepd/answers.cpp"}},
@@ -177,9 +174,9 @@ const std::vector<Guest>& guests() {
         {"sched.h", {"tools/live/real/network"}},
         // Worker processes, terminals and clocks are the business of what runs the runs.
         {"unistd.h",
-         {"tools/testing/repeat_line", "tools/history/server_events/", "sim/fiber",
-          "support/posix/", "support/text/", "support/input/", "harness/", "tools/gate/",
-          "tools/lease/", "tools/live/", "tools/cli/", "tools/repro/command/",
+         {"tools/testing/repeat_line", "tools/program/first/", "tools/history/server_events/",
+          "sim/fiber", "support/posix/", "support/text/", "support/input/", "harness/",
+          "tools/gate/", "tools/lease/", "tools/live/", "tools/cli/", "tools/repro/command/",
           "tools/compare/command/", "tools/history/command/", "tests/", "tests/bench/"}},
         {"sys/",
          {"support/posix/", "support/text/", "support/input/", "harness/", "tools/gate/",
@@ -287,10 +284,10 @@ std::optional<std::string> objection(std::string_view path, const Include& inclu
     if (room.empty()) return "a file in no room";
     // Situations reach clocks, processes and sockets only through their engine.
     if (room == "tools/live/situations" &&
-        (include.quoted ? include.name.starts_with("support/posix/")
-                        : (!is_standard(include.name) && include.name != "fmt/core.h") ||
-                              include.name == "chrono" || include.name == "thread" ||
-                              include.name == "csignal" || include.name == "ctime"))
+        (include.quoted
+             ? include.name.starts_with("support/posix/")
+             : !is_standard(include.name) || include.name == "chrono" || include.name == "thread" ||
+                   include.name == "csignal" || include.name == "ctime"))
         return "situations know the world through their engine alone";
     if (!include.quoted) return objection_to_guest(path, include.name);
     const std::string to = room_of(include.name);

@@ -125,7 +125,8 @@ TEST_CASE("layout: a forbidden include is seen, a permitted one is not") {
 
 TEST_CASE("layout: a library stays in its room") {
     CHECK_FALSE(angled("core/raft/log.cpp", "vector"));
-    CHECK_FALSE(angled("core/raft/log.cpp", "fmt/core.h"));
+    CHECK_FALSE(angled("core/base/format.hpp", "fmt/core.h"));
+    CHECK(angled("core/raft/log.cpp", "fmt/core.h"));
     CHECK(angled("core/raft/log.cpp", "fmt/format.h"));
     CHECK_FALSE(angled("sim/fiber.cpp", "boost/context/fiber.hpp"));
     CHECK(angled("sim/world.cpp", "boost/context/fiber.hpp"));

@@ -1,7 +1,7 @@
 // Checks the program's choice against closed forms that use neither its simulation nor its costs.
+#include "core/base/format.hpp"
 #include "tests/cli/program.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "tests/cli/program.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <filesystem>

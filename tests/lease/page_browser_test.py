@@ -198,6 +198,6 @@ class PageTest(unittest.TestCase):
 
 if __name__ == "__main__":
     if missing := missing_tool():
-        print(f"SKIPPED the page in a browser ... {missing} is not installed; script/bootstrap --ci installs it")
+        print(f"SKIPPED the page in a browser ... {missing} is not installed; script/bootstrap --full installs it")
         sys.exit(SKIPPED)
     unittest.main()

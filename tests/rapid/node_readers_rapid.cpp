@@ -1,8 +1,7 @@
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "core/node/call.hpp"
 #include "tests/rapid/spelling.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,9 +1,8 @@
 #include "tests/rapid/spelling.hpp"
 
+#include "core/base/format.hpp"
 #include "core/node/config.hpp"
 #include "core/node/http.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,8 +1,7 @@
 // Runs the shell steps of the workflows in examples/ci. Each job gets an empty folder, and sees
 // nothing of other jobs except their artifacts.
+#include "core/base/format.hpp"
 #include "tests/cli/program.hpp"
-
-#include <fmt/core.h>
 
 #if __has_include(<yaml-cpp/yaml.h>)
 #include <set>

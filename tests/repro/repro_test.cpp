@@ -80,7 +80,7 @@ TEST_CASE("repro: what is shrunk fails for the same reason, is minimal, and is a
 
 TEST_CASE("repro: every chain of simpler scenarios ends, and all in it are scenarios") {
     scenario::Scenario at = load_scenario("chaos", {}).value();
-    // Checking each step with all that it can draw takes minutes. `.ci/run` does that, too.
+    // Checking each step with all that it can draw takes minutes. The long tests do that, too.
     if (std::getenv("LOCKSTEP_LONG_TESTS") == nullptr) at.draws.clear();
     int steps = 0;
     for (auto next = simpler(at); !next.empty(); next = simpler(at)) {

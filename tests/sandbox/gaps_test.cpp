@@ -1,10 +1,9 @@
 #include "tools/sandbox/calls/gaps.hpp"
 
+#include "core/base/format.hpp"
 #include "tests/sandbox/stage.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-
-#include <fmt/core.h>
 
 #include <cstring>
 #include <fstream>

@@ -1,10 +1,9 @@
 // Each case of the guest must print the same in a world as on the real kernel.
+#include "core/base/format.hpp"
 #include "support/posix/child.hpp"
 #include "support/posix/pipe.hpp"
 #include "tests/sandbox/stage.hpp"
 #include "tests/support/catch.hpp"
-
-#include <fmt/core.h>
 
 #include <sstream>
 

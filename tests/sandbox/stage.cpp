@@ -1,11 +1,10 @@
 #include "tests/sandbox/stage.hpp"
 
+#include "core/base/format.hpp"
 #include "support/posix/child.hpp"
 #include "support/posix/pipe.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-
-#include <fmt/core.h>
 
 #include <csignal>
 #include <poll.h>

@@ -4,6 +4,7 @@
 #include "scenarios/scenario_toml.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/places.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -18,12 +19,8 @@ using namespace lockstep;
 using namespace lockstep::scenario;
 namespace fs = std::filesystem;
 
-/// The root of the source tree, from this file's own place in it or from the current directory up.
 fs::path root() {
-    for (fs::path dir = fs::current_path(); dir != dir.parent_path(); dir = dir.parent_path())
-        if (fs::exists(dir / "scenarios/catalogue/calm.toml")) return dir;
-    FAIL("the tests must run inside the source tree");
-    return {};
+    return places::source_dir;
 }
 
 std::vector<fs::path> toml_files(const fs::path& dir) {

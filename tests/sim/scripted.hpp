@@ -1,11 +1,10 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "sim/fiber.hpp"
 #include "sim/network.hpp"
 #include "sim/process.hpp"
 #include "sim/world.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 #include <functional>

@@ -25,8 +25,8 @@ LinkModel datagrams() {
 struct Gossip : ScriptedWorld {
     explicit Gossip(std::uint64_t seed) : ScriptedWorld(seed) {
         Script script;
-        script.start = [this](Process& p) {
-            p.spawn("talker", [this, &p] {
+        script.start = [](Process& p) {
+            p.spawn("talker", [&p] {
                 for (std::uint64_t n = 1;; ++n) {
                     p.sleep(microseconds(static_cast<std::int64_t>(500 + p.prng().below(5'000))));
                     const std::uint64_t skip = 1 + p.prng().below(3);

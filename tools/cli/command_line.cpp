@@ -1,5 +1,6 @@
 #include "tools/cli/command_line.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/worker.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_fields.hpp"
@@ -8,7 +9,6 @@
 #include "tools/cli/program.hpp"
 
 #include <CLI/CLI.hpp>
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -186,6 +186,14 @@ void add_version(CommandLine& line) {
     command.options->footer("Two programs with the same build hash print the same digests.");
     command.run = version;
     command.has_settings = false;
+}
+
+void add_absent(CommandLine& line, const char* name, const char* about) {
+    Command& command = line.add(name, about);
+    command.run = [name] {
+        return bad_input(
+            {fmt::format("this program has no `{0}`; type: script/run {0}", name), {}});
+    };
 }
 
 }  // namespace lockstep::cli

@@ -20,6 +20,8 @@ struct Origin {
 
 void add_completion(CommandLine& line);
 void add_version(CommandLine& line);
+/// Adds a command that the help lists, but that this program cannot run.
+void add_absent(CommandLine& line, const char* name, const char* about);
 
 ExitCode version();
 /// Returns the version, the plan epoch and the compiler, in one line.

@@ -1,11 +1,10 @@
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/property.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "tools/cli/command_line.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <set>

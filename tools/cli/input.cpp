@@ -1,13 +1,12 @@
 #include "tools/cli/input.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "support/input/document.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>

@@ -1,8 +1,7 @@
 #include "tools/cli/option_checks.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/cli/input.hpp"
-
-#include <fmt/core.h>
 
 #include <charconv>
 #include <cstdint>

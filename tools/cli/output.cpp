@@ -1,6 +1,6 @@
 #include "tools/cli/output.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <cerrno>
 #include <cstring>

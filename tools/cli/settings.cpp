@@ -1,8 +1,7 @@
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "tools/cli/command_line.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <filesystem>

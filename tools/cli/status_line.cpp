@@ -1,6 +1,6 @@
 #include "tools/cli/status_line.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <cstdio>
 #include <cstdlib>

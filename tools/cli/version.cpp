@@ -1,8 +1,7 @@
+#include "core/base/format.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "scenarios/resolve.hpp"
 #include "tools/cli/commands.hpp"
-
-#include <fmt/core.h>
 
 // Defined by the build.
 #ifndef LOCKSTEP_VERSION

@@ -1,6 +1,6 @@
 #include "tools/compare/comparison.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <utility>

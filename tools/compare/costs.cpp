@@ -1,8 +1,7 @@
 #include "tools/compare/costs.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

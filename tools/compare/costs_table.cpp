@@ -1,8 +1,7 @@
 #include "tools/compare/costs_table.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/services.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdint>
 

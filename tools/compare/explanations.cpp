@@ -1,12 +1,11 @@
 #include "tools/compare/explanations.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/marks.hpp"
 #include "harness/services.hpp"
 #include "tools/compare/verdict.hpp"
 #include "tools/repro/explain/explanation.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 #include <utility>

@@ -1,8 +1,7 @@
 #include "tools/compare/legend.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

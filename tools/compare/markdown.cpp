@@ -1,5 +1,6 @@
 #include "tools/compare/markdown.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/services.hpp"
 #include "support/text/markdown.hpp"
 #include "support/text/paths.hpp"
@@ -8,8 +9,6 @@
 #include "tools/compare/legend.hpp"
 #include "tools/compare/row_facts.hpp"
 #include "tools/compare/verdict.hpp"
-
-#include <fmt/core.h>
 
 #include <string_view>
 #include <vector>

@@ -1,6 +1,7 @@
 #include "tools/compare/page.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/services.hpp"
 #include "support/text/html.hpp"
@@ -11,8 +12,6 @@
 #include "tools/compare/page_style.hpp"
 #include "tools/compare/row_facts.hpp"
 #include "tools/compare/verdict.hpp"
-
-#include <fmt/core.h>
 
 #include <string_view>
 

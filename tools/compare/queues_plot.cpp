@@ -1,10 +1,9 @@
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/plot/plot_frame.hpp"
 #include "support/text/plot/plot_text.hpp"
 #include "tools/compare/legend.hpp"
 #include "tools/compare/queues.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

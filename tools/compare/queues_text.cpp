@@ -1,7 +1,6 @@
+#include "core/base/format.hpp"
 #include "tools/compare/legend.hpp"
 #include "tools/compare/queues.hpp"
-
-#include <fmt/core.h>
 
 #include <cmath>
 #include <cstddef>

@@ -1,9 +1,8 @@
 #include "tools/compare/row_facts.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/services.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::compare {
 namespace {

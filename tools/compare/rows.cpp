@@ -1,10 +1,9 @@
 #include "tools/compare/rows.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_fields.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,6 @@
 #include "tools/compare/stories.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/verdict.hpp"
@@ -11,8 +12,6 @@
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrink.hpp"
 #include "tools/repro/timeline/timeline.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <filesystem>

@@ -1,9 +1,8 @@
 #include "tools/compare/strength.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::compare {
 

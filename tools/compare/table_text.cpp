@@ -1,5 +1,6 @@
 #include "tools/compare/table_text.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/services.hpp"
 #include "tools/compare/costs_table.hpp"
@@ -7,8 +8,6 @@
 #include "tools/compare/legend.hpp"
 #include "tools/compare/row_facts.hpp"
 #include "tools/compare/verdict.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstddef>

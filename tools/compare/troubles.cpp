@@ -1,8 +1,7 @@
 #include "tools/compare/troubles.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/scenario_fields.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,10 +1,9 @@
 #include "tools/compare/verdict.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/verdict/verdict.hpp"
-
-#include <fmt/core.h>
 
 #include <optional>
 #include <string_view>

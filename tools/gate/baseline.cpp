@@ -1,9 +1,9 @@
 #include "tools/gate/baseline.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/isolated.hpp"
 #include "support/posix/child.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 #include "tools/gate/failure_files.hpp"
 
 #include "core/base/codec.hpp"
+#include "core/base/format.hpp"
 #include "harness/explore/determinism.hpp"
 #include "harness/explore/explore.hpp"
 #include "harness/explore/isolated.hpp"
@@ -10,8 +11,6 @@
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <filesystem>

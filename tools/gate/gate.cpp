@@ -1,11 +1,10 @@
 #include "tools/gate/gate.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "harness/verdict/promises.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <span>

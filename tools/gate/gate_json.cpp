@@ -1,9 +1,9 @@
+#include "core/base/format.hpp"
 #include "harness/report/export_json.hpp"
 #include "scenarios/resolve.hpp"
 #include "tools/gate/gate_totals.hpp"
 #include "tools/gate/unchecked.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 namespace lockstep::harness {

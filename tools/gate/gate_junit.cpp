@@ -1,9 +1,8 @@
+#include "core/base/format.hpp"
 #include "tools/gate/gate.hpp"
 #include "tools/gate/gate_totals.hpp"
 #include "tools/gate/junit.hpp"
 #include "tools/gate/unchecked.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/services.hpp"
 #include "support/text/html.hpp"
@@ -6,8 +7,6 @@
 #include "support/text/program_word.hpp"
 #include "tools/gate/gate_totals.hpp"
 #include "tools/gate/unchecked.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>

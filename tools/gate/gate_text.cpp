@@ -1,7 +1,6 @@
+#include "core/base/format.hpp"
 #include "tools/gate/gate_totals.hpp"
 #include "tools/gate/unchecked.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "tools/gate/gate_totals.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 

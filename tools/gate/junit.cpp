@@ -1,9 +1,8 @@
 #include "tools/gate/junit.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/report/batch_unchecked.hpp"
 #include "harness/verdict/failure_kinds.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>

@@ -1,9 +1,8 @@
 #include "tools/gate/known.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "support/input/document.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

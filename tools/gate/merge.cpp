@@ -1,8 +1,7 @@
 #include "tools/gate/merge.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/gate/stored_results.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <filesystem>

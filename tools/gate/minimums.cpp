@@ -1,8 +1,7 @@
 #include "tools/gate/minimums.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/gate/odds.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,14 +1,13 @@
 #include "tools/gate/stored_results.hpp"
 
 #include "core/base/codec.hpp"
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "harness/explore/results_file.hpp"
 #include "harness/explore/summary.hpp"
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
-
-#include <fmt/core.h>
 
 #include <cerrno>
 #include <cstring>

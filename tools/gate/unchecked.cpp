@@ -1,8 +1,7 @@
 #include "tools/gate/unchecked.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/report/batch_unchecked.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

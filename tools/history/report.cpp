@@ -1,8 +1,7 @@
 #include "tools/history/report.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/json_writer.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,11 +1,10 @@
 #include "tools/history/timeline.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/history/read/merged_records.hpp"
 #include "tools/history/tracks.hpp"
 #include "tools/repro/timeline/timeline.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <set>

@@ -1,6 +1,6 @@
 #include "tools/history/tracks.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 

@@ -1,11 +1,10 @@
+#include "core/base/format.hpp"
 #include "harness/bound_rafts.hpp"
 #include "scenarios/operated_services.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "tools/raft_kit/kit_service.hpp"
 #include "tools/raft_kit/packet.hpp"
 #include "tools/raft_kit/scenario_files.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <map>

@@ -1,8 +1,7 @@
 #include "tools/raft_kit/disk_store.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/world/record_frame.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstddef>

@@ -1,9 +1,8 @@
 #include "tools/raft_kit/hosted_server.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/bound_rafts.hpp"
 #include "tools/raft_kit/packet.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdint>
 #include <exception>

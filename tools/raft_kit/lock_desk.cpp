@@ -1,10 +1,9 @@
 #include "tools/raft_kit/lock_desk.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/world/payloads.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 #include <vector>

@@ -1,9 +1,8 @@
 #include "tools/raft_kit/log_tree.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "tools/raft_kit/quorums.hpp"
-
-#include <fmt/core.h>
 
 #include <span>
 

@@ -1,6 +1,6 @@
 #include "tools/raft_kit/referee.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,8 +1,7 @@
 // Judges each vote and acknowledgement when it is given. The harm of a broken promise would show
 // only after a second rare event, such as a power loss in the same millisecond.
+#include "core/base/format.hpp"
 #include "tools/raft_kit/referee.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::raft_kit {
 

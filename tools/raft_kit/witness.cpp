@@ -1,8 +1,7 @@
 #include "tools/raft_kit/witness.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/raft_kit/lock_machine.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

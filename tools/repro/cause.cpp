@@ -1,8 +1,7 @@
 #include "tools/repro/cause.hpp"
 
+#include "core/base/format.hpp"
 #include "properties/facts/property.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 #include <cstddef>

@@ -1,11 +1,10 @@
 // Compares the events of a run with an event file that another run wrote.
+#include "core/base/format.hpp"
 #include "harness/report/export_json.hpp"
 #include "harness/services.hpp"
 #include "support/input/file.hpp"
 #include "support/input/line_source.hpp"
 #include "tools/repro/repro.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

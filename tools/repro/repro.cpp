@@ -1,5 +1,6 @@
 #include "tools/repro/repro.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/explore_store.hpp"
@@ -14,8 +15,6 @@
 #include "support/text/text.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/checksum.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

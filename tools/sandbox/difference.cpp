@@ -1,7 +1,6 @@
 // Explains why two runs of one seed differ.
+#include "core/base/format.hpp"
 #include "tools/sandbox/world.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <fstream>

@@ -1,10 +1,9 @@
 #include "tools/testing/application.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/marks.hpp"
 #include "scenarios/world/payloads.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>

@@ -1,10 +1,9 @@
 // Decides whether runs have kept the promises that a test asks about.
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
 #include "tools/testing/application.hpp"
 #include "tools/testing/exploration.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdio>

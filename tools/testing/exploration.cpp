@@ -1,5 +1,6 @@
 #include "tools/testing/exploration.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/debugger.hpp"
 #include "harness/services.hpp"
@@ -7,8 +8,6 @@
 #include "scenarios/scenario_values.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 #include "tools/testing/repeat_line.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdio>

@@ -1,6 +1,6 @@
 #include "tools/testing/key_store.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <stdexcept>
 

@@ -1,6 +1,7 @@
 // Turns the calls of Test into a scenario.
 #include "tools/testing/plan.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/joined.hpp"
 #include "harness/built_in.hpp"
@@ -9,8 +10,6 @@
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 #include "tools/testing/application.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <sstream>

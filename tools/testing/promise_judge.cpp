@@ -1,10 +1,9 @@
 #include "tools/testing/promise_judge.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/own_worker.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <exception>

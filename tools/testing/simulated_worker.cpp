@@ -1,9 +1,8 @@
 // Runs a user's function on the fiber of one of Lockstep's workers.
+#include "core/base/format.hpp"
 #include "scenarios/world/payloads.hpp"
 #include "sim/fiber.hpp"
 #include "tools/testing/application.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cxxabi.h>

@@ -12,6 +12,10 @@
 #include <utility>
 #include <vector>
 
+#ifdef CATCH_TEST_MACROS_HPP_INCLUDED  // version 3 of Catch2
+#include <catch2/interfaces/catch_interfaces_capture.hpp>
+#endif
+
 /// Tests your own code under a lock (docs/test-your-code.md). Installed as <lockstep/testing.hpp>,
 /// for the target lockstep::testing. Use it from one thread only.
 namespace lockstep {

@@ -1,6 +1,6 @@
 #include "tools/testing/update_judge.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <span>

@@ -1,13 +1,12 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
 #include "properties/facts/property.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
 #include "scenarios/world/recorder.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 #include <cstdint>

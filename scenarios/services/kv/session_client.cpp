@@ -1,8 +1,7 @@
 #include "scenarios/services/kv/session_client.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/services/kv/library.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,8 +1,7 @@
 #include "scenarios/services/kv/table.hpp"
 
+#include "core/base/format.hpp"
 #include "sim/fault.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "scenarios/services/lockstepd/admin_desk.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 

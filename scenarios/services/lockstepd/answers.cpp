@@ -1,8 +1,7 @@
 // Reads the bodies of answers.
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "scenarios/services/lockstepd/calls.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 #include <charconv>

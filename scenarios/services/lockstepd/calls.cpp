@@ -1,8 +1,7 @@
 #include "scenarios/services/lockstepd/calls.hpp"
 
 #include "core/base/assert.hpp"
-
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <charconv>
 #include <string>

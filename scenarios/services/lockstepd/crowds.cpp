@@ -1,7 +1,6 @@
 // A rude caller that stays within the limits, but takes all that they allow.
+#include "core/base/format.hpp"
 #include "scenarios/services/lockstepd/rude_caller.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstddef>

@@ -1,8 +1,7 @@
 #include "scenarios/services/lockstepd/evidence.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <sstream>

@@ -1,11 +1,10 @@
 #include "scenarios/services/lockstepd/hosts.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "scenarios/services/lockstepd/admin_desk.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 #include "sim/world.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

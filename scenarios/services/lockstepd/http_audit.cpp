@@ -1,11 +1,10 @@
 // Follows each call to its answer. answer_audit.cpp judges what the answers say.
 #include "scenarios/services/lockstepd/http_audit.hpp"
 
+#include "core/base/format.hpp"
 #include "core/node/node.hpp"
 #include "scenarios/audit/objection.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 // Acquires and releases. renewals.cpp has the leases.
 #include "scenarios/services/lockstepd/http_client.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,9 +1,8 @@
 #include "scenarios/services/lockstepd/library_client.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/audit/objection.hpp"
 #include "scenarios/services/lockstepd/rude_settings.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstddef>

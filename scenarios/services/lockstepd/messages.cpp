@@ -1,12 +1,11 @@
 #include "scenarios/services/lockstepd/messages.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/overloaded.hpp"
 #include "core/node/ask.hpp"
 #include "core/node/greeting.hpp"
 #include "core/raft/codec.hpp"
 #include "core/raft/identity.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,6 @@
 // The leases of HttpClient: renewals, the shared session, and deadlines.
+#include "core/base/format.hpp"
 #include "scenarios/services/lockstepd/http_client.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <optional>

@@ -1,9 +1,8 @@
 #include "scenarios/services/lockstepd/rude_caller.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/services/lockstepd/admin_desk.hpp"
 #include "scenarios/services/lockstepd/rude_settings.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

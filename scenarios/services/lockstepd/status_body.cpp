@@ -1,8 +1,8 @@
 // Compares the body of GET /cluster with what a node knows.
+#include "core/base/format.hpp"
 #include "core/node/node.hpp"
 #include "scenarios/services/lockstepd/calls.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "scenarios/services/lockstepd/wrapper_client.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,10 +1,9 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "core/raft/members.hpp"
 #include "scenarios/world/payloads.hpp"
 #include "scenarios/world/recorder.hpp"
-
-#include <fmt/core.h>
 
 #include <string>
 #include <type_traits>

@@ -1,10 +1,9 @@
 #include "support/text/plot/plot_canvas.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/html.hpp"
 #include "support/text/plot/plot_style.hpp"
 #include "support/text/plot/plot_text.hpp"
-
-#include <fmt/core.h>
 
 #include <cmath>
 #include <iterator>

@@ -1,8 +1,7 @@
 #include "support/text/plot/plot_scale.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

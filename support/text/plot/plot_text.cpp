@@ -1,6 +1,6 @@
 #include "support/text/plot/plot_text.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <vector>
 

@@ -1,10 +1,9 @@
 #include "tests/core/raft/conversation.hpp"
 
+#include "core/base/format.hpp"
 #include "core/events/event.hpp"
 #include "core/raft/codec.hpp"
 #include "core/raft/wal.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <sstream>

@@ -1,4 +1,5 @@
 #include "core/base/codec.hpp"
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/lock/command.hpp"
 #include "core/lock/table.hpp"
@@ -10,8 +11,6 @@
 #include "core/server/server.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstddef>

@@ -1,9 +1,8 @@
 #pragma once
 
+#include "core/base/format.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/lease/logs/series/read.hpp"
-
-#include <fmt/core.h>
 
 #include <initializer_list>
 #include <string>

@@ -1,8 +1,7 @@
 // Writes the same pauses in many forms, and expects the same result.
+#include "core/base/format.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/lease/logs/program_logs.hpp"
-
-#include <fmt/core.h>
 
 #include <random>
 #include <sstream>

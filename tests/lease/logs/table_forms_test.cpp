@@ -1,10 +1,9 @@
 // Writes the same outages in many forms. Each form must give the same series.
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "core/base/prng.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/lease/logs/series/read.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,10 +1,10 @@
 // The rules that hold in all situations and seeds, and the advice that follows from their evidence.
+#include "core/base/format.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
 #include "tools/sandbox/world.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <filesystem>

@@ -1,7 +1,7 @@
+#include "core/base/format.hpp"
 #include "tests/repro/timeline/timeline_runs.hpp"
 #include "tests/support/catch.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <map>

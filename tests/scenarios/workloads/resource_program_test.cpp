@@ -27,7 +27,7 @@ constexpr int turns = 60;
 class Caller final : public sim::Program {
 public:
     Caller(sim::Process& process, world::Recorder& recorder, Kind kind, int& done)
-        : process_(process), resources_(process, recorder, operations_), kind_(kind), done_(done) {}
+        : resources_(process, recorder, operations_), kind_(kind), done_(done) {}
     void start(sim::Process& process) override {
         process.spawn("worker", [this] { run(); });
     }
@@ -56,7 +56,6 @@ private:
         return written.outcome == events::WriteOutcome::Accepted;
     }
 
-    sim::Process& process_;
     world::Operations operations_;
     world::ResourceClient resources_;
     const Kind kind_;

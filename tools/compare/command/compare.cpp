@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
@@ -14,8 +15,6 @@
 #include "tools/compare/stories.hpp"
 #include "tools/compare/table_text.hpp"
 #include "tools/compare/verdict.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

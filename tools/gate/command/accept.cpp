@@ -1,11 +1,10 @@
+#include "core/base/format.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/gate/command/commands.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdio>

@@ -1,12 +1,11 @@
 #include "tools/gate/command/batch_files.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/report/export_json.hpp"
 #include "harness/services.hpp"
 #include "support/text/text.hpp"
 #include "tools/gate/junit.hpp"
 #include "tools/gate/minimums.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdio>
 #include <unistd.h>

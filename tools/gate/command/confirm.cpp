@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/explore/explore.hpp"
 #include "harness/services.hpp"
 #include "support/text/text.hpp"
@@ -6,8 +7,6 @@
 #include "tools/gate/command/commands.hpp"
 #include "tools/gate/odds.hpp"
 #include "tools/repro/repro.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>

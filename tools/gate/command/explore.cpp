@@ -1,5 +1,6 @@
 #include "harness/explore/explore.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/report/batch.hpp"
@@ -13,8 +14,6 @@
 #include "tools/gate/command/batch_files.hpp"
 #include "tools/gate/command/commands.hpp"
 #include "tools/gate/command/explore_failures.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <csignal>

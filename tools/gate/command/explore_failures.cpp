@@ -1,5 +1,6 @@
 #include "tools/gate/command/explore_failures.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/report/kind_list.hpp"
 #include "harness/services.hpp"
@@ -11,8 +12,6 @@
 #include "tools/repro/examine.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 #include "tools/repro/worth_explaining.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdio>

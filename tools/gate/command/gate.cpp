@@ -1,5 +1,6 @@
 #include "tools/gate/gate.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/own_worker.hpp"
@@ -13,8 +14,6 @@
 #include "tools/gate/failure_files.hpp"
 #include "tools/gate/gate_runs.hpp"
 #include "tools/gate/gate_totals.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>

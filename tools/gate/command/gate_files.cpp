@@ -1,12 +1,11 @@
 #include "tools/gate/command/gate_files.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/report/export_json.hpp"
 #include "harness/services.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

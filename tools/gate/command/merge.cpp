@@ -1,11 +1,10 @@
 #include "tools/gate/merge.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/gate/command/batch_files.hpp"
 #include "tools/gate/command/commands.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdio>
 

@@ -1,6 +1,6 @@
 #include "tools/history/check/clocks.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 namespace lockstep::history {
 namespace {

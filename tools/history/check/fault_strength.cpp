@@ -1,6 +1,6 @@
 #include "tools/history/check/fault_strength.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <cstddef>

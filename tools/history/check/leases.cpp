@@ -1,9 +1,8 @@
 #include "tools/history/check/leases.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/history/check/checker.hpp"
 #include "tools/history/check/listener.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,10 +1,9 @@
 #include "tools/history/check/linearity.hpp"
 
+#include "core/base/format.hpp"
 #include "properties/facts/context.hpp"
 #include "support/text/text.hpp"
 #include "tools/history/check/checker.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

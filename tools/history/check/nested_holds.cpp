@@ -1,8 +1,7 @@
 // The part of Leases for reentrant locks.
+#include "core/base/format.hpp"
 #include "tools/history/check/leases.hpp"
 #include "tools/history/read/terms.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::history {
 

@@ -1,8 +1,7 @@
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/history/check/checker.hpp"
 #include "tools/history/check/leases.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

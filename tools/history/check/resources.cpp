@@ -1,8 +1,7 @@
 #include "tools/history/check/resources.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/history/check/checker.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>

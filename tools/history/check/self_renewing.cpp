@@ -1,9 +1,8 @@
 // The part of Leases for libraries that renew in the background.
+#include "core/base/format.hpp"
 #include "tools/history/check/leases.hpp"
 #include "tools/history/check/outages.hpp"
 #include "tools/history/read/terms.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::history {
 

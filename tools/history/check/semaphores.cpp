@@ -1,8 +1,7 @@
 // The part of Leases for locks with several permits.
+#include "core/base/format.hpp"
 #include "tools/history/check/leases.hpp"
 #include "tools/history/read/terms.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,8 +1,7 @@
 // The part of Leases that asks whether a process was allowed to write (GRANT-1).
+#include "core/base/format.hpp"
 #include "tools/history/check/leases.hpp"
 #include "tools/history/read/terms.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::history {
 

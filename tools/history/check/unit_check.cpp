@@ -1,8 +1,7 @@
 #include "tools/history/check/unit_check.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/words.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,10 +1,9 @@
 #include "tools/history/check/waits.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/history/check/leases.hpp"
 #include "tools/history/check/outages.hpp"
 #include "tools/history/read/terms.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>

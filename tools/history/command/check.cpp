@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/services.hpp"
 #include "support/input/file.hpp"
 #include "support/input/words.hpp"
@@ -11,8 +12,6 @@
 #include "tools/history/server_events/event_judge.hpp"
 #include "tools/history/server_events/event_reader.hpp"
 #include "tools/history/timeline.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>

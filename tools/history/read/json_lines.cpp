@@ -1,9 +1,8 @@
 #include "tools/history/read/json_lines.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/words.hpp"
 #include "tools/history/read/json_members.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>

@@ -1,9 +1,8 @@
 #include "tools/history/read/json_members.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/limits.hpp"
 #include "support/text/utf8.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <simdjson.h>

@@ -1,9 +1,8 @@
 #include "tools/history/read/map_splitter.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/limits.hpp"
 #include "support/input/words.hpp"
-
-#include <fmt/core.h>
 
 #include <utility>
 

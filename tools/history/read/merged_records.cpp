@@ -1,6 +1,6 @@
 #include "tools/history/read/merged_records.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -1,8 +1,7 @@
 #include "tools/history/read/record_source.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/words.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

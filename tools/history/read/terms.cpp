@@ -1,8 +1,7 @@
 #include "tools/history/read/terms.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/history/read/findings.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>

@@ -1,11 +1,10 @@
 #include "tools/history/server_events/event_judge.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
 #include "tools/history/server_events/event_reader.hpp"
 #include "tools/history/server_events/group_judge.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <bit>

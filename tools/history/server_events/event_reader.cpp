@@ -1,6 +1,6 @@
 #include "tools/history/server_events/event_reader.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,5 @@
 // The part of the answer that says what it rests on.
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/choice.hpp"
@@ -6,8 +7,6 @@
 #include "tools/lease/model/account.hpp"
 #include "tools/lease/model/rate.hpp"
 #include "tools/lease/model/statistics.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

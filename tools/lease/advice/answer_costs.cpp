@@ -1,4 +1,5 @@
 // The part of the answer that compares the recommended setting with others.
+#include "core/base/format.hpp"
 #include "tools/lease/advice/allowance.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/choice.hpp"
@@ -6,8 +7,6 @@
 #include "tools/lease/advice/plot_text.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/system_rules.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

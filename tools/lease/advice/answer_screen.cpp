@@ -1,7 +1,6 @@
+#include "core/base/format.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/plot_text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,4 +1,5 @@
 // The part of the answer that says how firm the advice is, and what would change it.
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "tools/lease/advice/allowance.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
@@ -8,8 +9,6 @@
 #include "tools/lease/advice/support.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/system_rules.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

@@ -1,11 +1,10 @@
+#include "core/base/format.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/choice.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/report.hpp"
 #include "tools/lease/advice/system_notes.hpp"
 #include "tools/lease/model/account.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

@@ -1,5 +1,6 @@
 #include "tools/lease/model/input.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/words.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/advice/report.hpp"
@@ -10,8 +11,6 @@
 #include "tools/lease/model/rate.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/sweep.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

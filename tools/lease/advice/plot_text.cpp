@@ -1,9 +1,8 @@
 #include "tools/lease/advice/plot_text.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/advice/report.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

@@ -1,6 +1,6 @@
 #include "tools/lease/advice/report.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <cmath>

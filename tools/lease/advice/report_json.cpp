@@ -1,10 +1,10 @@
+#include "core/base/format.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/report.hpp"
 #include "tools/lease/advice/support.hpp"
 #include "tools/lease/model/account.hpp"
 #include "tools/lease/model/statistics.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <cmath>

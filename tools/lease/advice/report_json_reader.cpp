@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/services.hpp"
 #include "support/input/document.hpp"
 #include "support/text/text.hpp"
@@ -8,7 +9,6 @@
 #include "tools/lease/model/rate.hpp"
 #include "tools/lease/model/statistics.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

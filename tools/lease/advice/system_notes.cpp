@@ -1,12 +1,11 @@
 #include "tools/lease/advice/system_notes.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/report.hpp"
 #include "tools/lease/model/system_rules.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,5 +1,6 @@
 #include "tools/lease/advice/wants.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/words.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/advice/choice.hpp"
@@ -7,8 +8,6 @@
 #include "tools/lease/advice/report.hpp"
 #include "tools/lease/model/decimal.hpp"
 #include "tools/lease/model/statistics.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

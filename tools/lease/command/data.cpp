@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "support/text/json_writer.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
@@ -5,8 +6,6 @@
 #include "tools/lease/command/commands.hpp"
 #include "tools/lease/logs/series/format.hpp"
 #include "tools/lease/logs/series/read.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

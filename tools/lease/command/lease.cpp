@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
 #include "support/text/text.hpp"
@@ -16,8 +17,6 @@
 #include "tools/lease/model/account.hpp"
 #include "tools/lease/model/sweep.hpp"
 #include "tools/lease/page/page.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/services.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
@@ -7,8 +8,6 @@
 #include "tools/lease/model/account.hpp"
 #include "tools/lease/model/occurrences.hpp"
 #include "tools/lease/model/rate.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <initializer_list>

@@ -1,5 +1,6 @@
 #include "tools/lease/command/lease_emit.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/choice.hpp"
 #include "tools/lease/advice/costs.hpp"
@@ -7,8 +8,6 @@
 #include "tools/lease/advice/support.hpp"
 #include "tools/lease/model/emit.hpp"
 #include "tools/lease/model/system_rules.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,5 +1,6 @@
 #include "tools/lease/command/lease_input.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/explore_shard.hpp"
 #include "harness/services.hpp"
 #include "support/text/text.hpp"
@@ -10,8 +11,6 @@
 #include "tools/lease/model/failovers.hpp"
 #include "tools/lease/model/rate.hpp"
 #include "tools/lease/model/system_rules.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

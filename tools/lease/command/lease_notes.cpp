@@ -1,13 +1,12 @@
 #include "tools/lease/command/lease_notes.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/model/rate.hpp"
 #include "tools/lease/page/plot.hpp"
 #include "tools/lease/page/plot_spots.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

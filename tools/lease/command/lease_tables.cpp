@@ -1,8 +1,7 @@
 #include "tools/lease/command/lease_tables.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/lease/page/plot_spots.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/option_checks.hpp"
@@ -5,8 +6,6 @@
 #include "tools/lease/logs/series/read.hpp"
 #include "tools/lease/model/emit.hpp"
 #include "tools/lease/model/setting.hpp"
-
-#include <fmt/core.h>
 
 #include <string>
 #include <vector>

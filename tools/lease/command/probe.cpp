@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
@@ -7,8 +8,6 @@
 #include "tools/cli/output.hpp"
 #include "tools/lease/command/commands.hpp"
 #include "tools/lease/logs/formats/probe_text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <atomic>

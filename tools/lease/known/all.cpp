@@ -1,6 +1,5 @@
+#include "core/base/format.hpp"
 #include "tools/lease/known/comparison.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,7 +1,6 @@
+#include "core/base/format.hpp"
 #include "tools/lease/known/comparison.hpp"
 #include "tools/lease/page/plot_frame.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::lease {
 

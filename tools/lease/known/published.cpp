@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "core/base/prng.hpp"
 #include "core/wire/messages.hpp"
 #include "scenarios/world/payloads.hpp"
@@ -5,8 +6,6 @@
 #include "tools/lease/model/figures.hpp"
 #include "tools/lease/model/model.hpp"
 #include "tools/lease/model/statistics.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

@@ -1,11 +1,10 @@
+#include "core/base/format.hpp"
 #include "core/base/prng.hpp"
 #include "tools/lease/known/support.hpp"
 #include "tools/lease/model/failovers.hpp"
 #include "tools/lease/model/full.hpp"
 #include "tools/lease/model/model.hpp"
 #include "tools/lease/model/statistics.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

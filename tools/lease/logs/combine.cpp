@@ -1,12 +1,11 @@
 #include "tools/lease/logs/combine.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/same_process.hpp"
 #include "tools/lease/logs/series/format.hpp"
 #include "tools/lease/logs/series/named_stops.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

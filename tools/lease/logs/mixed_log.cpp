@@ -1,8 +1,7 @@
 #include "tools/lease/logs/mixed_log.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/lease/logs/formats/warning_lines.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

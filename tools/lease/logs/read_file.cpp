@@ -1,11 +1,10 @@
 #include "tools/lease/logs/read_file.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/mixed_log.hpp"
 #include "tools/lease/logs/tables/table_names.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

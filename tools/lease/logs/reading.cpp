@@ -1,9 +1,8 @@
 #include "tools/lease/logs/reading.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/lease/logs/formats/warning_lines.hpp"
 #include "tools/lease/logs/same_process.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,10 +1,9 @@
 #include "tools/lease/logs/same_process.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/same_pauses.hpp"
 #include "tools/lease/logs/series/format.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,8 +1,7 @@
 #include "tools/lease/model/account.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::lease {
 

@@ -1,8 +1,7 @@
 #include "tools/lease/model/failovers.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <stdexcept>

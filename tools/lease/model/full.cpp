@@ -1,13 +1,12 @@
 #include "tools/lease/model/full.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "harness/run.hpp"
 #include "scenarios/scenario.hpp"
 #include "tools/lease/model/failovers.hpp"
 #include "tools/lease/model/full_books.hpp"
 #include "tools/lease/model/occurrences.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <optional>

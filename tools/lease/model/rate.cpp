@@ -1,10 +1,9 @@
 #include "tools/lease/model/rate.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/words.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/model/decimal.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <optional>

@@ -1,11 +1,10 @@
 #include "tools/lease/model/setting.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/model/decimal.hpp"
 #include "tools/lease/model/emit.hpp"
 #include "tools/lease/model/system_rules.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

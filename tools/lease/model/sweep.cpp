@@ -1,5 +1,6 @@
 #include "tools/lease/model/sweep.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/model/disk_stalls.hpp"
 #include "tools/lease/model/expected_losses.hpp"
@@ -7,8 +8,6 @@
 #include "tools/lease/model/full.hpp"
 #include "tools/lease/model/identity.hpp"
 #include "tools/lease/model/model.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <atomic>

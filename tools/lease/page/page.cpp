@@ -1,5 +1,6 @@
 #include "tools/lease/page/page.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/html.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
@@ -12,8 +13,6 @@
 #include "tools/lease/page/page_tables.hpp"
 #include "tools/lease/page/plot.hpp"
 #include "tools/lease/page/plot_spots.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string_view>

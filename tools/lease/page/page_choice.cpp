@@ -1,13 +1,12 @@
 #include "tools/lease/page/page_choice.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/choice.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/plot_text.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/page/plot_spots.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

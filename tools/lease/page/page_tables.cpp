@@ -1,11 +1,10 @@
 #include "tools/lease/page/page_tables.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/advice/plot_text.hpp"
 #include "tools/lease/model/account.hpp"
 #include "tools/lease/page/plot_spots.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

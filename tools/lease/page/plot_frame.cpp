@@ -1,8 +1,7 @@
 #include "tools/lease/page/plot_frame.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/lease/advice/plot_text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

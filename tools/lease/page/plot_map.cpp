@@ -1,8 +1,7 @@
+#include "core/base/format.hpp"
 #include "tools/lease/advice/plot_text.hpp"
 #include "tools/lease/page/plot.hpp"
 #include "tools/lease/page/plot_frame.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

@@ -1,9 +1,8 @@
 #include "tools/lease/page/plot_spots.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/plot_text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

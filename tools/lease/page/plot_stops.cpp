@@ -1,10 +1,9 @@
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/advice/plot_text.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/page/plot.hpp"
 #include "tools/lease/page/plot_frame.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cmath>

@@ -1,5 +1,6 @@
 #include "tools/live/adapter/command.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
@@ -12,8 +13,6 @@
 #include "tools/live/servers/kinds.hpp"
 #include "tools/live/situations/situations.hpp"
 #include "tools/sandbox/world.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cerrno>

@@ -1,8 +1,7 @@
 #include "tools/live/adapter/controls.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/drivers/own_bug.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <filesystem>

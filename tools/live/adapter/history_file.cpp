@@ -1,5 +1,6 @@
 #include "tools/live/adapter/history_file.hpp"
 
+#include "core/base/format.hpp"
 #include "support/posix/pipe.hpp"
 #include "support/text/json_writer.hpp"
 #include "support/text/paths.hpp"
@@ -8,8 +9,6 @@
 #include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/engine.hpp"
 #include "tools/live/situations/judge.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cerrno>

@@ -1,10 +1,9 @@
 #include "tools/live/adapter/report.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/json_writer.hpp"
 #include "support/text/junit.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdint>

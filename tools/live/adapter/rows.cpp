@@ -1,10 +1,9 @@
 // Sums up the trials of each situation.
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "tools/live/adapter/advice.hpp"
 #include "tools/live/adapter/report.hpp"
 #include "tools/live/drivers/own_bug.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <set>

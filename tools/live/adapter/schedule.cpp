@@ -1,14 +1,13 @@
 #include "tools/live/adapter/schedule.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "tools/live/common/work_folder.hpp"
 #include "tools/live/drivers/child_run.hpp"
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/real/loopback.hpp"
 #include "tools/live/simulated/simulated_engine.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdint>

@@ -1,5 +1,6 @@
 #include "tools/live/adapter/trial.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/adapter/history_file.hpp"
 #include "tools/live/drivers/child_run.hpp"
 #include "tools/live/drivers/own_bug.hpp"
@@ -7,8 +8,6 @@
 #include "tools/live/simulated/simulated_engine.hpp"
 #include "tools/live/situations/judge.hpp"
 #include "tools/live/situations/stage.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <fstream>

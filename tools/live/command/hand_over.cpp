@@ -1,9 +1,8 @@
 #include "tools/live/command/hand_over.hpp"
 
+#include "core/base/format.hpp"
 #include "support/posix/child.hpp"
 #include "tools/live/common/linkage.hpp"
-
-#include <fmt/core.h>
 
 #include <cerrno>
 #include <cstdlib>

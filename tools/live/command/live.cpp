@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "support/text/paths.hpp"
@@ -11,8 +12,6 @@
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/own/merged_history.hpp"
 #include "tools/sandbox/world.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cerrno>

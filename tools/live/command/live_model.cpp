@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/history_export/writer.hpp"
@@ -8,8 +9,6 @@
 #include "tools/history/judge_file.hpp"
 #include "tools/live/command/live_common.hpp"
 #include "tools/live/servers/versions.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cerrno>

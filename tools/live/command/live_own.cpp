@@ -1,5 +1,6 @@
 #include "tools/live/command/live_own.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
@@ -7,8 +8,6 @@
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/live/adapter/command.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,5 @@
 // `replay` and `shrink` for a repro of real programs.
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/stop_signals.hpp"
@@ -8,8 +9,6 @@
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/seeds/episode_repro.hpp"
 #include "tools/sandbox/world.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdio>

@@ -1,5 +1,6 @@
 #include "tools/live/command/live_seeds.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/output.hpp"
@@ -10,8 +11,6 @@
 #include "tools/live/seeds/seeds_report.hpp"
 #include "tools/repro/command/shrink_progress.hpp"
 #include "tools/sandbox/world.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdio>

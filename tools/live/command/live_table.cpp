@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "support/text/markdown.hpp"
 #include "support/text/text.hpp"
@@ -7,8 +8,6 @@
 #include "tools/live/own/merged_history.hpp"
 #include "tools/live/own/strength.hpp"
 #include "tools/live/real/network.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/input.hpp"
@@ -9,8 +10,6 @@
 #include "tools/live/own/service.hpp"
 #include "tools/live/seeds/subject_options.hpp"
 #include "tools/live/servers/kinds.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>

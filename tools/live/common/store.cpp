@@ -1,9 +1,8 @@
 #include "tools/live/common/store.hpp"
 
+#include "core/base/format.hpp"
 #include "core/wire/codec.hpp"
 #include "tools/live/common/clock.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,8 +1,7 @@
 #include "tools/live/common/work_folder.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/common/system.hpp"
-
-#include <fmt/core.h>
 
 #include <cerrno>
 #include <csignal>

@@ -1,12 +1,11 @@
 #include "tools/live/drivers/child_run.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/worker.hpp"
 #include "support/posix/pipe.hpp"
 #include "tools/live/common/clock.hpp"
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/sandbox/world.hpp"
-
-#include <fmt/core.h>
 
 #include <csignal>
 #include <fstream>

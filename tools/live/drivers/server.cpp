@@ -1,9 +1,8 @@
 #include "tools/live/drivers/server.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/live/drivers/shell.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "tools/live/explore/actor.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <utility>

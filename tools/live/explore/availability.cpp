@@ -1,9 +1,8 @@
 #include "tools/live/explore/availability.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/situations/aftermath.hpp"
 #include "tools/live/situations/beliefs.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstddef>

@@ -1,5 +1,6 @@
 #include "tools/live/explore/episode.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/explore/disturbances.hpp"
 #include "tools/live/explore/fault_player.hpp"
@@ -7,8 +8,6 @@
 #include "tools/live/explore/own_episode.hpp"
 #include "tools/live/situations/situations.hpp"
 #include "tools/live/situations/stage.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <memory>

@@ -1,7 +1,6 @@
 // The names in a plan of faults, and which plans can be played.
+#include "core/base/format.hpp"
 #include "tools/live/explore/fault_player.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <initializer_list>

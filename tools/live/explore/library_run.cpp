@@ -1,5 +1,6 @@
 #include "tools/live/explore/library_run.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/adapter/history_file.hpp"
 #include "tools/live/explore/actor.hpp"
 #include "tools/live/explore/availability.hpp"
@@ -9,8 +10,6 @@
 #include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/durability.hpp"
 #include "tools/live/situations/judge.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <deque>

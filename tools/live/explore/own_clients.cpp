@@ -1,10 +1,9 @@
 #include "tools/live/explore/own_clients.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "harness/judge.hpp"
 #include "tools/live/drivers/own_bug.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>

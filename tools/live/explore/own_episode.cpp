@@ -1,5 +1,6 @@
 #include "tools/live/explore/own_episode.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/prng.hpp"
 #include "support/text/text.hpp"
 #include "tools/live/common/store.hpp"
@@ -9,8 +10,6 @@
 #include "tools/live/explore/own_verdict.hpp"
 #include "tools/live/own/merged_history.hpp"
 #include "tools/live/own/strength.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

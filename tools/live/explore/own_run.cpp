@@ -1,5 +1,6 @@
 #include "tools/live/explore/own_run.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/common/work_folder.hpp"
 #include "tools/live/drivers/child_run.hpp"
 #include "tools/live/drivers/own_bug.hpp"
@@ -8,8 +9,6 @@
 #include "tools/live/real/network.hpp"
 #include "tools/live/real/real_engine.hpp"
 #include "tools/live/simulated/simulated_engine.hpp"
-
-#include <fmt/core.h>
 
 #include <cerrno>
 #include <cstring>

@@ -1,11 +1,10 @@
+#include "core/base/format.hpp"
 #include "core/base/prng.hpp"
 #include "tools/live/explore/disturbances.hpp"
 #include "tools/live/explore/fault_player.hpp"
 #include "tools/live/explore/own_episode.hpp"
 #include "tools/live/own/strength.hpp"
 #include "tools/live/servers/kinds.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

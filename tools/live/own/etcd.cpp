@@ -8,13 +8,13 @@
 // also gives up a lease that it could not renew for a TTL, and does not tell those who wait for a
 // lock.
 #ifdef LOCKSTEP_HAS_CURL
+#include "core/base/format.hpp"
 #include "support/text/base64.hpp"
 #include "tools/live/common/clock.hpp"
 #include "tools/live/own/http.hpp"
 #include "tools/live/own/service.hpp"
 #include "tools/live/servers/versions.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

@@ -1,10 +1,9 @@
 #include "tools/live/own/guest.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/common/clock.hpp"
 #include "tools/live/common/packed.hpp"
 #include "tools/live/common/store.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdio>
 #include <cstdlib>

@@ -3,10 +3,10 @@
 #include "tools/live/own/service.hpp"
 
 #ifdef LOCKSTEP_HAS_CURL
+#include "core/base/format.hpp"
 #include "tools/live/common/clock.hpp"
 #include "tools/live/own/http.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

@@ -4,10 +4,9 @@
 // It runs on one server, or with a replica that three sentinels promote when the server is down:
 // https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
 #ifdef LOCKSTEP_HAS_HIREDIS
+#include "core/base/format.hpp"
 #include "tools/live/own/service.hpp"
 #include "tools/live/servers/versions.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>

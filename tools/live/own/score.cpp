@@ -1,6 +1,6 @@
 #include "tools/live/own/score.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,8 +1,7 @@
 #include "tools/live/own/service.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/common/clock.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

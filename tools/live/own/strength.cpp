@@ -1,8 +1,7 @@
 #include "tools/live/own/strength.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,9 +1,8 @@
+#include "core/base/format.hpp"
 #include "tools/live/own/merged_history.hpp"
 #include "tools/live/own/strength.hpp"
 #include "tools/live/own/test.hpp"
 #include "tools/live/servers/versions.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <filesystem>

@@ -1,12 +1,11 @@
 #include "tools/live/own/worker.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/prng.hpp"
 #include "support/text/json_writer.hpp"
 #include "tools/live/common/clock.hpp"
 #include "tools/live/common/store.hpp"
 #include "tools/live/own/client_news.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <atomic>

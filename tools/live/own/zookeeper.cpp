@@ -1,10 +1,9 @@
 // ZooKeeper, with the lock of its documentation: an ephemeral sequential node, which waits for the
 // one before it (https://zookeeper.apache.org/doc/r3.8.0/recipes.html#sc_recipes_Locks).
 #ifdef LOCKSTEP_HAS_ZOOKEEPER
+#include "core/base/format.hpp"
 #include "tools/live/common/clock.hpp"
 #include "tools/live/own/service.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "tools/live/real/loopback.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <arpa/inet.h>

@@ -1,9 +1,8 @@
 #include "tools/live/real/network.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "tools/live/common/clock.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,8 +1,7 @@
 #include "tools/live/real/wrong_clock.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/drivers/job.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdlib>
 #include <fstream>

@@ -1,13 +1,12 @@
 #include "tools/live/seeds/episode_repro.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/joined.hpp"
 #include "core/base/overloaded.hpp"
 #include "scenarios/fault_file.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

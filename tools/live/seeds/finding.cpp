@@ -1,5 +1,6 @@
 #include "tools/live/seeds/finding.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/services.hpp"
@@ -11,8 +12,6 @@
 #include "tools/live/seeds/shrink_episode.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <filesystem>

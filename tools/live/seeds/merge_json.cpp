@@ -1,8 +1,8 @@
 #include "tools/live/seeds/merge_json.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/document.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

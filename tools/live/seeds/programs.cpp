@@ -1,12 +1,11 @@
 #include "tools/live/seeds/programs.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "support/posix/child.hpp"
 #include "support/text/text.hpp"
 #include "tools/live/simulated/guest_environment.hpp"
 #include "tools/sandbox/world.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <filesystem>

@@ -1,11 +1,10 @@
 #include "tools/live/seeds/runner.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "tools/live/drivers/child_run.hpp"
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/simulated/simulated_engine.hpp"
-
-#include <fmt/core.h>
 
 #include <sys/resource.h>
 #include <system_error>

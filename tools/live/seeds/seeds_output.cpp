@@ -1,11 +1,10 @@
 // Writes a SeedsReport as text, JSON and JUnit XML.
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/json_writer.hpp"
 #include "support/text/junit.hpp"
 #include "tools/live/seeds/episode_repro.hpp"
 #include "tools/live/seeds/seeds_report.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,11 +1,10 @@
 // Counts the results of seeds, and judges them as a whole.
 #include "tools/live/seeds/seeds_report.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "tools/live/drivers/own_bug.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

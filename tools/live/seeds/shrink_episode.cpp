@@ -1,11 +1,10 @@
 #include "tools/live/seeds/shrink_episode.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/fault_file.hpp"
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/repro/shrink/search.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,6 @@
 #include "tools/live/seeds/subject_options.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "core/base/overloaded.hpp"
 #include "harness/services.hpp"
@@ -10,8 +11,6 @@
 #include "tools/live/common/linkage.hpp"
 #include "tools/live/explore/own_episode.hpp"
 #include "tools/live/situations/situations.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

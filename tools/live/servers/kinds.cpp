@@ -1,10 +1,9 @@
 #include "tools/live/servers/kinds.hpp"
 
+#include "core/base/format.hpp"
 #include "support/posix/pipe.hpp"
 #include "tools/live/servers/kubernetes.hpp"
 #include "tools/live/servers/versions.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,8 +1,7 @@
 #include "tools/live/servers/kubernetes.hpp"
 
+#include "core/base/format.hpp"
 #include "support/posix/pipe.hpp"
-
-#include <fmt/core.h>
 
 #include <array>
 #include <cstdio>

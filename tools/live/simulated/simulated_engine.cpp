@@ -1,14 +1,13 @@
 #include "tools/live/simulated/simulated_engine.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "tools/live/drivers/driver.hpp"
 #include "tools/live/drivers/server_group.hpp"
 #include "tools/live/simulated/guest_environment.hpp"
 #include "tools/live/simulated/prepared_files.hpp"
 #include "tools/live/simulated/simulated_host.hpp"
 #include "tools/live/simulated/simulated_line.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <deque>

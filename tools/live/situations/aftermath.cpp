@@ -1,10 +1,9 @@
 #include "tools/live/situations/aftermath.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/causes.hpp"
 #include "tools/live/situations/scripts.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <vector>

@@ -1,9 +1,8 @@
 #include "tools/live/situations/client.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

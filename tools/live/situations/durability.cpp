@@ -1,8 +1,7 @@
 #include "tools/live/situations/durability.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/situations/beliefs.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>

@@ -1,7 +1,6 @@
 // The scripts that disturb a holder.
+#include "core/base/format.hpp"
 #include "tools/live/situations/scripts.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,9 +1,8 @@
 #include "tools/live/situations/judge.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/causes.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,9 +1,8 @@
 // The scripts that take servers away.
+#include "core/base/format.hpp"
 #include "tools/live/situations/durability.hpp"
 #include "tools/live/situations/judge.hpp"
 #include "tools/live/situations/scripts.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <optional>

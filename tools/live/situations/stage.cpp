@@ -1,10 +1,9 @@
 #include "tools/live/situations/stage.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/judge.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

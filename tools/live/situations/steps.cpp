@@ -1,9 +1,8 @@
 // What several scripts do.
+#include "core/base/format.hpp"
 #include "tools/live/situations/beliefs.hpp"
 #include "tools/live/situations/judge.hpp"
 #include "tools/live/situations/scripts.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string_view>

@@ -1,7 +1,6 @@
 // Counts the steps of an undisturbed client, and times its hand-overs.
+#include "core/base/format.hpp"
 #include "tools/live/situations/scripts.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/explore/determinism.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
@@ -8,8 +9,6 @@
 #include "harness/verdict/verdict.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/repro/command/commands.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdio>

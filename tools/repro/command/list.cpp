@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/marks.hpp"
 #include "harness/node_properties.hpp"
@@ -8,8 +9,6 @@
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/repro/command/commands.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

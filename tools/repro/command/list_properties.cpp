@@ -1,10 +1,9 @@
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "properties/facts/property.hpp"
 #include "scenarios/scenario.hpp"
 #include "tools/repro/command/commands.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>

@@ -1,10 +1,9 @@
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "properties/facts/property.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/option_checks.hpp"
 #include "tools/repro/command/commands.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::cli {
 

@@ -1,5 +1,6 @@
 #include "tools/repro/explain/pinpoint.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
@@ -9,8 +10,6 @@
 #include "tools/cli/progress.hpp"
 #include "tools/repro/command/commands.hpp"
 #include "tools/repro/timeline/timeline.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <optional>

@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
@@ -14,8 +15,6 @@
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 #include "tools/repro/story/story.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdio>
 #include <unistd.h>

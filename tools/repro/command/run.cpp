@@ -1,5 +1,6 @@
 #include "harness/run.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/debugger.hpp"
 #include "harness/explore/determinism.hpp"
@@ -24,8 +25,6 @@
 #include "tools/repro/fingerprint.hpp"
 #include "tools/repro/story/story.hpp"
 #include "tools/repro/timeline/timeline.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,9 +1,8 @@
 #include "tools/repro/command/run_exports.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/services.hpp"
 #include "tools/cli/input.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdio>

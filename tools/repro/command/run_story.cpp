@@ -1,11 +1,10 @@
 #include "tools/repro/command/run_story.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/services.hpp"
 #include "tools/repro/story/story_writer.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

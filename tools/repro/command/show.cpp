@@ -1,9 +1,8 @@
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/repro/command/commands.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,5 +1,6 @@
 #include "tools/repro/shrink/shrink.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
@@ -11,8 +12,6 @@
 #include "tools/repro/command/shrink_progress.hpp"
 #include "tools/repro/examine.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdio>
 #include <filesystem>

@@ -1,8 +1,7 @@
 #include "tools/repro/command/shrink_progress.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::cli {
 

@@ -1,9 +1,8 @@
 #include "tools/repro/explain/every_fault.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/explain/phrases.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>

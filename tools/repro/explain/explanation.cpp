@@ -1,13 +1,12 @@
 #include "tools/repro/explain/explanation.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
 #include "tools/repro/explain/causality.hpp"
 #include "tools/repro/explain/one_group.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
 #include "tools/repro/explain/traces.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cctype>

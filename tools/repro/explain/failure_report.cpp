@@ -1,6 +1,6 @@
 #include "tools/repro/explain/failure_report.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <string_view>

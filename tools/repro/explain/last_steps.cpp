@@ -1,11 +1,10 @@
 #include "tools/repro/explain/last_steps.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <functional>

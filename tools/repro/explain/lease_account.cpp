@@ -1,7 +1,6 @@
 // Explains how a lease ended, and whether the service or the client broke a rule.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/telling.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,8 +1,7 @@
 #include "tools/repro/explain/phrases.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/repro/story/member_words.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cctype>

@@ -1,6 +1,5 @@
+#include "core/base/format.hpp"
 #include "tools/repro/explain/pinpoint.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

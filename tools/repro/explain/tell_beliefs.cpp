@@ -1,7 +1,6 @@
 // Explains why two clients relied on the same lock, and why a lease ended too early.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/telling.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,7 +1,6 @@
 // Explains kinds of violations that do not fit the function of their property's family.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/traces.hpp"
-
-#include <fmt/core.h>
 
 #include <string_view>
 

@@ -1,8 +1,7 @@
 #include "tools/repro/explain/tell_moves.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,8 +1,7 @@
 // Explains what an audit or the tested service has objected to. No event shows such a violation,
 // but the objection has left a note in the log.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/telling.hpp"
-
-#include <fmt/core.h>
 
 #include <cstddef>
 #include <string>

@@ -1,9 +1,8 @@
 // Explains the kinds of violations that the Raft kit reports. Their evidence names the entry.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/explain/replicas.hpp"
 #include "tools/repro/explain/traces.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string_view>

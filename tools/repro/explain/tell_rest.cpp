@@ -1,8 +1,7 @@
 // Explains work after a deadline, violated liveness properties, and properties without an
 // explanation of their own.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/traces.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,8 +1,7 @@
 // Explains what servers did wrong: grants, elections, logs and confirmations.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/replicas.hpp"
 #include "tools/repro/explain/traces.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <map>

@@ -1,7 +1,6 @@
 // Explains what took longer or shorter than configured.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/telling.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::harness {
 namespace {

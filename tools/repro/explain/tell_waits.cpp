@@ -1,7 +1,6 @@
 // Explains why a client waited too long for a lock.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/telling.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,7 +1,6 @@
 // Explains writes that came too late, and what the resource did with them.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/telling.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

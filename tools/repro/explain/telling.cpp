@@ -1,6 +1,6 @@
 #include "tools/repro/explain/telling.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <utility>

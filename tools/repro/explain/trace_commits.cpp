@@ -1,8 +1,7 @@
 // Follows a commit that should not have happened, or that a later leader does not have.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/replicas.hpp"
 #include "tools/repro/explain/traces.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>

@@ -1,7 +1,6 @@
 // Follows a log entry: who appended, stored, removed and committed it.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/traces.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdint>
 

@@ -1,7 +1,6 @@
 // If nothing happens, there are no events to show. Messages then tell who waits for whom.
+#include "core/base/format.hpp"
 #include "tools/repro/explain/traces.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <map>

@@ -1,8 +1,7 @@
 // Explains how a holder lost its lock without noticing, for services that report few events.
+#include "core/base/format.hpp"
 #include "harness/services.hpp"
 #include "tools/repro/explain/telling.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <variant>

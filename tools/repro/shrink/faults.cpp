@@ -1,10 +1,9 @@
 // Offers the same faults, but weaker, shorter, and at rounder times.
+#include "core/base/format.hpp"
 #include "harness/server_names.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "tools/repro/as_kind.hpp"
 #include "tools/repro/shrink/candidates.hpp"
-
-#include <fmt/core.h>
 
 #include <optional>
 #include <string_view>

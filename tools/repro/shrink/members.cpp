@@ -1,10 +1,9 @@
 // Offers scenarios with fewer members, with fewer faults, or with a shorter time for faults.
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "harness/server_names.hpp"
 #include "scenarios/operations.hpp"
 #include "tools/repro/shrink/candidates.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <optional>

@@ -1,9 +1,8 @@
 // Offers scenarios with fewer or plainer operations, and with fewer groups.
 #include "scenarios/operations.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/repro/shrink/candidates.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::harness {
 namespace {

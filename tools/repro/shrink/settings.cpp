@@ -1,8 +1,7 @@
 // Offers the same cluster and faults with simpler settings.
+#include "core/base/format.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "tools/repro/shrink/candidates.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdint>
 #include <string_view>

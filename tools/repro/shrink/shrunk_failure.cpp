@@ -1,5 +1,6 @@
 #include "tools/repro/shrink/shrunk_failure.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
@@ -9,8 +10,6 @@
 #include "support/text/program_word.hpp"
 #include "tools/repro/explain/every_fault.hpp"
 #include "tools/repro/explain/last_steps.hpp"
-
-#include <fmt/core.h>
 
 #include <filesystem>
 #include <fstream>

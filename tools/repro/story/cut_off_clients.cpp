@@ -1,9 +1,8 @@
 #include "tools/repro/story/cut_off_clients.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <variant>

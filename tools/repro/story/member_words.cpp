@@ -1,6 +1,6 @@
 #include "tools/repro/story/member_words.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <array>
 #include <string_view>

@@ -1,8 +1,7 @@
 #include "tools/repro/story/story.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/repro/story/story_writer.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <map>

@@ -1,9 +1,8 @@
 #include "tools/repro/story/storyteller.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "tools/repro/story/member_words.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <type_traits>

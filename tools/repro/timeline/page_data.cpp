@@ -1,13 +1,13 @@
 #include "tools/repro/timeline/page_data.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "harness/verdict/describe.hpp"
 #include "properties/facts/property.hpp"
 #include "support/text/base64.hpp"
 #include "tools/repro/explain/chronicle.hpp"
 #include "tools/repro/explain/phrases.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

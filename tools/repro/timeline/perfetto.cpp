@@ -1,8 +1,8 @@
+#include "core/base/format.hpp"
 #include "tools/repro/timeline/model.hpp"
 #include "tools/repro/timeline/timeline.hpp"
 #include "tools/repro/timeline/trace_records.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <iterator>

@@ -1,9 +1,8 @@
 #include "tools/repro/timeline/trace_records.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/verdict/describe.hpp"
 #include "properties/facts/property.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,6 @@
 // The files that describe the machine and its processes. The real ones would differ between runs.
+#include "core/base/format.hpp"
 #include "tools/sandbox/calls/location.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <cctype>

@@ -1,9 +1,8 @@
 #include "tools/sandbox/kernel/record.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "tools/sandbox/kernel/process.hpp"
-
-#include <fmt/core.h>
 
 #include <cstdlib>
 #include <memory>

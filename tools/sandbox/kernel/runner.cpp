@@ -1,10 +1,9 @@
 #include "tools/sandbox/kernel/runner.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "support/posix/process_tree.hpp"
 #include "tools/sandbox/kernel/loops.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <ctime>

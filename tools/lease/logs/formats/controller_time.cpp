@@ -1,9 +1,8 @@
 #include "tools/lease/logs/formats/controller_time.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/words.hpp"
 #include "tools/lease/logs/series/line_search.hpp"
-
-#include <fmt/core.h>
 
 #include <chrono>
 #include <string>

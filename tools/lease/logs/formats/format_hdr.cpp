@@ -1,10 +1,9 @@
 // Interval logs of HdrHistogram and jHiccup, which have the same format, and the percentile output
 // of HdrHistogram.
+#include "core/base/format.hpp"
 #include "tools/lease/logs/formats/hdr_histogram.hpp"
 #include "tools/lease/logs/formats/hiccups.hpp"
 #include "tools/lease/logs/series/format.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <map>

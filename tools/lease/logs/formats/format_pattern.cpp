@@ -1,4 +1,5 @@
 // Any log, with a regular expression that finds the length and the time in a line.
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/formats/line_pattern.hpp"
 #include "tools/lease/logs/formats/log_times.hpp"
@@ -7,8 +8,6 @@
 #include "tools/lease/logs/series/table_rows.hpp"
 #include "tools/lease/logs/tables/table_names.hpp"
 #include "tools/lease/logs/tables/table_notation.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

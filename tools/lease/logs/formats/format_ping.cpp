@@ -1,10 +1,9 @@
 // The output of `ping`: iputils and busybox on Linux, macOS and the BSDs, Windows in English.
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/formats/ping_gaps.hpp"
 #include "tools/lease/logs/formats/ping_stamps.hpp"
 #include "tools/lease/logs/series/format.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 

@@ -1,8 +1,7 @@
 // The output of `lockstep probe`.
+#include "core/base/format.hpp"
 #include "tools/lease/logs/formats/probe_text.hpp"
 #include "tools/lease/logs/series/format.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::data {
 namespace {

@@ -1,8 +1,7 @@
 // One scrape of Prometheus histograms in the text format of /metrics.
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/series/format.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,5 @@
 // The answer of Prometheus to a range query (/api/v1/query_range).
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/input/document.hpp"
 #include "support/input/limits.hpp"
@@ -9,7 +10,6 @@
 #include "tools/lease/logs/tables/running_totals.hpp"
 #include "tools/lease/logs/tables/table_names.hpp"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

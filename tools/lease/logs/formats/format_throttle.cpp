@@ -1,7 +1,6 @@
 // Snapshots of a container's cpu.stat, each after a line with the time.
+#include "core/base/format.hpp"
 #include "tools/lease/logs/series/format.hpp"
-
-#include <fmt/core.h>
 
 namespace lockstep::data {
 namespace {

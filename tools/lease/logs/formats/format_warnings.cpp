@@ -1,12 +1,11 @@
 // Logs of servers that warn about long pauses and slow disks, between their other messages.
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/formats/jvm_pauses.hpp"
 #include "tools/lease/logs/formats/log_times.hpp"
 #include "tools/lease/logs/formats/warning_lines.hpp"
 #include "tools/lease/logs/series/format.hpp"
 #include "tools/lease/logs/series/line_search.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <vector>

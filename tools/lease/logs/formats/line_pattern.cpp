@@ -1,6 +1,6 @@
 #include "tools/lease/logs/formats/line_pattern.hpp"
 
-#include <fmt/core.h>
+#include "core/base/format.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,9 +1,8 @@
 #include "tools/lease/logs/formats/range_outages.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/series/line_search.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <map>

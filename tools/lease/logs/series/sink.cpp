@@ -1,9 +1,8 @@
 #include "tools/lease/logs/series/sink.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/series/named_stops.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -5,45 +5,46 @@
 #include "tools/lease/logs/series/table_times.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
-
-// This header needs <limits>, but does not include it.
-#define CSV_IO_NO_THREAD
-#include <libfccp/csv.h>
 
 namespace lockstep::data::table {
 namespace {
 
-/// Uses the library's quoting rules directly, because its CSVReader needs the number of columns at
-/// compile time. Throws io::error::escaped_string_not_closed.
-template <char Separator>
-std::vector<std::string> split_at(const std::string& text) {
-    using Quoted = io::double_quote_escape<Separator, '"'>;
-    std::vector<std::string> fields;
-    fields.reserve(static_cast<std::size_t>(std::ranges::count(text, Separator)) + 1);
-    for (const char* from = text.c_str();; ++from) {
-        while (*from == ' ') ++from;
-        // As in spreadsheets, a quote in the middle of a field is plain text.
-        const char* const to = *from == '"'
-                                   ? Quoted::find_next_column_end(from)
-                                   : io::no_quote_escape<Separator>::find_next_column_end(from);
-        std::string field(trimmed({from, to}));
-        char* begin = field.data();
-        char* end = begin + field.size();
-        Quoted::unescape(begin, end);
-        fields.emplace_back(trimmed({begin, end}));
-        if (*to == '\0') return fields;
-        from = to;
+/// Returns where the first field of `text` ends, or std::nullopt if its quote is still open. As in
+/// spreadsheets, quotes are plain text in a field that does not begin with one.
+std::optional<std::size_t> end_of_field(std::string_view text, char separator) {
+    if (!text.starts_with('"')) return std::min(text.find(separator), text.size());
+    bool in_quotes = false;
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        if (text[at] == '"') in_quotes = !in_quotes;
+        if (text[at] == separator && !in_quotes) return at;
     }
+    return in_quotes ? std::nullopt : std::optional(text.size());
 }
 
-std::vector<std::string> split_at(char separator, const std::string& text) {
-    if (separator == ',') return split_at<','>(text);
-    if (separator == ';') return split_at<';'>(text);
-    if (separator == '\t') return split_at<'\t'>(text);
-    if (separator == '|') return split_at<'|'>(text);
-    return split_at<no_separator>(text);
+/// Removes the quotes around a field. Within them, two quotes stand for one (RFC 4180).
+std::string unquoted(std::string_view field) {
+    if (field.size() < 2 || !field.starts_with('"') || !field.ends_with('"'))
+        return std::string(field);
+    field = trimmed(field.substr(1, field.size() - 2));
+    std::string plain;
+    for (; !field.empty(); field.remove_prefix(field.starts_with("\"\"") ? 2 : 1))
+        plain += field.front();
+    return plain;
+}
+
+/// Returns std::nullopt if a quote is still open.
+std::optional<std::vector<std::string>> split_at(char separator, std::string_view text) {
+    std::vector<std::string> fields;
+    fields.reserve(static_cast<std::size_t>(std::ranges::count(text, separator)) + 1);
+    for (;;) {
+        drop_any(text, " ");
+        const auto end = end_of_field(text, separator);
+        if (!end) return std::nullopt;
+        fields.push_back(unquoted(trimmed(text.substr(0, *end))));
+        if (*end == text.size()) return fields;
+        text.remove_prefix(*end + 1);
+    }
 }
 
 std::string_view take_while(std::string_view& text, bool (*wanted)(char)) {
@@ -62,13 +63,10 @@ std::optional<Row> RowSplitter::take(std::string_view text, std::uint64_t line) 
         text_.append("\n").append(text);
         if (text.find('"') == std::string_view::npos) return std::nullopt;
     }
-    std::ranges::replace(text_, '\0', '?');  // the library would stop at a zero
-    try {
-        auto fields = split_at(separator_, text_);
-        return Row{std::exchange(open_since_, 0), std::move(fields)};
-    } catch (const io::error::escaped_string_not_closed&) {
-        return std::nullopt;
-    }
+    std::ranges::replace(text_, '\0', '?');  // messages quote the fields
+    auto fields = split_at(separator_, text_);
+    if (!fields) return std::nullopt;
+    return Row{std::exchange(open_since_, 0), std::move(*fields)};
 }
 
 bool is_comment(std::string_view line) {

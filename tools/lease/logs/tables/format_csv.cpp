@@ -1,10 +1,9 @@
 // Tables with lengths, or with starts and ends. A list of numbers is a table with one column.
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/series/format.hpp"
 #include "tools/lease/logs/tables/table_body.hpp"
 #include "tools/lease/logs/tables/table_names.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <deque>

@@ -1,9 +1,8 @@
 #include "tools/lease/logs/tables/running_totals.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/lease/logs/series/table_rows.hpp"
 #include "tools/lease/logs/tables/table_names.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,9 +1,8 @@
 #include "tools/lease/logs/tables/table_body.hpp"
 
+#include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/tables/table_names.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>

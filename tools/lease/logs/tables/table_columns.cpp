@@ -1,13 +1,12 @@
 #include "tools/lease/logs/tables/table_columns.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/series/line_search.hpp"
 #include "tools/lease/logs/series/table_lengths.hpp"
 #include "tools/lease/logs/series/table_times.hpp"
 #include "tools/lease/logs/tables/table_names.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

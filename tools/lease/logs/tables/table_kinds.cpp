@@ -1,5 +1,6 @@
 #include "tools/lease/logs/tables/table_kinds.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/input/words.hpp"
 #include "support/text/text.hpp"
@@ -7,8 +8,6 @@
 #include "tools/lease/logs/series/table_lengths.hpp"
 #include "tools/lease/logs/series/table_times.hpp"
 #include "tools/lease/logs/tables/table_names.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <map>

@@ -1,10 +1,9 @@
 #include "tools/lease/logs/tables/table_names.hpp"
 
+#include "core/base/format.hpp"
 #include "support/input/words.hpp"
 #include "tools/lease/logs/series/table_lengths.hpp"
 #include "tools/lease/logs/series/table_rows.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>

@@ -1,11 +1,10 @@
 #include "tools/lease/logs/tables/table_selection.hpp"
 
+#include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/input/words.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/tables/table_columns.hpp"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 
