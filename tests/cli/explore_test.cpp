@@ -49,12 +49,15 @@ TEST_CASE("cli: an exploration that was killed continues where it stopped", "[lo
 
 TEST_CASE("cli: Ctrl-C keeps what has finished, in the table and on disk") {
     const Folder folder;
-    const Answer stopped = shell("cd " + folder.path() + " && timeout -s INT 2 " + program_path +
-                                 " explore calm --seeds 100000 --jobs 1 --out kept; echo code $?");
+    const std::string arguments = "explore calm --seeds 100000 --jobs 1 --out kept";
+    const auto keeps_more = [&] {
+        return "[ \"$(cat kept/results 2>/dev/null | wc -c)\" -gt " +
+               std::to_string(folder.read("kept/results").size() + 8'000) + " ]";
+    };
+    const Answer stopped = folder.interrupt(arguments, keeps_more());
     INFO(stopped.out);
     CHECK(says(stopped, "interrupted: "));
-    const Answer again = shell("cd " + folder.path() + " && timeout -s INT 1 " + program_path +
-                               " explore calm --seeds 100000 --jobs 1 --out kept");
+    const Answer again = folder.interrupt(arguments, keeps_more());
     CHECK(says(again, "continues where it stopped"));
     const Answer other = folder.lockstep_says("explore calm --seeds 2 --jobs 1 --out kept");
     INFO(other.out);

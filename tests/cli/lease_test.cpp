@@ -195,8 +195,8 @@ TEST_CASE("lease command: of a world in which nothing happens nothing is recomme
 TEST_CASE("lease command: Ctrl-C ends it, and leaves what was there") {
     const Folder folder;
     folder.write("old.json", "old");
-    const Answer answer = shell("cd " + folder.path() + " && timeout -s INT 1 " + places::program +
-                                " lease --pauses '9/day x 1s..20s' --span 900d --json old.json");
+    const Answer answer =
+        folder.interrupt("lease --pauses '9/day x 1s..20s' --span 900d --json old.json");
     INFO(answer.out);
     CHECK(says(answer, "interrupted; nothing was written"));
     CHECK(folder.read("old.json") == "old");

@@ -79,6 +79,13 @@ public:
     Answer lockstep_says(const std::string& arguments) const {
         return shell("cd " + path() + " && " + on_path(places::program) + " " + arguments);
     }
+    /// Presses Ctrl-C as soon as the program handles it, and the shell command `ready` succeeds.
+    Answer interrupt(const std::string& arguments, const std::string& ready = "true") const {
+        write("interrupt.sh", "(until grep -q '^SigCgt:.*[2367abef]$' /proc/$$/status && " + ready +
+                                  "; do kill -0 $$ || exit; sleep 0.02; done; kill -INT $$) &\n" +
+                                  "exec " + places::program + " " + arguments + "\n");
+        return shell("cd " + path() + " && timeout -s KILL 300 sh interrupt.sh");
+    }
 
 private:
     std::filesystem::path path_;

@@ -164,7 +164,7 @@ TEST_CASE("explore: with enough outcomes it ends, at the same one for any number
 
 TEST_CASE("explore: a seed that is given up ends an exploration that may end early") {
     ExplorePlan plan = plan_of(1, 1, 100'000, 1);
-    plan.watchdog = std::chrono::milliseconds(200);
+    plan.watchdog = std::chrono::seconds(2);
     plan.enough = [] { return false; };
     const Heard heard = explore_all(plan, [](std::size_t subject, std::uint64_t seed) {
         while (seed == 2) std::this_thread::sleep_for(std::chrono::milliseconds(10));
@@ -177,7 +177,7 @@ TEST_CASE("explore: a seed that is given up ends an exploration that may end ear
 
 TEST_CASE("explore: a run without end is given up, not judged") {
     ExplorePlan plan = plan_of(1, 1, 4, 1);
-    plan.watchdog = std::chrono::milliseconds(200);
+    plan.watchdog = std::chrono::seconds(2);
     const Heard heard = explore_all(plan, [](std::size_t subject, std::uint64_t seed) {
         while (seed == 2) std::this_thread::sleep_for(std::chrono::milliseconds(10));
         return run_fake(subject, seed);

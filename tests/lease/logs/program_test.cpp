@@ -89,9 +89,8 @@ TEST_CASE("data: lockstep probe writes what lockstep data reads, also when it is
     INFO(read.out);
     CHECK(read.code == 0);
     CHECK(says(read, "round trips  lockstep-probe"));
-    const Answer cut = shell("cd " + folder.path() + " && timeout -s INT 1 " + places::program +
-                             " probe --for 1h --ping 127.0.0.1:1 --out cut.txt; tail -1 cut.txt");
-    CHECK(says(cut, "\nend "));
+    folder.interrupt("probe --for 1h --ping 127.0.0.1:1 --out cut.txt");
+    CHECK(folder.read("cut.txt").find("\nend ") != std::string::npos);
     refuses("probe --for 1s --ping nowhere", "write HOST:PORT");
     refuses("probe --for 1s --ping 127.0.0.1:99999", "1 to 65535");
     refuses("probe --for 1s --out /nowhere/p.txt", "--out: cannot be written");
