@@ -13,8 +13,22 @@ target_include_directories(lockstep_options SYSTEM INTERFACE
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>
   $<INSTALL_INTERFACE:${LOCKSTEP_HEADERS}>)
 
+# script/run builds only a part of Lockstep, and the program needs only some of the libraries.
+function(build_before_installing target)
+  install(CODE "
+    execute_process(COMMAND \"${CMAKE_COMMAND}\" --build \"${CMAKE_BINARY_DIR}\"
+      --config \"$<CONFIG>\" --target ${target} COMMAND_ERROR_IS_FATAL ANY)")
+endfunction()
+
 # The component `program`: everything that runs without a compiler.
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME program)
+build_before_installing(lockstep)
+# Keeps the folders of libraries that are not the system's, such as those of conda.
+foreach(program IN ITEMS lockstep lockstep-live lockstepd lockstepctl)
+  if(TARGET ${program})
+    set_target_properties(${program} PROPERTIES INSTALL_RPATH_USE_LINK_PATH ON)
+  endif()
+endforeach()
 install(TARGETS lockstep RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 if(TARGET lockstep-live)
   install(TARGETS lockstep-live RUNTIME DESTINATION libexec/lockstep)
@@ -26,7 +40,7 @@ install(FILES script/completion/_lockstep
 install(FILES script/gdb/lockstep.py DESTINATION ${CMAKE_INSTALL_DATADIR}/lockstep/gdb)
 install(FILES README.md CHANGELOG.md CONTRIBUTING.md TYPE DOC)
 # These libraries are compiled into the program, and their licences ask for a notice.
-foreach(library libfccp libpcre2 libseccomp libsimdjson)
+foreach(library libpcre2 libseccomp libsimdjson)
   install(FILES /usr/share/doc/${library}-dev/copyright RENAME ${library}.copyright TYPE DOC OPTIONAL)
 endforeach()
 install(DIRECTORY docs TYPE DOC)
@@ -45,11 +59,12 @@ if(NOT CMAKE_CROSSCOMPILING)
   install(FILES ${generated}/lockstep.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 endif()
 
-# The component `server` is for the Debian package. A plain `cmake --install` leaves it out, so it
-# needs neither these programs nor the right to write to /etc.
+# The component `server`. A plain `cmake --install` takes only its programs, if they are built. The
+# rest is for the Debian package, because it needs the right to write to /etc.
 if(TARGET lockstepd)
+  install(TARGETS lockstepd lockstepctl
+    RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT server OPTIONAL)
   set(server COMPONENT server EXCLUDE_FROM_ALL)
-  install(TARGETS lockstepd lockstepctl RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} ${server})
   install(FILES serve/debian/lockstepd.service DESTINATION lib/systemd/system ${server})
   install(FILES serve/debian/lockstepd.default RENAME lockstepd DESTINATION /etc/default ${server})
   install(FILES docs/service.md docs/http.md docs/openapi.yaml
@@ -63,8 +78,23 @@ endif()
 # The component `dev`: headers, libraries and the CMake package.
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME dev)
 get_property(libraries GLOBAL PROPERTY LOCKSTEP_LIBRARIES)
+add_custom_target(lockstep_libraries)
+add_dependencies(lockstep_libraries ${libraries})
+build_before_installing(lockstep_libraries)
 install(TARGETS lockstep_options ${libraries} EXPORT lockstepTargets
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR})
+if(backtrace_library)
+  install(FILES ${backtrace_library} RENAME liblockstep_backtrace.a TYPE LIB)
+endif()
+# Another version of g++ would refuse the code for link-time optimisation.
+get_property(with_lto GLOBAL PROPERTY LOCKSTEP_WITH_LTO)
+foreach(library IN LISTS with_lto)
+  install(CODE "
+    set(file \"${CMAKE_INSTALL_LIBDIR}/$<TARGET_FILE_NAME:${library}>\")
+    cmake_path(ABSOLUTE_PATH file BASE_DIRECTORY \"\${CMAKE_INSTALL_PREFIX}\")
+    execute_process(COMMAND \"${CMAKE_OBJCOPY}\" -R .gnu.lto_* -R .gnu.debuglto_*
+      \"\$ENV{DESTDIR}\${file}\" COMMAND_ERROR_IS_FATAL ANY)")
+endforeach()
 install(EXPORT lockstepTargets NAMESPACE lockstep:: DESTINATION ${LOCKSTEP_PACKAGE})
 install(CODE "
   include(\"${PROJECT_SOURCE_DIR}/cmake/install_headers.cmake\")
@@ -78,6 +108,5 @@ write_basic_package_version_file(lockstepConfigVersion.cmake COMPATIBILITY AnyNe
 install(FILES
   ${PROJECT_BINARY_DIR}/lockstepConfig.cmake
   ${PROJECT_BINARY_DIR}/lockstepConfigVersion.cmake
-  cmake/Findpcre2.cmake
-  cmake/Findxxhash.cmake
+  cmake/plain_library.cmake
   DESTINATION ${LOCKSTEP_PACKAGE})

@@ -1,4 +1,4 @@
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 3.22)
 
 # lockstep_write_forwarders(SOURCES FOLDER): writes a forwarding header into FOLDER for each header
 # of cmake/headers.txt that has moved. Sets `forwarders` to their paths, and `needed` to the listed
@@ -19,7 +19,8 @@ function(lockstep_write_forwarders sources folder)
     list(JOIN replacements "\"\n#include \"" includes)
     file(CONFIGURE OUTPUT "${folder}/${header}" CONTENT "#pragma once\n\n#include \"${includes}\"\n" @ONLY)
   endforeach()
-  return(PROPAGATE forwarders needed)
+  set(forwarders ${forwarders} PARENT_SCOPE)
+  set(needed ${needed} PARENT_SCOPE)
 endfunction()
 
 # lockstep_install_headers(SOURCES SCRATCH DESTINATION): installs what cmake/headers.txt lists. Runs

@@ -18,8 +18,8 @@ endfunction()
 # The headers of a file take longer to compile than the file itself. So the files of a folder are
 # compiled together. Names in their unnamed namespaces must therefore differ. script/mutants needs
 # the core compiled file by file, because it replaces single objects.
-option(LOCKSTEP_UNITY "Compile the files of a folder together, except in core/" ON)
-option(LOCKSTEP_UNITY_CORE "The same in core/; script/mutants cannot use such a build" OFF)
+option(LOCKSTEP_UNITY "Compile the files of a folder together" ON)
+option(LOCKSTEP_UNITY_CORE "OFF makes an exception of core/" ON)
 
 # lockstep_unity_files(VARIABLE NAME MAX_FILES SOURCES...): sets VARIABLE to generated files. Each
 # includes up to MAX_FILES of the sources. Sources with the same UNITY_GROUP share one file. CMake's
@@ -61,7 +61,7 @@ function(lockstep_unity_files variable name max_files)
   set(${variable} ${outputs} PARENT_SCOPE)
 endfunction()
 
-# lockstep_library(NAME [COLD | HOT] [NO_PRECOMPILED] FOLDERS ... [LINKS ...] [HEADERS_OF ...]
+# lockstep_library(NAME [COLD | [HOT] [NO_PRECOMPILED]] FOLDERS ... [LINKS ...] [HEADERS_OF ...]
 # [APART ...]): makes the target lockstep::NAME of all sources directly in FOLDERS, except main.cpp.
 #   COLD            a run spends no time here, so builds that must be quick optimise less
 #   HOT             a run spends most time here, so the release build optimises more
@@ -89,15 +89,33 @@ function(lockstep_library name)
   add_library(${target} STATIC ${sources})
   list(TRANSFORM given_HEADERS_OF REPLACE "(.+)" "$<BUILD_INTERFACE:\\1>")
   target_link_libraries(${target} PUBLIC lockstep_options ${given_LINKS} PRIVATE ${given_HEADERS_OF})
+  lockstep_export(${name})
   if(given_COLD)
-    target_compile_options(${target} PRIVATE ${lockstep_rarely_run})
-  elseif(given_HOT)
+    lockstep_runs_rarely(${target})
+    return()
+  endif()
+  if(given_HOT)
     target_compile_options(${target} PRIVATE ${lockstep_hot})
   endif()
   if(NOT given_NO_PRECOMPILED)
-    lockstep_use_precompiled(${target} libraries)
+    lockstep_use_precompiled(${target} hot)
   endif()
-  lockstep_export(${name})
+  lockstep_link_first(lockstep::${name})
+endfunction()
+
+# lockstep_link_first(LIBRARY): the linker keeps the first copy of an inline function. That must be
+# an optimised one, so LIBRARY comes before all objects, also before those of a user's test.
+function(lockstep_link_first library)
+  string(REPLACE :: _ target ${library})
+  if(LOCKSTEP_QUICK_BUILD)
+    target_link_options(${target} INTERFACE
+      "SHELL:-Wl,--whole-archive \"$<TARGET_FILE:${library}>\" -Wl,--no-whole-archive")
+  endif()
+endfunction()
+
+function(lockstep_runs_rarely target)
+  target_compile_options(${target} PRIVATE ${lockstep_rarely_run})
+  lockstep_use_precompiled(${target} cold)
 endfunction()
 
 if(NOT CMAKE_ARCHIVE_OUTPUT_DIRECTORY)
@@ -105,9 +123,7 @@ if(NOT CMAKE_ARCHIVE_OUTPUT_DIRECTORY)
 endif()
 
 # The options for code that runs rarely. They leave out the slowest passes of g++, but not inlining.
-# -O0 would compile more slowly, because it emits every small function of the standard library. It
-# would also halve the speed of runs: the linker keeps the first copy of each inline function.
-option(LOCKSTEP_QUICK_BUILD "Spend less time on optimising code that runs rarely" OFF)
+# -O0 would compile more slowly, because it emits every small function of the standard library.
 set(lockstep_rarely_run "")
 if(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   set(lockstep_rarely_run cprop-registers dse forward-propagate if-conversion if-conversion2
@@ -131,9 +147,9 @@ if(LOCKSTEP_LTO AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 
 # lockstep_link_time_optimised(TARGETS...): optimises the targets when programs are linked, because
-# the simulator's hot paths cross its files. The objects also have ordinary code, for other
-# compilers and for programs that link without this optimisation. Use this function only for the
-# simulator and the libraries that it needs. With all targets, linking a program would take minutes.
+# the simulator's hot paths cross its files. The objects also have ordinary code, and only that is
+# installed. Use this function only for the simulator and the libraries that it needs. With all
+# targets, linking a program would take minutes.
 option(LOCKSTEP_LTO "Optimise the simulator when programs are linked (g++ only)" OFF)
 function(lockstep_link_time_optimised)
   if(NOT LOCKSTEP_LTO OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
@@ -144,6 +160,8 @@ function(lockstep_link_time_optimised)
     get_target_property(type ${target} TYPE)
     if(type STREQUAL "EXECUTABLE")
       target_link_options(${target} PRIVATE -flto=auto)
+    else()
+      set_property(GLOBAL APPEND PROPERTY LOCKSTEP_WITH_LTO ${target})
     endif()
   endforeach()
 endfunction()

@@ -1,4 +1,18 @@
 # Flags that every target of the project shares.
+
+# Without optimisation, runs take 14 times as long. So a build that names no type and no -O is the
+# everyday build. This setting does not reach a project that includes Lockstep.
+set(is_everyday OFF)
+if(NOT (CMAKE_BUILD_TYPE OR CMAKE_CONFIGURATION_TYPES OR CMAKE_CXX_FLAGS MATCHES "(^| )-O"))
+  string(PREPEND CMAKE_CXX_FLAGS "-O1 -g1 ")
+  set(is_everyday ON)
+endif()
+set(LOCKSTEP_QUICK_BUILD "" CACHE STRING
+  "ON: spend less time on code that runs rarely. Empty: only if no build type and no -O is given")
+if(LOCKSTEP_QUICK_BUILD STREQUAL "")
+  set(LOCKSTEP_QUICK_BUILD ${is_everyday})
+endif()
+
 add_library(lockstep_options INTERFACE)
 target_compile_features(lockstep_options INTERFACE cxx_std_20)
 target_include_directories(lockstep_options INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
@@ -19,8 +33,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   if(memory GREATER needed)
     list(APPEND own_options --param=ggc-min-heapsize=500000)
   endif()
+else()
+  list(APPEND own_options -Wno-deprecated-declarations)  # clang finds them within libstdc++ 12
 endif()
-if(DEFINED ENV{CI})
+if(LOCKSTEP_WERROR)
   list(APPEND own_options -Werror)
 endif()
 if(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
@@ -36,9 +52,12 @@ if(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 
 # This linker is twice as fast as the usual one, and the tests link two dozen programs.
-find_program(LOCKSTEP_GOLD ld.gold)
-if(LOCKSTEP_QUICK_BUILD AND LOCKSTEP_GOLD)
-  add_link_options(-fuse-ld=gold)
+if(LOCKSTEP_QUICK_BUILD AND PROJECT_IS_TOP_LEVEL)
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=gold LOCKSTEP_LINKS_WITH_GOLD)
+  if(LOCKSTEP_LINKS_WITH_GOLD)
+    add_link_options(-fuse-ld=gold)
+  endif()
 endif()
 
 # Makes file names in messages start at the root of the checkout.
@@ -62,7 +81,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   list(APPEND own_options -w)
   # Without optimisation, a test of a few hundred seeds would take minutes.
   if(NOT CMAKE_CXX_FLAGS MATCHES "-O")
-    list(APPEND own_options $<$<OR:$<CONFIG:>,$<CONFIG:Debug>>:-O1>)
+    list(APPEND own_options $<$<CONFIG:Debug>:-O1>)
   endif()
   target_include_directories(lockstep_options SYSTEM INTERFACE
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)

@@ -1,36 +1,34 @@
 # Each unit of the everyday build would spend a second or two on the same headers, so they are
 # precompiled. CMake's own precompiled headers need equal options in all targets, and have absolute
-# paths that keep ccache from sharing objects between presets.
+# paths that keep ccache from sharing objects between checkouts.
 #
-# These headers hide missing #include lines, which the other presets find. No planted bug may be in
-# one of them, because script/mutants would not replace the precompiled copy.
+# These headers hide missing #include lines, which the lint and the other presets find.
 
-# lockstep_precompile(NAME HEADERS... OPTIONS ...): g++ uses the result only with the same -O.
+# lockstep_precompile(NAME [OPTIONS ...] [LINKS ...]): precompiles cmake/precompiled/NAME.hpp.
+# g++ uses the result only with the same -O. As the "object" of a library, the header gets all
+# options and include folders that other units get.
 function(lockstep_precompile name)
-  cmake_parse_arguments(PARSE_ARGV 1 given "" "" OPTIONS)
+  cmake_parse_arguments(PARSE_ARGV 1 given "" "" "OPTIONS;LINKS")
   set(header ${PROJECT_BINARY_DIR}/precompiled/${name}.hpp)
-  list(TRANSFORM given_UNPARSED_ARGUMENTS REPLACE "(.+)" "#include <\\1>\n")
-  string(JOIN "" includes ${given_UNPARSED_ARGUMENTS})
-  file(CONFIGURE OUTPUT ${header} CONTENT "${includes}" @ONLY)
-  separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS}")
-  set(fmt_macros $<TARGET_PROPERTY:${fmt_library},INTERFACE_COMPILE_DEFINITIONS>)
-  add_custom_command(OUTPUT ${header}.gch
-    COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} ${CMAKE_CXX_COMPILER} ${flags} ${given_OPTIONS} -std=c++20
-      $<TARGET_PROPERTY:lockstep_options,INTERFACE_COMPILE_OPTIONS> -I${PROJECT_SOURCE_DIR}
-      $<$<BOOL:${fmt_macros}>:-D$<JOIN:${fmt_macros},$<SEMICOLON>-D>>
-      -MD -MF ${header}.d -x c++-header -c ${header} -o ${header}.gch
-    DEPENDS ${header} DEPFILE ${header}.d WORKING_DIRECTORY ${PROJECT_BINARY_DIR}
-    COMMENT "Precompiling ${name}.hpp" COMMAND_EXPAND_LISTS VERBATIM)
-  add_custom_target(precompiled_${name} DEPENDS ${header}.gch)
+  file(CONFIGURE OUTPUT ${header} CONTENT "#include \"cmake/precompiled/${name}.hpp\"\n")
+  set_source_files_properties(${header} PROPERTIES LANGUAGE CXX HEADER_FILE_ONLY OFF)
+  set(target lockstep_precompile_${name})
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL ${header})
+  target_link_libraries(${target} PRIVATE lockstep_options ${fmt_library} ${given_LINKS})
+  target_compile_options(${target} PRIVATE ${given_OPTIONS} "SHELL:-x c++-header")
+  add_custom_command(OUTPUT ${header}.gch DEPENDS ${target} $<TARGET_OBJECTS:${target}>
+    COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_OBJECTS:${target}> ${header}.gch
+    COMMENT "Precompiled ${name}.hpp" VERBATIM)
+  add_custom_target(lockstep_precompiled_${name} DEPENDS ${header}.gch)
 endfunction()
 
 # lockstep_use_precompiled(TARGET NAME): does nothing in a build without precompiled headers.
 function(lockstep_use_precompiled target name)
-  if(NOT TARGET precompiled_${name})
+  if(NOT TARGET lockstep_precompiled_${name})
     return()
   endif()
   set(header ${PROJECT_BINARY_DIR}/precompiled/${name}.hpp)
-  add_dependencies(${target} precompiled_${name})
+  add_dependencies(${target} lockstep_precompiled_${name})
   target_compile_options(${target} PRIVATE "SHELL:-include \"${header}\"" -fpch-preprocess)
   get_target_property(sources ${target} SOURCES)
   list(FILTER sources INCLUDE REGEX "\\.cpp$")
@@ -38,10 +36,10 @@ function(lockstep_use_precompiled target name)
 endfunction()
 
 if(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  set(everywhere algorithm array chrono deque filesystem functional map memory optional set span
-    string unordered_map variant vector fmt/core.h core/base/codec.hpp core/base/flat_map.hpp
-    core/events/event.hpp sim/world.hpp)
-  lockstep_precompile(libraries ${everywhere})
-  lockstep_precompile(tests ${everywhere} fstream sstream nlohmann/json.hpp tests/support/catch.hpp
-    OPTIONS -O0 -g0 -DCATCH_CONFIG_FAST_COMPILE)
+  lockstep_precompile(hot)
+  lockstep_precompile(cold OPTIONS ${lockstep_rarely_run} LINKS nlohmann_json::nlohmann_json)
+  if(LOCKSTEP_TESTS)
+    lockstep_precompile(tests OPTIONS -O0 -g0 -DCATCH_CONFIG_FAST_COMPILE
+      LINKS nlohmann_json::nlohmann_json Catch2::Catch2WithMain)
+  endif()
 endif()

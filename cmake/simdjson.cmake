@@ -1,22 +1,10 @@
-# Sets simdjson_target to what code with simdjson must link, and simdjson_linked if that is the
-# installed library.
-#
-# Debian builds simdjson with libstdc++, and Debian 12 has no static library. Builds that cannot
-# link it compile its source package (docs/adr/0010-json-reader-of-histories.md).
-set(LOCKSTEP_SIMDJSON_SOURCE "" CACHE PATH "A folder with simdjson.h and simdjson.cpp to compile")
-
+# If the build cannot link the installed simdjson, compiles its source package and sets
+# simdjson_target (docs/adr/0010-json-reader-of-histories.md).
+if(simdjson_target)
+  set(simdjson_linked ON)
+  return()
+endif()
 set(simdjson_linked OFF)
-set(simdjson_target simdjson::simdjson)
-if(LOCKSTEP_STATIC)
-  set(simdjson_target simdjson::simdjson_static)
-endif()
-if(NOT (LOCKSTEP_SIMDJSON_SOURCE OR CMAKE_CROSSCOMPILING OR CMAKE_CXX_FLAGS MATCHES "-stdlib=libc"))
-  find_package(simdjson CONFIG QUIET)
-  if(simdjson_FOUND AND TARGET ${simdjson_target} AND simdjson_VERSION VERSION_GREATER_EQUAL 3)
-    set(simdjson_linked ON)
-    return()
-  endif()
-endif()
 
 set(simdjson_folder ${LOCKSTEP_SIMDJSON_SOURCE})
 if(NOT simdjson_folder)

@@ -13,6 +13,5 @@ target_link_libraries(lockstep_one_run INTERFACE
 # Many runs, and their reports.
 lockstep_library(harness COLD FOLDERS explore report LINKS lockstep::one_run
   HEADERS_OF nlohmann_json::nlohmann_json)
-include(${PROJECT_SOURCE_DIR}/cmake/backtrace.cmake)
 
 lockstep_library(history_export FOLDERS history_export LINKS lockstep::harness)

@@ -1,28 +1,18 @@
-# lockstepd, lockstepctl and the client library. They link shared libraries in every preset, so that
-# OpenSSL gets the system's security updates.
-set(CMAKE_FIND_LIBRARY_SUFFIXES .so)
-find_package(OpenSSL 3 QUIET)
-if(OpenSSL_FOUND)
-  lockstep_library(lock_client NO_PRECOMPILED COLD FOLDERS common client
+# lockstepd, lockstepctl and the client library.
+if(CURL_FOUND AND OpenSSL_FOUND)
+  lockstep_library(lock_client COLD FOLDERS common client
     LINKS lockstep::text lockstep::holder lockstep::posix OpenSSL::SSL CURL::libcurl Threads::Threads
     HEADERS_OF nlohmann_json::nlohmann_json)
   target_include_directories(lockstep_lock_client INTERFACE
     $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
-  # Whoever has built the program can install.
-  if(LOCKSTEP_INSTALL)
-    add_dependencies(lockstep lockstep_lock_client)
-  endif()
 endif()
 if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
-
-find_package(spdlog QUIET)
-find_library(LOCKSTEP_EVENT event_core)
-find_library(LOCKSTEP_PROMETHEUS prometheus-cpp-core)
-if(NOT OpenSSL_FOUND OR NOT spdlog_FOUND OR NOT LOCKSTEP_EVENT OR NOT LOCKSTEP_PROMETHEUS)
-  message(STATUS "lockstepd and lockstepctl are left out: they need libevent, OpenSSL, spdlog and "
-    "prometheus-cpp. To install these, type: script/bootstrap --serve")
+if(lockstep_missing_serve)
+  list(JOIN lockstep_missing_serve ", " missing)
+  message(STATUS "lockstepd and lockstepctl are left out, because they need ${missing}. "
+    "To install that, type: script/bootstrap --serve")
   return()
 endif()
 
@@ -53,9 +43,10 @@ function(serve_program name folder)
 endfunction()
 
 add_compile_definitions(LOCKSTEP_VERSION="${PROJECT_VERSION}")
-serve_library(daemon lockstep::lock_client lockstep::node ${LOCKSTEP_EVENT} ${LOCKSTEP_PROMETHEUS}
-  nlohmann_json::nlohmann_json spdlog::spdlog Boost::headers Threads::Threads)
+serve_library(daemon lockstep::lock_client lockstep::node event::event prometheus::prometheus
+  nlohmann_json::nlohmann_json Boost::headers Threads::Threads)
 serve_library(ctl lockstep::lock_client nlohmann_json::nlohmann_json)
+lockstep_link_first(serve_daemon)
 target_compile_options(serve_ctl PRIVATE ${lockstep_rarely_run})
 serve_program(lockstepd daemon)
 serve_program(lockstepctl ctl)

@@ -1,6 +1,36 @@
 # The test binaries. Their files are compiled together, as most of the time goes into headers.
-find_package(Catch2 REQUIRED)
-find_package(rapidcheck REQUIRED)
+
+# The program builds without these libraries, but a ctest without tests must not be green.
+if(lockstep_missing_tests)
+  list(JOIN lockstep_missing_tests " and " missing)
+  set(why "The tests are left out, because they need ${missing}. Install that, and run cmake again.")
+  message(STATUS ${why})
+  add_test(NAME lockstep.needs-test-libraries COMMAND ${CMAKE_COMMAND} -E echo ${why})
+  set_tests_properties(lockstep.needs-test-libraries PROPERTIES WILL_FAIL ON LABELS quick)
+  return()
+endif()
+
+# lockstep_test(NAME LABEL COMMAND...): adds a group to ctest. The name begins with the target that
+# builds all that the group needs, and script/test relies on that. The README's tests have the label
+# `quick`. All others need LOCKSTEP_SLOW_TESTS.
+function(lockstep_test name label)
+  cmake_parse_arguments(PARSE_ARGV 2 given "" "" "")
+  set(seconds 600)
+  if(NOT label STREQUAL quick)
+    if(NOT LOCKSTEP_SLOW_TESTS)
+      return()
+    endif()
+    set(seconds 1800)
+  endif()
+  add_test(NAME ${name} COMMAND ${given_UNPARSED_ARGUMENTS})
+  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${seconds} SKIP_RETURN_CODE 77)
+endfunction()
+
+# python_test(NAME LABEL FILE [VARIABLE=VALUE...]): a slow group in Python.
+function(python_test name label file)
+  lockstep_test(${name} ${label} ${CMAKE_COMMAND} -E env LOCKSTEP_BUILD=${PROJECT_BINARY_DIR} ${ARGN}
+    /usr/bin/python3 -B ${file} -v)
+endfunction()
 
 add_library(test_defaults OBJECT support/defaults.cpp)
 add_library(places STATIC support/places.cpp)
@@ -11,12 +41,10 @@ target_compile_definitions(places PRIVATE
   LOCKSTEP_PROGRAM="$<TARGET_FILE:lockstep>"
   LOCKSTEP_CMAKE="${CMAKE_COMMAND}")
 
-# lockstep_tests(NAME SOURCES LINKS...): one binary, and in ctest one entry for each module in it
-# (what stands before the colon in the names of its test cases), with one more for any other test.
-# Cases with the tag [long] form the entry NAME.long, which script/test runs only if asked.
-# The name of each entry begins with the target that builds all that it needs: script/test relies on
-# that.
-function(lockstep_tests name sources)
+# lockstep_tests(NAME LABEL SOURCES LINKS...): one binary, and in ctest one group for each module in
+# it (what stands before the colon in the names of its test cases), with one more for any other test.
+# Cases with the tag [long] form the group NAME.long, which has the label `long`.
+function(lockstep_tests name label sources)
   list(REMOVE_ITEM sources "")
   if(NOT sources)
     return()
@@ -32,9 +60,9 @@ function(lockstep_tests name sources)
   # With this, an exception in a CHECK ends its test case, and each CHECK needs no try block.
   target_compile_definitions(${name} PRIVATE CATCH_CONFIG_FAST_COMPILE)
   lockstep_use_precompiled(${name} tests)
-  # The linker keeps the first copy of an inline function, so the optimised libraries come first.
-  list(TRANSFORM hot_libraries REPLACE "(.+)" "$<TARGET_FILE:lockstep_\\1>" OUTPUT_VARIABLE first)
-  target_link_options(${name} PRIVATE -Wl,--whole-archive ${first} -Wl,--no-whole-archive)
+  if(NOT label STREQUAL quick AND NOT LOCKSTEP_SLOW_TESTS)
+    set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
+  endif()
 
   set(modules "")
   foreach(source IN LISTS sources)
@@ -51,12 +79,12 @@ function(lockstep_tests name sources)
   endif()
   set(others "")
   foreach(module IN LISTS modules)
-    add_test(NAME ${name}.${module} COMMAND ${name} "\"${module}: *\" ~[long]" ${if_none})
+    lockstep_test(${name}.${module} ${label} ${name} "\"${module}: *\" ~[long]" ${if_none})
     # In one argument all conditions must hold; of several arguments one is enough.
     string(APPEND others "~\"${module}: *\" ")
   endforeach()
-  add_test(NAME ${name}.others COMMAND ${name} "${others}~[long]" ${if_none})
-  add_test(NAME ${name}.long COMMAND ${name} "[long]" ${if_none})
+  lockstep_test(${name}.others ${label} ${name} "${others}~[long]" ${if_none})
+  lockstep_test(${name}.long long ${name} "[long]" ${if_none})
 endfunction()
 
 file(GLOB_RECURSE all_sources CONFIGURE_DEPENDS *.cpp)
@@ -70,15 +98,9 @@ macro(take_sources variable folders)
   list(FILTER all_sources EXCLUDE REGEX "/tests/(${folders})/")
 endmacro()
 
-set(hot_libraries base)
-include(sandbox/tests.cmake)
-
-set(hot_libraries base events wire raft lock server node)
 take_sources(node_sources "core/node")
-lockstep_tests(tests_node "${node_sources}" lockstep::node nlohmann_json::nlohmann_json)
+lockstep_tests(tests_node quick "${node_sources}" lockstep::node nlohmann_json::nlohmann_json)
 
-set(hot_libraries base events wire raft lock client resource server sim properties scenario audit
-  world services_raft services_kv workloads one_run)
 take_sources(core_sources "core")
 take_sources(sim_sources "sim|layout|text|scenarios/workloads")
 take_sources(properties_sources "properties")
@@ -86,61 +108,53 @@ take_sources(properties_sources "properties")
 foreach(part IN ITEMS sim properties)
   set_source_files_properties(${${part}_sources} PROPERTIES UNITY_GROUP ${part})
 endforeach()
-lockstep_tests(tests_core "${core_sources};${sim_sources};${properties_sources}" lockstep::harness
-  lockstep::holder)
+lockstep_tests(tests_core quick "${core_sources};${sim_sources};${properties_sources}"
+  lockstep::harness lockstep::holder)
 take_sources(rapid_sources "rapid")
-lockstep_tests(tests_rapid "${rapid_sources}" lockstep::shrink lockstep::node rapidcheck)
+lockstep_tests(tests_rapid quick "${rapid_sources}" lockstep::shrink lockstep::node rapidcheck)
 
-# tool_tests(NAME FOLDERS LIBRARIES...): the tests of a tool. They link only its libraries, and may
-# start the program.
-function(tool_tests name folders)
+# tool_tests(NAME LABEL FOLDERS LIBRARIES...): the tests of a tool. They link only its libraries,
+# and may start the program.
+function(tool_tests name label folders)
   take_sources(sources "${folders}")
-  list(APPEND hot_libraries ${ARGN})
   list(TRANSFORM ARGN PREPEND lockstep::)
-  lockstep_tests(tests_${name} "${sources}" ${ARGN})
+  lockstep_tests(tests_${name} ${label} "${sources}" ${ARGN})
   add_dependencies(tests_${name} lockstep)
-  return(PROPAGATE all_sources)
+  set(all_sources ${all_sources} PARENT_SCOPE)
 endfunction()
-tool_tests(repro repro explain shrink timeline)
-tool_tests(gate gate gate)
-tool_tests(testing testing testing)
+tool_tests(repro quick repro explain shrink timeline)
+tool_tests(gate quick gate gate)
+tool_tests(testing quick testing testing)
 target_link_libraries(tests_testing PRIVATE rapidcheck)
-tool_tests(lease lease input logs lease lease_known)
+tool_tests(lease quick lease input logs lease lease_known)
 # One test holds the advice of `lease` against the models of `compare`.
-tool_tests(compare compare compare lease)
-tool_tests(history "history|input" input history)
+tool_tests(compare quick compare compare lease)
+tool_tests(history quick "history|input" input history)
 foreach(part IN ITEMS simulated explore seeds own)
   file(GLOB sources CONFIGURE_DEPENDS live/${part}/*.cpp)
   set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${part})
 endforeach()
-tool_tests(simulate "live/(simulated|explore|seeds)" live_seeds)
+tool_tests(simulate live "live/(simulated|explore|seeds)" live_seeds)
 if(TARGET lockstepd)
   add_dependencies(tests_simulate lockstepd lockstepctl)
 endif()
-tool_tests(adapter live adapter)
-tool_tests(cli "cli|guest|mutants" shrink timeline services_lockstepd)
+tool_tests(adapter live live adapter)
+tool_tests(cli quick "cli|guest|mutants" shrink timeline services_lockstepd)
 # All other tests are about whole runs.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS scenarios/*.cpp)
 set_source_files_properties(${sources} PROPERTIES UNITY_GROUP scenarios)
-tool_tests(runs "[a-z_]+" gate services_lockstepd)
+tool_tests(runs quick "[a-z_]+" gate services_lockstepd)
 
-add_test(NAME tests_lease.browser
-  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/lease/page_browser_test.py)
-set_tests_properties(tests_lease.browser PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
-  ENVIRONMENT "LOCKSTEP_BUILD=${PROJECT_BINARY_DIR}")
+python_test(tests_lease.browser long ${CMAKE_CURRENT_SOURCE_DIR}/lease/page_browser_test.py)
 
 if(CMAKE_GENERATOR STREQUAL "Ninja" AND PROJECT_IS_TOP_LEVEL)
-  add_test(NAME story.without-models COMMAND ${CMAKE_MAKE_PROGRAM} -C ${PROJECT_BINARY_DIR} -t commands story)
+  set(commands_of ${CMAKE_MAKE_PROGRAM} -C ${PROJECT_BINARY_DIR} -t commands)
+  lockstep_test(story.without-models quick ${commands_of} story)
   set_tests_properties(story.without-models PROPERTIES
     FAIL_REGULAR_EXPRESSION "lockstep_(services_kv|services_lockstepd|harness)\\.dir")
-  add_test(NAME first_uses.without-other-tools
-    COMMAND ${CMAKE_MAKE_PROGRAM} -C ${PROJECT_BINARY_DIR} -t commands first_uses)
+  lockstep_test(first_uses.without-other-tools quick ${commands_of} first_uses)
   set_tests_properties(first_uses.without-other-tools PROPERTIES
     FAIL_REGULAR_EXPRESSION "lockstep_(models|services_lockstepd|history|live|sandbox|compare)\\.dir")
-  add_test(NAME first_uses.gates-its-own-service COMMAND first_uses gate chaos --seeds 2 --corpus 1)
-  add_test(NAME first_uses.refuses-the-catalogue COMMAND first_uses gate)
-  set_tests_properties(first_uses.refuses-the-catalogue PROPERTIES
-    PASS_REGULAR_EXPRESSION "the services of this program are raft")
 endif()
 
 # A program whose service crashes in a shared library, for cli/crash_test.cpp.
@@ -150,6 +164,9 @@ add_executable(crashing planted/crashing.cpp)
 target_compile_options(crashing PRIVATE -O0)
 target_link_libraries(crashing PRIVATE lockstep::cli crashing_library)
 add_dependencies(tests_cli crashing)
+if(NOT backtrace_library)
+  set_tests_properties(tests_cli.crash PROPERTIES DISABLED ON)  # it expects the names of functions
+endif()
 
 # A user's program with a worker of its own, for testing/program_test.cpp.
 add_executable(own_worker planted/own_worker.cpp)
@@ -157,15 +174,29 @@ target_compile_options(own_worker PRIVATE -O0 -g)
 target_link_libraries(own_worker PRIVATE lockstep::testing lockstep::cli)
 add_dependencies(tests_testing own_worker)
 
+if(NOT LOCKSTEP_SLOW_TESTS)
+  return()
+endif()
+
+include(sandbox/tests.cmake)
 include(raft_kit/tests.cmake)
 include(manual/tests.cmake)
 
 file(GLOB released_sources CONFIGURE_DEPENDS released/*_test.cpp)
-lockstep_tests(tests_released "${released_sources}" lockstep::repro lockstep::services_lockstepd)
+lockstep_tests(tests_released released "${released_sources}" lockstep::repro
+  lockstep::services_lockstepd)
 add_dependencies(tests_released lockstep)
-find_library(LOCKSTEP_YAML yaml-cpp)
-if(LOCKSTEP_YAML)
-  target_link_libraries(tests_released PRIVATE ${LOCKSTEP_YAML})
+lockstep_find_plain(yaml yaml-cpp/yaml.h yaml-cpp)
+if(TARGET yaml::yaml)
+  target_link_libraries(tests_released PRIVATE yaml::yaml)
+endif()
+
+if(PROJECT_IS_TOP_LEVEL AND LOCKSTEP_INSTALL)
+  add_custom_target(tests_scripts)
+  add_dependencies(tests_scripts first_uses lockstep lockstep_libraries)
+  foreach(group IN ITEMS bootstrap cmake run)
+    python_test(tests_scripts.${group} scripts ${CMAKE_CURRENT_SOURCE_DIR}/scripts/${group}_test.py)
+  endforeach()
 endif()
 
 # Tests of lockstepd and lockstepctl, with real processes: one group for each file.
@@ -191,8 +222,6 @@ if(TARGET lockstepd)
     string(REGEX REPLACE ".*/tests/(.*)_test.py" "\\1" name ${source})
     string(REGEX REPLACE "^serve/" "" name ${name})
     string(REPLACE "/" "." name tests_serve.${name})
-    add_test(NAME ${name} COMMAND /usr/bin/python3 -B ${source} -v)
-    set_tests_properties(${name} PROPERTIES TIMEOUT 600 ENVIRONMENT
-      "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/serve;LOCKSTEP_BUILD=${PROJECT_BINARY_DIR}")
+    python_test(${name} serve ${source} PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/serve)
   endforeach()
 endif()

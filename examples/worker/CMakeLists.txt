@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.22)
 project(worker LANGUAGES CXX)
 
 set(LOCKSTEP_GIT_URL "" CACHE STRING "Build Lockstep from this repository instead of finding it")
@@ -7,8 +7,6 @@ if(LOCKSTEP_GIT_URL)
   include(FetchContent)
   FetchContent_Declare(lockstep GIT_REPOSITORY ${LOCKSTEP_GIT_URL} GIT_TAG ${LOCKSTEP_GIT_TAG})
   FetchContent_MakeAvailable(lockstep)
-  # Compiles only the parts of Lockstep that the tests link.
-  set_property(DIRECTORY ${lockstep_SOURCE_DIR} PROPERTY EXCLUDE_FROM_ALL ON)
 else()
   find_package(lockstep 0.4 REQUIRED)
 endif()

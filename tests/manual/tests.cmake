@@ -2,7 +2,7 @@
 add_executable(embed ${PROJECT_SOURCE_DIR}/examples/embed/main.cpp)
 target_link_libraries(embed PRIVATE lockstep::server lockstep::client)
 target_compile_options(embed PRIVATE -O0)
-add_test(NAME embed.takes-a-lock COMMAND embed)
+lockstep_test(embed.takes-a-lock manual embed)
 
 add_library(manual_code OBJECT manual/raft_binding.cpp manual/umbrella.cpp)
 target_link_libraries(manual_code PRIVATE lockstep::raft_kit)
@@ -16,9 +16,6 @@ if(TARGET lockstepd)
   add_dependencies(tests_manual lockstepd lockstepctl)
   string(APPEND components " server")
 endif()
-foreach(group IN ITEMS code links)
-  add_test(NAME tests_manual.${group}
-    COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_LIST_DIR}/${group}_test.py -v)
-endforeach()
-set_tests_properties(tests_manual.links PROPERTIES ENVIRONMENT
-  "LOCKSTEP_BUILD=${PROJECT_BINARY_DIR};LOCKSTEP_CMAKE=${CMAKE_COMMAND};LOCKSTEP_COMPONENTS=${components}")
+python_test(tests_manual.code manual ${CMAKE_CURRENT_LIST_DIR}/code_test.py)
+python_test(tests_manual.links manual ${CMAKE_CURRENT_LIST_DIR}/links_test.py
+  LOCKSTEP_CMAKE=${CMAKE_COMMAND} LOCKSTEP_COMPONENTS=${components})

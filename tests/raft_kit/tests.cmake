@@ -5,4 +5,4 @@ add_executable(replica-lock raft_kit/replica_lock.cpp)
 target_link_libraries(replica-lock PRIVATE bound_rafts)
 
 file(GLOB kit_sources CONFIGURE_DEPENDS raft_kit/*_test.cpp)
-lockstep_tests(tests_kit "${kit_sources}" bound_rafts)
+lockstep_tests(tests_kit kit "${kit_sources}" bound_rafts)

@@ -15,5 +15,5 @@ target_include_directories(sandbox-guest PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_options(sandbox-guest PRIVATE -Wl,--as-needed)
 
 file(GLOB sandbox_sources CONFIGURE_DEPENDS sandbox/*.cpp)
-lockstep_tests(tests_sandbox "${sandbox_sources}" lockstep::sandbox ${LOCKSTEP_SECCOMP})
+lockstep_tests(tests_sandbox sandbox "${sandbox_sources}" lockstep::sandbox)
 add_dependencies(tests_sandbox sandbox-guest)

@@ -5,9 +5,6 @@
 if(CMAKE_CROSSCOMPILING)
   return()
 endif()
-# A static build takes the static hiredis, because the shared one has another name in each Debian.
-find_library(LOCKSTEP_HIREDIS hiredis)
-
 set(with_clients lockstep_live)
 if(LOCKSTEP_STATIC)
   # The linker prefers these objects to those of lockstep::live.
@@ -22,14 +19,12 @@ if(CURL_FOUND)
   target_compile_definitions(${with_clients} PRIVATE LOCKSTEP_HAS_CURL)
   target_link_libraries(${with_clients} PRIVATE CURL::libcurl)
 endif()
-if(LOCKSTEP_HIREDIS)
+if(TARGET hiredis::hiredis)
   target_compile_definitions(${with_clients} PRIVATE LOCKSTEP_HAS_HIREDIS)
-  target_link_libraries(${with_clients} PRIVATE
-    $<BUILD_INTERFACE:${LOCKSTEP_HIREDIS}> $<INSTALL_INTERFACE:hiredis>)
+  target_link_libraries(${with_clients} PRIVATE hiredis::hiredis)
 endif()
-if(LOCKSTEP_ZOOKEEPER)
+if(TARGET zookeeper::zookeeper)
   target_compile_definitions(${with_clients} PRIVATE LOCKSTEP_HAS_ZOOKEEPER
     THREADED)  # the interface without callbacks
-  target_link_libraries(${with_clients} PRIVATE
-    $<BUILD_INTERFACE:${LOCKSTEP_ZOOKEEPER}> $<INSTALL_INTERFACE:zookeeper_mt>)
+  target_link_libraries(${with_clients} PRIVATE zookeeper::zookeeper)
 endif()

@@ -5,7 +5,3 @@ foreach(name IN ITEMS calm chaos crowd members patterns roles slow-writes storm 
   lockstep_embed_text(lockstep_raft_kit tools/raft_kit/scenarios/kit-${name}.toml
     tools/raft_kit/scenario_files.hpp raft_kit::${function})
 endforeach()
-# Whoever has built the program can install.
-if(LOCKSTEP_INSTALL)
-  add_dependencies(lockstep lockstep_raft_kit)
-endif()

@@ -1,7 +1,3 @@
 lockstep_library(testing FOLDERS . LINKS lockstep::shrink lockstep::services_lockstepd)
 target_include_directories(lockstep_testing INTERFACE
   $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
-# Whoever has built the program can install.
-if(LOCKSTEP_INSTALL)
-  add_dependencies(lockstep lockstep_testing)
-endif()

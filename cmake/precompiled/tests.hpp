@@ -1,0 +1,5 @@
+#pragma once
+
+#include "tests/support/catch.hpp"
+
+#include "cmake/precompiled/cold.hpp"
