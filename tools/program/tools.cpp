@@ -25,11 +25,7 @@ std::optional<int> begin_lockstep(int argc, char** argv) {
 }  // namespace lockstep::cli
 
 int lockstep::cli_main(int argc, char** argv) {
-    cli::Program program{cli::three_uses(), cli::begin_lockstep};
-    program.headings.push_back(
-        {"Test other locks", {cli::add_compare, cli::add_live, cli::add_check}});
-    program.headings.push_back(
-        {"Look things up",
-         {cli::add_list, cli::add_show, cli::add_explain, cli::add_completion, cli::add_version}});
-    return cli::run_program(program, argc, argv);
+    const cli::Heading other_locks{"Test other locks",
+                                   {cli::add_compare, cli::add_live, cli::add_check}};
+    return cli::run_program({cli::headings_with(other_locks), cli::begin_lockstep}, argc, argv);
 }

@@ -19,4 +19,13 @@ inline std::vector<Heading> three_uses() {
     };
 }
 
+/// All commands of the program.
+inline std::vector<Heading> headings_with(const Heading& other_locks) {
+    std::vector<Heading> all = three_uses();
+    all.push_back(other_locks);
+    all.push_back(
+        {"Look things up", {add_list, add_show, add_explain, add_completion, add_version}});
+    return all;
+}
+
 }  // namespace lockstep::cli

@@ -1,0 +1,112 @@
+"""Lockstep as an ordinary CMake project: alone, as a part of another one, and installed."""
+import json
+import os
+import re
+import unittest
+
+from scratch import BUILD, ROOT, Scratch
+
+HEAD = "cmake_minimum_required(VERSION 3.22)\nproject(mine CXX)\n"
+
+
+def without(*packages):
+    return [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in packages]
+
+
+class Project(Scratch):
+    def configure(self, code, source, *options):
+        return self.expect(code, "cmake", "-G", "Ninja", "-S", source, "-B", "out", *options,
+                           "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", env={**os.environ, "CI": "true"}).said
+
+    def command_for(self, library):
+        database = json.loads((self.folder / "out/compile_commands.json").read_text())
+        return next(unit["command"] for unit in database if f"lockstep_{library}.dir" in unit["command"])
+
+    def mine(self, finds, target):
+        self.write("main.cpp", "int main() {}\n")
+        self.write("CMakeLists.txt", f"{HEAD}{finds}\nadd_executable(mine main.cpp)\n"
+                                     f"target_link_libraries(mine PRIVATE lockstep::{target})\n")
+
+
+class Alone(Project):
+    def test_it_optimises_by_default_and_only_the_option_makes_warnings_errors(self):
+        self.configure(0, ROOT)
+        self.assertRegex(self.command_for("raft"), " -O[123] ")
+        self.assertNotIn("-Werror", self.command_for("raft"))
+        self.configure(0, ROOT, "-DCMAKE_BUILD_TYPE=Debug", "-DLOCKSTEP_WERROR=ON")
+        self.assertNotRegex(self.command_for("raft"), " -O[123] ")
+        self.assertIn("-Werror", self.command_for("raft"))
+
+    def test_all_missing_libraries_are_named_at_once(self):
+        self.assertIn("toml11, CLI11", self.configure(1, ROOT, *without("CLI11", "toml11")))
+
+    def test_the_program_needs_no_test_library_but_ctest_then_fails(self):
+        self.configure(0, ROOT, *without("Catch2", "CURL"))
+        self.assertIn("need Catch2", self.expect(8, "ctest", "--test-dir", "out", "--output-on-failure").said)
+
+    def test_each_group_has_a_label_and_a_timeout(self):
+        self.configure(0, ROOT, "-DLOCKSTEP_SLOW_TESTS=ON")
+        for test in json.loads(self.expect(0, "ctest", "--test-dir", "out", "--show-only=json-v1").stdout)["tests"]:
+            self.assertLessEqual({"LABELS", "TIMEOUT"}, {one["name"] for one in test["properties"]}, test["name"])
+
+
+class AsAPart(Project):
+    def built_for(self, target, *options):
+        self.mine(f'add_subdirectory("{ROOT}" lockstep)', target)
+        self.configure(0, ".", *options)
+        return self.expect(0, "ninja", "-C", "out", "-t", "commands").stdout
+
+    def test_only_what_is_linked_is_built_and_demanded(self):
+        commands = self.built_for("testing", *without("CLI11", "CURL", "Catch2"))
+        self.assertIn("lockstep_testing.dir", commands)
+        self.assertNotRegex(commands, r"lockstep_(live|sandbox|lease|logs|compare|gate)\w*\.dir|needs")
+        commands = self.built_for("server", *without("Boost", "toml11", "nlohmann_json", "ZLIB", "simdjson"))
+        self.assertNotRegex(commands, r"lockstep_sim\.dir|needs")
+
+    def test_a_part_that_lacks_a_library_names_it(self):
+        self.assertIn("needs CLI11", self.built_for("cli", *without("CLI11")))
+
+    def test_precompiled_headers_see_the_fmt_that_cmake_has_found(self):
+        self.write("fmt/fmt-config.cmake", "add_library(fmt::fmt INTERFACE IMPORTED)\n"
+                   'target_include_directories(fmt::fmt INTERFACE "${CMAKE_CURRENT_LIST_DIR}")\n')
+        self.write("fmt/fmt-config-version.cmake", "set(PACKAGE_VERSION 99.0)\nset(PACKAGE_VERSION_COMPATIBLE ON)\n")
+        self.built_for("testing", f"-Dfmt_DIR={self.folder}/fmt")
+        self.assertIn(f"{self.folder}/fmt", self.command_for("precompile_cold"))
+
+
+class Installed(Project):
+    def setUp(self):
+        super().setUp()
+        self.expect(0, "cmake", "--install", BUILD, "--prefix", "prefix")
+        self.prefix = f"-DCMAKE_PREFIX_PATH={self.folder}/prefix"
+        self.mine("find_package(lockstep 0.4 REQUIRED)", "testing")
+
+    def test_it_has_the_servers_programs_and_only_the_headers_that_users_need(self):
+        for program in ("lockstep", "lockstepd", "lockstepctl"):
+            self.assertEqual((self.folder / "prefix/bin" / program).exists(), (BUILD / program).exists())
+        headers = self.folder / "prefix/include/lockstep"
+        installed = {str(path.relative_to(headers)) for path in headers.rglob("*.hpp")}
+        listed = (ROOT / "tests/released/52cbd3b/headers.txt").read_text()
+        released = {name.removeprefix("lockstep/") for name in listed.split()}
+        self.assertEqual(released - installed, set())
+        included = {name for path in installed for name in re.findall('#include "(.*)"', (headers / path).read_text())}
+        self.assertEqual({name for name in installed - released - included if "/" in name}, set())
+
+    def test_a_target_demands_only_its_own_libraries(self):
+        self.configure(0, ".", self.prefix, *without("CURL", "OpenSSL"))
+        self.mine("find_package(lockstep REQUIRED)", "server")
+        self.configure(0, ".", self.prefix, *without("Boost", "ZLIB", "simdjson"))
+
+    def test_another_fmt_is_named(self):
+        self.write("fmt/fmt-config.cmake", "add_library(fmt::fmt INTERFACE IMPORTED)\n")
+        self.write("fmt/fmt-config-version.cmake", "set(PACKAGE_VERSION 99.1.0)\nset(PACKAGE_VERSION_COMPATIBLE ON)\n")
+        self.assertIn("has fmt 99.1.0", self.configure(1, ".", self.prefix, f"-Dfmt_DIR={self.folder}/fmt"))
+
+    def test_a_boost_that_does_not_link_is_named(self):
+        self.write("boost/BoostConfig.cmake", "add_library(Boost::context INTERFACE IMPORTED)\n")
+        self.write("boost/BoostConfigVersion.cmake", "set(PACKAGE_VERSION 2.1.0)\nset(PACKAGE_VERSION_COMPATIBLE ON)\n")
+        self.assertIn("has Boost 2.1.0", self.configure(1, ".", self.prefix, f"-DBoost_DIR={self.folder}/boost"))
+
+
+if __name__ == "__main__":
+    unittest.main()
