@@ -6,6 +6,7 @@ channels:
   - nodefaults
 dependencies:
   - gxx
+  - binutils
   - cmake>=3.22
   - ninja
   - ccache
