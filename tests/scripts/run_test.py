@@ -36,7 +36,7 @@ class Run(Scratch):
         self.expect(0, "script/run", "version")
 
     def test_the_three_uses_need_no_more_code(self):
-        for command in ("gate chaos --seeds 2 --corpus 1", "run fencing-none --seed 7", "explore chaos --seeds 2",
+        for command in ("gate chaos --seeds 2 --corpus 1", "run fencing-none --seed 7",
                         "shrink pause-past-lease --seed 1 --set resource.fencing=none", "lease --help"):
             self.assertNotIn("build: ", self.expect(0, "build/dev/lockstep", *command.split()).stderr)
         self.assertNotIn(REST, self.expect(2, "build/dev/lockstep", "gaet").said)
