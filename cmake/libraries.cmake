@@ -62,14 +62,16 @@ function(lockstep_unity_files variable name max_files)
 endfunction()
 
 # lockstep_library(NAME [COLD | [HOT] [NO_PRECOMPILED]] FOLDERS ... [LINKS ...] [HEADERS_OF ...]
-# [APART ...]): makes the target lockstep::NAME of all sources directly in FOLDERS, except main.cpp.
+# [APART ...] [FILES ...]): makes the target lockstep::NAME of all sources directly in FOLDERS,
+# except main.cpp.
+#   FILES           single sources, which a later library of their folder then leaves out
 #   COLD            a run spends no time here, so builds that must be quick optimise less
 #   HOT             a run spends most time here, so the release build optimises more
 #   NO_PRECOMPILED  does not use the precompiled headers, and so does not wait for them
 #   HEADERS_OF      libraries of headers that only the sources need, so users need not install them
 #   APART           sources that form a unit of their own, because they need other headers
 function(lockstep_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 given "COLD;HOT;NO_PRECOMPILED" "" "FOLDERS;LINKS;HEADERS_OF;APART")
+  cmake_parse_arguments(PARSE_ARGV 1 given "COLD;HOT;NO_PRECOMPILED" "" "FOLDERS;LINKS;HEADERS_OF;APART;FILES")
   set_property(SOURCE ${given_APART} PROPERTY UNITY_GROUP apart)
   set(sources "")
   foreach(folder IN LISTS given_FOLDERS)
@@ -78,6 +80,11 @@ function(lockstep_library name)
     list(APPEND sources ${found})
   endforeach()
   list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
+  get_property(taken DIRECTORY PROPERTY LOCKSTEP_TAKEN)
+  list(REMOVE_ITEM sources "" ${taken})
+  list(TRANSFORM given_FILES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+  list(APPEND sources ${given_FILES})
+  set_property(DIRECTORY APPEND PROPERTY LOCKSTEP_TAKEN ${given_FILES})
   if(NOT sources)
     lockstep_umbrella(${name} lockstep_options ${given_LINKS})
     return()

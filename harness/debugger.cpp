@@ -3,22 +3,17 @@
 #include "core/base/format.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "scenarios/world/recorder.hpp"
+#include "sim/fiber_debugger.hpp"
 #include "sim/strand.hpp"
 #include "support/text/text.hpp"
 
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
-#include <fstream>
 #include <utility>
 
 namespace lockstep::harness {
 namespace {
-
-const sim::World*& shown_world() {
-    thread_local const sim::World* world = nullptr;
-    return world;
-}
 
 /// Stops at a note or an event of the instant `at`, and at the latest at the next event after it.
 class Breakpoint final : public world::Observer {
@@ -72,10 +67,7 @@ bool aim_at_violation(Breakpoint& point, const Outcome& outcome,
 }  // namespace
 
 bool is_debugged() {
-    std::ifstream status("/proc/self/status");
-    for (std::string line; std::getline(status, line);)
-        if (line.starts_with("TracerPid:")) return !line.ends_with("\t0");
-    return false;
+    return sim::is_debugged();
 }
 
 std::optional<std::string> stop_in_debugger(const scenario::Scenario& scenario, std::uint64_t seed,
@@ -104,26 +96,20 @@ std::optional<std::string> stop_in_debugger(const scenario::Scenario& scenario, 
 }
 
 ShownToDebugger::ShownToDebugger(const sim::World& world) {
-    shown_world() = &world;
+    sim::show_fibers([&world] {
+        std::vector<sim::NamedFiber> all;
+        for (std::uint32_t p = 1; p <= world.processes(); ++p) {
+            const sim::Process& process = world.process(sim::ProcessId(p));
+            for (const auto& strand : process.strands())
+                all.push_back({&strand->fiber, fmt::format("{}, fiber {} ({})", process.name(),
+                                                           strand->number, strand->name)});
+        }
+        return all;
+    });
 }
 
 ShownToDebugger::~ShownToDebugger() {
-    shown_world() = nullptr;
-}
-
-/// The gdb script calls this, so that it needs no debug information on Lockstep's types. Returns a
-/// line for each fiber: the address of its saved registers, and its name.
-extern "C" [[gnu::used]] const char* lockstep_fibers() {
-    static std::string lines;
-    lines.clear();
-    const sim::World* world = shown_world();
-    for (std::uint32_t p = 1; world != nullptr && p <= world->processes(); ++p) {
-        const sim::Process& process = world->process(sim::ProcessId(p));
-        for (const auto& strand : process.strands())
-            lines += fmt::format("{} {}, fiber {} ({})\n", strand->fiber.saved_registers(),
-                                 process.name(), strand->number, strand->name);
-    }
-    return lines.c_str();
+    sim::show_fibers({});
 }
 
 }  // namespace lockstep::harness

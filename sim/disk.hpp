@@ -109,6 +109,7 @@ public:
     void fail(bool on);                        ///< syncs fail
     void fill(bool on);
     void lie(bool on);
+    bool is_full() const { return full_ > 0; }
     bool troubled() const {
         return stalls_ > 0 || slower_ > Duration{} || failing_ > 0 || full_ > 0 || lying_ > 0;
     }

@@ -14,17 +14,6 @@
 #include <unistd.h>
 #include <utility>
 
-#if defined(__SANITIZE_ADDRESS__)
-#define LOCKSTEP_ASAN 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define LOCKSTEP_ASAN 1
-#endif
-#endif
-#ifdef LOCKSTEP_ASAN
-#include <sanitizer/asan_interface.h>
-#include <sanitizer/common_interface_defs.h>
-#endif
 #if __has_include(<valgrind/valgrind.h>)
 #include <valgrind/valgrind.h>
 #endif
@@ -32,7 +21,20 @@
 namespace __cxxabiv1 {
 struct __cxa_eh_globals;
 extern "C" __cxa_eh_globals* __cxa_get_globals() noexcept;
+extern "C" void __cxa_end_catch();
 }  // namespace __cxxabiv1
+
+// A user may compile only their own code with the address sanitizer. So these functions are weak:
+// they are null unless the program has the sanitizer.
+extern "C" {
+[[gnu::weak]] void __sanitizer_start_switch_fiber(void** save, const void* low, std::size_t size);
+[[gnu::weak]] void __sanitizer_finish_switch_fiber(void* saved, const void** low,
+                                                   std::size_t* size);
+[[gnu::weak]] void __asan_unpoison_memory_region(const volatile void* low, std::size_t size);
+[[gnu::weak]] void* __asan_get_current_fake_stack();
+[[gnu::weak]] void* __asan_addr_is_in_fake_stack(void* fake, void* at, void** begin, void** end);
+[[gnu::weak]] void __lsan_ignore_object(const void* object);
+}
 
 namespace lockstep::sim {
 
@@ -53,21 +55,31 @@ ExceptionState* exceptions_of_thread() {
 
 /// Tells the address sanitizer about switches of the stack. Does nothing without the sanitizer.
 namespace announce {
-#ifdef LOCKSTEP_ASAN
-void start(void** save, const void* low, std::size_t size) {
-    __sanitizer_start_switch_fiber(save, low, size);
+[[gnu::always_inline]] inline void start(void** save, const void* low, std::size_t size) {
+    if (__sanitizer_start_switch_fiber != nullptr) __sanitizer_start_switch_fiber(save, low, size);
 }
-void finish(void* saved, const void** low, std::size_t* size) {
-    __sanitizer_finish_switch_fiber(saved, low, size);
+[[gnu::always_inline]] inline void finish(void* saved, const void** low, std::size_t* size) {
+    if (__sanitizer_finish_switch_fiber != nullptr)
+        __sanitizer_finish_switch_fiber(saved, low, size);
 }
 void unpoison(const void* low, std::size_t size) {
-    __asan_unpoison_memory_region(low, size);
+    if (__asan_unpoison_memory_region != nullptr) __asan_unpoison_memory_region(low, size);
 }
-#else
-void start(void** /*save*/, const void* /*low*/, std::size_t /*size*/) {}
-void finish(void* /*saved*/, const void** /*low*/, std::size_t* /*size*/) {}
-void unpoison(const void* /*low*/, std::size_t /*size*/) {}
-#endif
+/// What these words point to is no leak. The sanitizer may keep variables on a stack of its own.
+[[gnu::no_sanitize_address]] void forget(void* begin, void* end, void* fake_stack) {
+    for (auto* word = static_cast<void**>(begin); word < end; ++word) {
+        void* low = nullptr;
+        void* high = nullptr;
+        if (fake_stack != nullptr && __asan_addr_is_in_fake_stack(fake_stack, *word, &low, &high))
+            forget(low, high, nullptr);
+        else if (*word != nullptr)
+            __lsan_ignore_object(*word);
+    }
+}
+void forget(void* begin, void* end) {
+    if (__lsan_ignore_object == nullptr) return;
+    forget(begin, end, __asan_get_current_fake_stack ? __asan_get_current_fake_stack() : nullptr);
+}
 }  // namespace announce
 
 unsigned int register_stack([[maybe_unused]] const StackPool::Stack& stack) {
@@ -86,6 +98,13 @@ void deregister_stack([[maybe_unused]] unsigned int number) {
 
 constexpr std::uint32_t max_kills = 1000;
 
+constinit thread_local Fiber* running_fiber = nullptr;
+
+std::size_t in_whole_pages(std::size_t bytes) {
+    const auto page = static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
+    return (bytes + page - 1) / page * page;
+}
+
 [[noreturn]] void refuses_to_die() {
     std::fputs(
         "a killed fiber keeps running: its code catches FiberKilled and does not rethrow it\n",
@@ -95,12 +114,11 @@ constexpr std::uint32_t max_kills = 1000;
 
 }  // namespace
 
-StackPool::StackPool(std::size_t size) : page_(static_cast<std::size_t>(sysconf(_SC_PAGESIZE))) {
-    size_ = (size + page_ - 1) / page_ * page_;
-}
+StackPool::StackPool(std::size_t size, std::size_t guard)
+    : guard_(in_whole_pages(guard)), size_(in_whole_pages(size)) {}
 
 StackPool::~StackPool() {
-    for (const Stack& stack : idle_) munmap(stack.low - page_, stack.size + page_);
+    for (const Stack& stack : idle_) munmap(stack.low - guard_, stack.size + guard_);
 }
 
 StackPool::Stack StackPool::take() {
@@ -109,16 +127,16 @@ StackPool::Stack StackPool::take() {
         idle_.pop_back();
         return stack;
     }
-    void* const memory = mmap(nullptr, size_ + page_, PROT_READ | PROT_WRITE,
+    void* const memory = mmap(nullptr, size_ + guard_, PROT_NONE,
                               MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
     if (memory == MAP_FAILED) throw std::bad_alloc();
-    if (mprotect(memory, page_, PROT_NONE) != 0) {
-        munmap(memory, size_ + page_);
+    if (mprotect(static_cast<std::byte*>(memory) + guard_, size_, PROT_READ | PROT_WRITE) != 0) {
+        munmap(memory, size_ + guard_);
         throw std::bad_alloc();
     }
     ++made_;
     idle_.reserve(made_);  // so that give_back cannot fail
-    return {static_cast<std::byte*>(memory) + page_, size_};
+    return {static_cast<std::byte*>(memory) + guard_, size_};
 }
 
 void StackPool::give_back(Stack stack) noexcept {
@@ -127,8 +145,8 @@ void StackPool::give_back(Stack stack) noexcept {
 }
 
 struct Fiber::Context {
-    explicit Context(StackPool& pool, std::function<void()> code)
-        : stacks(pool), body(std::move(code)) {}
+    Context(Fiber& whose, StackPool& pool, std::function<void()> code)
+        : owner(whose), stacks(pool), body(std::move(code)) {}
 
     /// Gives Boost.Context a stack from the pool, and takes it back when the fiber has ended.
     struct Stacks {
@@ -179,7 +197,9 @@ struct Fiber::Context {
         void* main_fake_stack = nullptr;
         std::swap(*live_exceptions, exceptions);
         announce::start(&main_fake_stack, stack.low, stack.size);
+        Fiber* const before = std::exchange(running_fiber, &owner);
         fiber = std::move(fiber).resume();
+        running_fiber = before;
         announce::finish(main_fake_stack, nullptr, nullptr);
         std::swap(*live_exceptions, exceptions);
     }
@@ -190,6 +210,7 @@ struct Fiber::Context {
         arrived();
     }
 
+    Fiber& owner;
     StackPool& stacks;
     std::function<void()> body;
     StackPool::Stack stack;
@@ -202,6 +223,7 @@ struct Fiber::Context {
     bool started = false;
     bool done = false;
     bool dying = false;
+    bool of_user = false;
     std::uint32_t kills = 0;  ///< number of times that FiberKilled was thrown
     // For the address sanitizer.
     void* fake_stack = nullptr;
@@ -210,7 +232,7 @@ struct Fiber::Context {
 };
 
 Fiber::Fiber(StackPool& stacks, std::function<void()> body)
-    : context_(std::make_unique<Context>(stacks, std::move(body))) {}
+    : context_(std::make_unique<Context>(*this, stacks, std::move(body))) {}
 
 Fiber::~Fiber() {
     kill();
@@ -229,7 +251,7 @@ void Fiber::suspend() {
     if (!context_->dying) return;
     // From now on, each call of `suspend` throws at once. So one resumption runs the fiber to its
     // end, unless its code catches FiberKilled in a loop.
-    if (++context_->kills > max_kills) refuses_to_die();
+    if (++context_->kills > max_kills) context_->of_user ? abandon() : refuses_to_die();
     throw FiberKilled();
 }
 
@@ -241,8 +263,17 @@ std::exception_ptr Fiber::kill() {
         context_->done = true;
         return nullptr;
     }
+    // The runtime calls this handler if the exception cannot leave a function.
+    const std::terminate_handler usual = context_->of_user ? std::set_terminate(abandon) : nullptr;
     context_->switch_in();
+    if (usual != nullptr) std::set_terminate(usual);
     LOCKSTEP_ASSERT(context_->done, "a killed fiber has not ended");
+    if (context_->fiber) {  // it was abandoned, and Boost's destructor would unwind it
+        new (&context_->fiber) boost::context::fiber();
+        deregister_stack(context_->stack_number);
+        context_->stacks.give_back(context_->stack);
+        context_->body = nullptr;
+    }
     return std::exchange(context_->thrown, nullptr);
 }
 
@@ -259,7 +290,44 @@ const void* Fiber::saved_registers() const {
 }
 
 bool Fiber::unwinding() const {
-    return context_->live_exceptions->uncaught > 0;
+    return context_->live_exceptions->uncaught > 0 && (context_->dying || !context_->of_user);
+}
+
+Fiber* Fiber::running() {
+    return running_fiber;
+}
+
+void Fiber::host_users_code() {
+    context_->of_user = true;
+}
+
+bool Fiber::hosts_users_code() const {
+    return context_->of_user;
+}
+
+void Fiber::abandon() {
+    if (running_fiber == nullptr || !running_fiber->context_->dying) std::abort();
+    Context& context = *running_fiber->context_;
+    announce::forget(__builtin_frame_address(0), context.stack.low + context.stack.size);
+    while (context.live_exceptions->caught != nullptr) __cxxabiv1::__cxa_end_catch();
+    context.done = true;
+    announce::start(nullptr, context.main_low, context.main_size);
+    context.main = std::move(context.main).resume();
+    std::abort();
+}
+
+bool Fiber::has_on_stack(const void* address) const {
+    const auto at = reinterpret_cast<std::uintptr_t>(address);
+    if (at - reinterpret_cast<std::uintptr_t>(context_->stack.low) < context_->stack.size)
+        return true;
+    return running_fiber == this && __asan_addr_is_in_fake_stack != nullptr &&
+           __asan_addr_is_in_fake_stack(__asan_get_current_fake_stack(), const_cast<void*>(address),
+                                        nullptr, nullptr) != nullptr;
+}
+
+bool Fiber::has_in_guard(const void* address) const {
+    const auto low = reinterpret_cast<std::uintptr_t>(context_->stack.low);
+    return low - 1 - reinterpret_cast<std::uintptr_t>(address) < context_->stacks.guard();
 }
 
 }  // namespace lockstep::sim

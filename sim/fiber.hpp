@@ -18,8 +18,12 @@ public:
         std::size_t size = 0;
     };
 
-    /// `size` is rounded up to whole pages.
-    explicit StackPool(std::size_t size = std::size_t{256} * 1024);
+    static constexpr std::size_t usual_size = std::size_t{256} * 1024;
+    /// A guard that a large array of a user does not reach across. It costs only addresses.
+    static constexpr std::size_t wide_guard = std::size_t{16} * 1024 * 1024;
+
+    /// Both sizes are rounded up to whole pages.
+    explicit StackPool(std::size_t size = usual_size, std::size_t guard = 1);
     ~StackPool();
     StackPool(const StackPool&) = delete;
     StackPool& operator=(const StackPool&) = delete;
@@ -28,9 +32,10 @@ public:
     void give_back(Stack stack) noexcept;
     std::size_t made() const { return made_; }  ///< number of stacks ever allocated
     std::size_t idle() const { return idle_.size(); }
+    std::size_t guard() const { return guard_; }
 
 private:
-    std::size_t page_;
+    std::size_t guard_;
     std::size_t size_;
     std::size_t made_ = 0;
     std::vector<Stack> idle_;
@@ -45,6 +50,7 @@ struct FiberKilled {};
 ///
 /// Each fiber has its own record of exceptions in flight, so it may suspend inside a catch block. A
 /// fiber must not suspend below a noexcept function, because a kill would then end the program.
+/// `host_users_code` lifts this rule.
 class Fiber {
 public:
     Fiber(StackPool& stacks, std::function<void()> body);
@@ -70,6 +76,17 @@ public:
     const void* saved_registers() const;
     /// Call from the fiber. True if `suspend` would return at once.
     bool unwinding() const;
+
+    /// The fiber on whose stack this call is made, or null.
+    static Fiber* running();
+    /// Lets the fiber suspend anywhere, also in destructors and during an exception. If a kill
+    /// cannot unwind it, it is abandoned.
+    void host_users_code();
+    bool hosts_users_code() const;
+    /// Ends the running fiber at once. Its remaining destructors never run.
+    [[noreturn]] static void abandon();
+    bool has_on_stack(const void* address) const;
+    bool has_in_guard(const void* address) const;
 
 private:
     struct Context;

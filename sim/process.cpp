@@ -68,11 +68,15 @@ void Process::begin(std::unique_ptr<Program> program) {
 std::exception_ptr Process::end() {
     dying_ = true;
     std::exception_ptr thrown;
-    for (auto& strand : strands_) {
-        const World::Running running(world_, *strand);
-        std::exception_ptr by_this = strand->fiber.kill();
+    const auto kill = [&](Strand& strand) {
+        const World::Running running(world_, strand);
+        std::exception_ptr by_this = strand.fiber.kill();
         if (!thrown) thrown = std::move(by_this);
-    }
+    };
+    // A user's task may use the variables of the one that has spawned it.
+    for (std::size_t i = strands_.size(); i-- > 0;)
+        if (strands_[i]->fiber.hosts_users_code()) kill(*strands_[i]);
+    for (auto& strand : strands_) kill(*strand);
     program_.reset();
     strands_.clear();
     alarms_.clear();

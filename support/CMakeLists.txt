@@ -1,4 +1,6 @@
-lockstep_library(text NO_PRECOMPILED FOLDERS text LINKS lockstep::base)
+lockstep_library(plain_text NO_PRECOMPILED FILES text/text.cpp text/utf8.cpp
+  LINKS lockstep::assertions)
+lockstep_library(text NO_PRECOMPILED FOLDERS text LINKS lockstep::base lockstep::plain_text)
 lockstep_library(plot COLD FOLDERS text/plot LINKS lockstep::text)
 lockstep_library(posix COLD FOLDERS posix LINKS lockstep::base)
 lockstep_library(input FOLDERS input LINKS lockstep::text ZLIB::ZLIB
