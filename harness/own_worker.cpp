@@ -1,10 +1,10 @@
 #include "harness/own_worker.hpp"
 
 #include "core/base/format.hpp"
-#include "core/base/hash.hpp"
 #include "core/base/joined.hpp"
 #include "harness/built_in.hpp"
 #include "harness/services.hpp"
+#include "harness/worker_faults.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/scenario_fields.hpp"
 
@@ -59,51 +59,6 @@ void fit_to_service(scenario::Scenario& scenario, const std::string& service) {
         reset_key(scenario, key);
     scenario.cluster.servers =
         std::clamp(servers, entry->face.least_servers, entry->face.most_servers);
-}
-
-/// No time passes between two calls of a worker, so a fault at a random time never strikes there.
-void draw_faults_between_calls(scenario::Resolved& run, const scenario::Swarm& swarm) {
-    using enum sim::FaultKind;
-    constexpr std::array kinds{Pause, Pause, CrashKill, Cut, Delay, Loss};
-    constexpr std::array lost{"call", "call", "write", "read", "call-reply", "write-reply"};
-    constexpr std::uint64_t most_faults = 5;
-    Prng draws(hash_words(run.seed, hash_name("faults between calls")));
-    const auto whole_ms = [&](Duration least, Duration most) {
-        return milliseconds(draws.between(least, most).ns / million);
-    };
-    const Duration takeover = run.ttl + run.lock_delay + run.recovery;
-    for (std::uint64_t left = draws.below(most_faults + 1); left > 0; --left) {
-        sim::Fault fault;
-        fault.kind = kinds.at(draws.below(kinds.size()));
-        fault.aim.by = sim::Aim::By::Trigger;
-        // Most mistakes need a fault just before a write.
-        const std::size_t point = draws.below(2) == 0
-                                      ? static_cast<std::size_t>(workloads::Point::BeforeWrite)
-                                      : draws.below(scenario::point_names.size());
-        fault.trigger = sim::Trigger{sim::Trigger::On::Point,
-                                     scenario::point_names.at(point),
-                                     {},
-                                     1 + static_cast<std::uint32_t>(draws.below(3))};
-        if (fault.kind == Cut && draws.below(2) == 0) {  // the request arrives, but not its answer
-            fault.peers = {"resources"};
-            fault.direction = sim::Direction::In;
-        }
-        if (fault.kind == Delay) {  // the lock changes hands while the request is on its way
-            fault.peers = {"resources"};
-            fault.direction = sim::Direction::Out;
-            fault.amount = whole_ms(milliseconds(10), std::min(takeover * 2, seconds(60)));
-        }
-        if (fault.kind == Loss) {  // one kind of request fails, and all else goes on
-            fault.peers = {"resources"};
-            fault.message = lost.at(draws.below(lost.size()));
-            fault.ppm = million;
-        }
-        fault.duration = std::min(whole_ms(takeover, takeover * 2), run.faults_for);
-        // A worker may have only a few jobs, which it does at once.
-        if (draws.below(3) > 0) fault.start = whole_ms(Duration(), run.faults_for - fault.duration);
-        if (swarm.kinds.empty() || std::ranges::count(swarm.kinds, fault.kind) > 0)
-            run.plan.push_back(std::move(fault));
-    }
 }
 
 }  // namespace
@@ -185,7 +140,9 @@ void resolve_for_worker(scenario::Resolved& resolved, const scenario::Scenario& 
         return names;
     }();
     resolved.locks = locks;
-    if (scenario.swarm) draw_faults_between_calls(resolved, *scenario.swarm);
+    if (!scenario.swarm) return;
+    if (scenario.faults.empty()) thin_out_faults(resolved);
+    draw_faults_between_calls(resolved, *scenario.swarm);
 }
 
 bool is_judged_with_worker(properties::PropertyId id) {

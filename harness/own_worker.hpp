@@ -23,6 +23,8 @@ public:
     virtual ~Application() = default;
     virtual std::unique_ptr<workloads::Workload> make_worker() = 0;
     virtual std::unique_ptr<sim::Program> make_store() = 0;
+    /// After the quiet period, the run goes on until this returns false.
+    virtual bool wants_more_time() { return false; }
     /// After the workers were told to stop, the run calls this until it returns true.
     virtual bool wind_down() = 0;
     /// Adds verdicts, marks and the names of the locks.

@@ -179,6 +179,8 @@ sim::FaultInjector::Groups groups_of(const scenario::Resolved& settings) {
 Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     : settings_(with_possible_audits(std::move(settings))),
       options_(options),
+      stacks_(sim::StackPool::usual_size,
+              settings_.workload.worker.empty() ? 1 : sim::StackPool::wide_guard),
       world_(settings_.seed, stacks_, recorder_, limits_of(options)),
       marks_(settings_.servers.size(), probe_of(settings_)) {
     recorder_.attach(world_);
@@ -365,6 +367,8 @@ void Simulation::run() {
         if (unsettled_ || !advance(world_.now() + settle_step)) return;
     }
     if (!advance(world_.now() + settings_.quiet)) return;
+    while (application_ && application_->wants_more_time())
+        if (!advance(world_.now() + seconds(1))) return;
     // Workers finish their current work and release their locks.
     stopping_ = true;
     world_.emit(sim::ProcessId(), sim::Stopping{});

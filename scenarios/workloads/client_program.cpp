@@ -34,7 +34,7 @@ void ClientProgram::start(sim::Process& process) {
 void ClientProgram::on_message(sim::Process&, sim::Envelope& message) {
     if (message.payload.holds<wire::ResourceReply>()) {
         for (const auto& post : posts_)
-            if (post->resources.on_message(message)) return;
+            if (post->resources.on_message(message) || post->workload->on_answer(message)) return;
         return;  // the answer came too late: nobody waits for it any more
     }
     for (const auto& post : posts_)
@@ -49,6 +49,7 @@ void ClientProgram::on_timer(sim::Process&, sim::TimerId timer) {
 void ClientProgram::on_reset(sim::Process&, sim::ProcessId peer) {
     for (const auto& post : posts_) {
         post->resources.on_reset(peer);
+        post->workload->on_reset(peer);
         post->locks->on_reset(peer);
         post->worker.on_reset(peer);
     }

@@ -13,6 +13,9 @@ class Workload {
 public:
     virtual ~Workload() = default;
     virtual void run(Worker& worker) = 0;
+    /// For a workload with further resource clients. Returns true if one has awaited the answer.
+    virtual bool on_answer(sim::Envelope&) { return false; }
+    virtual void on_reset(sim::ProcessId /*peer*/) {}
 };
 
 /// Reads, waits and writes the value plus one, under the lock. The counter must not lose an update.

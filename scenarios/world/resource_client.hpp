@@ -64,6 +64,8 @@ public:
     /// Returns false if no answer came in time.
     bool deliver(sim::ProcessId resource, wire::ResourceRequest request, Duration patience);
 
+    Operations& operations() const { return operations_; }
+
     /// Returns true if the message is the answer that this client waits for. Other answers are for
     /// another client, or come too late.
     bool on_message(sim::Envelope& message);

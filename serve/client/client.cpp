@@ -21,7 +21,7 @@ constexpr std::chrono::hours a_year(24 * 365);
 
 template <class T>
 T or_throw(Result<T> result) {
-    if (!result) throw ClientError(result.error().message);
+    if (!result) throw serve::client_error(result.error().message);
     return std::move(result).value();
 }
 
@@ -61,20 +61,7 @@ std::string checked_name(std::string_view name) {
     return std::string(name);
 }
 
-/// Reasons name the members of HTTP calls and the options of lockstepctl.
-std::string in_our_words(std::string reason) {
-    using Words = std::pair<std::string_view, std::string_view>;
-    for (const auto& [theirs, ours] :
-         {Words("--tls-", "tls_"), Words("leaseDurationMs", "the lease in milliseconds"),
-          Words("clientId", "the client's name"), Words("resource key", "lock's name")})
-        for (auto at = reason.find(theirs); at != std::string::npos; at = reason.find(theirs))
-            reason.replace(at, theirs.size(), ours);
-    return reason;
-}
-
 }  // namespace
-
-ClientError::ClientError(const std::string& reason) : std::runtime_error(in_our_words(reason)) {}
 
 struct Client::Parts {
     /// Watches on its caller's thread, with its own connections. So it never delays a renewal.
@@ -161,7 +148,7 @@ std::optional<Leader> Client::watch(std::string_view name, Token seen,
     if (watcher.setback() == holder::Setback::None)
         leader = {watcher.result().token.value, watcher.result().holder, watcher.result().value};
     else if (watcher.setback() != holder::Setback::Interrupted)
-        throw ClientError(observer->courier.trouble.text());
+        throw serve::client_error(observer->courier.trouble.text());
     const std::scoped_lock guard(parts_->mutex);
     parts_->idle.push_back(std::move(observer));
     return leader;

@@ -32,12 +32,6 @@ struct ClientOptions {
     std::function<void(const std::string&)> warn{};
 };
 
-/// A mistake that no retry can cure, such as a bad certificate, or a value that is too long.
-class ClientError : public std::runtime_error {
-public:
-    explicit ClientError(const std::string& reason);
-};
-
 /// Holds any number of locks in one session, which it renews in the background. Several threads may
 /// use it, also for the same lock. The child of a fork() must make a client of its own.
 ///

@@ -10,6 +10,16 @@
 
 namespace lockstep::serve {
 
+ClientError client_error(std::string reason) {
+    using Words = std::pair<std::string_view, std::string_view>;
+    for (const auto& [theirs, ours] :
+         {Words("--tls-", "tls_"), Words("leaseDurationMs", "the lease in milliseconds"),
+          Words("clientId", "the client's name"), Words("resource key", "lock's name")})
+        for (auto at = reason.find(theirs); at != std::string::npos; at = reason.find(theirs))
+            reason.replace(at, theirs.size(), ours);
+    return ClientError(reason);
+}
+
 class SharedSession::OwnGrant final : public Lock::Grant {
 public:
     OwnGrant(std::shared_ptr<SharedSession> session, holder::Ticket ticket, std::stop_source stop)
@@ -58,7 +68,7 @@ std::optional<Lock> SharedSession::acquire(const holder::Wish& wish,
         warn_later(fmt::format("gave up on {}, because no server has taken the request in time{}",
                                wish.lock, trouble_));
     release(ticket, guard, cancel.stop_requested());
-    if (!error.empty()) throw ClientError(error);
+    if (!error.empty()) throw client_error(error);
     return std::nullopt;
 }
 

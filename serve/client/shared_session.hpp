@@ -17,6 +17,9 @@
 
 namespace lockstep::serve {
 
+/// Reasons name the members of HTTP calls and the options of lockstepctl. This translates them.
+ClientError client_error(std::string reason);
+
 /// A holder::Session for many threads. One thread of its own talks to the servers. Others run
 /// the user's callbacks, so that none of them can delay a renewal.
 class SharedSession : public std::enable_shared_from_this<SharedSession> {

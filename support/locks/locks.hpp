@@ -4,12 +4,14 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
 
-/// Locks as an application sees them. Nothing here depends on the simulator.
+/// Locks as an application sees them. Nothing here depends on the simulator. The contract of this
+/// interface is in docs/client.md, and tests/testing/contract.hpp checks each implementation.
 namespace lockstep {
 
 /// A fencing token. Each grant of a lock has a higher one than all grants before it.
@@ -27,6 +29,12 @@ struct WaitTime {
     std::chrono::nanoseconds time;
 };
 
+/// A mistake that no retry can cure, such as a bad certificate, or a name that is too long.
+class ClientError : public std::runtime_error {
+public:
+    explicit ClientError(const std::string& reason) : std::runtime_error(reason) {}
+};
+
 /// One grant of a lock. It is released at the end of its scope.
 class Lock {
 public:
@@ -39,6 +47,10 @@ public:
     };
     Lock(Token token, std::unique_ptr<Grant> grant)
         : token_(token), stop_(grant->stop_token()), grant_(std::move(grant)) {}
+    /// For an implementation that must know whether the application uses the stop token.
+    struct StopTokenOnDemand {};
+    Lock(Token token, std::unique_ptr<Grant> grant, StopTokenOnDemand /*tag*/)
+        : token_(token), grant_(std::move(grant)) {}
 
     /// Returns no_token if the service has no fencing tokens.
     Token token() const { return token_; }
@@ -46,7 +58,14 @@ public:
     /// after a true answer, so only the token protects a write.
     bool held() const { return grant_ && grant_->held(); }
     /// A stop is requested just after held() becomes false. A std::stop_callback must not block.
-    std::stop_token stop_token() const { return stop_; }
+    std::stop_token stop_token() const {
+        if (stop_.stop_possible()) return stop_;
+        if (grant_) return grant_->stop_token();
+        std::stop_source released;  // NOLINT(misc-const-correctness): not const in libc++
+        released.request_stop();
+        return released.get_token();
+    }
+    /// May wait a moment for the service.
     void release() { grant_.reset(); }
     /// A leader's word for release().
     void resign() { release(); }
@@ -70,7 +89,7 @@ public:
     virtual ~Locks() = default;
 
     /// Waits for the lock. Returns std::nullopt if `wait` has passed, if `cancel` is requested, or
-    /// if the service has ended the wait.
+    /// if the service fails to give a grant that lasts. Other locks can be lost during the wait.
     [[nodiscard]] std::optional<Lock> acquire(std::string_view name, WaitTime wait = no_limit,
                                               const std::stop_token& cancel = {}) {
         return ask(name, {}, wait.time, cancel);

@@ -1,13 +1,16 @@
 // lockstep::Client against real servers. client_test.py starts them, and runs one case at a time.
 #include "serve/client/client.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/testing/contract.hpp"
 
 #include <atomic>
 #include <chrono>
 #include <future>
 #include <iostream>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -64,6 +67,37 @@ TEST_CASE("threads") {
         });
     threads.clear();
     CHECK(faults == 0);
+}
+
+TEST_CASE("contract") {
+    std::recursive_mutex mutex;
+    contract::Record record;
+    std::set<std::string> checked;
+    std::set<std::string> broken;
+    const auto work = [&](const std::string& name) {
+        Client client({.overtime = 300ms});
+        const contract::Rig rig{client,
+                                [&](const char* promise, bool holds) {
+                                    const std::scoped_lock guard(mutex);
+                                    (holds ? checked : broken).insert(promise);
+                                },
+                                [](auto time) { std::this_thread::sleep_for(time); },
+                                [&](const auto& use) {
+                                    const std::scoped_lock guard(mutex);
+                                    use(record);
+                                }};
+        contract::check_names(rig);
+        Token observed = no_token;
+        for (int turn = 0; turn < 8; ++turn)
+            contract::take_turn(rig, name + std::to_string(turn), observed);
+    };
+    {
+        const std::jthread one(work, "one");
+        const std::jthread two(work, "two");
+    }
+    CHECK(broken == std::set<std::string>());
+    CHECK(checked.contains("an observer never goes back"));
+    CHECK(checked.contains("a holder is the latest"));
 }
 
 TEST_CASE("all servers hang") {

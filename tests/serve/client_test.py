@@ -59,6 +59,9 @@ class Cases(unittest.TestCase):
         self.assertEqual(process.wait(), 0, output)
         self.assertIn("All tests passed", output)
 
+    def test_keeps_the_contract_of_locks(self):
+        self.check("contract", size=3)
+
     def test_threads_of_two_clients_take_turns(self):
         self.check("threads", size=3, shards=2)
 

@@ -1,3 +1,6 @@
-lockstep_library(testing FOLDERS . LINKS lockstep::shrink lockstep::services_lockstepd)
-target_include_directories(lockstep_testing INTERFACE
+lockstep_library(verify NO_PRECOMPILED FOLDERS common verify
+  LINKS lockstep::fiber lockstep::plain_text)
+target_include_directories(lockstep_verify INTERFACE
   $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
+lockstep_library(testing FOLDERS explore
+  LINKS lockstep::verify lockstep::shrink lockstep::services_lockstepd)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tools/testing/frameworks.hpp"
 #include "tools/testing/worker.hpp"
 
 #include <chrono>
@@ -7,25 +8,24 @@
 #include <functional>
 #include <iosfwd>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#ifdef CATCH_TEST_MACROS_HPP_INCLUDED  // version 3 of Catch2
-#include <catch2/interfaces/catch_interfaces_capture.hpp>
-#endif
-
-/// Tests your own code under a lock (docs/test-your-code.md). Installed as <lockstep/testing.hpp>,
-/// for the target lockstep::testing. Use it from one thread only.
+/// Tests your own code under a lock (docs/test-your-code.md). Installed as <lockstep/testing.hpp>.
+/// verify() needs the target lockstep::verify, and all else lockstep::testing. Use it from one
+/// thread only.
 namespace lockstep {
 
 namespace own {
 struct Plan;
-class Exploration;
+class Search;
 }  // namespace own
 
 class Promise;
+class Test;
 
 /// Whether runs have kept a promise. True only if they have, and if they could have broken it.
 class CheckResult {
@@ -49,16 +49,16 @@ private:
 };
 std::ostream& operator<<(std::ostream& out, const CheckResult& result);
 
-/// The results of one seed or of many.
+/// The results of one run or of many.
 class Runs {
 public:
-    explicit Runs(std::shared_ptr<own::Exploration> exploration);
+    explicit Runs(std::shared_ptr<own::Search> search);
     /// Also demands your own promises, and that no worker has thrown or ended in a deadlock.
     [[nodiscard]] CheckResult check(const Promise& promise) const;
     friend std::ostream& operator<<(std::ostream& out, const Runs& runs);
 
 private:
-    std::shared_ptr<own::Exploration> exploration_;
+    std::shared_ptr<own::Search> search_;
 };
 
 /// One promise or several. It is also a matcher for CHECK_THAT of Catch2 2 and 3.
@@ -73,6 +73,7 @@ protected:
 
 private:
     friend class Runs;
+    friend void add_workload(const std::string& name, const Test& test, const Promise& promise);
     std::vector<std::string> names_;
     mutable std::shared_ptr<CheckResult> matched_;
 };
@@ -80,8 +81,9 @@ private:
 inline namespace promises {
 
 /// The service grants a lock only when it is free, tokens rise, and the store accepts no write of
-/// an earlier holder after a later holder has used the key. Unless your workers use fencing tokens,
-/// no two of them may even believe that they hold one lock.
+/// an earlier holder after a later holder has used the key. No deposed holder makes unprotected
+/// calls. Unless your workers use fencing tokens, no two of them may even believe that they hold
+/// one lock.
 struct MutualExclusion : Promise {
     MutualExclusion();
 };
@@ -111,12 +113,28 @@ struct Changes {
 };
 std::ostream& operator<<(std::ostream& out, const Changes& changes);
 
+/// How far verify() searches. It does not pass unless it has finished the bounds that you set.
+struct Bounds {
+    std::optional<int> turns{};   ///< of all workers together; default: 3
+    std::optional<int> faults{};  ///< default: 2, of which all single ones must be finished
+    std::optional<int> rounds{};  ///< of each loop; default: 3
+    std::optional<int> values{};  ///< of each random(n); default: 4
+    /// Ends the search of all orders. Default: 2,000,000, and 60,000 for what need not be finished.
+    std::optional<std::uint64_t> most_runs{};
+    /// Default: 5,000, or fewer if turns have hundreds of calls.
+    std::optional<std::uint64_t> random_runs{};
+    /// Without a fault, a call can be overtaken by calls that are made up to so much later.
+    std::chrono::nanoseconds latency = std::chrono::milliseconds(250);
+};
+
 /// A scenario with your workers and promises. Each function returns a changed copy.
 class [[nodiscard]] Test {
 public:
     using Turn = std::function<void(Worker&)>;
     using Condition = std::function<bool(const State&)>;
 
+    /// explore() then uses the scenario `chaos`.
+    Test() : Test("chaos") {}
     /// `scenario` is a name that `lockstep list` prints, or the path of a scenario file.
     explicit Test(std::string_view scenario);
 
@@ -132,16 +150,21 @@ public:
     Test always(std::string_view name, Condition condition) const;
     /// Must be true when all faults are over, and each worker has finished its last turn.
     Test at_end(std::string_view name, Condition condition) const;
+    /// Must become true after all faults are over. The workers go on until it does.
+    Test eventually(std::string_view name, Condition condition) const;
     /// Must be true at some moment of some run.
     Test sometimes(std::string_view name, Condition condition) const;
 
+    /// Tries all orders of the workers' calls with all placements of a few faults, and then long
+    /// random runs. The lock service does all that its contract allows.
+    [[nodiscard]] Runs verify(const Bounds& bounds = {}) const;
     /// Runs that many seeds, or only the one in the environment variable LOCKSTEP_SEED.
     [[nodiscard]] Runs explore(std::uint64_t seeds, std::uint64_t first_seed = 1) const;
     /// Runs one seed. Its report tells this very run, without shrinking it.
     [[nodiscard]] Runs run(std::uint64_t seed) const;
 
 private:
-    friend void add_workload(const std::string& name, const Test& test);
+    friend struct own::Plan;
     Test changed(const std::function<void(own::Plan&)>& change) const;
 
     std::shared_ptr<const own::Plan> plan_;
@@ -150,23 +173,8 @@ private:
 /// Makes the test a scenario of this name for cli_main(), which needs the target lockstep::cli.
 /// Throws std::invalid_argument if the name is taken or the test is invalid.
 void add_workload(const std::string& name, const Test& test);
+/// The commands then demand only what `promise` demands of the test's runs.
+void add_workload(const std::string& name, const Test& test, const Promise& promise);
 int cli_main(int argc, char** argv);
-
-// If the framework's header was included first, the line that repeats a failure names the test.
-namespace own {
-enum class Framework : std::uint8_t { Catch, Google };
-bool name_tests_by(Framework framework, std::string (*current_test)()) noexcept;
-
-#if defined(CATCH_TEST_MACROS_HPP_INCLUDED) || \
-    defined(TWOBLUECUBES_SINGLE_INCLUDE_CATCH_HPP_INCLUDED)
-inline const bool named_by_catch = name_tests_by(
-    Framework::Catch, [] { return ::Catch::getResultCapture().getCurrentTestName(); });
-#elif defined(GTEST_TEST)
-inline const bool named_by_google = name_tests_by(Framework::Google, [] {
-    const auto* test = ::testing::UnitTest::GetInstance()->current_test_info();
-    return test == nullptr ? "" : std::string(test->test_suite_name()) + "." + test->name();
-});
-#endif
-}  // namespace own
 
 }  // namespace lockstep

@@ -4,8 +4,13 @@
 
 #include <any>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <optional>
+#include <span>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -42,6 +47,46 @@ T& made(std::any& slot) {
 
 enum class Writing : std::uint8_t { Update, Overwrite, Async };
 
+/// A function that runs at a user's service, without its types.
+struct RemoteCall {
+    const std::type_info* service = nullptr;
+    std::function<std::any(std::any& service)> run{};
+    bool has_references = false;
+    /// Set if its captures may hold addresses. Copies them into zeroed room, and calls `look`.
+    std::function<void(void* room, const std::function<void()>& look)> show{};
+    std::size_t size = 0;
+};
+
+template <class Service, class Function>
+RemoteCall remote_call(const Function& function) {
+    static_assert(std::is_default_constructible_v<Service> && std::is_copy_constructible_v<Service>,
+                  "a service must be a struct that can be copied, and be made without arguments");
+    RemoteCall call{
+        &typeid(Service), [copy = function](std::any& slot) mutable -> std::any {
+            if constexpr (std::is_void_v<std::invoke_result_t<Function&, Service&>>)
+                return std::invoke(copy, made<Service>(slot)), std::any();
+            else
+                return std::make_any<std::decay_t<std::invoke_result_t<Function&, Service&>>>(
+                    std::invoke(copy, made<Service>(slot)));
+        }};
+    // A lambda that captures by reference has no standard layout. Nor has one that captures a
+    // std::map by value, but that one cannot be copied bytewise.
+    constexpr bool standard = std::is_standard_layout_v<Function>;
+    call.has_references = !standard && std::is_trivially_copyable_v<Function>;
+    call.size = sizeof(Function);
+    if (!standard || std::has_unique_object_representations_v<Function>)
+        call.show = [&function](void* room, const std::function<void()>& look) {
+            Function* copy = std::construct_at(static_cast<Function*>(room), function);
+            look();
+            std::destroy_at(copy);
+        };
+    return call;
+}
+
+[[noreturn]] inline void not_offered(const char* function) {
+    throw std::logic_error(std::string(function) + " works only in verify() and explore()");
+}
+
 }  // namespace own
 
 /// What became of a write or a call. True if it is confirmed.
@@ -49,6 +94,24 @@ struct Answer {
     bool refused = false;    ///< it had no effect, and never will
     bool timed_out = false;  ///< it may have taken effect, and it may still do so
     explicit operator bool() const { return !refused && !timed_out; }
+};
+
+/// The result of a function at one of your services. It is empty unless the call is confirmed.
+template <class T>
+struct Reply : std::optional<T> {
+    bool refused = false;    ///< it had no effect, and never will
+    bool timed_out = false;  ///< it may have taken effect, and it may still do so
+};
+
+/// A background task. It goes on if you drop this handle.
+class Task {
+public:
+    explicit Task(std::function<bool(bool wait)> has_ended) : has_ended_(std::move(has_ended)) {}
+    void join() const { has_ended_(true); }
+    [[nodiscard]] bool done() const { return has_ended_(false); }
+
+private:
+    std::function<bool(bool wait)> has_ended_;
 };
 
 /// A key-value store on another machine. For each key, it remembers the highest token of any read
@@ -90,11 +153,10 @@ private:
 
 /// One process of your application. Your function is one turn of it, and is called again and again.
 ///
-/// * Simulated time passes only in `sleep`, `call`, and the calls of the locks and the store. A
-/// fault
+/// * Simulated time passes only in calls of this interface, of the locks and of the store. A fault
 ///   can strike in each of them, and between any two.
-/// * A crash leaves such a call as an exception that is no std::exception. So rethrow in
-///   `catch (...)`, and make no such call in a destructor or a noexcept function.
+/// * A crash leaves such a call as an exception that is no std::exception. Later calls of the dead
+///   process have no effect.
 /// * After a crash, the process starts with a new copy of your function and its captures.
 /// * Take time and randomness only from here, start no threads, and change no outside variable.
 class Worker {
@@ -107,6 +169,34 @@ public:
     /// The service ignores a call whose idempotency key it has seen before.
     virtual Answer call(std::string_view effect, std::string_view idempotency_key = {}) = 0;
     virtual void sleep(std::chrono::nanoseconds time) = 0;
+
+    /// Runs `function(service)` atomically at the run's one Service, which is on another machine.
+    /// Returns a Reply with the function's result, or an Answer if it has none. A late request runs
+    /// after this call has returned, so the function must capture by value.
+    template <class Service, class Function>
+    auto remote(std::string_view name, Function function) {
+        using Result = std::decay_t<std::invoke_result_t<Function&, Service&>>;
+        std::any result;
+        const Answer answer = call_service(name, own::remote_call<Service>(function), result);
+        if constexpr (std::is_void_v<Result>) {
+            return answer;
+        } else {
+            Reply<Result> reply;
+            if (answer) reply.emplace(std::any_cast<Result&&>(std::move(result)));
+            reply.refused = answer.refused;
+            reply.timed_out = answer.timed_out;
+            return reply;
+        }
+    }
+    /// Starts `function()` or `function(me)` as a task that pauses and dies with this process. Like
+    /// a thread, it must end before the variables that it captures by reference.
+    template <class Function>
+    Task spawn(Function function) {
+        if constexpr (std::is_invocable_v<Function&, Worker&>)
+            return start_task([this, body = std::move(function)]() mutable { body(*this); });
+        else
+            return start_task(std::move(function));
+    }
 
     virtual const std::string& name() const = 0;                           ///< "worker-a"
     virtual std::chrono::steady_clock::time_point now() const = 0;         ///< may drift
@@ -126,11 +216,20 @@ public:
     /// crashes.
     template <class T>
     T& shared() {
-        return own::made<T>(shared_slot(typeid(T)));
+        T& facts = own::made<T>(shared_slot(typeid(T)));
+        if constexpr (std::has_unique_object_representations_v<T>)
+            shared_as_bytes(typeid(T), std::as_bytes(std::span(&facts, 1)));
+        return facts;
     }
 
 private:
     virtual std::any& shared_slot(const std::type_info& type) = 0;
+    /// These bytes are the whole value, so a search can recognise it.
+    virtual void shared_as_bytes(const std::type_info&, std::span<const std::byte>) {}
+    virtual Answer call_service(std::string_view, const own::RemoteCall&, std::any& /*result*/) {
+        own::not_offered("remote()");
+    }
+    virtual Task start_task(const std::function<void()>&) { own::not_offered("spawn()"); }
 };
 
 /// The true state of a run, as a promise sees it: at once, and without faults.
@@ -150,8 +249,14 @@ public:
     const T& shared() const {
         return own::made<T>(shared_slot(typeid(T)));
     }
+    /// Returns a service that workers call with Worker::remote.
+    template <class Service>
+    const Service& remote() const {
+        return own::made<Service>(service_slot(typeid(Service)));
+    }
 
 private:
+    virtual std::any& service_slot(const std::type_info&) const { own::not_offered("remote()"); }
     virtual const std::any& get(std::string_view key) const = 0;
     virtual std::any& shared_slot(const std::type_info& type) const = 0;
 };

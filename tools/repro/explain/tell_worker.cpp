@@ -47,7 +47,12 @@ const WorkerFailure* tell_worker(Telling& t) {
     for (const WorkerFailure::Note& note : failure->notes) {
         const Place place = place_of_note(t.log, note);
         if (place == nowhere) continue;
-        t.step(place, Rank::Needed, note.text);
+        // The client's report of a loss says the same as the note that follows it.
+        if (place > 0 && t.log.event<events::LossTold>(place - 1) &&
+            t.log.process(place - 1) == note.process && note.text.starts_with("has lost "))
+            t.step(place - 1, Rank::Needed);
+        else
+            t.step(place, Rank::Needed, note.text);
         t.about(note.process);
         first = std::min(first, show_last_hold(t, place));
     }

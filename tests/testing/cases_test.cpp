@@ -1,0 +1,61 @@
+#include "tests/testing/cases.hpp"
+
+#include "tests/testing/reports.hpp"
+
+namespace lockstep::test::workers {
+
+TEST_CASE("cases: verify fails each wrong worker, and tells why") {
+    for (const cases::Case& one : cases::all()) {
+        INFO(one.name);
+        expect(one.test(false).verify().check(one.promise), Violated, {one.says, "LOCKSTEP_RUN="});
+    }
+}
+
+TEST_CASE("cases: a short verify passes each repair") {
+    for (const cases::Case& one : cases::all()) {
+        INFO(one.name);
+        const Bounds few{.turns = 2, .faults = 1, .rounds = 1, .random_runs = 300};
+        expect(one.test(true).verify(few).check(one.promise), Held, {});
+    }
+}
+
+TEST_CASE("cases: verify passes each repair with its defaults", "[long]") {
+    for (const cases::Case& one : cases::all()) {
+        INFO(one.name);
+        expect(one.test(true).verify().check(one.promise), Held, {"all orders of"});
+    }
+}
+
+TEST_CASE("cases: explore fails each wrong worker, and passes each repair", "[long]") {
+    for (const cases::Case& one : cases::all()) {
+        INFO(one.name);
+        CHECK(one.test(false).explore(500).check(one.promise).kind() == Violated);
+        expect(one.test(true).explore(60).check(one.promise), Held, {});
+    }
+}
+
+TEST_CASE("cases: explore fits its faults to long jobs, and judges calls and hangs") {
+    for (const Test& wrong :
+         {cases::long_job(false, 30s), cases::long_job(false, 1h), cases::two_leaders(false, false),
+          cases::fail_open(false), cases::hang(false, false), cases::refused(false)})
+        CHECK(wrong.explore(60).check(MutualExclusion()).kind() == Violated);
+    const Test hurried = cases::long_job(false, 45s).set("run.faults_for", "30s");
+    expect(hurried.explore(5).check(MutualExclusion()), NotExercised, {"met a lost lock"});
+}
+
+TEST_CASE("cases: idempotency keys are enough, also for a leader that ignores its lease") {
+    const auto report = [](Worker& me) {
+        auto lock = me.locks().acquire("report");
+        for (int round = 0; lock && round < 30 && !me.stopping(); ++round) {
+            const std::string tick = std::to_string(cases::period_of(me, 5s));
+            me.sleep(1s);
+            me.call("send report " + tick, tick);
+        }
+    };
+    const Test test = Test().workers(2, report);
+    CHECK_THAT(test.verify({.turns = 2, .faults = 1, .random_runs = 200}),
+               MutualExclusion() && NoLostUpdate());
+    CHECK_THAT(test.explore(8), MutualExclusion() && NoLostUpdate());
+}
+
+}  // namespace lockstep::test::workers

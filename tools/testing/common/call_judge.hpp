@@ -1,0 +1,48 @@
+#pragma once
+
+#include "tools/testing/common/update_judge.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+#include <vector>
+
+namespace lockstep::own {
+
+/// Judges the calls of the outside service, which knows no tokens. Only an idempotency key protects
+/// such a call, or a fenced write with which its worker has claimed the work.
+class CallJudge {
+public:
+    CallJudge(Journal& journal, Evidence& evidence, Memory& memory)
+        : journal_(journal), evidence_(evidence), memory_(memory) {}
+
+    /// Call this for each accepted request, of any kind. The request must stay alive.
+    void on_accepted(const Request& request, bool took_effect);
+
+private:
+    /// The first write or call under the latest grant of a lock that has done any work.
+    struct Act {
+        Token grant = no_token;
+        const Request* request = nullptr;
+    };
+    /// The calls of one grant that came after a later holder's work.
+    struct Stale {
+        std::uint32_t calls = 0;
+        std::uint32_t rounds = 0;
+        const Request* last = nullptr;
+    };
+
+    void judge_repeat(const Request& call, bool took_effect);
+    void judge_caller(const Request& call, const Hold& hold);
+    Act& act_under(const NamedLock& lock);
+
+    Journal& journal_;
+    Evidence& evidence_;
+    Memory& memory_;
+    std::map<std::string_view, const Request*> effects_;
+    std::map<std::string_view, const Request*> idempotency_keys_;
+    std::vector<Act> acts_;  ///< index: NamedLock::number
+    std::map<const Hold*, Stale> stale_;
+};
+
+}  // namespace lockstep::own

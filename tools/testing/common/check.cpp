@@ -1,0 +1,146 @@
+// Decides whether runs have kept the promises that a test asks about.
+#include "core/base/format.hpp"
+#include "core/base/joined.hpp"
+#include "support/text/text.hpp"
+#include "tools/testing/common/search.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <ostream>
+#include <utility>
+
+namespace lockstep {
+namespace own {
+namespace {
+
+std::string doubt_about_services(const Evidence& evidence, const std::string& name) {
+    if (!evidence.checks.empty()) return "";
+    for (const auto& [service, call] : evidence.called_services)
+        if (!evidence.judged_services.contains(service))
+            return fmt::format(
+                "the matcher \"{}\" cannot see what remote(\"{}\") does at your service, and no "
+                "promise looks there. Add one that reads s.remote<YourService>()",
+                name, call);
+    return "";
+}
+
+}  // namespace
+
+Rules rules_behind(const std::vector<std::string>& names) {
+    Rules rules = only(Rule::Own) | only(Rule::Deadlock);
+    for (const std::string& name : names) {
+        if (name == mutual_exclusion || name == "FENCE-1") rules |= only(Rule::Exclusion);
+        if (name == no_lost_update || name == "FENCE-2") rules |= only(Rule::Update);
+        if (name == no_violation) rules = all_rules;
+    }
+    return rules;
+}
+
+std::string doubt_about_promises(const Plan& plan, const Evidence& evidence) {
+    for (std::size_t i = 0; i < plan.promises.size(); ++i) {
+        const StatedPromise& promise = plan.promises[i];
+        if (evidence.promises.contains(i)) continue;
+        if (promise.when == StatedPromise::When::Sometimes)
+            return fmt::format("\"{}\" happened in no run", promise.name);
+        return fmt::format(
+            "the promise \"{}\" never looked at anything that a worker had used; "
+            "check the names of its keys",
+            promise.name);
+    }
+    return "";
+}
+
+std::string doubt_about(const Plan& plan, const Evidence& evidence, const std::string& name) {
+    if (name == no_lost_grant) return "";
+    if (name == no_violation) return doubt_about_services(evidence, name);
+    if (name == no_lost_update || name == "FENCE-2") {
+        if (evidence.has(Evidence::JudgedUpdate)) return doubt_about_services(evidence, name);
+        return "no update could have been lost. That needs a key that two workers use, and that "
+               "one of them reads and then writes; or a call()";
+    }
+    if (name == mutual_exclusion || name == "FENCE-1") {
+        if (!evidence.has(Evidence::Contended))
+            return "no two workers ever wanted one lock at the same time, so mutual exclusion "
+                   "could not fail. Add a worker, or hold the lock for longer";
+        if (evidence.has(Evidence::Wrote) && !evidence.has(Evidence::WroteUnderLock))
+            return "no worker held a lock while it wrote. Keep the result of acquire() in a "
+                   "variable until the work is done";
+        return doubt_about_services(evidence, name);
+    }
+    if (evidence.checks.contains(name) ||
+        std::ranges::count(plan.promises, name, &StatedPromise::name) > 0)
+        return "";
+    return fmt::format("no run reached a promise called \"{}\"; check its spelling", name);
+}
+
+CheckResult saying(CheckResult::Kind kind, const std::string& text) {
+    return {kind, [lines = harness::wrapped(text, 0, report_width)] { return lines; }};
+}
+
+CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::string> names,
+                 const std::string& how) {
+    for (const StatedPromise& stated : plan.promises)
+        if (std::ranges::count(names, stated.name) == 0) names.push_back(stated.name);
+    std::string text = "held: " + joined(names) + how;
+    if (evidence.has(Evidence::EndlessTurn))
+        text += std::string(how.empty() ? "." : "") +
+                " Some turns never ended, so only their beginning was tested.";
+    return saying(CheckResult::Kind::Held, text);
+}
+
+std::string why_no_repeat() {
+    return "does not repeat: its second run differs from its first. Look for a static variable or "
+           "a capture by reference that a worker changes, and for real clocks, random numbers or "
+           "threads. Use me.shared<T>(), me.now() and me.random() instead";
+}
+
+}  // namespace own
+
+Runs::Runs(std::shared_ptr<own::Search> search) : search_(std::move(search)) {}
+
+CheckResult Runs::check(const Promise& promise) const {
+    return search_->check(promise.names_);
+}
+
+std::ostream& operator<<(std::ostream& out, const Runs& runs) {
+    return out << runs.search_->summary();
+}
+
+CheckResult::CheckResult(Kind kind, std::function<std::string()> tell)
+    : kind_(kind), tell_(std::move(tell)) {}
+
+std::string CheckResult::text() const {
+    return tell_();
+}
+
+std::ostream& operator<<(std::ostream& out, const CheckResult& result) {
+    return out << result.text();
+}
+
+Promise::Promise(std::string_view name) : names_{std::string(name)} {}
+MutualExclusion::MutualExclusion() : Promise(own::mutual_exclusion) {}
+NoLostGrant::NoLostGrant() : Promise(own::no_lost_grant) {}
+NoLostUpdate::NoLostUpdate() : Promise(own::no_lost_update) {}
+NoViolation::NoViolation() : Promise(own::no_violation) {}
+
+Promise operator&&(Promise first, const Promise& second) {
+    first.names_.insert(first.names_.end(), second.names_.begin(), second.names_.end());
+    return first;
+}
+
+bool Promise::match(const Runs& runs) const {
+    matched_ = std::make_shared<CheckResult>(runs.check(*this));
+    return static_cast<bool>(*matched_);
+}
+
+std::string Promise::toString() const {
+    if (!matched_) return joined(names_);
+    const std::string report = matched_->text();
+    // Catch2 would break a long command into lines that cannot be pasted.
+    const std::size_t line = report.rfind("\nLOCKSTEP_");
+    if (line != std::string::npos && report.size() - line > own::report_width)
+        fmt::print(stderr, "{}", report.substr(line));
+    return "\n" + report;
+}
+
+}  // namespace lockstep

@@ -1,0 +1,187 @@
+#include "tools/testing/common/end_judge.hpp"
+
+#include "core/base/format.hpp"
+#include "core/base/joined.hpp"
+#include "support/text/text.hpp"
+#include "tools/testing/common/life.hpp"
+
+#include <algorithm>
+
+namespace lockstep::own {
+namespace {
+
+// A turn never ends if it has outlasted both limits, and also four of the longest turns so far.
+constexpr Duration longest_last_turn = seconds(600);
+constexpr std::uint64_t most_last_calls = 200;
+/// A service has had its chance to stop after so many calls.
+constexpr std::uint64_t calls_of_a_service = 12;
+/// A turn that keeps changing something may be a long job, so it gets this many times more calls.
+constexpr std::uint64_t credit_for_progress = 100;
+
+bool blocks(const Strand& holder, const Strand& waiter) {
+    return std::ranges::any_of(holder.life->holds(), [&](const Hold* hold) {
+        return hold->lock == waiter.waits_for && !hold->lost && hold->taker == &holder;
+    });
+}
+
+/// Returns strands of which each waits for a lock of the next, or none.
+std::vector<const Strand*> cycle_among(const std::vector<const Strand*>& waiting) {
+    for (const Strand* first : waiting)
+        for (std::vector<const Strand*> chain{first}; chain.size() <= waiting.size();) {
+            const auto next = std::ranges::find_if(
+                waiting, [&](const Strand* other) { return blocks(*other, *chain.back()); });
+            if (next == waiting.end()) break;
+            if (*next == first) return chain;
+            chain.push_back(*next);
+        }
+    return {};
+}
+
+}  // namespace
+
+void EndJudge::on_turn_ended(const Strand& strand, Actor worker) {
+    ++calls_, ++turns_;
+    last_end_ = run_.now();
+    has_progress_ = false;
+    for (Strand* one : strands_) one->idle_calls = 0;
+    if (stopped_at_) return;
+    const Strand::Turn& turn = strand.turn;
+    if ((turn.had_lock || (turn.has_worked && run_.locks.empty())) && !turn.had_trouble)
+        seen_.finishers |= 1U << worker;
+    seen_.longest_turn = std::max(seen_.longest_turn, run_.now() - turn.began);
+    seen_.most_calls = std::max(seen_.most_calls, turn.calls);
+    const bool works = turn.has_worked || (turn.had_lock && !run_.evidence.has(Evidence::Wrote));
+    if (!works || has_seen_enough()) return;
+    ++working_turns_;
+    seen_.enough_work = run_.now();
+}
+
+bool EndJudge::has_seen_enough() const {
+    return working_turns_ >= std::max<std::size_t>(4, run_.plan.turns.size() + 1);
+}
+
+bool EndJudge::wants_more_time() {
+    if (!calm_since_) calm_since_ = calls_, calm_from_ = run_.now();
+    if (run_.promises.has_reached_goals() || !run_.would_hear(Rule::Own)) return false;
+    const std::uint64_t calls = calls_ - *calm_since_;
+    const bool can_go_on = std::ranges::count(strands_, false, &Strand::is_blocked) > 0 ||
+                           run_.now() - std::max(last_end_, calm_from_) < longest_last_turn;
+    if (calls < run_.pace.patience() && can_go_on) return true;
+    if (!finds_deadlock(run_.setting.lease)) run_.promises.give_up_goals(calls);
+    return false;
+}
+
+/// Faults can make a cycle that ends by itself. So only one that lasts after all faults counts.
+bool EndJudge::finds_deadlock(Duration settle) {
+    std::vector<const Strand*> waiting;
+    for (const Strand* one : strands_)
+        if (one->waits_for != nullptr && run_.now() - run_.line(one->wait).at >= settle)
+            waiting.push_back(one);
+    const std::vector<const Strand*> cycle = cycle_among(waiting);
+    if (cycle.empty()) return false;
+    std::vector<std::string> waits;
+    std::vector<Note> notes;
+    for (const Strand* one : cycle) {
+        waits.push_back(name_of(one->life->worker()) + " " + run_.line(one->wait).text());
+        notes.push_back(one->wait);
+    }
+    notes.push_back(
+        run_.note(nobody, Journal::Weight::Detail, std::string("they still wait for each other")));
+    run_.object(
+        {Rule::Deadlock, "deadlock", "deadlock: " + joined(waits, ", and "),
+         "The workers take these locks in different orders. Each renews its lease while it waits, "
+         "so no lease expires. Take the locks in one order everywhere. Or limit the second wait, "
+         "and release the first lock if it fails.",
+         notes});
+    return true;
+}
+
+/// A leader or a follower may loop for ever, if its turns never end and it minds its lock.
+bool EndJudge::is_service(const Strand& strand) const {
+    const Life& life = *strand.life;
+    if (((run_.pace.finishers | seen_.finishers) & (1U << life.worker())) != 0) return false;
+    if (std::ranges::count(life.holds(), true, &Hold::lost) > 0) return false;
+    return life.holds().empty() || life.watches_a_lock() || has_progress_;
+}
+
+bool EndJudge::is_overdue(const Strand& strand) const {
+    const std::uint64_t usual = std::max(run_.pace.most_calls, seen_.most_calls);
+    const std::uint64_t calls =
+        std::max(most_last_calls, 4 * usual) * (has_progress_ ? credit_for_progress : 1);
+    const Duration time =
+        std::max({longest_last_turn, run_.pace.longest_turn * 4, seen_.longest_turn * 4});
+    return strand.idle_calls >= calls &&
+           (run_.now() - last_end_ >= time || strand.idle_calls >= calls * credit_for_progress);
+}
+
+bool EndJudge::is_over(Duration settle, bool is_still, bool judges) {
+    if (!stopped_at_) {
+        stopped_at_ = last_end_ = run_.now();
+        has_progress_ = false;
+        for (Strand* one : strands_) one->idle_calls = 0;
+    }
+    if (!run_.would_hear(Rule::Own)) return true;
+    const bool has_settled = is_still || run_.now() - *stopped_at_ >= settle;
+    const auto is_in_turn = [](const Strand* one) { return one->life->is_in_turn(); };
+    if (std::ranges::none_of(strands_, is_in_turn)) {
+        // A process exits with its tasks, but gives them a moment.
+        if (!has_settled && std::ranges::count(strands_, true, &Strand::is_busy) > 0) return false;
+        has_judged_end_ = true;
+        run_.promises.on_end();
+        return true;
+    }
+    if (!has_settled) return false;
+    if (finds_deadlock(is_still ? Duration() : settle) || !judges) return true;
+
+    // Whoever waits for another one is not to blame, unless all wait.
+    std::vector<const Strand*> busy;
+    for (const bool blocked : {false, true})
+        if (busy.empty())
+            for (const Strand* one : strands_)
+                if (one->is_busy && one->is_blocked == blocked && is_in_turn(one))
+                    busy.push_back(one);
+    const auto is_endless = [&](const Strand* one) {
+        return is_service(*one) &&
+               (one->is_blocked ? is_still || run_.now() - last_end_ >= settle * 2
+                                : one->idle_calls >= calls_of_a_service);
+    };
+    if (!run_.plan.has(StatedPromise::When::AtEnd) && std::ranges::all_of(busy, is_endless)) {
+        run_.evidence.add(Evidence::EndlessTurn);
+        return true;
+    }
+    const auto has_had_its_time = [&](const Strand* one) {
+        if (one->is_blocked) return run_.now() - last_end_ >= longest_last_turn + settle;
+        return is_overdue(*one);
+    };
+    if (!is_still && !std::ranges::all_of(busy, has_had_its_time)) return false;
+    // Others may merely poll for the lock of the one that hangs.
+    object(**std::ranges::max_element(busy, {}, [&](const Strand* one) {
+        return std::pair(!is_service(*one), one->life->holds().size());
+    }));
+    return true;
+}
+
+void EndJudge::object(const Strand& strand) {
+    std::vector<std::string> held;
+    for (const Hold* hold : strand.life->holds())
+        if (!hold->lost) held.push_back(hold->lock->name);
+    const std::string what =
+        strand.is_blocked
+            ? std::string("It waits for a lock or a task, and nobody will end that wait.")
+            : fmt::format("It has made {} calls in {} since any turn ended, without a fault.",
+                          harness::grouped(strand.idle_calls),
+                          harness::long_span_text(run_.now() - last_end_));
+    const char* advice =
+        is_service(strand)
+            ? " A promise about the end needs workers that finish. Leave the loop when "
+              "me.stopping() is true."
+        : strand.is_blocked
+            ? ""
+            : " Give its loop a way out. If it is meant to go on, leave it when me.stopping() is "
+              "true.";
+    run_.promises.object(
+        "worker-never-finishes", strand.life->worker(),
+        "never ends its turn" + (held.empty() ? "" : ", and keeps " + joined(held)), what + advice);
+}
+
+}  // namespace lockstep::own

@@ -1,0 +1,59 @@
+#pragma once
+
+#include "tools/testing/common/plan.hpp"
+#include "tools/testing/common/strand.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace lockstep::own {
+
+class Run;
+
+/// Decides when a run is over. Objects to deadlocks, and to turns that never end.
+class EndJudge {
+public:
+    explicit EndJudge(Run& run) : run_(run) {}
+
+    void add(Strand& strand) { strands_.push_back(&strand); }
+    void remove(const Strand& strand) { std::erase(strands_, &strand); }
+    void on_call(Strand& strand) { ++calls_, ++strand.turn.calls, ++strand.idle_calls; }
+    void on_progress() { has_progress_ = true; }
+    void on_turn_ended(const Strand& strand, Actor worker);
+
+    /// After the faults, call this until it returns false. Then tell the workers to stop.
+    bool wants_more_time();
+    /// Then call this until it returns true. A lock that can come at all comes within `settle`.
+    /// `is_still`: nothing will happen any more. Unless `judges`, turns may last for any time.
+    bool is_over(Duration settle, bool is_still, bool judges = true);
+
+    std::uint64_t calls() const { return calls_; }  ///< each turn counts as one more
+    std::uint64_t turns() const { return turns_; }
+    bool has_judged_end() const { return has_judged_end_; }
+    /// True once several turns have done some work.
+    bool has_seen_enough() const;
+    /// What this run has shown, on top of the pace that it was given.
+    const Pace& seen() const { return seen_; }
+
+private:
+    bool finds_deadlock(Duration settle);
+    bool is_service(const Strand& strand) const;
+    bool is_overdue(const Strand& strand) const;
+    void object(const Strand& strand);
+
+    Run& run_;
+    std::vector<Strand*> strands_;
+    Pace seen_;
+    std::uint64_t calls_ = 0;
+    std::uint64_t turns_ = 0;
+    std::uint64_t working_turns_ = 0;
+    bool has_judged_end_ = false;
+    bool has_progress_ = false;                ///< since the stop, or since any turn has ended
+    std::optional<std::uint64_t> calm_since_;  ///< in calls
+    Duration calm_from_;
+    std::optional<Duration> stopped_at_;
+    Duration last_end_;  ///< of a turn, or the stop
+};
+
+}  // namespace lockstep::own

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <typeindex>
+
+namespace lockstep::own {
+
+/// What runs have put at risk. A promise passes only if they could have broken it.
+struct Evidence {
+    enum Fact : std::uint8_t {
+        Granted,
+        Contended,  ///< two workers have wanted one lock at the same time
+        Wrote,      ///< or called
+        WroteUnderLock,
+        UsedToken,
+        JudgedExclusion,
+        JudgedUpdate,
+        FaultMetWork,  ///< a request has failed, or a worker has crashed in its turn or lost a lock
+        LossMetWork,   ///< a write or call has arrived after its lock was lost
+        EndlessTurn,   ///< a run has ended while a turn was still in its loop
+    };
+    void add(Fact fact) { facts |= 1U << fact; }
+    bool has(Fact fact) const { return (facts & (1U << fact)) != 0; }
+
+    std::uint32_t facts = 0;
+    std::set<std::size_t> promises;             ///< positions in Plan::promises
+    std::set<std::string, std::less<>> checks;  ///< the names of Worker::check
+    /// The user's services, each with the name of one call, and those that a promise has read.
+    std::map<std::type_index, std::string> called_services;
+    std::set<std::type_index> judged_services;
+
+    void add(const Evidence& more) {
+        facts |= more.facts;
+        promises.insert(more.promises.begin(), more.promises.end());
+        checks.insert(more.checks.begin(), more.checks.end());
+        called_services.insert(more.called_services.begin(), more.called_services.end());
+        judged_services.insert(more.judged_services.begin(), more.judged_services.end());
+    }
+};
+
+}  // namespace lockstep::own

@@ -1,0 +1,245 @@
+// What a worker's requests to the store and to the services do.
+#include "core/base/format.hpp"
+#include "tools/testing/common/life.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstring>
+#include <utility>
+
+namespace lockstep::own {
+namespace {
+
+using Kind = Request::Kind;
+
+std::string token_text(Token token) {
+    return token == no_token ? "without a token" : fmt::format("with token {}", token);
+}
+
+std::string sending_text(const Request& request) {
+    if (request.kind == Kind::Read)
+        return fmt::format("asks for {} {}", request.name, token_text(request.token));
+    if (request.kind == Kind::Write)
+        return fmt::format("writes {} {}", key_and_value(request.name, request.value),
+                           token_text(request.token));
+    if (request.kind == Kind::Remote) return fmt::format("calls \"{}\"", request.name);
+    if (request.idempotency_key.empty())
+        return fmt::format("calls \"{}\" without an idempotency key", request.name);
+    return fmt::format("calls \"{}\" with the key \"{}\"", request.name, request.idempotency_key);
+}
+
+Note note_sending(Run& run, const Request& request) {
+    return run.note(request.worker, Journal::Weight::Detail,
+                    [&request] { return sending_text(request); });
+}
+
+Strand::Known& known_of(Strand& strand, const Key& key) {
+    const auto found = std::find_if(strand.known.rbegin(), strand.known.rend(),
+                                    [&](const Strand::Known& one) { return one.key == &key; });
+    return found != strand.known.rend() ? *found : strand.known.emplace_back(Strand::Known{&key});
+}
+
+bool has_word(std::string_view text, std::string_view word) {
+    const std::size_t at = word.empty() ? std::string_view::npos : text.find(word);
+    const auto is_digit = [&](std::size_t i) {
+        return i < text.size() && text[i] >= '0' && text[i] <= '9';
+    };
+    return at != std::string_view::npos && !is_digit(at - 1) && !is_digit(at + word.size());
+}
+
+bool points_into(const RemoteCall& call, const sim::Fiber& fiber) {
+    if (!call.show) return false;
+    std::vector<std::max_align_t> room(call.size / sizeof(std::max_align_t) + 1);
+    bool found = false;
+    call.show(room.data(), [&] {
+        const auto bytes = std::as_bytes(std::span(room));
+        for (std::size_t at = 0; at + sizeof(void*) <= call.size; at += sizeof(void*)) {
+            const void* word = nullptr;
+            std::memcpy(static_cast<void*>(&word), &bytes[at], sizeof(void*));
+            found = found || fiber.has_on_stack(word);
+        }
+    });
+    return found;
+}
+
+}  // namespace
+
+Request& Life::begin(Strand& strand, Kind kind, std::string_view name, Token token) {
+    before_request(strand, kind, name);
+    Request& request = run_.new_request();
+    request.kind = kind;
+    request.worker = worker_;
+    request.sender = strand.number;
+    request.name = name;
+    request.token = token;
+    request.of_task = strand.is_task;
+    request.round = strand.turn.rounds;
+    if (kind == Kind::Read || kind == Kind::Write) request.key = &run_.store.key_named(name);
+    if (kind != Kind::Read) strand.waits_for = nullptr, strand.turn.has_worked = true;
+    find_holds(strand, request);
+    return request;
+}
+
+void Life::find_holds(Strand& strand, Request& request) {
+    if (!std::exchange(strand.has_sent, true) && !holds_.empty()) strand.is_independent = false;
+    if (request.token != no_token) {
+        for (const Hold* hold : holds_)
+            if (hold->order == request.token) request.holds.push_back(hold);
+        if (!request.holds.empty()) return;
+        const auto former =
+            std::find_if(former_holds_.rbegin(), former_holds_.rend(),
+                         [&](const Hold* one) { return one->order == request.token; });
+        if (former != former_holds_.rend()) {
+            request.holds = {*former};
+            request.released_early = (*former)->given_up;
+            return;
+        }
+    }
+    for (const Hold* hold : holds_)
+        if (hold->taker == &strand) request.holds.push_back(hold);
+    const bool inherits = strand.is_task && !strand.is_independent && !strand.turn.had_lock;
+    if (inherits) request.holds.assign(holds_.begin(), holds_.end());
+    request.not_granted = strand.turn.not_granted;
+    request.refusal = strand.turn.refusal;
+    if (!request.holds.empty()) return;
+    request.former_hold =
+        inherits && !former_holds_.empty() ? former_holds_.back() : strand.turn.given_up;
+}
+
+Answer Life::finish(Strand& strand, Request& request) {
+    if (!exchange(strand, request)) {
+        request.timed_out = true;
+        request.unanswered = run_.note(worker_, Journal::Weight::Trouble, [&request] {
+            return fmt::format("gets no answer about {} in time", request.name);
+        });
+        on_trouble(strand);
+        return {.timed_out = true};
+    }
+    if (request.accepted != true) {
+        run_.note(worker_, Journal::Weight::Trouble, [&request] {
+            return fmt::format("hears that its request about {} is refused", request.name);
+        });
+        on_trouble(strand);
+        return {.refused = true};
+    }
+    if (request.kind == Kind::Read || request.basis != nullptr || request.overwrites)
+        known_of(strand, *request.key).from = &request;
+    if (request.kind == Kind::Remote || (request.kind == Kind::Write && request.token != no_token))
+        strand.turn.has_claim = true, strand.turn.has_used_claim = false;
+    return {};
+}
+
+/// A worker sees its own writes, so a request first waits for those of its key.
+void Life::await_async_writes(Strand& strand, std::optional<std::string_view> key) {
+    if (strand.async_writes.empty()) return;
+    for (Request* write : std::exchange(strand.async_writes, {})) {
+        if (key && write->name != *key) {
+            strand.async_writes.push_back(write);
+            continue;
+        }
+        const Answer answer = finish(strand, *write);
+        strand.async_answer.refused |= answer.refused;
+        strand.async_answer.timed_out |= answer.timed_out;
+    }
+}
+
+Answer Life::flush() {
+    Answer answer{.refused = true};
+    blocking([&](Strand& strand) {
+        await_async_writes(strand);
+        answer = std::exchange(strand.async_answer, {});
+    });
+    return answer;
+}
+
+const std::any* Life::get(std::string_view key, Token token) {
+    const std::any* value = nullptr;
+    blocking([&](Strand& strand) {
+        await_async_writes(strand, key);
+        Request& read = begin(strand, Kind::Read, key, token);
+        read.at_worker = note_sending(run_, read);
+        const bool has_failed = !finish(strand, read);
+        known_of(strand, *read.key).unread = has_failed;
+        if (has_failed) return;
+        read.at_worker = run_.note(
+            worker_, Journal::Weight::Work,
+            [&read] {
+                return fmt::format("reads {} {}", key_and_value(read.name, read.value),
+                                   token_text(read.token));
+            },
+            &read.name);
+        value = &read.value;
+    });
+    return value;
+}
+
+/// A task that has never read a key may have its value from another one, through a variable.
+const Request* Life::basis_for(Strand& strand, const Key& key) const {
+    const Request* basis = known_of(strand, key).from;
+    if (basis != nullptr) return basis;
+    for (const auto& other : strands_)
+        for (const Strand::Known& known : other->known)
+            if (known.key == &key && known.from != nullptr &&
+                (basis == nullptr || known.from->version > basis->version))
+                basis = known.from;
+    return basis;
+}
+
+Answer Life::put(std::string_view key, std::any value, Token token, Writing how) {
+    Answer answer{.refused = true};
+    blocking([&](Strand& strand) {
+        if (how != Writing::Async) await_async_writes(strand, key);
+        Request& write = begin(strand, Kind::Write, key, token);
+        write.value = std::move(value);
+        write.overwrites = how == Writing::Overwrite;
+        write.after_failed_read = known_of(strand, *write.key).unread;
+        if (!write.overwrites) write.basis = basis_for(strand, *write.key);
+        write.at_worker = note_sending(run_, write);
+        if (how == Writing::Async) {
+            post(strand, write);
+            strand.async_writes.push_back(&write);
+        } else {
+            answer = finish(strand, write);
+        }
+        after_write(strand);
+    });
+    return answer;
+}
+
+Answer Life::call(std::string_view effect, std::string_view idempotency_key) {
+    Answer answer{.refused = true};
+    blocking([&](Strand& strand) {
+        Request& request = begin(strand, Kind::Call, effect, no_token);
+        request.idempotency_key = idempotency_key;
+        request.has_private_key =
+            has_word(idempotency_key, last_id_) || has_word(idempotency_key, name_of(worker_));
+        request.claimed = strand.turn.has_used_claim = strand.turn.has_claim;
+        request.at_worker = note_sending(run_, request);
+        answer = finish(strand, request);
+        after_write(strand);
+    });
+    return answer;
+}
+
+Answer Life::call_service(std::string_view name, const RemoteCall& call, std::any& result) {
+    Answer answer{.refused = true};
+    blocking([&](Strand& strand) {
+        if (call.has_references || points_into(call, *strand.runs_on))
+            return run_.promises.on_mistake(
+                worker_,
+                fmt::format("calls remote(\"{}\") with a function that refers to its variables. A "
+                            "late request runs when these are gone. Capture by value: [=] or "
+                            "[job], but neither [&] nor [this]",
+                            name));
+        Request& request = begin(strand, Kind::Remote, name, no_token);
+        request.service = call.service;
+        request.function = call.run;
+        request.at_worker = note_sending(run_, request);
+        answer = finish(strand, request);
+        if (answer) result = request.value;
+        after_write(strand);
+    });
+    return answer;
+}
+
+}  // namespace lockstep::own

@@ -1,0 +1,88 @@
+#include "tools/testing/common/plan.hpp"
+
+#include "core/base/format.hpp"
+#include "core/base/joined.hpp"
+
+#include <algorithm>
+#include <ostream>
+#include <utility>
+
+namespace lockstep {
+
+bool own::Plan::has(StatedPromise::When when) const {
+    return std::ranges::count(promises, when, &StatedPromise::when) > 0;
+}
+
+using own::Plan;
+using When = own::StatedPromise::When;
+
+Test::Test(std::string_view scenario)
+    : plan_(std::make_shared<Plan>(Plan{std::string(scenario)})) {}
+
+Test Test::changed(const std::function<void(Plan&)>& change) const {
+    auto plan = std::make_shared<Plan>(*plan_);
+    change(*plan);
+    Test copy = *this;
+    copy.plan_ = std::move(plan);
+    return copy;
+}
+
+Test Test::workers(int count, Turn turn) const {
+    return changed([&](Plan& plan) {
+        const std::size_t all = plan.turns.size() + static_cast<std::size_t>(count);
+        if (count < 1 || all > own::most_workers) {
+            plan.mistake = fmt::format("workers({}, ...): expected 1 to {} workers in all", count,
+                                       own::most_workers);
+            return;
+        }
+        plan.first_of_kind.resize(all, plan.turns.size());
+        plan.turns.resize(all, turn);
+    });
+}
+
+Test Test::set(std::string_view key, std::string_view value) const {
+    return with({{fmt::format("{}={}", key, value)}, {}});
+}
+
+Test Test::fault(std::string_view keys) const {
+    return with({{}, {std::string(keys)}});
+}
+
+Test Test::with(const Changes& changes) const {
+    return changed([&](Plan& plan) {
+        std::ranges::copy(changes.settings, std::back_inserter(plan.changes.settings));
+        std::ranges::copy(changes.faults, std::back_inserter(plan.changes.faults));
+    });
+}
+
+Test Test::always(std::string_view name, Condition condition) const {
+    return changed([&](Plan& plan) {
+        plan.promises.push_back({When::Always, std::string(name), std::move(condition)});
+    });
+}
+
+Test Test::at_end(std::string_view name, Condition condition) const {
+    return changed([&](Plan& plan) {
+        plan.promises.push_back({When::AtEnd, std::string(name), std::move(condition)});
+    });
+}
+
+Test Test::eventually(std::string_view name, Condition condition) const {
+    return changed([&](Plan& plan) {
+        plan.promises.push_back({When::Eventually, std::string(name), std::move(condition)});
+    });
+}
+
+Test Test::sometimes(std::string_view name, Condition condition) const {
+    return changed([&](Plan& plan) {
+        plan.promises.push_back({When::Sometimes, std::string(name), std::move(condition)});
+    });
+}
+
+std::ostream& operator<<(std::ostream& out, const Changes& changes) {
+    out << joined(changes.settings, " ");
+    if (!changes.settings.empty() && !changes.faults.empty()) out << '\n';
+    return out << joined(changes.faults, "\n");
+}
+
+}  // namespace lockstep

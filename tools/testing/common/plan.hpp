@@ -1,0 +1,53 @@
+#pragma once
+
+#include "core/base/time.hpp"
+#include "tools/testing/testing.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace lockstep::own {
+
+inline constexpr std::size_t most_workers = 26;
+inline constexpr std::size_t most_locks = 4'096;
+
+struct StatedPromise {
+    enum class When : std::uint8_t { Always, AtEnd, Eventually, Sometimes };
+    When when;
+    std::string name;
+    Test::Condition condition;
+};
+
+/// All that a user has told a Test.
+struct Plan {
+    std::string scenario;
+    Changes changes{};
+    std::vector<Test::Turn> turns{};  ///< one for each worker
+    /// For each worker, the first one of the same call of Test::workers.
+    std::vector<std::size_t> first_of_kind{};
+    std::vector<StatedPromise> promises{};
+    std::string mistake{};  ///< in a call of Test; reported when the test runs
+
+    bool has(StatedPromise::When when) const;
+    static const std::shared_ptr<const Plan>& of(const Test& test) { return test.plan_; }
+};
+
+/// How the workers get on without faults. Runs take their lengths and their patience from this.
+struct Pace {
+    Duration enough_work{};  ///< by then, several turns have done some work
+    Duration longest_turn{};
+    std::uint64_t most_calls = 0;  ///< in a turn that has ended
+    /// A bit for each worker that ends a turn with a lock by itself, and so is no endless service.
+    std::uint32_t finishers = 0;
+    /// What the promises about the end need beyond a turn of each worker, or else zero.
+    std::uint64_t calls_to_goals = 0;
+    std::uint64_t turns_to_goals = 0;
+    Duration time_to_goals{};
+
+    /// After the faults, a goal that so many calls have not reached counts as out of reach.
+    std::uint64_t patience() const { return 2'000 + 10 * (calls_to_goals + most_calls); }
+};
+
+}  // namespace lockstep::own

@@ -1,0 +1,112 @@
+#pragma once
+
+#include "core/base/hash.hpp"
+#include "tools/testing/common/journal.hpp"
+#include "tools/testing/worker.hpp"
+
+#include <any>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// What the judges know about grants and requests.
+namespace lockstep::own {
+
+class Life;
+struct Strand;
+
+/// The same on each platform, and without a library.
+inline std::uint64_t hash_of(std::string_view text) {
+    std::uint64_t hash = text.size();
+    for (const char letter : text)
+        hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001b3ULL;
+    return spread(hash);
+}
+
+struct NamedLock {
+    std::string name;
+    std::uint32_t number = 0;  ///< from 1, in the order in which workers name the locks
+    std::uint64_t hash = 0;
+};
+
+/// One grant, as its worker knows it.
+struct Hold {
+    const NamedLock* lock = nullptr;
+    Token order = no_token;  ///< the token, or the grant's number if the service has no tokens
+    std::string value{};
+    Life* life = nullptr;  ///< null once that has ended
+    const Strand* taker = nullptr;
+    Actor worker = 0;
+    Duration granted_at{};
+    Duration lost_at{};
+    bool released = false;  ///< by the user's code
+    bool lost = false;      ///< or released
+    bool given_up = false;  ///< it was released before it was lost
+    Note grant{};
+    Note loss{};
+    std::stop_source stop{std::nostopstate};  ///< is made when the worker asks for its token
+};
+
+/// One key of the store.
+struct Key {
+    std::string name;
+    std::size_t number = 0;  ///< from 0
+    std::uint64_t hash = 0;
+    std::any value{};
+    std::size_t version = 0;    ///< the number of its writes
+    std::uint64_t history = 0;  ///< a hash of these writes
+    Token fence = no_token;
+};
+
+/// One request to the store or to a service.
+struct Request {
+    enum class Kind : std::uint8_t { Read, Write, Call, Remote };
+    Kind kind = Kind::Read;
+    std::uint32_t number = 0;  ///< from 1, in the order in which the workers made them
+    Actor worker = 0;
+    std::uint32_t sender = 0;  ///< one strand of one life
+    std::string name;          ///< the key, the effect, or the name of a remote call
+    Key* key = nullptr;
+    std::string idempotency_key;
+    std::any value;  ///< what is to be written, or the result
+    Token token = no_token;
+    const std::type_info* service = nullptr;
+    std::function<std::any(std::any&)> function;
+
+    std::optional<bool> accepted;  ///< absent until the first copy arrives
+    bool turned_away = false;      ///< refused by a fault
+    bool timed_out = false;
+    std::size_t version = 0;  ///< of the key after this request
+    /// For a search that recognises states: equal for requests that are alike in all respects.
+    std::uint64_t identity = 0;
+    std::uint64_t saw = 0;  ///< likewise for the key or the service after this request
+
+    // Only for the judges.
+    std::vector<const Hold*> holds;  ///< the grant of its token, or else all that the worker has
+    const Request* basis = nullptr;  ///< of a write: where its worker last learned the value
+    bool overwrites = false;
+    bool after_failed_read = false;
+    const Hold* former_hold = nullptr;  ///< without `holds`: the last one of this turn
+    bool of_task = false;
+    const NamedLock* not_granted = nullptr;  ///< its turn has asked for this lock in vain
+    Note refusal{};                          ///< of that lock
+    bool released_early = false;   ///< its worker released the lock without awaiting the answer
+    bool claimed = false;          ///< of a call: a write with a token was confirmed before it
+    bool has_private_key = false;  ///< no other worker would choose its idempotency key
+    std::uint32_t round = 0;       ///< how often its strand has asked stopping()
+    Note at_worker{};
+    Note at_store{};
+    Note unanswered{};  ///< how the worker went on without the answer, if it did
+};
+
+/// Returns "" for a value that is neither a number nor a text.
+std::string text_of(const std::any& value);
+/// Returns "balance = 3", or the key alone for a value that is neither a number nor a text.
+std::string key_and_value(const std::string& key, const std::any& value);
+
+}  // namespace lockstep::own

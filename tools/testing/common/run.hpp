@@ -1,0 +1,51 @@
+#pragma once
+
+#include "tools/testing/common/call_judge.hpp"
+#include "tools/testing/common/end_judge.hpp"
+#include "tools/testing/common/promise_judge.hpp"
+#include "tools/testing/common/update_judge.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace lockstep::own {
+
+/// All that the workers of one run have in common, whichever search makes the run.
+class Run : public Journal {
+public:
+    /// All references must outlive the run.
+    Run(const Plan& test, const Pace& calm, Setting world, Rules wanted, Evidence& seen);
+
+    const NamedLock& lock_named(std::string_view name);
+    Request& new_request();
+    /// A copy of the request has arrived. Only the first one counts.
+    void decide(Request& request);
+
+    const Plan& plan;
+    const Pace& pace;
+    const Setting setting;
+    Evidence& evidence;
+    Memory memory;
+    std::map<std::string, NamedLock, std::less<>> locks;
+    std::vector<std::shared_ptr<Hold>> holds;  ///< keeps alive what requests point to
+    std::vector<std::unique_ptr<Request>> requests;
+    KeyStore store;
+    PromiseJudge promises;
+    EndJudge end;
+    std::uint32_t strands = 0;
+    std::uint64_t ids = 0;
+    bool is_at_service = false;  ///< the function of a remote call is running
+
+private:
+    void count(const Request& request);
+
+    UpdateJudge updates_;
+    CallJudge calls_;
+};
+
+}  // namespace lockstep::own

@@ -1,0 +1,60 @@
+#pragma once
+
+#include "sim/fiber.hpp"
+#include "tools/testing/common/records.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+namespace lockstep::own {
+
+/// The turns of one life of a worker, or one task that it has spawned.
+struct Strand {
+    virtual ~Strand() = default;
+
+    Life* life = nullptr;
+    std::uint32_t number = 0;  ///< unique in the run
+    const sim::Fiber* runs_on = nullptr;
+    bool is_task = false;
+    bool is_busy = false;  ///< in a turn, or in its task
+    /// A task that began its work while the process had no lock does not work under later ones.
+    bool is_independent = false;
+    bool has_sent = false;
+
+    // What it knows.
+    struct Known {
+        const Key* key = nullptr;
+        const Request* from = nullptr;  ///< where it last learned the value
+        bool unread = false;            ///< the last read has failed
+    };
+    std::vector<Known> known;
+    std::vector<Request*> async_writes;  ///< not awaited yet
+    Answer async_answer;                 ///< of those awaited since the last flush
+    const NamedLock* asks_for = nullptr;
+
+    /// What it has done in this turn or task.
+    struct Turn {
+        Duration began{};
+        std::uint64_t calls = 0;
+        std::uint32_t rounds = 0;  ///< calls of stopping()
+        bool has_worked = false;
+        bool had_lock = false;
+        bool had_trouble = false;
+        bool watches_lock = false;  ///< it has asked held(), or for a stop token
+        bool has_claim = false;     ///< a write with a token was confirmed
+        bool has_used_claim = false;
+        const Hold* given_up = nullptr;
+        const NamedLock* not_granted = nullptr;
+        Note refusal{};
+    } turn;
+
+    // For the judge of the end.
+    /// It has asked for this lock in vain while it held another, and done no work since.
+    const NamedLock* waits_for = nullptr;
+    Note wait{};
+    bool is_blocked = false;       ///< it waits for a lock, a leader or a task
+    std::uint64_t idle_calls = 0;  ///< since the stop, or since any turn has ended
+};
+
+}  // namespace lockstep::own

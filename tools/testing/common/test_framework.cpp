@@ -1,0 +1,77 @@
+#include "tools/testing/common/test_framework.hpp"
+
+#include "support/text/text.hpp"
+#include "tools/testing/frameworks.hpp"
+
+#include <cerrno>
+#include <cstdlib>
+#include <stdexcept>
+#include <string_view>
+
+namespace lockstep::own {
+namespace {
+
+struct Connection {
+    Framework framework = Framework::Catch;
+    std::string (*current)() = nullptr;
+    std::uint64_t (*count_failures)() = nullptr;
+    void (*watch)(const std::function<void()>&) = nullptr;
+};
+
+Connection& connection() noexcept {
+    static Connection one;
+    return one;
+}
+
+std::string catch_filter(const std::string& name) {
+    std::string filter;
+    for (const char letter : name) {
+        if (std::string_view(",[]\\\"~").find(letter) != std::string_view::npos) filter += '\\';
+        filter += letter;
+    }
+    const bool plain = filter.find_first_of("\\$`!") == std::string::npos;
+    return plain ? '"' + filter + '"' : harness::shell_word(filter);
+}
+
+}  // namespace
+
+bool name_tests_by(Framework framework, std::string (*current_test)()) noexcept {
+    connection().framework = framework;
+    connection().current = current_test;
+    return true;
+}
+
+bool count_failures_by(std::uint64_t (*count)(),
+                       void (*watch)(const std::function<void()>&)) noexcept {
+    connection().count_failures = count;
+    connection().watch = watch;
+    return true;
+}
+
+std::uint64_t failed_assertions() {
+    return connection().count_failures != nullptr ? connection().count_failures() : 0;
+}
+
+void watch_assertions(const std::function<void()>& runs) {
+    return connection().watch != nullptr ? connection().watch(runs) : runs();
+}
+
+std::string variable(const char* name) {
+    const char* value = std::getenv(name);
+    return value == nullptr ? "" : value;
+}
+
+std::string command_of_this_test() {
+    std::string program = harness::shell_word(program_invocation_name);
+    std::string name;
+    try {
+        if (connection().current != nullptr) name = connection().current();
+    } catch (const std::logic_error&) {
+        return program;  // Catch2 runs no test at the moment
+    }
+    if (name.empty()) return program;
+    return program + (connection().framework == Framework::Catch ? " " + catch_filter(name)
+                                                                 : " --gtest_filter=" + name);
+}
+
+}  // namespace lockstep::own

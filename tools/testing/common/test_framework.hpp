@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+namespace lockstep::own {
+
+/// Returns the command that runs the current test alone: `./tests "no payment is lost"`.
+std::string command_of_this_test();
+
+/// Returns a number that rises with each failed assertion, as long as `watch_assertions` runs.
+std::uint64_t failed_assertions();
+void watch_assertions(const std::function<void()>& runs);
+
+/// Returns "" if the environment has no such variable.
+std::string variable(const char* name);
+
+}  // namespace lockstep::own

@@ -1,0 +1,223 @@
+#include "tools/testing/common/update_judge.hpp"
+
+#include "core/base/format.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <span>
+
+namespace lockstep::own {
+namespace {
+
+/// Returns the grant of `request` for a lock under which `other` was made, too, or null.
+const Hold* common_lock(const Request& request, const Request& other) {
+    for (const Hold* hold : request.holds)
+        if (std::ranges::count(other.holds, hold->lock, &Hold::lock) > 0) return hold;
+    return nullptr;
+}
+
+/// True if `write` destroys the update of `other`, which the store has accepted since its basis.
+bool replaces(const Request& write, const Request& other) {
+    if (other.sender != write.sender) return true;
+    // A second attempt at the same update is no further update.
+    const bool is_retry = write.basis != nullptr && other.basis != nullptr &&
+                          write.basis->version == other.basis->version;
+    return other.number > write.number && !is_retry;
+}
+
+}  // namespace
+
+UpdateJudge::Use& UpdateJudge::History::under(const NamedLock* lock) {
+    const auto found = std::ranges::find(latest, lock, &Use::lock);
+    return found != latest.end() ? *found : latest.emplace_back(Use{lock});
+}
+
+void UpdateJudge::on_decided(const Request& request, bool took_effect) {
+    if (keys_.size() <= request.key->number) keys_.resize(request.key->number + 1);
+    History& history = keys_[request.key->number];
+    add_worker(history.users, request, 0);
+    if (request.accepted != true) return judge_refusal(request, history);
+    if (took_effect) add_worker(history.writers, request, 1);
+    judge_holder(request, history);
+    if (!took_effect) return;
+    judge_outsider(request, history);
+    judge_basis(request, history);
+    history.writes.push_back(&request);
+    if (request.basis != nullptr) history.last_update = &request;
+}
+
+void UpdateJudge::add_worker(std::uint32_t& workers, const Request& request, std::uint64_t role) {
+    const std::uint32_t bit = 1U << request.worker;
+    if ((workers & bit) == 0)
+        memory_.of_worker.at(request.worker) += hash_words(request.key->hash, role);
+    workers |= bit;
+}
+
+void UpdateJudge::judge_refusal(const Request& write, History& history) {
+    if (write.kind != Request::Kind::Write || !write.released_early || write.turned_away) return;
+    for (const Hold* hold : write.holds) {
+        const Use& next = history.under(hold->lock);
+        if (next.grant <= hold->order || !journal_.would_hear(Rule::Update)) continue;
+        journal_.object(
+            {Rule::Update,
+             "released-before-write",
+             fmt::format("{}'s write of {} is lost: the next holder came first", who(write),
+                         write.name),
+             fmt::format("{} released {} before its write was confirmed. Wait for write() or "
+                         "flush() while you hold the lock.",
+                         who(write), hold->lock->name),
+             {write.at_worker, write.unanswered, next.request->at_worker, write.at_store}});
+    }
+}
+
+void UpdateJudge::judge_holder(const Request& request, History& history) {
+    const bool writes = request.kind == Request::Kind::Write;
+    for (const Hold* hold : request.holds) {
+        Use& latest = history.under(hold->lock);
+        if (writes) latest.write = &request;
+        if (hold->order < latest.grant) continue;
+        const auto share = [&] {
+            return latest.grant == no_token
+                       ? 0
+                       : hash_words(request.key->hash, hold->lock->hash, latest.grant);
+        };
+        memory_.of_all -= share();
+        latest.grant = hold->order;
+        latest.request = &request;
+        memory_.of_all += share();
+    }
+    // A key that only one worker writes, such as its own status, needs no lock.
+    if (!writes || std::popcount(request.token == no_token ? history.writers : history.users) < 2)
+        return;
+    if (request.former_hold != nullptr) judge_under(*request.former_hold, request, history);
+    for (const Hold* hold : request.holds) judge_under(*hold, request, history);
+}
+
+void UpdateJudge::judge_under(const Hold& hold, const Request& write, History& history) {
+    evidence_.add(Evidence::JudgedExclusion);
+    const Use& latest = history.under(hold.lock);
+    if (hold.order >= latest.grant || !journal_.would_hear(Rule::Exclusion)) return;
+    const Request& newer = *latest.request;
+    journal_.object(
+        {Rule::Exclusion,
+         "stale-write",
+         fmt::format("the store accepted {}'s write of {} after a later holder of {}, {}, had used "
+                     "that key",
+                     who(write), write.name, hold.lock->name, who(newer)),
+         why_not_refused(write, newer),
+         {hold.loss, write.at_worker, write.unanswered, newer.at_worker, write.at_store}});
+}
+
+void UpdateJudge::judge_outsider(const Request& write, History& history) {
+    if (write.not_granted == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
+    const Request* guarded = history.under(write.not_granted).write;
+    if (guarded == nullptr || guarded->worker == write.worker) return;
+    const std::string& lock = write.not_granted->name;
+    journal_.object(
+        {Rule::Exclusion,
+         "write-without-lock",
+         fmt::format(
+             "the store accepted {}'s write of {} without {}, under which {} had written it",
+             who(write), write.name, lock, who(*guarded)),
+         fmt::format("{} went on although it had not got {}. End the turn if acquire() returns "
+                     "nothing. If {} needs no lock, write it before you ask for one.",
+                     who(write), lock, write.name),
+         {guarded->at_worker, write.refusal, write.at_worker, write.at_store}});
+}
+
+void UpdateJudge::judge_basis(const Request& write, const History& history) {
+    // A write without any read does harm only to a key whose value builds on earlier ones.
+    if (write.overwrites || (write.basis == nullptr && history.last_update == nullptr)) return;
+    if (std::popcount(history.users) > 1) evidence_.add(Evidence::JudgedUpdate);
+    const auto unseen = std::span(history.writes)
+                            .subspan(write.basis != nullptr ? write.basis->version
+                                                            : history.last_update->version - 1);
+    const auto found =
+        std::ranges::find_if(unseen, [&](const Request* other) { return replaces(write, *other); });
+    if (found == unseen.end() || !journal_.would_hear(Rule::Update)) return;
+    const Request& lost = **found;
+    journal_.object(
+        {Rule::Update,
+         "lost-update",
+         fmt::format("{}'s update of {} is lost: {} overwrote it without having read it", who(lost),
+                     write.name, who(write)),
+         why_lost(write, lost),
+         {write.basis != nullptr ? write.basis->at_worker : Note(), lost.at_worker, lost.at_store,
+          write.at_worker, write.unanswered, write.at_store}});
+}
+
+std::string UpdateJudge::why_lost(const Request& write, const Request& lost) const {
+    if (write.sender == lost.sender)
+        return fmt::format(
+            "{} went on after a write had timed out, and that write arrived later. Both have the "
+            "same token, so the store cannot order them. After a timeout, end the turn, so that "
+            "the next read has a higher token.",
+            who(write));
+    if (write.worker == lost.worker && (write.of_task || lost.of_task) && write.basis != nullptr &&
+        write.holds == lost.holds)
+        return fmt::format(
+            "Two tasks of {} updated {} at once. A lock excludes only other processes. Let one "
+            "task write, or join it first.",
+            who(write), write.name);
+    if (write.after_failed_read)
+        return fmt::format(
+            "{} wrote although its read of {} had failed. End the turn if read() returns nothing.",
+            who(write), write.name);
+    if (write.basis == nullptr)
+        return fmt::format(
+            "{} had not read {} since its start. Read it first. If the old value does not matter, "
+            "call overwrite().",
+            who(write), write.name);
+    for (const Request* one : {&write, &lost})
+        if (one->holds.empty())
+            return fmt::format(
+                "{} wrote {} without holding a lock. Keep the lock from before the "
+                "read until the write is confirmed.",
+                who(*one), write.name);
+    const Hold* hold = common_lock(write, lost);
+    if (hold == nullptr)
+        return fmt::format(
+            "{} was written under two different locks, {} and {}. Use one lock for it.", write.name,
+            lost.holds.front()->lock->name, write.holds.front()->lock->name);
+    const std::vector<const Hold*>& at_read = write.basis->holds;
+    if (std::ranges::count(at_read, hold) == 0) {
+        const bool kept = std::ranges::count(at_read, hold->lock, &Hold::lock) > 0;
+        return (kept ? fmt::format("{} kept its value of {} from an earlier grant of {}.",
+                                   who(write), write.name, hold->lock->name)
+                     : fmt::format("{} read {} before it acquired {}.", who(write), write.name,
+                                   hold->lock->name)) +
+               " Read after each acquire. If the new value does not depend on the old one, call "
+               "overwrite().";
+    }
+    return hold->order < common_lock(lost, write)->order ? why_not_refused(write, lost)
+                                                         : why_not_refused(lost, *write.basis);
+}
+
+std::string UpdateJudge::why_not_refused(const Request& late, const Request& newer) const {
+    const std::string what =
+        late.released_early || late.former_hold != nullptr
+            ? fmt::format("{} released the lock before its write was confirmed. ", who(late))
+            : fmt::format("{}'s write arrived after the lock had been granted again. ", who(late));
+    if (!setting_.tokenless_service.empty())
+        return what + fmt::format(
+                          "The service {} has no fencing tokens, so the store could not "
+                          "refuse the write.",
+                          setting_.tokenless_service);
+    if (late.token == no_token)
+        return what +
+               "The write had no fencing token, so the store could not refuse it. Pass "
+               "lock->token() to each read and write.";
+    if (newer.token == no_token)
+        return what + fmt::format(
+                          "{} had used the key without its token, so the store knew of no "
+                          "new holder. Pass lock->token() to each read and write.",
+                          who(newer));
+    if (setting_.checking != Checking::All)
+        return what + "This scenario's store does not check all tokens (resource.fencing).";
+    return fmt::format(
+        "{} used token {}, and {} used token {}. The store cannot tell from these "
+        "who holds the lock.",
+        who(late), late.token, who(newer), newer.token);
+}
+
+}  // namespace lockstep::own

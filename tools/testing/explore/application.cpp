@@ -1,0 +1,219 @@
+#include "tools/testing/explore/application.hpp"
+
+#include "core/base/format.hpp"
+#include "harness/marks.hpp"
+#include "scenarios/world/fingerprint_words.hpp"
+#include "scenarios/world/payloads.hpp"
+#include "sim/disk.hpp"
+#include "sim/network.hpp"
+#include "tools/testing/common/search.hpp"
+#include "tools/testing/common/story.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <span>
+#include <variant>
+
+namespace lockstep::own {
+namespace {
+
+using properties::PropertyId;
+
+constexpr std::array properties_of_rules{PropertyId::Fence1, PropertyId::Fence2, PropertyId::Own1,
+                                         PropertyId::Live4};
+
+class StoreProgram final : public sim::Program {
+public:
+    explicit StoreProgram(Application& application) : application_(application) {}
+
+    void start(sim::Process&) override {}
+    void on_timer(sim::Process&, sim::TimerId) override {}
+    void on_message(sim::Process& process, sim::Envelope& message) override {
+        if (!message.payload.holds<wire::ResourceRequest>()) return;
+        const auto [number, op] =
+            std::visit([](const auto& sent) { return std::pair(sent.lock.value, sent.op); },
+                       message.payload.get<wire::ResourceRequest>());
+        const Request& request = application_.on_arrival(process, number);
+        const bool accepted = request.accepted == true;
+        wire::ResourceReply reply = wire::WriteReply{op, accepted, request.version, {}};
+        if (request.kind == Request::Kind::Read)
+            reply = wire::ReadReply{op, accepted, 0, request.version, {}};
+        if (request.key == nullptr) reply = wire::CallReply{op, 0, accepted, true, 0};
+        process.send(message.from, sim::Payload::make(reply));
+    }
+
+private:
+    Application& application_;
+};
+
+void name_locks_in(std::string& text, const std::vector<std::string>& names) {
+    for (std::size_t at = 0; (at = text.find(harness::numbered_lock, at)) != std::string::npos;) {
+        const char* begin = text.data() + at;
+        std::size_t number = 0;
+        const char* end = std::from_chars(begin + harness::numbered_lock.size(),
+                                          text.data() + text.size(), number)
+                              .ptr;
+        if (number - 1 >= names.size()) return;
+        text.replace(at, static_cast<std::size_t>(end - begin), names[number - 1]);
+        at += names[number - 1].size();
+    }
+}
+
+void add_marks(const Run& run, std::vector<harness::MarkCount>& marks) {
+    std::uint64_t all = 0;
+    std::uint64_t locked = 0;
+    std::uint64_t refused = 0;
+    for (const auto& request : run.requests) {
+        if (request->kind == Request::Kind::Read) continue;
+        ++all;
+        if (!request->holds.empty()) ++locked;
+        if (request->accepted == false && !request->turned_away) ++refused;
+    }
+    for (harness::MarkCount& mark : marks)
+        if (mark.mark == to_string(harness::Mark::StaleWriteRefused)) mark.reached = refused;
+    marks.push_back({"worker-wrote", all});
+    marks.push_back({"worker-wrote-under-lock", locked});
+    if (run.evidence.has(Evidence::UsedToken)) marks.push_back({"worker-used-token", 1});
+    for (const std::string& name : run.evidence.checks) {
+        marks.push_back({"checked: " + name, 1});
+        if (std::ranges::count(run.plan.promises, name, &StatedPromise::name) == 0)
+            marks.push_back({mark_of_promise(name), 1});
+    }
+    for (const std::size_t promise : run.evidence.promises)
+        marks.push_back({mark_of_promise(run.plan.promises[promise].name), 1});
+}
+
+std::string kind_of(const Journal::Objection& objection) {
+    const std::string kind = world::fingerprint_words(objection.kind, true);
+    return std::string(objection.is_about_end ? harness::at_end_kind : "") +
+           (kind.empty() ? "unnamed" : kind);
+}
+
+}  // namespace
+
+Setting setting_of(const scenario::Resolved& settings) {
+    using enum scenario::Fencing;
+    const Checking checking = settings.fencing == Fenced      ? Checking::All
+                              : settings.fencing == WriteOnly ? Checking::Writes
+                                                              : Checking::None;
+    return {settings.ttl, checking, settings.has_tokens ? "" : settings.service};
+}
+
+Application::Application(std::shared_ptr<Job> job, const scenario::Resolved& resolved,
+                         sim::World& simulated, world::Recorder& recorder)
+    : Run(*job->plan, job->pace, setting_of(resolved),
+          job->demands ? rules_behind(*job->demands) : all_rules, seen),
+      settings(resolved),
+      world(simulated),
+      job_(std::move(job)),
+      recorder_(recorder) {}
+
+sim::ProcessId Application::process_of(Actor actor) const {
+    if (actor == nobody) return {};
+    const std::size_t before = actor >= the_store ? settings.clients.size() : actor;
+    return sim::ProcessId(static_cast<std::uint32_t>(settings.servers.size() + before + 1));
+}
+
+/// The text goes into the digest. So a worker that computes other values in a second run of a seed
+/// is noticed.
+void Application::on_line(const Line& line) {
+    if (is_silent) return;
+    const std::string text = line.text();
+    world.fold(hash_bytes(std::as_bytes(std::span(text))));
+    recorder_.note(process_of(line.actor), text);
+}
+
+void Application::on_objection(const Objection& /*objection*/) {
+    moments_.push_back({world.now(), recorder_.events()});
+}
+
+// The store
+
+std::unique_ptr<sim::Program> Application::make_store() {
+    return std::make_unique<StoreProgram>(*this);
+}
+
+const Request& Application::on_arrival(sim::Process& at, std::uint32_t number) {
+    Request& request = *requests.at(number - 1);
+    if (request.accepted) return request;
+    request.turned_away = at.disk().is_full() && at.prng().below(2) == 0;
+    if (request.kind == Request::Kind::Write) {
+        // Until they time out, a strand's writes of one key share a connection.
+        std::uint32_t& last = last_writes_[{request.sender, request.key}];
+        request.turned_away |= number < last && !request.timed_out;
+        last = std::max(last, number);
+    }
+    decide(request);
+    return request;
+}
+
+void Application::deliver_late(const Request& request, Duration delay) {
+    ++late_requests_;
+    world.at(world.now() + delay, request.number, [this, &request, delay] {
+        --late_requests_;
+        const sim::ProcessId at = process_of(the_store);
+        if (world.up(at) && !world.paused(at) &&
+            world.network().health(process_of(request.worker), at) == sim::Network::Health::Good)
+            on_arrival(world.process(at), request.number);
+        else if (!request.accepted && now() < settings.faults_for)
+            deliver_late(request, std::max(delay, settings.ttl / 4));
+    });
+}
+
+// The end
+
+bool Application::wind_down() {
+    return late_requests_ == 0 && end.is_over(settings.longest_wait(), false, settings.recoverable);
+}
+
+void Application::report_objections(harness::Outcome& outcome) const {
+    using enum properties::Verdict;
+    const std::array was_judged{
+        evidence.has(Evidence::JudgedExclusion), evidence.has(Evidence::JudgedUpdate),
+        !evidence.promises.empty() || !evidence.checks.empty(), end.has_judged_end()};
+    for (std::size_t rule = 0; rule < properties_of_rules.size(); ++rule) {
+        const PropertyId id = properties_of_rules.at(rule);
+        properties::Report& verdict = outcome.reports.at(static_cast<std::size_t>(id));
+        if (verdict.verdict == Violated) continue;  // a user's service has its own promises, too
+        const auto found =
+            std::ranges::find(objections(), static_cast<Rule>(rule), &Objection::rule);
+        if (found == objections().end()) {
+            if (was_judged.at(rule) && would_hear(static_cast<Rule>(rule)))
+                verdict = {id, Held, std::nullopt, 0, 1, {}};
+            continue;
+        }
+        const Moment& moment = moments_.at(static_cast<std::size_t>(found - objections().begin()));
+        const properties::Violation first{id,          moment.at,    moment.events,
+                                          found->harm, std::nullopt, kind_of(*found)};
+        verdict = {id, Violated, first, 1, 1, {}};
+        harness::WorkerFailure failure{id, found->cause, {}};
+        for (const Note note : found->notes)
+            failure.notes.push_back(
+                {sim::SimTime() + line(note).at, process_of(line(note).actor), line(note).text()});
+        outcome.worker_failures.push_back(std::move(failure));
+    }
+}
+
+void Application::report(harness::Outcome& outcome) const {
+    outcome.lock_names.assign(locks.size(), "");
+    for (const auto& [name, lock] : locks) outcome.lock_names[lock.number - 1] = name;
+    for (properties::Report& one : outcome.reports)
+        if (one.first) name_locks_in(one.first->evidence, outcome.lock_names);
+    for (harness::LoggedEvent& logged : outcome.log)
+        if (auto* text = std::get_if<harness::MessageLine>(&logged.what))
+            name_locks_in(text->text, outcome.lock_names);
+    add_marks(*this, outcome.marks);
+    report_objections(outcome);
+    if (job_->demands)
+        for (properties::Report& one : outcome.reports)
+            if (one.first && !is_demanded(*job_->demands, one.id, one.first->kind, evidence))
+                one = {one.id, properties::Verdict::NotExercised, {}, 0, 0, one.needs, false};
+    job_->evidence.add(evidence);
+    const auto failed = std::ranges::find(objections(), failed_assertion, &Objection::kind);
+    if (failed != objections().end())
+        job_->story_of_assertion =
+            report_of(*this, *failed, fmt::format("{} seed {}", plan.scenario, settings.seed));
+}
+
+}  // namespace lockstep::own

@@ -1,0 +1,340 @@
+// Test::explore and Test::run: the seeds of a test, and their verdict.
+#include "core/base/format.hpp"
+#include "harness/catalogue.hpp"
+#include "harness/debugger.hpp"
+#include "harness/judge.hpp"
+#include "harness/own_worker.hpp"
+#include "harness/verdict/promises.hpp"
+#include "scenarios/scenario_values.hpp"
+#include "support/text/text.hpp"
+#include "tools/repro/fingerprint.hpp"
+#include "tools/repro/shrink/shrunk_failure.hpp"
+#include "tools/testing/common/last_words.hpp"
+#include "tools/testing/common/search.hpp"
+#include "tools/testing/common/test_framework.hpp"
+#include "tools/testing/explore/known_plan.hpp"
+#include "tools/testing/explore/stretch.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <set>
+#include <utility>
+
+namespace lockstep {
+namespace own {
+namespace {
+
+using properties::PropertyId;
+
+/// A limit on time would give the same seed another story on a slower machine.
+constexpr std::uint64_t most_shrinking_tries = 800;
+/// One seed in this many runs twice.
+constexpr std::uint64_t seeds_for_a_repeat = 50;
+constexpr Duration time_for_a_second_chance = seconds(600);
+
+class Exploration final : public Search {
+public:
+    /// With `shrinks`, reports tell shrunk runs, and LOCKSTEP_SEED takes the place of the seeds.
+    Exploration(std::shared_ptr<const Plan> test, std::uint64_t first_seed, std::uint64_t seeds,
+                bool shrinks);
+
+    CheckResult check(std::vector<std::string> names) override;
+    std::string summary() const override {
+        return fmt::format("{} run{} of {}", runs_, runs_ == 1 ? "" : "s", plan_.scenario);
+    }
+
+private:
+    struct Failure {
+        harness::Fingerprint why;
+        std::uint64_t seed = 0;  ///< the first one that fails in this way
+        bool expected = false;   ///< by the scenario
+        std::string report = {};
+    };
+
+    void take_seed_from_environment();
+    /// Runs further seeds until one fails as `counts` says. Returns that failure, or null.
+    Failure* find(const std::function<bool(const Failure&)>& counts);
+    void run_next();
+    void count(const harness::Outcome& outcome);
+    void require_repeat(std::uint64_t seed, std::uint64_t digest);
+    std::string doubt(const std::vector<std::string>& names) const;
+    std::string doubt(const std::string& name) const;
+    std::string doubt_about_faults(const std::vector<std::string>& names) const;
+    const std::string& report_of(Failure& failure);
+    std::string tell(const Failure& failure) const;
+    std::string lack_of_time(const Failure& failure) const;
+    std::string repeat_line(std::uint64_t seed) const;
+    std::string last_words(std::uint64_t seed) const;
+    std::string stop_if_asked(const scenario::Scenario& told, std::uint64_t seed,
+                              std::optional<PropertyId> property) const;
+
+    const std::shared_ptr<Job> job_;
+    const Plan& plan_ = *job_->plan;
+    std::uint64_t first_seed_;
+    std::uint64_t seeds_;
+    const bool shrinks_;
+    const std::string command_ = command_of_this_test();
+    scenario::Scenario scenario_;
+    std::string invalid_;                ///< why the runs mean nothing; usually empty
+    std::vector<PropertyId> must_hold_;  ///< as the scenario expects
+    bool seed_was_given_ = false;
+    std::uint64_t first_digest_ = 0;
+    std::deque<Failure> failures_;
+
+    // What the runs so far have exercised.
+    std::uint64_t runs_ = 0;
+    Evidence evidence_;
+    std::set<PropertyId> judged_;
+    std::set<std::string> marks_;
+    bool faults_fired_ = false;
+};
+
+Exploration::Exploration(std::shared_ptr<const Plan> test, std::uint64_t first_seed,
+                         std::uint64_t seeds, bool shrinks)
+    : job_(std::make_shared<Job>(Job{std::move(test)})),
+      first_seed_(first_seed),
+      seeds_(seeds),
+      shrinks_(shrinks) {
+    if (shrinks) take_seed_from_environment();
+    if (auto loaded = KnownPlan(job_).load(last_words(first_seed_))) {
+        scenario_ = std::move(loaded).value();
+        const KnownPlan known(job_);
+        must_hold_ = harness::demands_of(scenario_, first_seed).value().held;
+    } else {
+        invalid_ = harness::error_text(loaded.error());
+    }
+    // A test has no such option.
+    if (const auto at = invalid_.find("--set "); at != std::string::npos) invalid_.erase(at, 6);
+    if (seeds_ == 0) invalid_ = "explore(0): expected at least one seed";
+    find([](const Failure&) { return true; });
+}
+
+void Exploration::take_seed_from_environment() {
+    const std::string seed = variable("LOCKSTEP_SEED");
+    if (seed.empty()) return;
+    if (const auto wrong = scenario::parse(seed, first_seed_)) {
+        invalid_ = fmt::format("LOCKSTEP_SEED: found \"{}\"; expected a whole number", seed);
+        return;
+    }
+    seeds_ = 1;
+    seed_was_given_ = true;
+    fmt::print(stderr, "lockstep: LOCKSTEP_SEED is set, so only seed {} runs\n", first_seed_);
+}
+
+// Runs
+
+Exploration::Failure* Exploration::find(const std::function<bool(const Failure&)>& counts) {
+    const KnownPlan known(job_);
+    while (invalid_.empty()) {
+        if (const auto found = std::ranges::find_if(failures_, counts); found != failures_.end())
+            return &*found;
+        if (runs_ == seeds_) break;
+        with_last_words([seed = first_seed_ + runs_, this] { return last_words(seed); },
+                        [this] { run_next(); });
+    }
+    return nullptr;
+}
+
+void Exploration::run_next() {
+    const std::uint64_t seed = first_seed_ + runs_++;
+    job_->evidence = {};
+    job_->story_of_assertion.clear();
+    const harness::Outcome outcome = harness::run(scenario_, seed);
+    count(outcome);
+    const std::size_t known = failures_.size();
+    for (const harness::Fingerprint& why : harness::fingerprints(outcome)) {
+        const bool expected =
+            why.property && harness::demands_of(scenario_, seed).value().expects(*why.property);
+        const auto same = [&](const Failure& f) { return f.why == why && f.expected == expected; };
+        if (std::ranges::none_of(failures_, same)) failures_.push_back({why, seed, expected});
+    }
+    for (const properties::Report& report : outcome.reports)
+        if (report.first && report.first->kind == wrong_test) invalid_ = report.first->evidence;
+    if (!job_->story_of_assertion.empty()) {
+        const std::string line = repeat_line(seed);
+        failures_.push_front(
+            {{},
+             seed,
+             false,
+             job_->story_of_assertion + (line.empty() ? "" : "reproduce\n" + line)});
+        return;
+    }
+    if (runs_ == 1) first_digest_ = outcome.digest;
+    const bool news = failures_.size() > known;
+    if (news || runs_ % seeds_for_a_repeat == 2) require_repeat(seed, outcome.digest);
+    // Shows whether the runs in between have left anything behind.
+    if (news || runs_ == seeds_) require_repeat(first_seed_, first_digest_);
+}
+
+void Exploration::count(const harness::Outcome& outcome) {
+    evidence_.add(job_->evidence);
+    for (const properties::Report& report : outcome.reports)
+        if (harness::shows_promise(outcome, report)) judged_.insert(report.id);
+    for (const harness::MarkCount& mark : outcome.marks)
+        if (mark.reached > 0) marks_.insert(mark.mark);
+    for (const harness::FaultCount& fault : outcome.faults) faults_fired_ |= fault.started > 0;
+    if (!outcome.exercise.no_grant) evidence_.add(Evidence::Granted);
+    if (outcome.exercise.weakness != harness::Weakness::NoRival) evidence_.add(Evidence::Contended);
+    if (judged_.contains(PropertyId::Fence2)) evidence_.add(Evidence::JudgedUpdate);
+}
+
+void Exploration::require_repeat(std::uint64_t seed, std::uint64_t digest) {
+    if (invalid_.empty() && harness::run(scenario_, seed).digest != digest)
+        invalid_ = fmt::format("seed {} {}", seed, why_no_repeat());
+}
+
+// The verdict
+
+CheckResult Exploration::check(std::vector<std::string> names) {
+    using enum CheckResult::Kind;
+    for (const auto id : must_hold_) names.emplace_back(properties::code_of(id));
+    Failure* failure = find([&](const Failure& one) {
+        return !one.why.property ||
+               is_demanded(names, *one.why.property, one.why.kind, evidence_, one.expected);
+    });
+    if (failure == nullptr && invalid_.empty()) {
+        const KnownPlan known(job_);
+        invalid_ = stop_if_asked(scenario_, first_seed_, {});
+    }
+    if (!invalid_.empty()) return saying(Invalid, "INVALID: " + invalid_);
+    if (failure != nullptr)
+        return {Violated,
+                [this, alive = shared_from_this(), failure] { return report_of(*failure); }};
+    if (const std::string why = doubt(names); !why.empty())
+        return saying(NotExercised, "NOT EXERCISED: " + why);
+    return held(plan_, evidence_, names);
+}
+
+/// Returns why the runs prove too little, or "".
+std::string Exploration::doubt(const std::vector<std::string>& names) const {
+    if (seed_was_given_) return "";  // one seed only shows whether its failure is gone
+    if (!evidence_.has(Evidence::Granted)) return "no worker ever got a lock";
+    if (!scenario_.faults.empty() && !faults_fired_)
+        return "no fault of the scenario ever struck; check their aims, times and triggers";
+    if (std::string why = doubt_about_promises(plan_, evidence_); !why.empty()) return why;
+    // A scenario demands its marks of a batch, not of each run.
+    for (const std::string& mark : scenario_.required_marks)
+        if (runs_ > 1 && !marks_.contains(mark))
+            return fmt::format("no run reached the scenario's mark '{}'; try more seeds", mark);
+    for (const std::string& name : names)
+        if (std::string why = doubt(name); !why.empty()) return why;
+    return doubt_about_faults(names);
+}
+
+std::string Exploration::doubt(const std::string& name) const {
+    const std::vector<PropertyId> ids = properties_behind(name);
+    if (ids.empty() && marks_.contains(mark_of_promise(name))) return "";
+    if (ids.empty() || name == mutual_exclusion || ids.front() == PropertyId::Fence2) {
+        std::string why = doubt_about(plan_, evidence_, name);
+        if (!why.empty() || name != mutual_exclusion) return why;
+        if (judged_.contains(PropertyId::Fence1)) return "";
+    }
+    if (judged_.contains(ids.front())) return "";
+    return fmt::format(
+        "no run could judge {0}: the service {1} does not show it, or the runs never came to it. "
+        "`lockstep explain {0}` says what it needs",
+        properties::code_of(ids.front()), scenario_.service);
+}
+
+std::string Exploration::doubt_about_faults(const std::vector<std::string>& names) const {
+    if (!scenario_.swarm || plan_.turns.empty() || runs_ == 1) return "";
+    const bool needs_loss =
+        evidence_.has(Evidence::WroteUnderLock) && std::ranges::count(names, mutual_exclusion) > 0;
+    if (evidence_.has(needs_loss ? Evidence::LossMetWork : Evidence::FaultMetWork)) return "";
+    return fmt::format(
+        "{} in the {} with faults. Try more seeds, a longer run.faults_for, or verify()",
+        needs_loss ? "no write or call ever met a lost lock" : "no fault ever met a worker's work",
+        harness::long_span_text(scenario_.run.faults_for));
+}
+
+// Reports
+
+std::string Exploration::repeat_line(std::uint64_t seed) const {
+    return shrinks_ ? fmt::format("LOCKSTEP_SEED={} {}\n", seed, command_) : "";
+}
+
+std::string Exploration::last_words(std::uint64_t seed) const {
+    return fmt::format("\nlockstep: the test was cut short in seed {}\n{}", seed,
+                       repeat_line(seed));
+}
+
+/// Returns why the debugger could not stop, or "".
+std::string Exploration::stop_if_asked(const scenario::Scenario& told, std::uint64_t seed,
+                                       std::optional<PropertyId> property) const {
+    const std::string where = variable("LOCKSTEP_BREAK");
+    if (where.empty() || (where == "violation" && !property)) return "";
+    const auto wrong = harness::stop_in_debugger(told, seed, where, property);
+    return wrong ? "LOCKSTEP_BREAK: " + *wrong + "\n" : "";
+}
+
+/// Returns a report if the promise about the end holds in a longer run of the seed, or else "".
+std::string Exploration::lack_of_time(const Failure& failure) const {
+    if (!failure.why.kind.starts_with(harness::at_end_kind) ||
+        !plan_.has(StatedPromise::When::AtEnd))
+        return "";
+    scenario::Scenario longer = scenario_;
+    const Duration quiet = scenario_.run.quiet.value_or(Duration()) + scenario_.run.faults_for +
+                           std::max(time_for_a_second_chance, time_for_goals(plan_, job_->pace));
+    longer.run.quiet = std::min(quiet, scenario::limits::longest);
+    if (std::ranges::count(harness::fingerprints(harness::run(longer, failure.seed)), failure.why) >
+        0)
+        return "";
+    const harness::Outcome outcome = harness::run(scenario_, failure.seed);
+    const auto& first = outcome.reports.at(static_cast<std::size_t>(PropertyId::Own1)).first;
+    const std::string text = fmt::format(
+        "{}, because time ran out. The run was too short: it ended after {}, and the promise holds "
+        "if the workers get {} without faults. State it with eventually(), or set run.quiet.",
+        first ? first->evidence : "", harness::long_span_text(outcome.simulated),
+        harness::long_span_text(quiet));
+    const std::string line = repeat_line(failure.seed);
+    return fmt::format("FAIL {} seed {}  OWN-1 OwnPromises\n{}\n{}", plan_.scenario, failure.seed,
+                       harness::wrapped(text, 0, report_width),
+                       line.empty() ? "" : "reproduce\n" + line);
+}
+
+std::string Exploration::tell(const Failure& failure) const {
+    const harness::FailureToTell asked{&scenario_, {}, failure.seed, failure.why};
+    harness::ShrunkFailure told;
+    if (shrinks_) {
+        harness::ShrinkOptions options;
+        options.budget = std::chrono::minutes(2);
+        options.most_tries = most_shrinking_tries;
+        told = harness::shrink_and_explain(asked, options);
+    } else {
+        told.shrunk.scenario = scenario_;
+        told.shrunk.seed = told.facts.seed = failure.seed;
+        told.facts.scenario = scenario_.name;
+        harness::tell_without_repro(asked, told);
+    }
+    // The line below shows this very story again.
+    told.facts.again = told.facts.story_of = "";
+    std::string report = harness::failure_report(told.facts, {}, report_width);
+    const std::string line = repeat_line(failure.seed);
+    if (!line.empty()) report += "reproduce\n" + line;
+    if (!variable("LOCKSTEP_BREAK").empty() && harness::is_debugged())
+        fmt::print(stderr, "{}", report);
+    return report + stop_if_asked(told.shrunk.scenario, told.shrunk.seed, failure.why.property);
+}
+
+const std::string& Exploration::report_of(Failure& failure) {
+    const KnownPlan known(job_);
+    if (failure.report.empty()) failure.report = lack_of_time(failure);
+    if (failure.report.empty()) failure.report = tell(failure);
+    return failure.report;
+}
+
+}  // namespace
+}  // namespace own
+
+Runs Test::explore(std::uint64_t seeds, std::uint64_t first_seed) const {
+    return Runs(std::make_shared<own::Exploration>(plan_, first_seed, seeds, true));
+}
+
+Runs Test::run(std::uint64_t seed) const {
+    return Runs(std::make_shared<own::Exploration>(plan_, seed, 1, false));
+}
+
+}  // namespace lockstep

@@ -1,0 +1,185 @@
+// Turns the calls of Test into a scenario.
+#include "tools/testing/explore/known_plan.hpp"
+
+#include "core/base/format.hpp"
+#include "core/base/hash.hpp"
+#include "harness/built_in.hpp"
+#include "harness/own_worker.hpp"
+#include "harness/services.hpp"
+#include "scenarios/scenario_toml.hpp"
+#include "scenarios/services/lockstepd/lockstepd_service.hpp"
+#include "scenarios/world/fingerprint_words.hpp"
+#include "tools/testing/common/last_words.hpp"
+#include "tools/testing/common/search.hpp"
+#include "tools/testing/explore/application.hpp"
+#include "tools/testing/explore/stretch.hpp"
+#include "tools/testing/verify/runner.hpp"
+
+#include <algorithm>
+#include <sstream>
+#include <stdexcept>
+#include <utility>
+
+namespace lockstep {
+namespace own {
+namespace {
+
+using properties::PropertyId;
+
+static_assert(most_workers == scenario::limits::clients);
+
+/// add_workload() refuses this name, because no scenario can have it.
+constexpr const char* worker_of_test = "this_test";
+
+harness::OwnWorker worker_for(std::string name, const std::shared_ptr<Job>& job) {
+    const auto begin = [job](const scenario::Resolved& settings, sim::World& world,
+                             world::Recorder& recorder) {
+        return std::make_unique<Application>(job, settings, world, recorder);
+    };
+    harness::OwnWorker worker{std::move(name), begin, {}};
+    for (const StatedPromise& promise : job->plan->promises)
+        worker.marks.push_back(mark_of_promise(promise.name));
+    for (const std::string& demand : job->demands.value_or(std::vector<std::string>()))
+        if (demand != no_violation && properties_behind(demand).empty() &&
+            std::ranges::count(worker.marks, mark_of_promise(demand)) == 0)
+            worker.marks.push_back(mark_of_promise(demand));
+    return worker;
+}
+
+std::optional<Error> add_faults(scenario::Scenario& scenario, const std::vector<std::string>& all) {
+    for (const std::string& fault : all) {
+        const auto wrong = [&](const std::string& why) {
+            return Error{fmt::format("fault(\"{}\"): {}", fault, why), {}};
+        };
+        if (!fault.starts_with("kind="))
+            return wrong("expected the kind first, as in \"kind=pause aim=holder at=5s for=15s\"");
+        scenario.faults.emplace_back();
+        std::vector<std::string> sets;
+        std::istringstream words(fault);
+        for (std::string word; words >> word;)
+            sets.push_back(fmt::format("fault[{}].{}", scenario.faults.size(), word));
+        if (const auto error = scenario::apply_sets(scenario, sets)) return wrong(error->message);
+        if (const auto objection = harness::check_service(scenario))
+            return wrong(objection->message);
+    }
+    return std::nullopt;
+}
+
+std::optional<Error> objection_to_promises(const Plan& plan) {
+    if (plan.turns.empty() && !plan.promises.empty())
+        return Error{"your own promises need your own workers; add .workers(...)", {}};
+    for (auto one = plan.promises.begin(); one != plan.promises.end(); ++one)
+        for (auto other = plan.promises.begin(); other != one; ++other)
+            if (mark_of_promise(other->name) == mark_of_promise(one->name))
+                return Error{
+                    fmt::format("the promises \"{}\" and \"{}\" have the same letters and digits; "
+                                "rename one",
+                                other->name, one->name),
+                    {}};
+    return std::nullopt;
+}
+
+/// The test's own settings follow `first`, and so win.
+Result<scenario::Scenario> load_with(const Plan& plan, const std::vector<std::string>& first) {
+    std::vector<std::string> sets{
+        fmt::format("workload.worker={}", plan.turns.empty() ? "" : worker_of_test)};
+    if (!plan.turns.empty()) sets.push_back(fmt::format("cluster.clients={}", plan.turns.size()));
+    sets.insert(sets.end(), first.begin(), first.end());
+    sets.insert(sets.end(), plan.changes.settings.begin(), plan.changes.settings.end());
+    auto loaded = harness::load_scenario(plan.scenario, sets);
+    if (!loaded) return loaded;
+    if (auto error = add_faults(loaded.value(), plan.changes.faults)) return *std::move(error);
+    return loaded;
+}
+
+Pace pace_of(const Plan& plan, const scenario::Scenario& scenario, const std::string& last_words) {
+    Ground ground{plan, setting_of(harness::resolve(scenario, 1))};
+    ground.wanted = only(Rule::Own) | only(Rule::Deadlock);
+    with_last_words([&] { return last_words; }, [&] { Runner(ground).measure_pace(); });
+    return ground.pace;
+}
+
+void add_job(const std::string& name, const std::shared_ptr<Job>& job) {
+    const auto wrong = [&](const std::string& why) {
+        return std::invalid_argument(fmt::format("add_workload(\"{}\"): {}", name, why));
+    };
+    if (job->plan->turns.empty()) throw wrong("the test has no workers; add .workers(...)");
+    if (harness::own_worker(name) != nullptr) throw wrong("another worker has this name");
+    auto loaded = KnownPlan(job).load(
+        fmt::format("\nlockstep: the worker {} was cut short in a run without faults\n", name));
+    if (!loaded) throw wrong(harness::error_text(loaded.error()));
+    scenario::Scenario& scenario = loaded.value();
+    scenario.story = fmt::format("The worker {} in the scenario {}.", name, scenario.name);
+    scenario.name = scenario.workload.worker = name;
+    if (const auto objection = scenario::check(scenario)) throw wrong(objection->message);
+    harness::OwnWorker worker = worker_for(name, job);
+    worker.scenario = scenario::to_toml(scenario);
+    harness::own_workers().push_back(std::move(worker));
+}
+
+}  // namespace
+
+std::string mark_of_promise(std::string_view name) {
+    std::string words = "promise " + std::string(name);
+    // Marks have only Latin letters.
+    if (std::ranges::any_of(name, [](unsigned char letter) { return letter > 127; }))
+        words += fmt::format(" {:x}", hash_name(words.c_str()));
+    return world::fingerprint_words(words, true);
+}
+
+std::vector<PropertyId> properties_behind(std::string_view name) {
+    using enum PropertyId;
+    if (name == mutual_exclusion) return {Belief1, Lock1, Lock2, Fence1, Act1};
+    if (name == no_lost_grant) return {Grant1, Lock3};
+    if (name == no_lost_update) return {Fence2};
+    if (const auto id = properties::property_of(name)) return {*id};
+    return {};
+}
+
+bool is_demanded(const std::vector<std::string>& names, PropertyId id, std::string_view kind,
+                 const Evidence& evidence, bool is_expected) {
+    return std::ranges::any_of(names, [&](const std::string& name) {
+        // A paused holder of etcd still believes in its lock. Under fencing, only its writes count.
+        if (name == mutual_exclusion && id == PropertyId::Belief1)
+            return !evidence.has(Evidence::UsedToken);
+        if (std::ranges::count(properties_behind(name), id) > 0) return true;
+        return !is_expected &&
+               (name == no_violation || id == PropertyId::Own1 || kind == "deadlock");
+    });
+}
+
+KnownPlan::KnownPlan(std::shared_ptr<Job> job) : job_(std::move(job)) {
+    harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
+    harness::own_workers().push_front(worker_for(worker_of_test, job_));
+}
+
+KnownPlan::~KnownPlan() {
+    harness::own_workers().pop_front();
+}
+
+Result<scenario::Scenario> KnownPlan::load(const std::string& last_words) const {
+    const Plan& plan = *job_->plan;
+    if (!plan.mistake.empty()) return Error{plan.mistake, {}};
+    if (auto error = objection_to_promises(plan)) return *std::move(error);
+    auto loaded = load_with(plan, {});
+    if (!loaded || plan.turns.empty()) return loaded;
+    job_->pace = pace_of(plan, loaded.value(), last_words);
+    for (const bool slows_service : {true, false}) {
+        const auto sets = stretched(loaded.value(), plan, job_->pace, slows_service);
+        if (sets.empty()) break;
+        if (auto longer = load_with(plan, sets)) return longer;
+    }
+    return loaded;
+}
+
+}  // namespace own
+
+void add_workload(const std::string& name, const Test& test) {
+    own::add_job(name, std::make_shared<own::Job>(own::Job{own::Plan::of(test)}));
+}
+
+void add_workload(const std::string& name, const Test& test, const Promise& promise) {
+    own::add_job(name, std::make_shared<own::Job>(own::Job{own::Plan::of(test), promise.names_}));
+}
+
+}  // namespace lockstep

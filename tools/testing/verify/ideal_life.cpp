@@ -1,0 +1,372 @@
+#include "tools/testing/verify/ideal_life.hpp"
+
+#include "core/base/format.hpp"
+#include "tools/testing/verify/ideal_world.hpp"
+
+#include <algorithm>
+
+namespace lockstep::own {
+namespace {
+
+using Weight = Journal::Weight;
+
+constexpr std::size_t most_different_calls = 64;
+/// Lets a loop that waits for a time on the clock come to its end.
+constexpr Duration latency_in_loops = milliseconds(10);
+constexpr Duration wall_time_at_start = seconds(1'800'000'000);
+
+IdealStrand& ideal(Strand& strand) {
+    return static_cast<IdealStrand&>(strand);  // NOLINT(*-static-cast-downcast): make_strand
+}
+
+std::uint64_t hash_without_digits(std::string_view text) {
+    std::uint64_t hash = 0;
+    for (const char letter : text)
+        if (letter < '0' || letter > '9') hash = hash * 131 + static_cast<unsigned char>(letter);
+    return hash;
+}
+
+std::uint64_t hash_of_value(const std::any& value) {
+    if (const auto* number = std::any_cast<std::int64_t>(&value))
+        return static_cast<std::uint64_t>(*number);
+    const auto* text = value.has_value() ? std::any_cast<std::string>(&value) : nullptr;
+    return text != nullptr ? hash_of(*text) : 0;
+}
+
+}  // namespace
+
+IdealLife::IdealLife(IdealWorld& world, Actor worker) : Life(world, worker), world_(world) {
+    add_strand(false);
+    remember(Event::Result, world.kind_of(worker));
+}
+
+IdealLife::~IdealLife() {
+    die(false);
+}
+
+IdealStrand& IdealLife::strand(std::size_t index) const {
+    return ideal(*strands()[index]);
+}
+
+bool IdealLife::is_idle() const {
+    return strand(0).call == Call::None;
+}
+
+bool IdealLife::has_begun_quietly() const {
+    const IdealStrand& first = strand(0);
+    const bool has_timer = first.deadline != Duration::max() && first.deadline > world_.now();
+    return !has_looked_ && !has_timer && holds().empty() &&
+           (first.call == Call::Acquire || first.call == Call::Read || first.call == Call::Change);
+}
+
+void IdealLife::die(bool by_crash) {
+    end(by_crash);
+    for (std::size_t i = strand_count(); i-- > 0;) {  // a task may use its parent's variables
+        strand(i).fiber.reset();
+        strand(i).call = Call::None;
+    }
+}
+
+// Moves
+
+void IdealLife::start() {
+    IdealStrand& first = strand(0);
+    first.counts.clear();
+    first.in_loop = first.has_news = false;
+    first.last_call = 0;
+    has_looked_ = always_looks_;
+    first.fiber.emplace(world_.ground.stacks, [this] {
+        if (world_.is_stopping())
+            exit();
+        else
+            take_turn();
+    });
+    remember(Event::Step);
+    resume(first);
+}
+
+void IdealLife::launch(Strand& strand, std::function<void()> body) {
+    IdealStrand& task = ideal(strand);
+    task.fiber.emplace(world_.ground.stacks, std::move(body));
+    task.call = Call::Wake;
+    task.earliest = world_.now();
+    if (Strand* parent = current()) {
+        count(ideal(*parent), static_cast<std::uint64_t>(Call::None));
+        task.in_loop = ideal(*parent).in_loop;
+    }
+}
+
+void IdealLife::step(IdealStrand& strand, const Move& move) {
+    strand.fault = move.fault;
+    strand.fault_lasts = move.lasts;
+    const auto index = std::ranges::find(strands(), &strand, &std::unique_ptr<Strand>::get);
+    remember(Event::Step, static_cast<std::uint64_t>(index - strands().begin()) + 1);
+    resume(strand);
+}
+
+void IdealLife::resume(IdealStrand& strand) {
+    if (shares_) remember(Event::Shared, world_.digest_of_shared());
+    strand.call = Call::None;
+    strand.fiber->resume();
+    if (shares_) world_.on_shared_by(history_);
+}
+
+bool IdealLife::is_ready(const IdealStrand& strand) const {
+    if (strand.call == Call::Await) return (*strand.is_done)();
+    if (strand.call < Call::Acquire || strand.cancel->stop_requested()) return true;
+    const Hold* holder = world_.holder_of(*strand.lock);
+    if (strand.call == Call::Acquire) return holder == nullptr;
+    return world_.is_stopping() || strand.seen != (holder != nullptr ? holder->order : no_token);
+}
+
+void IdealLife::list(std::vector<Move>& moves) {
+    for (const auto& each : strands()) {
+        IdealStrand& one = ideal(*each);
+        if (one.call == Call::None) continue;
+        if (!is_ready(one))
+            one.ready_at.reset();
+        else if (!one.ready_at)
+            one.ready_at = std::max(one.earliest, world_.now()) + world_.latency(worker());
+        const Duration due = std::min(one.ready_at.value_or(Duration::max()), one.deadline);
+        if (due != Duration::max()) moves.push_back({Move::What::Step, worker(), due, this, &one});
+    }
+}
+
+std::uint64_t IdealLife::digest(bool without_history) const {
+    const auto time = [this](const std::optional<Duration>& at) {
+        return at && *at != Duration::max() ? (*at - world_.now()).ns : INT64_MIN;
+    };
+    const Duration lease = world_.setting.lease;
+    std::uint64_t hash = hash_words(is_over() || without_history ? 0 : history_, time(lease_ends),
+                                    time(tells_at), is_cut_off, paused_until.has_value());
+    if (is_over()) return hash;
+    for (const auto& each : strands()) {
+        const IdealStrand& one = ideal(*each);
+        if (one.call == Call::None) continue;
+        hash = hash_words(hash, time(one.ready_at), time(one.deadline), one.call,
+                          std::max(one.earliest - world_.now(), Duration()).ns);
+    }
+    for (const Hold* hold : holds())
+        hash =
+            fold(hash, static_cast<std::uint64_t>(
+                           hold->lost ? std::min(world_.now() - hold->lost_at, lease).ns
+                                      : std::min(world_.now() - hold->granted_at, lease / 2).ns));
+    return hash;
+}
+
+// Waiting
+
+void IdealLife::count(IdealStrand& strand, std::uint64_t call) const {
+    const auto found = std::ranges::find(strand.counts, call, [](auto& one) { return one.first; });
+    if (found != strand.counts.end())
+        strand.in_loop = ++found->second > world_.ground.rounds;
+    else if (strand.in_loop = strand.counts.size() == most_different_calls; !strand.in_loop)
+        strand.counts.emplace_back(call, 1);
+    world_.trace(call);
+}
+
+void IdealLife::wait(IdealStrand& strand, Call call, Duration after, Duration limit) {
+    const Duration now = world_.now();
+    const Duration least = strand.in_loop && call != Call::Wake ? latency_in_loops : Duration();
+    strand.call = call;
+    strand.earliest = now + std::max(after, least);
+    strand.deadline = limit == Duration::max() ? limit : now + std::max(limit, least);
+    strand.ready_at.reset();
+    strand.ticket = world_.next_ticket();
+    strand.has_news = false;
+    strand.fiber->suspend();
+}
+
+void IdealLife::pass_time(Strand& strand, Duration time) {
+    IdealStrand& one = ideal(strand);
+    count(one, ~one.last_call);
+    wait(one, Call::Wake, one.in_loop && time == Duration() ? latency_in_loops : time);
+}
+
+bool IdealLife::await(Strand& strand, const std::function<bool()>& is_done, Duration limit) {
+    IdealStrand& one = ideal(strand);
+    count(one, one.last_call + 1);
+    one.is_done = &is_done;
+    wait(one, Call::Await, {}, limit);
+    remember(Event::Result, is_done() ? 1 : 0);
+    return is_done();
+}
+
+/// An answer takes time, too. That matters only if the worker then looks at something that others
+/// can change meanwhile. So the answer becomes a step of its own only then.
+void IdealLife::on_look(Look how) {
+    has_looked_ = true;
+    always_looks_ |= how != Look::Once;
+    Strand* strand = is_over() || run_.is_at_service ? nullptr : current();
+    if (strand != nullptr && ideal(*strand).has_news) {
+        try {
+            wait(ideal(*strand), Call::Wake);
+        } catch (const sim::FiberKilled&) {
+            if (std::uncaught_exceptions() == 0) throw;
+        }
+    }
+    if (how == Look::AtShared && !std::exchange(shares_, true))
+        remember(Event::Shared, world_.digest_of_shared());
+}
+
+void IdealLife::on_return(Strand& /*strand*/) {
+    if (always_looks_) on_look(Look::Once);
+}
+
+// Locks
+
+/// The lock service does not answer, and the client gives up.
+void IdealLife::fail(IdealStrand& strand, const char* text) {
+    world_.note(worker(), Weight::Fault, [text] { return std::string(text); });
+    const Duration left = std::max(strand.deadline - world_.now(), Duration());
+    remember(Event::Failure);
+    wait(strand, Call::Wake, std::min(left, world_.setting.lease));
+}
+
+Token IdealLife::take(Strand& strand, const NamedLock& lock, Duration limit,
+                      const std::stop_token& cancel) {
+    IdealStrand& one = ideal(strand);
+    count(one, one.last_call = hash_without_digits(lock.name) + 1);
+    if (world_.holder_of(lock) != nullptr) world_.evidence.add(Evidence::Contended);
+    one.lock = &lock;
+    one.cancel = &cancel;
+    wait(one, Call::Acquire, {}, limit);
+    if (one.fault == Fault::Lost)
+        return fail(one, "the lock service does not answer its acquire"), no_token;
+    const bool gets = world_.holder_of(lock) == nullptr && !cancel.stop_requested();
+    const Token token = gets ? world_.next_token() : no_token;
+    remember(Event::Result, token);
+    one.has_news = true;
+    return token;
+}
+
+void IdealLife::on_grant(Hold& hold) {
+    world_.grant(hold, *this);
+    hold.grant = world_.note(worker(), Weight::Lock, [&hold] {
+        return fmt::format("gets {}, token {}", hold.lock->name, hold.order);
+    });
+}
+
+void IdealLife::give_back(Strand& strand, Hold& hold) {
+    if (world_.holder_of(*hold.lock) != &hold) return;
+    IdealStrand& one = ideal(strand);
+    count(one, one.last_call = hash_without_digits(hold.lock->name) + 2);
+    wait(one, Call::Release);
+    one.has_news = true;
+    if (world_.holder_of(*hold.lock) != &hold) return;
+    world_.take_back(hold);
+    world_.note(worker(), Weight::Lock, [&hold] { return "releases " + hold.lock->name; });
+}
+
+std::optional<Leader> IdealLife::follow(Strand& strand, const NamedLock& lock, Token seen,
+                                        Duration limit, const std::stop_token& cancel) {
+    IdealStrand& one = ideal(strand);
+    world_.ground.habits.read_names = true;
+    count(one, one.last_call = hash_without_digits(lock.name) + 3);
+    one.lock = &lock;
+    one.seen = seen;
+    one.cancel = &cancel;
+    wait(one, Call::Observe, {}, limit);
+    if (one.fault == Fault::Lost && limit != Duration::max())
+        return fail(one, "the lock service does not answer its observe"), std::nullopt;
+    one.has_news = true;
+    const Hold* holder = world_.holder_of(lock);
+    Leader leader;
+    if (holder != nullptr) leader = {holder->order, name_of(holder->worker), holder->value};
+    const bool is_empty =
+        cancel.stop_requested() || (leader.token == seen && world_.now() < one.deadline);
+    remember(Event::Result,
+             hash_words(leader.token, hash_of(leader.name), hash_of(leader.value), is_empty));
+    return is_empty ? std::nullopt : std::optional(std::move(leader));
+}
+
+// Requests
+
+void IdealLife::before_request(Strand& strand, Request::Kind kind, std::string_view name) {
+    IdealStrand& one = ideal(strand);
+    count(one, one.last_call = hash_without_digits(name) + 4 + static_cast<std::uint64_t>(kind));
+    wait(one, kind == Request::Kind::Read ? Call::Read : Call::Change);
+}
+
+void IdealLife::identify(Request& request) {
+    remember(Event::Request);
+    request.identity = history_ | 1U;
+    world_.trace(hash_of(request.name) + hash_of_value(request.value));
+}
+
+/// The fault of its turn to send decides its fate. Without one, it arrives at any time.
+void IdealLife::post(Strand& strand, Request& request) {
+    IdealStrand& one = ideal(strand);
+    identify(request);
+    remember(Event::Result, static_cast<std::uint64_t>(one.fault));
+    world_.send(request, one.fault, one.fault_lasts + world_.latency(worker()), true);
+    one.has_news = true;
+}
+
+bool IdealLife::exchange(Strand& strand, Request& request) {
+    IdealStrand& one = ideal(strand);
+    if (request.identity == 0) {
+        identify(request);
+        world_.send(request, one.fault, one.fault_lasts, false);
+    } else {
+        wait(one, Call::Wake);
+        if (!request.timed_out) world_.land(request);
+    }
+    if (request.timed_out) {
+        remember(Event::Failure);
+        wait(one, Call::Wake, world_.ground.request_timeout);
+        return false;
+    }
+    remember(Event::Result, request.accepted == true ? request.saw | 1U : 2);
+    one.has_news = true;
+    return true;
+}
+
+// What needs no other machine
+
+Duration IdealLife::local_time() {
+    world_.ground.habits.read_names = true;
+    world_.ground.habits.read_clocks = true;
+    on_look(Look::Once);
+    const Duration time = world_.read_clock();
+    remember(Event::Result, static_cast<std::uint64_t>(time.ns));
+    // Steady clocks of different machines have nothing in common.
+    return time + seconds(86'400) * static_cast<std::int64_t>(1 + worker());
+}
+
+Duration IdealLife::wall_time() {
+    world_.ground.habits.read_clocks = true;
+    on_look(Look::Once);
+    const Duration time = world_.read_clock();
+    remember(Event::Result, static_cast<std::uint64_t>(time.ns));
+    return time + wall_time_at_start;
+}
+
+std::uint64_t IdealLife::draw(std::uint64_t count) {
+    bool in_loop = true;
+    if (Strand* strand = current()) {
+        IdealStrand& one = ideal(*strand);
+        const bool was_in_loop = one.in_loop;
+        this->count(one, hash_words(one.last_call, count));
+        in_loop = std::exchange(one.in_loop, was_in_loop);
+    }
+    const std::uint64_t number = world_.pick(worker(), count, in_loop, spread(history_));
+    remember(Event::Result, number);
+    return number;
+}
+
+bool IdealLife::is_told_to_stop() const {
+    return world_.is_stopping();
+}
+
+const std::string& IdealLife::name() const {
+    world_.ground.habits.read_names = true;
+    return Life::name();
+}
+
+std::string IdealLife::new_id() {
+    remember(Event::Result, run_.ids);
+    return Life::new_id();
+}
+
+}  // namespace lockstep::own

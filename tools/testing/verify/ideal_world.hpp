@@ -1,0 +1,131 @@
+#pragma once
+
+#include "sim/fiber_debugger.hpp"
+#include "tools/testing/common/run.hpp"
+#include "tools/testing/verify/ideal_life.hpp"
+#include "tools/testing/verify/moves.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace lockstep::own {
+
+/// One run of the workers against a lock service that is nothing but its contract. A search plays
+/// moves of its choice, and then lets the run end calmly.
+class IdealWorld final : public Run {
+public:
+    IdealWorld(Ground& common, Dice& dice, std::uint64_t turns);
+    ~IdealWorld() override;
+    IdealWorld(const IdealWorld&) = delete;
+    IdealWorld& operator=(const IdealWorld&) = delete;
+
+    Duration now() const override { return now_; }
+    bool has_failed() const { return !objections().empty(); }
+
+    /// Returns all that can happen next without a further fault. Valid until the next call.
+    std::vector<Move>& moves();
+    static const Move& earliest(const std::vector<Move>& moves);
+    /// True if this fault can strike instead of, or within, the step.
+    bool can_strike(const Move& step, Fault fault) const;
+    void play(const Move& move);
+    /// Equal for two runs that have the same futures. Call `moves` first. A test plants a bug by
+    /// leaving out what the workers have seen.
+    std::uint64_t digest(bool without_histories = false) const;
+    /// A hash of what the workers have asked for. It differs if they are not deterministic.
+    std::uint64_t trace() const { return trace_; }
+    /// True if the worker is idle and has never run, and the same holds of an earlier one of its
+    /// kind.
+    bool has_fresh_twin(Actor worker) const;
+    const IdealLife* life_of(Actor worker) const { return machines_[worker].life; }
+    std::uint64_t steps() const { return steps_; }
+    std::uint64_t faults() const { return faults_; }
+    std::vector<sim::NamedFiber> fibers() const;
+
+    /// From now on, there are no faults, and the earliest move comes first.
+    void calm_down();
+    /// Returns false if nothing can happen, or if the run has failed.
+    bool play_calmly();
+    /// Lets the faults end and the workers make so many more calls. Then judges the end.
+    void finish(std::uint64_t calm_calls);
+    /// Ends a run whose future is known. That is quicker than unwinding its workers.
+    void cut_short();
+
+    /// A longer run with so many calls after the faults has missed the same goal. Zero: not tried.
+    std::uint64_t calls_in_vain = 0;
+    /// Is called before each move and at each objection.
+    std::function<void(const Objection* objection)> watcher;
+
+    // For IdealLife.
+    Ground& ground;
+    bool is_stopping() const { return phase_ == Phase::Stopping; }
+    std::uint64_t kind_of(Actor worker) const;
+    Duration latency(Actor worker) {
+        return phase_ == Phase::Steered ? dice_.latency(worker) : Duration();
+    }
+    std::uint64_t pick(Actor worker, std::uint64_t count, bool in_loop, std::uint64_t salt);
+    std::uint64_t next_ticket() { return ++tickets_; }
+    Token next_token() { return ++last_token_; }
+    Duration read_clock();
+    void trace(std::uint64_t word) { trace_ = fold(trace_, word); }
+    const Hold* holder_of(const NamedLock& lock) const {
+        return lock.number < table_.size() ? table_[lock.number].hold : nullptr;
+    }
+    void grant(Hold& hold, IdealLife& life);
+    void take_back(const Hold& hold);
+    void send(Request& request, Fault fault, Duration delay, bool is_async);
+    void land(Request& request);
+    std::uint64_t digest_of_shared() const;
+    void on_shared_by(std::uint64_t history) { shared_order_ = hash_words(shared_order_, history); }
+
+private:
+    enum class Phase : std::uint8_t { Steered, Calm, Stopping };
+    struct Machine {
+        IdealLife* life = nullptr;  ///< null before its start, and after a crash
+        bool has_run = false;
+        bool is_resting = true;
+        bool has_exited = false;
+        Duration starts_at{};
+        Duration calm_rest{};
+    };
+    struct Entry {
+        Hold* hold = nullptr;
+        IdealLife* life = nullptr;
+    };
+    struct Flight {
+        Request* request;
+        IdealLife* life;
+        Duration arrives;
+    };
+
+    void on_objection(const Objection& objection) override;
+    void start(Actor worker);
+    void strike(const Move& move);
+    void resume(IdealLife& life);
+    void expire(IdealLife& life);
+    void rest_if_idle(Actor worker);
+    bool holds_a_lock(const IdealLife& life) const;
+    bool has_trouble() const;
+
+    Dice& dice_;
+    Phase phase_ = Phase::Steered;
+    std::uint64_t turns_left_;
+    Duration now_;
+    bool clock_was_read_ = false;  ///< in this step
+    Token last_token_ = no_token;
+    std::uint64_t tickets_ = 0;
+    std::uint64_t steps_ = 0;
+    std::uint64_t faults_ = 0;
+    std::uint64_t trace_ = 0;
+    std::uint64_t shared_order_ = 0;
+    std::vector<Move> moves_;
+    std::vector<Machine> machines_;
+    std::vector<Entry> table_;  ///< index: NamedLock::number
+    std::vector<Flight> flights_;
+    std::vector<std::unique_ptr<IdealLife>> lives_;
+    std::vector<IdealLife*> ghosts_;  ///< dead, but their leases still run
+};
+
+}  // namespace lockstep::own

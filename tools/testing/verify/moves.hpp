@@ -1,0 +1,83 @@
+#pragma once
+
+#include "sim/fiber.hpp"
+#include "tools/testing/common/evidence.hpp"
+#include "tools/testing/common/plan.hpp"
+#include "tools/testing/common/records.hpp"
+#include "tools/testing/common/update_judge.hpp"
+
+#include <cstdint>
+
+/// The terms in which a search steers the ideal world (docs/adr/0016-time-in-verify.md).
+namespace lockstep::own {
+
+class IdealLife;
+struct IdealStrand;
+
+enum class Fault : std::uint8_t {
+    None,
+    Crash,
+    Pause,
+    LostLease,  ///< the worker runs on, but its renewals fail
+    Lost,       ///< the request never arrives; also an acquire or an observe without an answer
+    Refused,
+    Unanswered,  ///< the request takes effect, but its answer is lost
+    Late,        ///< the request arrives at any time, also after its timeout
+};
+
+/// Something that can happen next.
+struct Move {
+    enum class What : std::uint8_t {
+        Step,    ///< a strand's call takes effect, and its code runs on to the next call
+        Expire,  ///< the lease of a life ends
+        Tell,    ///< its stop tokens learn of that
+        // These can wait for any time.
+        Start,   ///< a turn
+        Resume,  ///< after a pause
+        Land,    ///< a late request
+    };
+    What what = What::Step;
+    Actor worker = 0;
+    Duration due{};
+    IdealLife* life = nullptr;
+    IdealStrand* strand = nullptr;
+    Request* request = nullptr;
+    Fault fault = Fault::None;
+    Duration lasts{};  ///< the least time for which the fault lasts
+
+    bool can_wait() const { return what >= What::Start; }
+};
+
+/// What a search decides in the middle of a move.
+class Dice {
+public:
+    virtual ~Dice() = default;
+    /// For Worker::random. `salt` depends only on what the worker has seen.
+    virtual std::uint64_t pick(Actor worker, std::uint64_t count, bool in_loop,
+                               std::uint64_t salt) = 0;
+    virtual Duration latency(Actor /*worker*/) { return {}; }
+    virtual Duration rest(Actor /*worker*/) { return {}; }  ///< before a turn
+};
+
+/// What any run has seen the workers do. Until they do it, more states are alike.
+struct Habits {
+    bool read_names = false;
+    bool read_clocks = false;
+    bool loop = false;
+    bool operator==(const Habits&) const = default;
+};
+
+/// What the runs of one search have in common.
+struct Ground {
+    const Plan& plan;
+    Setting setting{seconds(10)};
+    Duration request_timeout = seconds(10);
+    std::uint32_t rounds = 3;  ///< a call that comes more often in a turn is part of a loop
+    Rules wanted = all_rules;
+    Pace pace{};
+    Evidence evidence{};
+    Habits habits{};
+    sim::StackPool stacks{sim::StackPool::usual_size, sim::StackPool::wide_guard};
+};
+
+}  // namespace lockstep::own

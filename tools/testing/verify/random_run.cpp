@@ -1,0 +1,148 @@
+#include "tools/testing/verify/random_run.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace lockstep::own {
+namespace {
+
+constexpr std::uint64_t kinds_of_faults = 7;
+constexpr std::uint32_t rounds_before_a_loop = 5;
+constexpr std::uint64_t timings_to_try = 24;
+constexpr std::uint64_t steps_of_shrinking = 400'000;
+
+template <class T, std::size_t N>
+T one_of(Prng& prng, const std::array<T, N>& values) {
+    return values.at(prng.below(N));
+}
+
+}  // namespace
+
+RandomRun::RandomRun(Ground& ground, std::uint64_t number, bool has_faults)
+    : ground_(ground), number_(number) {
+    Prng prng(hash_words(number, 1));
+    const std::uint64_t few_turns = std::max<std::uint64_t>(24, 4 * (ground.pace.most_calls + 1));
+    length_ = few_turns * one_of(prng, std::array<std::uint64_t, 6>{1, 2, 3, 4, 6, 12});
+    rarity_ = std::uint64_t{4} << prng.below(5);
+    kinds_ = prng.below(2) == 0 ? UINT64_MAX : prng.next();
+    if (!has_faults) kinds_ = 0;
+    has_outages_ = prng.below(4) == 0;
+    longest_latency_ =
+        one_of(prng, std::array{milliseconds(1), milliseconds(5), milliseconds(100)});
+    const Duration long_rest = std::max(seconds(10), ground.pace.enough_work / 2);
+    longest_rest_ = one_of(
+        prng, std::array{milliseconds(1), milliseconds(50), seconds(1), seconds(1), long_rest});
+}
+
+std::uint64_t RandomRun::rewind() {
+    ground_.rounds = rounds_before_a_loop;
+    faults_ = Prng(hash_words(number_, 2));
+    luck_.clear();
+    calls_.clear();
+    for (std::size_t worker = 0; worker < ground_.plan.turns.size(); ++worker)
+        luck_.push_back(
+            {Prng(hash_words(number_, 3, worker, timing_)), Prng(hash_words(number_, 4, worker))});
+    if (!is_placed_) placed_.clear();
+    return UINT64_MAX;
+}
+
+std::uint64_t RandomRun::pick(Actor worker, std::uint64_t count, bool /*in_loop*/,
+                              std::uint64_t /*salt*/) {
+    return luck_[worker].picks.below(count);
+}
+
+Duration RandomRun::latency(Actor worker) {
+    return luck_[worker].times.between(Duration(), longest_latency_);
+}
+
+Duration RandomRun::rest(Actor worker) {
+    return luck_[worker].times.between(Duration(), longest_rest_);
+}
+
+Duration RandomRun::draw_length(Fault fault) {
+    const Duration limit = fault == Fault::Late ? ground_.request_timeout : ground_.setting.lease;
+    if (fault == Fault::LostLease) return faults_.between(Duration(), limit);
+    if (faults_.below(4) == 0) return faults_.between(Duration(), limit);
+    // Most harm is done just after others have taken over, or have finished a turn.
+    const Duration turn = ground_.pace.longest_turn;
+    return limit + faults_.between(Duration(), one_of(faults_, std::array{longest_latency_ * 8,
+                                                                          turn * 2, limit * 2}));
+}
+
+void RandomRun::draw_fault(const IdealWorld& world, Move& move) {
+    Luck& luck = luck_[move.worker];
+    const std::uint64_t call =
+        move.strand->last_call * 8 + static_cast<std::uint64_t>(move.strand->call);
+    auto seen = std::ranges::find(calls_, call, [](const auto& one) { return one.first; });
+    if (seen == calls_.end()) seen = calls_.emplace(seen, call, 0);
+    const std::uint32_t nth = ++seen->second;
+    if (is_placed_) {
+        for (const Placed& one : placed_)
+            if (one.call == call && one.nth == nth && world.can_strike(move, one.fault))
+                move.fault = one.fault, move.lasts = one.lasts;
+        return;
+    }
+    Fault fault = Fault::None;
+    if (luck.outage != Fault::None && world.can_strike(move, luck.outage)) {
+        fault = std::exchange(luck.outage, Fault::None);
+    } else {
+        // A long loop must not use up the faults of the calls after it.
+        if (faults_.below(std::max(rarity_, move.strand->in_loop ? length_ / 8 : 0)) != 0) return;
+        const std::uint64_t kind = faults_.below(kinds_of_faults);
+        fault = static_cast<Fault>(kind + 1);
+        if (((kinds_ >> kind) & 1U) == 0 || !world.can_strike(move, fault)) return;
+    }
+    if (has_outages_ && fault >= Fault::Lost && faults_.below(4) != 0) luck.outage = fault;
+    move.fault = fault;
+    move.lasts = draw_length(fault);
+    placed_.push_back({call, nth, fault, move.lasts});
+}
+
+bool RandomRun::steer(IdealWorld& world) {
+    while (world.steps() < length_ && !world.has_failed()) {
+        const std::vector<Move>& moves = world.moves();
+        if (moves.empty()) break;
+        Move move = IdealWorld::earliest(moves);
+        if (move.what == Move::What::Step) draw_fault(world, move);
+        world.play(move);
+    }
+    return true;
+}
+
+std::unique_ptr<IdealWorld> RandomRun::shrink(Runner& runner, std::unique_ptr<IdealWorld> failed) {
+    const std::string kind = failed->objections().front().kind;
+    if (failed->promises.has_failed_assertion()) return failed;  // each try would report it again
+    is_placed_ = true;
+    Prng nudges(number_);
+    const std::uint64_t last_step = runner.steps() + steps_of_shrinking;
+    const auto fails_with = [&](std::vector<Placed> faults, std::uint64_t timing) {
+        if (runner.steps() > last_step) return false;
+        std::swap(placed_, faults);
+        std::swap(timing_, timing);
+        auto world = runner.run(*this);
+        if (world->has_failed() && world->objections().front().kind == kind)
+            return failed = std::move(world), true;
+        placed_ = std::move(faults);
+        timing_ = timing;
+        return false;
+    };
+    for (std::size_t before = SIZE_MAX; placed_.size() < before;) {
+        before = placed_.size();
+        for (std::size_t i = before; i-- > 0;) {
+            std::vector<Placed> fewer = placed_;
+            fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
+            if (fails_with(fewer, timing_)) continue;
+            // Without that fault, others may have to strike a call earlier or later.
+            for (std::uint64_t tried = 1; tried < timings_to_try; ++tried) {
+                std::vector<Placed> moved = fewer;
+                for (Placed& one : moved)
+                    one.nth += tried % 2 == 0 ? static_cast<std::uint32_t>(nudges.below(3)) - 1 : 0;
+                if (fails_with(moved, timing_ + tried / 2)) break;
+            }
+        }
+    }
+    return failed;
+}
+
+}  // namespace lockstep::own

@@ -1,0 +1,107 @@
+#include "tools/testing/verify/runner.hpp"
+
+#include <algorithm>
+
+namespace lockstep::own {
+namespace {
+
+/// A turn that makes so many calls without a fault counts as endless.
+constexpr std::uint64_t calls_of_a_probe = 20'000;
+constexpr std::size_t writes_of_an_endless_turn = 6;
+
+/// No faults, and no choices.
+class CalmScript final : public Script {
+public:
+    bool goes_on = false;  ///< until several turns have done some work
+
+private:
+    std::uint64_t rewind() override { return 0; }
+    std::uint64_t pick(Actor, std::uint64_t count, bool, std::uint64_t salt) override {
+        return salt % count;
+    }
+    std::string name() const override { return "calm"; }
+    bool steer(IdealWorld& world) override {
+        world.calm_down();
+        while (goes_on && !world.end.has_seen_enough() && world.end.calls() < calls_of_a_probe)
+            if (!world.play_calmly()) break;
+        return true;
+    }
+};
+
+bool missed_goal(const IdealWorld& world) {
+    return world.has_failed() && world.objections().front().is_about_end;
+}
+
+}  // namespace
+
+std::unique_ptr<IdealWorld> Runner::measure_pace() {
+    static CalmScript script;  // outlives the run that is returned
+    Pace& pace = ground_.pace;
+    pace = {};
+    {
+        script.goes_on = true;
+        running_ = &script;
+        auto world = std::make_unique<IdealWorld>(ground_, script, 0);
+        if (on_new_world) on_new_world(*world);
+        static_cast<Script&>(script).steer(*world);
+        pace = world->end.seen();
+        std::size_t writes = pace.enough_work == Duration() ? 0 : writes_of_an_endless_turn;
+        for (const auto& request : world->requests)
+            if (request->kind != Request::Kind::Read && request->at_worker != Note() &&
+                writes++ < writes_of_an_endless_turn)
+                pace.enough_work = world->line(request->at_worker).at;
+        if (world->has_failed()) return world;
+        world->cut_short();
+        if (world->has_failed()) return world;
+    }
+    if (!ground_.plan.has(StatedPromise::When::AtEnd) &&
+        !ground_.plan.has(StatedPromise::When::Eventually))
+        return nullptr;
+    script.goes_on = false;
+    pace.calls_to_goals = calls_of_a_probe / 10;  // gives this run its patience
+    auto world = run(script);
+    const bool took_long = !world->has_failed() && world->end.calls() > 3 * usual_calm();
+    pace.calls_to_goals = took_long ? world->end.calls() : 0;
+    pace.turns_to_goals = took_long && longest_calm_ > 0 ? world->end.turns() : 0;
+    pace.time_to_goals = took_long ? world->now() : Duration();
+    return world->has_failed() ? std::move(world) : nullptr;
+}
+
+std::uint64_t Runner::usual_calm() const {
+    return ground_.plan.turns.size() * (std::max<std::uint64_t>(ground_.pace.most_calls, 2) + 1);
+}
+
+std::unique_ptr<IdealWorld> Runner::run_once(Script& script, std::uint64_t calm_calls) {
+    running_ = &script;
+    const std::uint64_t turns = script.rewind();
+    auto world = std::make_unique<IdealWorld>(ground_, script, turns);
+    if (on_new_world) on_new_world(*world);
+    if (script.steer(*world))
+        world->finish(calm_calls);
+    else
+        world->cut_short();
+    steps_ += world->steps();
+    return world;
+}
+
+/// A promise about the end may only be judged at an end. So a run that misses it is made again,
+/// with a later end.
+std::unique_ptr<IdealWorld> Runner::run(Script& script) {
+    std::uint64_t calm = std::max(usual_calm(), longest_calm_);
+    auto world = run_once(script, calm);
+    if (!missed_goal(*world) || !ground_.plan.has(StatedPromise::When::AtEnd)) return world;
+    while (calm < ground_.pace.patience()) {
+        auto longer = run_once(script, calm *= 2);
+        if (missed_goal(*longer)) continue;
+        if (!longer->has_failed()) longest_calm_ = calm;
+        return longer;
+    }
+    // The shortest run has the best story.
+    world.reset();
+    world = run_once(script, usual_calm());
+    if (!missed_goal(*world)) world = run_once(script, calm);
+    world->calls_in_vain = calm;
+    return world;
+}
+
+}  // namespace lockstep::own

@@ -1,0 +1,387 @@
+// Test::verify: the stages of the search, and its verdict.
+#include "core/base/format.hpp"
+#include "core/base/joined.hpp"
+#include "sim/fiber_debugger.hpp"
+#include "support/text/text.hpp"
+#include "tools/testing/common/last_words.hpp"
+#include "tools/testing/common/search.hpp"
+#include "tools/testing/common/story.hpp"
+#include "tools/testing/common/test_framework.hpp"
+#include "tools/testing/verify/all_orders.hpp"
+#include "tools/testing/verify/fitting.hpp"
+#include "tools/testing/verify/random_run.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <csignal>
+#include <cstdio>
+#include <map>
+#include <utility>
+
+namespace lockstep {
+namespace own {
+namespace {
+
+using harness::grouped;
+
+constexpr int usual_turns = 3;
+constexpr std::uint32_t fewest_turns = 2;
+constexpr int usual_faults = 2;
+constexpr int usual_rounds = 3;
+constexpr int usual_values = 4;
+constexpr std::uint64_t runs_for_what_must_finish = 2'000'000;
+constexpr std::uint64_t runs_for_the_rest = 60'000;
+constexpr std::uint64_t usual_random_runs = 5'000;
+/// Unless the user sets the limits, long runs count as several of this length.
+constexpr std::uint64_t steps_of_a_short_run = 50;
+constexpr std::uint64_t steps_of_a_random_run = 600;
+constexpr std::uint64_t steps_for_a_shorter_story = 100'000;
+
+std::string counted(std::uint64_t count, const char* thing) {
+    return fmt::format("{} {}{}", grouped(count), thing, count == 1 ? "" : "s");
+}
+
+std::string up_to(std::uint64_t faults) {
+    return faults == 0 ? "no fault" : "up to " + counted(faults, "fault");
+}
+
+/// One search, which ends at the first objection to one of its rules.
+class Attempt {
+public:
+    Attempt(const Plan& plan, const Bounds& bounds, Rules wanted, std::string command);
+
+    CheckResult verdict(const std::vector<std::string>& names) const;
+    std::optional<Rule> broken_rule() const { return broken_; }
+    std::uint64_t runs() const { return ordered_runs_ + random_runs_; }
+
+private:
+    bool is_decided() const { return broken_ || !invalid_.empty(); }
+    void search();
+    bool try_all_orders(int faults, std::uint64_t usual_runs);
+    bool can_narrow() const;
+    bool narrow();
+    void try_random_runs();
+    void repeat(const std::string& name);
+    void run_randomly(std::uint64_t number);
+    void judge(std::unique_ptr<IdealWorld> world, Script* script);
+    void judge_shortest(std::unique_ptr<IdealWorld> failed, AllOrders& orders);
+    void stop_if_asked(Script* script);
+    std::string repeat_line(const Script* script) const;
+    std::string coverage() const;
+
+    const Bounds bounds_;
+    const std::string command_;
+    const int faults_ = bounds_.faults.value_or(usual_faults);
+    const int required_faults_ = bounds_.faults.value_or(1);
+    AllOrders::Limits limits_{static_cast<std::uint32_t>(bounds_.turns.value_or(usual_turns)),
+                              static_cast<std::uint32_t>(bounds_.rounds.value_or(usual_rounds)),
+                              static_cast<std::uint32_t>(faults_),
+                              static_cast<std::uint64_t>(bounds_.values.value_or(usual_values)),
+                              Duration{bounds_.latency.count()}};
+    Ground ground_;
+    Runner runner_{ground_};
+
+    std::string invalid_;
+    std::optional<Rule> broken_;
+    std::string report_;
+    std::string only_run_;
+    int finished_faults_ = -1;
+    std::uint64_t ordered_runs_ = 0;
+    std::uint64_t runs_of_last_search_ = 0;
+    std::uint64_t random_runs_ = 0;
+    bool has_sampled_loop_ = false;
+    bool has_sampled_values_ = false;
+};
+
+Attempt::Attempt(const Plan& plan, const Bounds& bounds, Rules wanted, std::string command)
+    : bounds_(bounds), command_(std::move(command)), ground_{plan} {
+    invalid_ = objection_to(bounds);
+    if (invalid_.empty()) invalid_ = fit_to_plan(ground_);
+    if (!invalid_.empty()) return;
+    ground_.wanted = wanted;
+    with_last_words(
+        [this] { return "\nlockstep: verify() was cut short\n" + repeat_line(runner_.running()); },
+        [this] { search(); });
+}
+
+void Attempt::search() {
+    // The calm runs are longer than the first ones of the search. So their failure is told only if
+    // those find none, or if the test framework has reported it already.
+    std::unique_ptr<IdealWorld> calm = runner_.measure_pace();
+    only_run_ = variable("LOCKSTEP_RUN");
+    if (calm && (calm->promises.has_failed_assertion() || only_run_ == "calm"))
+        return judge(std::move(calm), nullptr);
+    if (!only_run_.empty()) return repeat(only_run_);
+    for (int faults = 0; faults <= faults_ && !is_decided(); ++faults) {
+        const bool must_finish = faults <= required_faults_;
+        const bool may_narrow = faults <= 1 && !bounds_.most_runs;
+        bool is_finished = false;
+        do
+            is_finished = try_all_orders(faults, must_finish && !(may_narrow && can_narrow())
+                                                     ? runs_for_what_must_finish
+                                                     : runs_for_the_rest);
+        while (!is_finished && !is_decided() && may_narrow && narrow());
+        if (!is_decided() && calm) judge(std::move(calm), nullptr);
+        if (!is_finished) break;
+    }
+    if (!is_decided()) try_random_runs();
+}
+
+/// If even single faults take too long, the bounds that the user has not set give way.
+bool Attempt::narrow() {
+    if (!can_narrow()) return false;
+    const bool has_turns = !bounds_.turns && limits_.turns > fewest_turns;
+    const bool has_rounds = !bounds_.rounds && ground_.habits.loop && limits_.rounds > 1;
+    --(has_rounds && (!has_turns || limits_.rounds >= limits_.turns) ? limits_.rounds
+                                                                     : limits_.turns);
+    return true;
+}
+
+bool Attempt::can_narrow() const {
+    return (!bounds_.turns && limits_.turns > fewest_turns) ||
+           (!bounds_.rounds && ground_.habits.loop && limits_.rounds > 1);
+}
+
+/// Returns true if the search has finished without a failure.
+bool Attempt::try_all_orders(int faults, std::uint64_t usual_runs) {
+    const std::uint64_t runs_before = ordered_runs_;
+    const std::uint64_t last_run = bounds_.most_runs.value_or(ordered_runs_ + usual_runs);
+    const std::uint64_t last_step =
+        bounds_.most_runs ? UINT64_MAX : runner_.steps() + usual_runs * steps_of_a_short_run;
+    AllOrders::Limits limits = limits_;
+    limits.faults = static_cast<std::uint32_t>(faults);
+    AllOrders orders(ground_, limits);
+    for (bool more = true; more; more = orders.advance()) {
+        runs_of_last_search_ = ordered_runs_ - runs_before;
+        if (ordered_runs_ >= last_run || runner_.steps() >= last_step) return false;
+        ++ordered_runs_;
+        auto world = runner_.run(orders);
+        if (orders.has_strayed)
+            invalid_ = "a run " + why_no_repeat();
+        else if (world->has_failed())
+            judge_shortest(std::move(world), orders);
+        if (is_decided()) return false;
+    }
+    finished_faults_ = faults;
+    has_sampled_loop_ = orders.has_sampled_loop;
+    has_sampled_values_ = orders.has_sampled_values;
+    return true;
+}
+
+/// Looks for the same failure with fewer turns and earlier faults.
+void Attempt::judge_shortest(std::unique_ptr<IdealWorld> failed, AllOrders& orders) {
+    const std::uint64_t last_step = runner_.steps() + steps_for_a_shorter_story;
+    AllOrders::Limits fewer = orders.limits();
+    fewer.faults_first = true;
+    // Each try would report a failed assertion again.
+    for (fewer.turns = 1; fewer.turns <= limits_.turns && !failed->promises.has_failed_assertion();
+         ++fewer.turns) {
+        AllOrders other(ground_, fewer);
+        for (bool more = true; more && runner_.steps() < last_step; more = other.advance()) {
+            auto world = runner_.run(other);
+            if (!world->has_failed()) continue;
+            if (world->promises.has_failed_assertion() ||
+                (world->objections().front().kind == failed->objections().front().kind &&
+                 world->lines().size() < failed->lines().size()))
+                return judge(std::move(world), &other);
+        }
+    }
+    judge(std::move(failed), &orders);
+}
+
+void Attempt::try_random_runs() {
+    const std::uint64_t last_step =
+        bounds_.random_runs ? UINT64_MAX
+                            : runner_.steps() + usual_random_runs * steps_of_a_random_run;
+    while (random_runs_ < bounds_.random_runs.value_or(usual_random_runs) && !is_decided() &&
+           runner_.steps() < last_step)
+        run_randomly(++random_runs_);
+}
+
+void Attempt::run_randomly(std::uint64_t number) {
+    RandomRun script(ground_, number, faults_ > 0);
+    auto world = runner_.run(script);
+    if (world->has_failed()) return judge(script.shrink(runner_, std::move(world)), &script);
+    // The first run shows whether those after it have left anything behind.
+    if (number != 1) return;
+    if (world->trace() != runner_.run(script)->trace()) invalid_ = "a run " + why_no_repeat();
+}
+
+void Attempt::repeat(const std::string& name) {
+    fmt::print(stderr, "lockstep: LOCKSTEP_RUN is set, so only that run is made\n");
+    if (name == "calm") return;
+    std::uint64_t number = 0;
+    if (std::from_chars(name.data(), name.data() + name.size(), number).ptr ==
+        name.data() + name.size()) {
+        random_runs_ = 1;
+        return run_randomly(number);
+    }
+    AllOrders orders(ground_, limits_);
+    if (!orders.repeat(name)) {
+        invalid_ = fmt::format(
+            "LOCKSTEP_RUN: found \"{}\"; expected the value that a failure of "
+            "verify() has printed",
+            harness::printable(name));
+        return;
+    }
+    ordered_runs_ = 1;
+    if (auto world = runner_.run(orders); world->has_failed()) judge(std::move(world), &orders);
+}
+
+/// `script` is null for the calm runs.
+void Attempt::judge(std::unique_ptr<IdealWorld> world, Script* script) {
+    const Journal::Objection& objection = world->objections().front();
+    if (objection.kind == wrong_test) {
+        invalid_ = objection.harm;
+        return;
+    }
+    const std::string line = repeat_line(script);
+    if (script != nullptr && !world->promises.has_failed_assertion()) {
+        const auto again = runner_.run(*script);
+        if (!again->has_failed() || again->objections().front().harm != objection.harm) {
+            invalid_ = "a run " + why_no_repeat();
+            return;
+        }
+    }
+    broken_ = objection.rule;
+    const std::string time = world->calls_in_vain == 0
+                                 ? ""
+                                 : fmt::format(
+                                       " It is still false if the workers make {} more "
+                                       "calls without a fault.",
+                                       grouped(world->calls_in_vain));
+    const std::string where = world->faults() == 0 ? "no fault" : counted(world->faults(), "fault");
+    report_ = report_of(*world, objection, "verify with " + where, time) + "reproduce\n" + line;
+    stop_if_asked(script);
+}
+
+std::string Attempt::repeat_line(const Script* script) const {
+    return fmt::format("LOCKSTEP_RUN={} {}\n", script != nullptr ? script->name() : "calm",
+                       command_);
+}
+
+void Attempt::stop_if_asked(Script* script) {
+    const std::string where = variable("LOCKSTEP_BREAK");
+    if (where.empty()) return;
+    const std::optional<Duration> time = time_in(where);
+    if (!time && where != "violation") {
+        report_ += fmt::format(
+            "LOCKSTEP_BREAK: found \"{}\"; expected `violation`, or a simulated time such as "
+            "12.5s\n",
+            harness::printable(where));
+        return;
+    }
+    if (!sim::is_debugged()) {
+        report_ +=
+            "LOCKSTEP_BREAK: no debugger is attached; put `gdb -ex run --args` before the "
+            "program\n";
+        return;
+    }
+    fmt::print(stderr, "{}", report_);
+    bool has_stopped = false;
+    runner_.on_new_world = [&](IdealWorld& world) {
+        world.watcher = [&](const Journal::Objection* objection) {
+            const bool is_there = time ? world.now() >= *time : objection != nullptr;
+            if (!is_there || std::exchange(has_stopped, true)) return;
+            sim::show_fibers([&world] { return world.fibers(); });
+            fmt::print(stderr, "\nlockstep: stopped at {} s of simulated time{}\n",
+                       harness::seconds_text(world.now().ns),
+                       objection != nullptr ? ": " + objection->harm : "");
+            (void)std::raise(SIGTRAP);
+            sim::show_fibers({});
+        };
+    };
+    script != nullptr ? runner_.run(*script) : runner_.measure_pace();
+    runner_.on_new_world = nullptr;
+    if (!has_stopped) report_ += "LOCKSTEP_BREAK: the run ends before that time\n";
+}
+
+std::string Attempt::coverage() const {
+    std::string text = fmt::format(
+        "all orders of {}, {} and {}", counted(ground_.plan.turns.size(), "worker"),
+        counted(limits_.turns, "turn"), up_to(static_cast<std::uint64_t>(finished_faults_)));
+    if (random_runs_ > 0) text += ", and " + counted(random_runs_, "longer random run");
+    text += ".";
+    if (finished_faults_ < faults_)
+        text += fmt::format(
+            " The search with {0} was cut short after {1}; verify({{.faults = {2}}}) "
+            "goes on.",
+            counted(static_cast<std::uint64_t>(finished_faults_) + 1, "fault"),
+            counted(runs_of_last_search_, "run"), finished_faults_ + 1);
+    std::vector<std::string> sampled;
+    if (has_sampled_loop_) sampled.push_back("loops after " + counted(limits_.rounds, "round"));
+    if (has_sampled_values_)
+        sampled.push_back("random(n) beyond " + counted(limits_.values, "value"));
+    if (ground_.habits.read_clocks) sampled.emplace_back("the times on the clocks");
+    if (!sampled.empty()) text += " Only sampled: " + joined(sampled) + ".";
+    return text;
+}
+
+CheckResult Attempt::verdict(const std::vector<std::string>& names) const {
+    using enum CheckResult::Kind;
+    if (!invalid_.empty()) return saying(Invalid, "INVALID: " + invalid_);
+    if (broken_) return {Violated, [report = report_] { return report; }};
+    const Plan& plan = ground_.plan;
+    const Evidence& evidence = ground_.evidence;
+    if (!only_run_.empty()) return held(plan, {}, names, ", but only in the run of LOCKSTEP_RUN.");
+    if (finished_faults_ < required_faults_)
+        return saying(
+            NotExercised,
+            fmt::format("NOT FINISHED: the search of all orders with {} was cut short after {}. No "
+                        "run has failed. Use fewer workers or turns, or raise the limit: "
+                        "verify({{.most_runs = {}}})",
+                        up_to(static_cast<std::uint64_t>(finished_faults_ + 1)),
+                        counted(ordered_runs_, "run"),
+                        std::max<std::uint64_t>(ordered_runs_, 1) * 10));
+    std::string doubt = doubt_about_promises(plan, evidence);
+    for (const std::string& name : names) {
+        if (doubt.empty()) doubt = doubt_about(plan, evidence, name);
+        if (doubt.empty() && (name == mutual_exclusion || name == "FENCE-1") &&
+            !evidence.has(Evidence::JudgedExclusion))
+            doubt =
+                "mutual exclusion could not fail. That needs a call() under a lock, or a key that "
+                "two workers write. State a promise of your own about other work, and match it "
+                "with Holds(\"its name\")";
+    }
+    if (doubt.empty() && !evidence.has(Evidence::Granted) && !evidence.has(Evidence::Wrote))
+        doubt = "no worker ever got a lock or changed anything";
+    if (!doubt.empty()) return saying(NotExercised, "NOT EXERCISED: " + doubt);
+    return held(plan, evidence, names, ", in " + coverage());
+}
+
+class Verification final : public Search {
+public:
+    Verification(std::shared_ptr<const Plan> plan, const Bounds& bounds)
+        : plan_(std::move(plan)), bounds_(bounds), last_(&attempt(all_rules)) {}
+
+    CheckResult check(std::vector<std::string> names) override {
+        if (const std::string wrong = objection_to(*plan_, names); !wrong.empty())
+            return saying(CheckResult::Kind::Invalid, "INVALID: " + wrong);
+        const Rules wanted = rules_behind(names);
+        last_ = &attempt(all_rules);
+        if (const auto broken = last_->broken_rule(); broken && (only(*broken) & wanted) == 0)
+            last_ = &attempt(wanted);
+        return last_->verdict(names);
+    }
+    std::string summary() const override { return counted(last_->runs(), "run") + " of verify"; }
+
+private:
+    const Attempt& attempt(Rules wanted) {
+        return attempts_.try_emplace(wanted, *plan_, bounds_, wanted, command_).first->second;
+    }
+
+    const std::shared_ptr<const Plan> plan_;
+    const Bounds bounds_;
+    const std::string command_ = command_of_this_test();
+    std::map<Rules, Attempt> attempts_;
+    const Attempt* last_;
+};
+
+}  // namespace
+}  // namespace own
+
+Runs Test::verify(const Bounds& bounds) const {
+    return Runs(std::make_shared<own::Verification>(plan_, bounds));
+}
+
+}  // namespace lockstep
