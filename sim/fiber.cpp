@@ -114,6 +114,12 @@ std::size_t in_whole_pages(std::size_t bytes) {
 
 }  // namespace
 
+bool is_mapped(const void* address) {
+    const std::uintptr_t page =
+        reinterpret_cast<std::uintptr_t>(address) & ~(in_whole_pages(1) - 1);
+    return msync(reinterpret_cast<void*>(page), 1, MS_ASYNC) == 0;
+}
+
 StackPool::StackPool(std::size_t size, std::size_t guard)
     : guard_(in_whole_pages(guard)), size_(in_whole_pages(size)) {}
 

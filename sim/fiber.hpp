@@ -41,6 +41,9 @@ private:
     std::vector<Stack> idle_;
 };
 
+/// True if the process has memory at this address.
+bool is_mapped(const void* address);
+
 /// `suspend` throws this to unwind a fiber that is being killed. It is not a std::exception, so
 /// code that handles those does not stop the unwinding.
 struct FiberKilled {};

@@ -13,14 +13,21 @@ endif()
 find_package(Catch2 REQUIRED)
 find_package(rapidcheck QUIET)
 
-add_executable(tests first_test.cpp deposit_test.cpp orders_test.cpp)
-target_link_libraries(tests PRIVATE lockstep::testing Catch2::Catch2WithMain)
-if(rapidcheck_FOUND)
-  target_sources(tests PRIVATE generated_test.cpp)
-  target_link_libraries(tests PRIVATE rapidcheck)
-endif()
 enable_testing()
-add_test(NAME worker COMMAND tests)
+
+# These tests call only verify().
+add_executable(tests first_test.cpp queue_test.cpp controller_test.cpp upload_test.cpp)
+target_link_libraries(tests PRIVATE lockstep::verify Catch2::Catch2WithMain)
+add_test(NAME verify COMMAND tests)
+
+# explore() needs the whole simulator. From source, that takes minutes to build.
+add_executable(simulated_tests deposit_test.cpp orders_test.cpp)
+target_link_libraries(simulated_tests PRIVATE lockstep::testing Catch2::Catch2WithMain)
+if(rapidcheck_FOUND)
+  target_sources(simulated_tests PRIVATE generated_test.cpp)
+  target_link_libraries(simulated_tests PRIVATE rapidcheck)
+endif()
+add_test(NAME explore COMMAND simulated_tests)
 
 # For real servers. Lockstep has this target if it was built with libcurl and OpenSSL.
 if(TARGET lockstep::lock_client)

@@ -16,10 +16,9 @@ inline lockstep::Test orders(std::string_view scenario = "chaos") {
     using lockstep::State;
     return lockstep::Test(scenario)
         .workers(3, ship_next_order)
-        .set("workload.think", "100ms..1s")
         .always("only shipped orders count",
                 [](const State& s) { return s.value("shipped") <= std::ssize(s.effects()); })
-        .at_end("all orders are shipped", [](const State& s) { return s.effects().size() == 20; })
+        .eventually("all are shipped", [](const State& s) { return s.effects().size() == 20; })
         .sometimes("an order is shipped, but not counted yet",
                    [](const State& s) { return s.value("shipped") < std::ssize(s.effects()); });
 }

@@ -2,7 +2,8 @@
 #include "orders.hpp"
 
 TEST_CASE("each order is shipped once") {
-    CHECK_THAT(orders().explore(200), lockstep::NoLostUpdate());
+    CHECK_THAT(orders().verify(), lockstep::NoLostUpdate());
+    CHECK_THAT(orders().explore(200), lockstep::NoLostUpdate() && lockstep::NoLostGrant());
 }
 
 TEST_CASE("on Redis, a paused worker sets the count back") {

@@ -11,6 +11,10 @@ endforeach()
 target_link_libraries(bench_scenario PRIVATE lockstep_services_lockstepd)
 target_link_libraries(bench_lease_model PRIVATE lockstep_lease_known)
 target_link_libraries(bench_election_downtime PRIVATE lockstep_lease)
+# As in a user's debug build, the workers are not optimised.
+add_executable(bench_verify EXCLUDE_FROM_ALL worker/verify.cpp)
+target_link_libraries(bench_verify PRIVATE lockstep::testing)
+target_compile_options(bench_verify PRIVATE -O0)
 add_custom_target(benches DEPENDS ${programs})
 
 # Built for comparison if libsimgrid-dev is installed. Debian has only a shared library, and the

@@ -117,6 +117,7 @@ const std::vector<Arrows>& arrows() {
         {"tests",
          {"serve/daemon", "serve/ctl", "tools/raft_kit", "tools/testing/explore",
           "tools/sandbox/calls"}},
+        {"tests/bench/worker", {"tests"}},
     };
     return all;
 }

@@ -63,6 +63,12 @@ class AsAPart(Project):
         commands = self.built_for("server", *without("Boost", "toml11", "nlohmann_json", "ZLIB", "simdjson"))
         self.assertNotRegex(commands, r"lockstep_sim\.dir|needs")
 
+    def test_verify_needs_only_fmt_and_boost(self):
+        commands = self.built_for("verify", *without("CLI11", "toml11", "nlohmann_json", "ZLIB", "simdjson"))
+        self.assertEqual(set(re.findall(r"lockstep_(\w+)\.dir", commands)),
+                         {"verify", "fiber", "plain_text", "assertions"})
+        self.assertNotRegex(commands, "xxhash|needs")
+
     def test_a_part_that_lacks_a_library_names_it(self):
         self.assertIn("needs CLI11", self.built_for("cli", *without("CLI11")))
 

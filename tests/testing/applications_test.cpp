@@ -92,6 +92,18 @@ TEST_CASE("applications: a remote function must not refer to the worker's variab
     for (const CheckResult& result : both(by_value)) expect(result, NotExercised, {"s.remote<"});
     const auto counts = [](const State& s) { return s.remote<Counter>().count >= 0; };
     expect_kind(both(by_value.always("counts", counts)), Held);
+    struct Derived : Counter {
+        int more = 0;
+    };
+    const Test with_reply = under_lock([](Worker& me, Lock&) {
+        auto count = me.remote<Counter>("get", [](Counter& counter) { return counter.count; });
+        me.check("unrelated", true);
+        if (count)
+            me.remote<Counter>(
+                "set", [count, other = Derived()](Counter& c) { c.count = *count + other.more; });
+    });
+    expect_kind(both(with_reply, MutualExclusion()), NotExercised);
+    expect_kind(both(with_reply, Holds("unrelated")), Held);
 }
 
 TEST_CASE("applications: a task runs beside its turn, and dies with its process") {
@@ -134,6 +146,51 @@ TEST_CASE("applications: a lock does not keep two tasks of its holder apart") {
     const auto results = both(under_lock(turn), NoLostUpdate());
     expect(results[0], Violated, {"Two tasks of worker-a"});
     expect_kind(results, Violated);
+}
+
+TEST_CASE("applications: a turn builds on a joined task, and an earlier task is under no lock") {
+    const auto turn = [is_first = true](Worker& me) mutable {
+        if (std::exchange(is_first, false))
+            me.spawn([&me] {
+                for (int beat = 0; beat < 3; ++beat) me.sleep(1s), me.call("beat " + me.new_id());
+            });
+        auto lock = me.locks().acquire("job");
+        auto count = lock ? me.store().read("count", lock->token()) : std::nullopt;
+        bool is_written = false;
+        if (count)
+            me.spawn([&] {
+                  is_written = bool(me.store().write("count", *count + 1, lock->token()));
+              }).join();
+        if (is_written) me.store().write("count", *count + 2, lock->token());
+    };
+    const Test test = Test().workers(2, turn);
+    CHECK_THAT(test.verify({.turns = 1, .faults = 1, .random_runs = 300}),
+               MutualExclusion() && NoLostUpdate());
+    CHECK_THAT(test.explore(8), MutualExclusion() && NoLostUpdate());
+}
+
+TEST_CASE("applications: a goal may take many minutes, but no observer waits for ever") {
+    const auto polls = [](Worker& me) {
+        const auto began = me.now();
+        while (!me.stopping() && me.now() - began < 20min) me.store().read("done"), me.sleep(500ms);
+        if (!me.stopping()) me.store().overwrite("done", 1);
+    };
+    const auto is_done = [](const State& s) { return s.value("done") == 1; };
+    const Bounds few{.turns = 1, .faults = 0, .random_runs = 2};
+    CHECK_THAT(Test().workers(2, polls).eventually("done", is_done).verify(few), Holds("done"));
+    const auto observes = [](Worker& me) { (void)me.locks().observe("nobody"); };
+    expect(Test().workers(2, observes).eventually("done", is_done).verify(few).check(Holds("done")),
+           Violated, {"never comes true"});
+}
+
+TEST_CASE("applications: a stop callback must not wait") {
+    const auto turn = [](Worker& me, Lock& lock) {
+        const std::stop_callback on_loss(lock.stop_token(),
+                                         [&] { me.store().overwrite("lost", 1); });
+        me.sleep(1s);
+    };
+    for (const CheckResult& result : both(under_lock(turn), NoViolation(), 100))
+        expect(result, Invalid, {"stop callback"});
 }
 
 TEST_CASE("applications: the workers go on until a goal is reached") {

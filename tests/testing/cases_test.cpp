@@ -43,6 +43,50 @@ TEST_CASE("cases: explore fits its faults to long jobs, and judges calls and han
     expect(hurried.explore(5).check(MutualExclusion()), NotExercised, {"met a lost lock"});
 }
 
+TEST_CASE("cases: neither a claim nor a private key excuses a second leader") {
+    using Round = std::function<void(Worker&, const Lock&, int)>;
+    const auto leader = [](const Round& round, bool minds_lock) {
+        return Test().workers(2, [=](Worker& me) {
+            auto lock = me.locks().acquire("controller");
+            if (!lock || !me.store().overwrite("leader", 1, lock->token())) return;
+            for (int count = 0; count < 20 && (!minds_lock || lock->held()); ++count)
+                round(me, *lock, count), me.sleep(2s);
+        });
+    };
+    const Round claimed = [](Worker& me, const Lock&, int) { me.call("scale " + me.new_id()); };
+    const Round by_token = [](Worker& me, const Lock& lock, int count) {
+        const std::string step = std::to_string(lock.token()) + "/" + std::to_string(count);
+        (void)me.stopping(), me.call("scale " + step, step);
+    };
+    for (const Round& round : {claimed, by_token}) {
+        expect(leader(round, false).verify().check(MutualExclusion()), Violated,
+               {"round after round"});
+        CHECK_THAT(leader(round, true).verify({.turns = 2, .faults = 1, .random_runs = 500}),
+                   MutualExclusion());
+    }
+}
+
+TEST_CASE("cases: a job runs without its lock, or a late write undoes the next one") {
+    const auto fails_open = [](Worker& me) {
+        auto lock = me.locks().acquire("backup", 1s);
+        if (lock && !me.store().overwrite("claim", 1, lock->token())) return;
+        me.call("back up " + me.new_id());
+        me.sleep(5s);
+    };
+    expect(Test().workers(2, fails_open).verify().check(MutualExclusion()), Violated,
+           {"no fault", "had not got backup"});
+    for (const int second : {1, 2}) {
+        const auto writes_again = [=](Worker& me) {
+            auto lock = me.locks().acquire("count");
+            auto count = lock ? me.store().read("count", lock->token()) : std::nullopt;
+            if (count && me.store().write("count", *count + 1, lock->token()).timed_out)
+                me.store().write("count", *count + second, lock->token());
+        };
+        const Runs runs = Test().workers(2, writes_again).verify({.faults = 1, .random_runs = 200});
+        expect(runs.check(NoLostUpdate()), second == 1 ? Held : Violated, {});
+    }
+}
+
 TEST_CASE("cases: idempotency keys are enough, also for a leader that ignores its lease") {
     const auto report = [](Worker& me) {
         auto lock = me.locks().acquire("report");

@@ -37,6 +37,7 @@ enum class Step : std::uint8_t {
     Count,
     Append,
     KeepReference,
+    AppendAtExit,
     Push,
     Pop,
     Spawn,
@@ -54,6 +55,11 @@ struct List {
 class Interpreter {
 public:
     explicit Interpreter(Worker& worker) : me_(worker) {}
+    ~Interpreter() {
+        if (at_exit_ != nullptr) at_exit_->items.push_back(-1);
+    }
+    Interpreter(const Interpreter&) = delete;
+    Interpreter& operator=(const Interpreter&) = delete;
 
     std::int64_t run(const std::vector<Step>& steps) {
         for (std::size_t at = 0; at < steps.size(); ++at) {
@@ -119,6 +125,8 @@ private:
                 return (void)(me_.shared<Count>().value = known);
             case Step::Append:
                 return me_.shared<List>().items.push_back(known);
+            case Step::AppendAtExit:
+                return (void)(at_exit_ = &me_.shared<List>());
             case Step::KeepReference:
                 return (void)(kept_ = &me_.shared<Count>());
             case Step::Push:
@@ -142,6 +150,7 @@ private:
     std::vector<Lock> locks_;
     std::vector<Task> tasks_;
     Count* kept_ = nullptr;
+    List* at_exit_ = nullptr;
 };
 
 struct Program {

@@ -1,8 +1,10 @@
 // What verify() covers, says and refuses.
+#include "tests/support/places.hpp"
 #include "tests/testing/cases.hpp"
 #include "tests/testing/reports.hpp"
 
 #include <cstdlib>
+#include <fstream>
 #include <set>
 #include <string>
 
@@ -43,6 +45,15 @@ TEST_CASE("verify: a pass says what was covered") {
                for (int item = 0; item < 9; ++item) me.store().read("item-" + std::to_string(item));
            }),
            Held, {"sampled: loops after 3 rounds"});
+}
+
+TEST_CASE("verify: the guide shows a true failure") {
+    const std::ifstream file(std::string(places::source_dir) + "/docs/test-your-code.md");
+    const std::string guide = (std::ostringstream() << file.rdbuf()).str();
+    const std::string report = cases::payment(false).verify().check(NoViolation()).text();
+    const std::string shown = report.substr(0, report.find(' ', report.find("LOCKSTEP_RUN=")));
+    INFO(shown);
+    CHECK(guide.find(shown) != std::string::npos);
 }
 
 TEST_CASE("verify: a search that is cut short passes only beyond what was demanded") {

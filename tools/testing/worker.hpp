@@ -51,7 +51,7 @@ enum class Writing : std::uint8_t { Update, Overwrite, Async };
 struct RemoteCall {
     const std::type_info* service = nullptr;
     std::function<std::any(std::any& service)> run{};
-    bool has_references = false;
+    bool may_have_references = false;
     /// Set if its captures may hold addresses. Copies them into zeroed room, and calls `look`.
     std::function<void(void* room, const std::function<void()>& look)> show{};
     std::size_t size = 0;
@@ -72,7 +72,7 @@ RemoteCall remote_call(const Function& function) {
     // A lambda that captures by reference has no standard layout. Nor has one that captures a
     // std::map by value, but that one cannot be copied bytewise.
     constexpr bool standard = std::is_standard_layout_v<Function>;
-    call.has_references = !standard && std::is_trivially_copyable_v<Function>;
+    call.may_have_references = !standard && std::is_trivially_copyable_v<Function>;
     call.size = sizeof(Function);
     if (!standard || std::has_unique_object_representations_v<Function>)
         call.show = [&function](void* room, const std::function<void()>& look) {
@@ -98,9 +98,21 @@ struct Answer {
 
 /// The result of a function at one of your services. It is empty unless the call is confirmed.
 template <class T>
-struct Reply : std::optional<T> {
+struct Reply {
+    std::optional<T> result{};
     bool refused = false;    ///< it had no effect, and never will
     bool timed_out = false;  ///< it may have taken effect, and it may still do so
+
+    // NOLINTBEGIN(bugprone-unchecked-optional-access): as with std::optional
+    explicit operator bool() const { return result.has_value(); }
+    bool has_value() const { return result.has_value(); }
+    T& operator*() { return *result; }
+    const T& operator*() const { return *result; }
+    T* operator->() { return &*result; }
+    const T* operator->() const { return &*result; }
+    const T& value() const { return result.value(); }
+    T value_or(T other) const { return result.value_or(std::move(other)); }
+    // NOLINTEND(bugprone-unchecked-optional-access)
 };
 
 /// A background task. It goes on if you drop this handle.
@@ -182,7 +194,7 @@ public:
             return answer;
         } else {
             Reply<Result> reply;
-            if (answer) reply.emplace(std::any_cast<Result&&>(std::move(result)));
+            if (answer) reply.result.emplace(std::any_cast<Result&&>(std::move(result)));
             reply.refused = answer.refused;
             reply.timed_out = answer.timed_out;
             return reply;

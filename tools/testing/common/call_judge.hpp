@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace lockstep::own {
@@ -33,6 +34,7 @@ private:
     };
 
     void judge_repeat(const Request& call, bool took_effect);
+    void judge_outsider(const Request& call);
     void judge_caller(const Request& call, const Hold& hold);
     Act& act_under(const NamedLock& lock);
 
@@ -43,6 +45,8 @@ private:
     std::map<std::string_view, const Request*> idempotency_keys_;
     std::vector<Act> acts_;  ///< index: NamedLock::number
     std::map<const Hold*, Stale> stale_;
+    /// The last call under a lock, by the lock's number and the call's name without digits.
+    std::map<std::pair<std::uint32_t, std::uint64_t>, const Request*> guarded_;
 };
 
 }  // namespace lockstep::own

@@ -13,13 +13,18 @@ namespace lockstep {
 namespace own {
 namespace {
 
-std::string doubt_about_services(const Evidence& evidence, const std::string& name) {
-    if (!evidence.checks.empty()) return "";
+std::string doubt_about_services(const Evidence& evidence, const std::string& name,
+                                 const std::vector<std::string>& names) {
+    // A check may judge what a service answers, but only the user knows if it does.
+    if (name == no_violation && !evidence.checks.empty()) return "";
+    for (const std::string& other : names)
+        if (evidence.checks.contains(other)) return "";
     for (const auto& [service, call] : evidence.called_services)
         if (!evidence.judged_services.contains(service))
             return fmt::format(
                 "the matcher \"{}\" cannot see what remote(\"{}\") does at your service, and no "
-                "promise looks there. Add one that reads s.remote<YourService>()",
+                "promise looks there. Add one that reads s.remote<YourService>(), or name a check "
+                "with Holds()",
                 name, call);
     return "";
 }
@@ -50,11 +55,13 @@ std::string doubt_about_promises(const Plan& plan, const Evidence& evidence) {
     return "";
 }
 
-std::string doubt_about(const Plan& plan, const Evidence& evidence, const std::string& name) {
+std::string doubt_about(const Plan& plan, const Evidence& evidence, const std::string& name,
+                        const std::vector<std::string>& names) {
     if (name == no_lost_grant) return "";
-    if (name == no_violation) return doubt_about_services(evidence, name);
+    if (name == no_violation) return doubt_about_services(evidence, name, names);
     if (name == no_lost_update || name == "FENCE-2") {
-        if (evidence.has(Evidence::JudgedUpdate)) return doubt_about_services(evidence, name);
+        if (evidence.has(Evidence::JudgedUpdate))
+            return doubt_about_services(evidence, name, names);
         return "no update could have been lost. That needs a key that two workers use, and that "
                "one of them reads and then writes; or a call()";
     }
@@ -65,7 +72,7 @@ std::string doubt_about(const Plan& plan, const Evidence& evidence, const std::s
         if (evidence.has(Evidence::Wrote) && !evidence.has(Evidence::WroteUnderLock))
             return "no worker held a lock while it wrote. Keep the result of acquire() in a "
                    "variable until the work is done";
-        return doubt_about_services(evidence, name);
+        return doubt_about_services(evidence, name, names);
     }
     if (evidence.checks.contains(name) ||
         std::ranges::count(plan.promises, name, &StatedPromise::name) > 0)
@@ -82,9 +89,13 @@ CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::st
     for (const StatedPromise& stated : plan.promises)
         if (std::ranges::count(names, stated.name) == 0) names.push_back(stated.name);
     std::string text = "held: " + joined(names) + how;
+    std::string limits;
     if (evidence.has(Evidence::EndlessTurn))
-        text += std::string(how.empty() ? "." : "") +
-                " Some turns never ended, so only their beginning was tested.";
+        limits += " Some turns never ended, so only their beginning was tested.";
+    if (!evidence.unguarded_keys.empty() && std::ranges::count(names, mutual_exclusion) > 0)
+        limits += fmt::format(" Not judged: writes of {} outside of any lock.",
+                              joined(evidence.unguarded_keys));
+    if (!limits.empty()) text += (how.empty() ? "." : "") + limits;
     return saying(CheckResult::Kind::Held, text);
 }
 

@@ -30,6 +30,8 @@ struct Evidence {
     std::uint32_t facts = 0;
     std::set<std::size_t> promises;             ///< positions in Plan::promises
     std::set<std::string, std::less<>> checks;  ///< the names of Worker::check
+    /// Keys that are written under a lock, and also by a worker that has not asked for it.
+    std::set<std::string> unguarded_keys;
     /// The user's services, each with the name of one call, and those that a promise has read.
     std::map<std::type_index, std::string> called_services;
     std::set<std::type_index> judged_services;
@@ -38,6 +40,7 @@ struct Evidence {
         facts |= more.facts;
         promises.insert(more.promises.begin(), more.promises.end());
         checks.insert(more.checks.begin(), more.checks.end());
+        unguarded_keys.insert(more.unguarded_keys.begin(), more.unguarded_keys.end());
         called_services.insert(more.called_services.begin(), more.called_services.end());
         judged_services.insert(more.judged_services.begin(), more.judged_services.end());
     }

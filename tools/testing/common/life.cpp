@@ -116,17 +116,19 @@ Task Life::start_task(const std::function<void()>& body) {
     });
     return Task([this, &task](bool waits) {
         count_poll();
-        if (!waits || !task.is_busy) return !task.is_busy;
-        blocking([&](Strand& strand) {
-            strand.is_blocked = true;
-            await(strand, [&task] { return !task.is_busy; }, Duration::max());
-            strand.is_blocked = false;
-        });
-        return true;
+        if (waits && task.is_busy)
+            blocking([&](Strand& strand) {
+                strand.is_blocked = true;
+                await(strand, [&task] { return !task.is_busy; }, Duration::max());
+                strand.is_blocked = false;
+            });
+        if (Strand* strand = current(); strand != nullptr && !task.is_busy)
+            learn_from(*strand, task);
+        return !task.is_busy;
     });
 }
 
-/// Returns null if the call must end at once, because the process is dead and is being unwound.
+/// Returns null if the call must end at once, as when the process is dead and is being unwound.
 Strand* Life::enter() {
     sim::Fiber* fiber = sim::Fiber::running();
     if (is_over_) {
@@ -134,10 +136,12 @@ Strand* Life::enter() {
         return nullptr;
     }
     Strand* strand = current();
-    if (strand == nullptr || run_.is_at_service)
-        throw std::logic_error(
-            "a stop callback, a promise or the function of a remote call must not wait; only the "
-            "turn and its tasks may");
+    if (strand == nullptr || run_.forbids_waits) {
+        run_.promises.on_mistake(worker_,
+                                 "waits in a stop callback, a promise or the function of a remote "
+                                 "call. Only its turn and its tasks may wait");
+        return nullptr;
+    }
     sign_of_life();
     polls_ = 0;
     run_.end.on_call(*strand);
@@ -163,7 +167,7 @@ void Life::count_poll() const {
 
 void Life::sleep(std::chrono::nanoseconds time) {
     const Duration span = std::clamp(Duration{time.count()}, {}, longest_sleep);
-    blocking([&](Strand& strand) { pass_time(strand, span); });
+    blocking([&](Strand& strand) { ++strand.turn.sleeps, pass_time(strand, span); });
 }
 
 std::chrono::steady_clock::time_point Life::now() const {
@@ -181,11 +185,17 @@ std::chrono::system_clock::time_point Life::wall_clock() const {
 
 std::uint64_t Life::random(std::uint64_t count) {
     if (count == 0) throw std::invalid_argument("random(0): expected at least 1");
-    return is_over_ ? 0 : draw(count);
+    if (is_over_) return 0;
+    return count >= million ? keep_private(draw(count)) : draw(count);
 }
 
 std::string Life::new_id() {
-    return last_id_ = std::to_string(first_id + run_.ids++);
+    return std::to_string(keep_private(first_id + run_.ids++));
+}
+
+std::uint64_t Life::keep_private(std::uint64_t number) {
+    std::shift_right(own_numbers_.begin(), own_numbers_.end(), 1);
+    return own_numbers_.front() = number;
 }
 
 bool Life::stopping() const {

@@ -3,6 +3,7 @@
 #include "tools/testing/common/run.hpp"
 #include "tools/testing/common/strand.hpp"
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <exception>
@@ -101,6 +102,7 @@ private:
     void sleep(std::chrono::nanoseconds time) override;
     Task start_task(const std::function<void()>& body) override;
     bool run_as(Strand& strand, const std::function<void()>& body);
+    std::uint64_t keep_private(std::uint64_t number);
     void count_poll() const;
     void on_trouble(Strand& strand);
 
@@ -138,16 +140,18 @@ private:
     Answer put(std::string_view key, std::any value, Token token, Writing how) override;
     Answer flush() override;
     Request& begin(Strand& strand, Request::Kind kind, std::string_view name, Token token);
+    bool is_private(const Request& call) const;
     void find_holds(Strand& strand, Request& request);
     Answer finish(Strand& strand, Request& request);
     void await_async_writes(Strand& strand, std::optional<std::string_view> key = {});
+    static void learn_from(Strand& strand, const Strand& task);
     const Request* basis_for(Strand& strand, const Key& key) const;
 
     const Actor worker_;
     bool is_over_ = false;
-    bool has_exited_ = false;          ///< its tasks stand still
-    mutable std::uint64_t polls_ = 0;  ///< since time could last pass
-    std::string last_id_;
+    bool has_exited_ = false;                     ///< its tasks stand still
+    mutable std::uint64_t polls_ = 0;             ///< since time could last pass
+    std::array<std::uint64_t, 4> own_numbers_{};  ///< the last ids and large random numbers
     std::vector<Hold*> holds_;
     std::vector<Hold*> former_holds_;
     std::vector<std::unique_ptr<Strand>> strands_;  ///< the first one takes the turns

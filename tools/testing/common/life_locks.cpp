@@ -73,8 +73,10 @@ void Life::lose(Hold& hold) {
 }
 
 void Life::tell_losses() {
-    for (const Hold* hold : std::vector(holds_))  // a callback may release a lock
-        if (hold->lost) std::stop_source(hold->stop).request_stop();
+    const bool before = std::exchange(run_.forbids_waits, true);
+    for (Hold* hold : holds_)
+        if (hold->lost) hold->stop.request_stop();
+    run_.forbids_waits = before;
 }
 
 /// A crash must not leave a destructor. After one, the user's code runs on until its next call.
@@ -82,7 +84,7 @@ void Life::release(Hold& hold) {
     hold.released = true;
     hold.stop.request_stop();
     // A stop callback cannot wait, so the worker's next call sends its release.
-    if (current() == nullptr || hold.lost || run_.is_at_service) return;
+    if (current() == nullptr || hold.lost || run_.forbids_waits) return;
     try {
         blocking([](Strand&) {});
     } catch (const sim::FiberKilled&) {  // NOLINT(bugprone-empty-catch): the next call throws
@@ -208,7 +210,9 @@ std::optional<Leader> Life::watch(std::string_view name, Token seen, std::chrono
     check_text("the lock's name", name, 1);
     std::optional<Leader> leader;
     blocking([&](Strand& strand) {
+        strand.is_blocked = limit_of(wait) == Duration::max();
         leader = follow(strand, run_.lock_named(name), seen, limit_of(wait), cancel);
+        strand.is_blocked = false;
         if (!leader || leader->token == seen) return;
         run_.note(worker_, Journal::Weight::Work, [&lock = run_.lock_named(name), now = *leader] {
             if (now.token == no_token) return fmt::format("sees that {} is free", lock.name);

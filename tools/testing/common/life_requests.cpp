@@ -40,11 +40,12 @@ Strand::Known& known_of(Strand& strand, const Key& key) {
 }
 
 bool has_word(std::string_view text, std::string_view word) {
-    const std::size_t at = word.empty() ? std::string_view::npos : text.find(word);
     const auto is_digit = [&](std::size_t i) {
         return i < text.size() && text[i] >= '0' && text[i] <= '9';
     };
-    return at != std::string_view::npos && !is_digit(at - 1) && !is_digit(at + word.size());
+    for (auto at = text.find(word); at != std::string_view::npos; at = text.find(word, at + 1))
+        if (!is_digit(at - 1) && !is_digit(at + word.size())) return true;
+    return false;
 }
 
 bool points_into(const RemoteCall& call, const sim::Fiber& fiber) {
@@ -56,7 +57,8 @@ bool points_into(const RemoteCall& call, const sim::Fiber& fiber) {
         for (std::size_t at = 0; at + sizeof(void*) <= call.size; at += sizeof(void*)) {
             const void* word = nullptr;
             std::memcpy(static_cast<void*>(&word), &bytes[at], sizeof(void*));
-            found = found || fiber.has_on_stack(word);
+            found = found || fiber.has_on_stack(word) ||
+                    (call.may_have_references && sim::is_mapped(word));
         }
     });
     return found;
@@ -73,15 +75,16 @@ Request& Life::begin(Strand& strand, Kind kind, std::string_view name, Token tok
     request.name = name;
     request.token = token;
     request.of_task = strand.is_task;
-    request.round = strand.turn.rounds;
+    request.round = strand.turn.rounds + strand.turn.sleeps;
     if (kind == Kind::Read || kind == Kind::Write) request.key = &run_.store.key_named(name);
     if (kind != Kind::Read) strand.waits_for = nullptr, strand.turn.has_worked = true;
     find_holds(strand, request);
+    request.after_loss =
+        request.former_hold != nullptr || std::ranges::count(request.holds, true, &Hold::lost) > 0;
     return request;
 }
 
 void Life::find_holds(Strand& strand, Request& request) {
-    if (!std::exchange(strand.has_sent, true) && !holds_.empty()) strand.is_independent = false;
     if (request.token != no_token) {
         for (const Hold* hold : holds_)
             if (hold->order == request.token) request.holds.push_back(hold);
@@ -173,6 +176,14 @@ const std::any* Life::get(std::string_view key, Token token) {
     return value;
 }
 
+void Life::learn_from(Strand& strand, const Strand& task) {
+    for (const Strand::Known& known : task.known) {
+        const Request*& own = known_of(strand, *known.key).from;
+        if (known.from != nullptr && (own == nullptr || known.from->version > own->version))
+            own = known.from;
+    }
+}
+
 /// A task that has never read a key may have its value from another one, through a variable.
 const Request* Life::basis_for(Strand& strand, const Key& key) const {
     const Request* basis = known_of(strand, key).from;
@@ -206,13 +217,23 @@ Answer Life::put(std::string_view key, std::any value, Token token, Writing how)
     return answer;
 }
 
+/// True if the call's idempotency key has a word that only this worker knows.
+bool Life::is_private(const Request& call) const {
+    const std::string& key = call.idempotency_key;
+    if (key.empty()) return false;
+    const auto has_number = [&](std::uint64_t number) {
+        return number != 0 && has_word(key, std::to_string(number));
+    };
+    return has_word(key, name_of(worker_)) || std::ranges::any_of(own_numbers_, has_number) ||
+           std::ranges::any_of(call.holds, has_number, &Hold::order);
+}
+
 Answer Life::call(std::string_view effect, std::string_view idempotency_key) {
     Answer answer{.refused = true};
     blocking([&](Strand& strand) {
         Request& request = begin(strand, Kind::Call, effect, no_token);
         request.idempotency_key = idempotency_key;
-        request.has_private_key =
-            has_word(idempotency_key, last_id_) || has_word(idempotency_key, name_of(worker_));
+        request.has_private_key = is_private(request);
         request.claimed = strand.turn.has_used_claim = strand.turn.has_claim;
         request.at_worker = note_sending(run_, request);
         answer = finish(strand, request);
@@ -224,7 +245,7 @@ Answer Life::call(std::string_view effect, std::string_view idempotency_key) {
 Answer Life::call_service(std::string_view name, const RemoteCall& call, std::any& result) {
     Answer answer{.refused = true};
     blocking([&](Strand& strand) {
-        if (call.has_references || points_into(call, *strand.runs_on))
+        if (points_into(call, *strand.runs_on))
             return run_.promises.on_mistake(
                 worker_,
                 fmt::format("calls remote(\"{}\") with a function that refers to its variables. A "

@@ -46,8 +46,11 @@ struct Pace {
     std::uint64_t turns_to_goals = 0;
     Duration time_to_goals{};
 
-    /// After the faults, a goal that so many calls have not reached counts as out of reach.
-    std::uint64_t patience() const { return 2'000 + 10 * (calls_to_goals + most_calls); }
+    /// Whether a goal may still be reached, after so many calls and so much time without faults.
+    bool is_patient(std::uint64_t calls, Duration time) const {
+        const std::uint64_t least = 2'000 + 10 * (calls_to_goals + most_calls);
+        return calls < least || (time < seconds(3'600) && calls < least + 40'000);
+    }
 };
 
 }  // namespace lockstep::own

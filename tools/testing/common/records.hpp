@@ -28,6 +28,14 @@ inline std::uint64_t hash_of(std::string_view text) {
     return spread(hash);
 }
 
+/// Equal for "job-1" and "job-20".
+inline std::uint64_t hash_without_digits(std::string_view text) {
+    std::uint64_t hash = 0;
+    for (const char letter : text)
+        if (letter < '0' || letter > '9') hash = hash * 131 + static_cast<unsigned char>(letter);
+    return hash;
+}
+
 struct NamedLock {
     std::string name;
     std::uint32_t number = 0;  ///< from 1, in the order in which workers name the locks
@@ -98,7 +106,8 @@ struct Request {
     bool released_early = false;   ///< its worker released the lock without awaiting the answer
     bool claimed = false;          ///< of a call: a write with a token was confirmed before it
     bool has_private_key = false;  ///< no other worker would choose its idempotency key
-    std::uint32_t round = 0;       ///< how often its strand has asked stopping()
+    bool after_loss = false;       ///< its worker could have known that it had lost a lock
+    std::uint32_t round = 0;       ///< how often its strand has slept, or asked stopping()
     Note at_worker{};
     Note at_store{};
     Note unanswered{};  ///< how the worker went on without the answer, if it did

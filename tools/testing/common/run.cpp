@@ -55,14 +55,14 @@ Request& Run::new_request() {
 void Run::decide(Request& request) {
     if (request.accepted) return;
     bool took_effect = false;
-    is_at_service = true;
+    forbids_waits = true;
     try {
         took_effect = store.decide(request);
     } catch (...) {
         request.accepted = false;
         promises.on_exception(request.worker);
     }
-    is_at_service = false;
+    forbids_waits = false;
     if (request.kind != Request::Kind::Read || request.accepted != true)
         request.at_store = note(
             request.key != nullptr ? the_store : a_service, Weight::Work,

@@ -39,7 +39,7 @@ public:
     EndJudge end;
     std::uint32_t strands = 0;
     std::uint64_t ids = 0;
-    bool is_at_service = false;  ///< the function of a remote call is running
+    bool forbids_waits = false;  ///< a stop callback or the function of a remote call is running
 
 private:
     void count(const Request& request);

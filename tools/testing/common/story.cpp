@@ -95,7 +95,7 @@ std::string story_of(const Run& run, const Journal::Objection& objection) {
     if (all > lines_of_a_story) {
         std::ranges::stable_sort(told, std::greater(),
                                  [&](std::size_t at) { return ranks.of(at); });
-        while (ranks.of(told.back()) == Rank::Repeat ||
+        while (ranks.of(told.back()) <= Rank::Other ||
                (told.size() > lines_of_a_story && ranks.of(told.back()) != Rank::Needed))
             told.pop_back();
     }

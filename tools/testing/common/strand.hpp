@@ -18,9 +18,8 @@ struct Strand {
     const sim::Fiber* runs_on = nullptr;
     bool is_task = false;
     bool is_busy = false;  ///< in a turn, or in its task
-    /// A task that began its work while the process had no lock does not work under later ones.
+    /// A task that was spawned without a lock does not work under later ones.
     bool is_independent = false;
-    bool has_sent = false;
 
     // What it knows.
     struct Known {
@@ -38,6 +37,7 @@ struct Strand {
         Duration began{};
         std::uint64_t calls = 0;
         std::uint32_t rounds = 0;  ///< calls of stopping()
+        std::uint32_t sleeps = 0;
         bool has_worked = false;
         bool had_lock = false;
         bool had_trouble = false;

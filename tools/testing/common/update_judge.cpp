@@ -21,7 +21,8 @@ bool replaces(const Request& write, const Request& other) {
     if (other.sender != write.sender) return true;
     // A second attempt at the same update is no further update.
     const bool is_retry = write.basis != nullptr && other.basis != nullptr &&
-                          write.basis->version == other.basis->version;
+                          write.basis->version == other.basis->version &&
+                          text_of(write.value) == text_of(other.value);
     return other.number > write.number && !is_retry;
 }
 
@@ -109,6 +110,12 @@ void UpdateJudge::judge_under(const Hold& hold, const Request& write, History& h
 }
 
 void UpdateJudge::judge_outsider(const Request& write, History& history) {
+    const auto is_by_another = [&](const Use& use) {
+        return use.write != nullptr && use.write->worker != write.worker;
+    };
+    if (write.holds.empty() && write.former_hold == nullptr &&
+        evidence_.unguarded_keys.size() < 3 && std::ranges::any_of(history.latest, is_by_another))
+        evidence_.unguarded_keys.insert(write.name);
     if (write.not_granted == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
     const Request* guarded = history.under(write.not_granted).write;
     if (guarded == nullptr || guarded->worker == write.worker) return;

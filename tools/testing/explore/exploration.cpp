@@ -61,7 +61,7 @@ private:
     void count(const harness::Outcome& outcome);
     void require_repeat(std::uint64_t seed, std::uint64_t digest);
     std::string doubt(const std::vector<std::string>& names) const;
-    std::string doubt(const std::string& name) const;
+    std::string doubt(const std::string& name, const std::vector<std::string>& names) const;
     std::string doubt_about_faults(const std::vector<std::string>& names) const;
     const std::string& report_of(Failure& failure);
     std::string tell(const Failure& failure) const;
@@ -220,15 +220,16 @@ std::string Exploration::doubt(const std::vector<std::string>& names) const {
         if (runs_ > 1 && !marks_.contains(mark))
             return fmt::format("no run reached the scenario's mark '{}'; try more seeds", mark);
     for (const std::string& name : names)
-        if (std::string why = doubt(name); !why.empty()) return why;
+        if (std::string why = doubt(name, names); !why.empty()) return why;
     return doubt_about_faults(names);
 }
 
-std::string Exploration::doubt(const std::string& name) const {
+std::string Exploration::doubt(const std::string& name,
+                               const std::vector<std::string>& names) const {
     const std::vector<PropertyId> ids = properties_behind(name);
     if (ids.empty() && marks_.contains(mark_of_promise(name))) return "";
     if (ids.empty() || name == mutual_exclusion || ids.front() == PropertyId::Fence2) {
-        std::string why = doubt_about(plan_, evidence_, name);
+        std::string why = doubt_about(plan_, evidence_, name, names);
         if (!why.empty() || name != mutual_exclusion) return why;
         if (judged_.contains(PropertyId::Fence1)) return "";
     }

@@ -19,13 +19,6 @@ IdealStrand& ideal(Strand& strand) {
     return static_cast<IdealStrand&>(strand);  // NOLINT(*-static-cast-downcast): make_strand
 }
 
-std::uint64_t hash_without_digits(std::string_view text) {
-    std::uint64_t hash = 0;
-    for (const char letter : text)
-        if (letter < '0' || letter > '9') hash = hash * 131 + static_cast<unsigned char>(letter);
-    return hash;
-}
-
 std::uint64_t hash_of_value(const std::any& value) {
     if (const auto* number = std::any_cast<std::int64_t>(&value))
         return static_cast<std::uint64_t>(*number);
@@ -65,6 +58,9 @@ void IdealLife::die(bool by_crash) {
         strand(i).fiber.reset();
         strand(i).call = Call::None;
     }
+    if (!by_crash || !shares_) return;
+    world_.on_shared_by(history_);  // destructors have run
+    run_.promises.on_change();
 }
 
 // Moves
@@ -168,6 +164,8 @@ void IdealLife::count(IdealStrand& strand, std::uint64_t call) const {
 void IdealLife::wait(IdealStrand& strand, Call call, Duration after, Duration limit) {
     const Duration now = world_.now();
     const Duration least = strand.in_loop && call != Call::Wake ? latency_in_loops : Duration();
+    if (limit != Duration::max())
+        world_.ground.longest_timer = std::max(world_.ground.longest_timer, limit);
     strand.call = call;
     strand.earliest = now + std::max(after, least);
     strand.deadline = limit == Duration::max() ? limit : now + std::max(limit, least);
@@ -180,6 +178,7 @@ void IdealLife::wait(IdealStrand& strand, Call call, Duration after, Duration li
 void IdealLife::pass_time(Strand& strand, Duration time) {
     IdealStrand& one = ideal(strand);
     count(one, ~one.last_call);
+    world_.ground.longest_timer = std::max(world_.ground.longest_timer, time);
     wait(one, Call::Wake, one.in_loop && time == Duration() ? latency_in_loops : time);
 }
 
@@ -197,7 +196,7 @@ bool IdealLife::await(Strand& strand, const std::function<bool()>& is_done, Dura
 void IdealLife::on_look(Look how) {
     has_looked_ = true;
     always_looks_ |= how != Look::Once;
-    Strand* strand = is_over() || run_.is_at_service ? nullptr : current();
+    Strand* strand = is_over() || run_.forbids_waits ? nullptr : current();
     if (strand != nullptr && ideal(*strand).has_news) {
         try {
             wait(ideal(*strand), Call::Wake);
@@ -252,6 +251,15 @@ void IdealLife::give_back(Strand& strand, Hold& hold) {
     IdealStrand& one = ideal(strand);
     count(one, one.last_call = hash_without_digits(hold.lock->name) + 2);
     wait(one, Call::Release);
+    if (one.fault == Fault::Lost) {
+        world_.note(worker(), Weight::Fault, [&hold] {
+            return "its release of " + hold.lock->name + " does not get through";
+        });
+        is_cut_off = true;
+        lease_ends = std::min(lease_ends, world_.now() + world_.setting.lease);
+        remember(Event::Failure);
+        return wait(one, Call::Wake, world_.setting.lease / 5);
+    }
     one.has_news = true;
     if (world_.holder_of(*hold.lock) != &hold) return;
     world_.take_back(hold);
@@ -326,7 +334,6 @@ bool IdealLife::exchange(Strand& strand, Request& request) {
 
 Duration IdealLife::local_time() {
     world_.ground.habits.read_names = true;
-    world_.ground.habits.read_clocks = true;
     on_look(Look::Once);
     const Duration time = world_.read_clock();
     remember(Event::Result, static_cast<std::uint64_t>(time.ns));
@@ -335,7 +342,6 @@ Duration IdealLife::local_time() {
 }
 
 Duration IdealLife::wall_time() {
-    world_.ground.habits.read_clocks = true;
     on_look(Look::Once);
     const Duration time = world_.read_clock();
     remember(Event::Result, static_cast<std::uint64_t>(time.ns));

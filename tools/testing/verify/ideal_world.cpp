@@ -106,7 +106,7 @@ bool IdealWorld::can_strike(const Move& step, Fault fault) const {
             return !step.life->is_cut_off && holds_a_lock(*step.life);
         case Fault::Lost:
             if (call == Waits::Observe) return step.strand->deadline != Duration::max();
-            return call == Waits::Read || call == Waits::Change || call == Waits::Acquire;
+            return call >= Waits::Read && call <= Waits::Acquire;
         case Fault::Refused:
             return call == Waits::Read || call == Waits::Change;
         case Fault::Unanswered:
@@ -208,10 +208,13 @@ void IdealWorld::rest_if_idle(Actor worker) {
     Machine& machine = machines_[worker];
     if (machine.is_resting || (machine.life != nullptr && !machine.life->is_idle())) return;
     machine.is_resting = true;
-    // A worker with nothing to do may be waiting for an hour on the clock.
+    // A worker with nothing to do may be waiting for an hour on the clock, or for another's job.
     const bool has_worked = machine.life == nullptr || machine.life->has_worked();
-    machine.calm_rest = std::clamp(has_worked ? Duration() : machine.calm_rest * 3 / 2,
-                                   shortest_calm_rest, longest_calm_rest);
+    const bool can_wait =
+        has_read_clock_ || std::ranges::count(machines_, false, &Machine::is_resting) > 0;
+    const Duration longer = can_wait ? machine.calm_rest * 3 / 2 : machine.calm_rest;
+    machine.calm_rest =
+        std::clamp(has_worked ? Duration() : longer, shortest_calm_rest, longest_calm_rest);
     machine.starts_at = now_ + (phase_ == Phase::Steered ? dice_.rest(worker) : machine.calm_rest);
 }
 
@@ -316,6 +319,7 @@ void IdealWorld::land(Request& request) {
 
 /// No two steps read the same time.
 Duration IdealWorld::read_clock() {
+    has_read_clock_ = ground.habits.read_clocks = true;
     if (!std::exchange(clock_was_read_, true)) now_ += microseconds(1);
     return now_;
 }

@@ -19,7 +19,7 @@ enum class Fault : std::uint8_t {
     Crash,
     Pause,
     LostLease,  ///< the worker runs on, but its renewals fail
-    Lost,       ///< the request never arrives; also an acquire or an observe without an answer
+    Lost,       ///< the request never arrives; also a call of the lock service
     Refused,
     Unanswered,  ///< the request takes effect, but its answer is lost
     Late,        ///< the request arrives at any time, also after its timeout
@@ -77,6 +77,7 @@ struct Ground {
     Pace pace{};
     Evidence evidence{};
     Habits habits{};
+    Duration longest_timer{};  ///< of the sleeps and limited waits that any run has seen
     sim::StackPool stacks{sim::StackPool::usual_size, sim::StackPool::wide_guard};
 };
 

@@ -90,8 +90,9 @@ std::unique_ptr<IdealWorld> Runner::run(Script& script) {
     std::uint64_t calm = std::max(usual_calm(), longest_calm_);
     auto world = run_once(script, calm);
     if (!missed_goal(*world) || !ground_.plan.has(StatedPromise::When::AtEnd)) return world;
-    while (calm < ground_.pace.patience()) {
+    for (Duration more; ground_.pace.is_patient(calm, more);) {
         auto longer = run_once(script, calm *= 2);
+        more = longer->now() - world->now();
         if (missed_goal(*longer)) continue;
         if (!longer->has_failed()) longest_calm_ = calm;
         return longer;

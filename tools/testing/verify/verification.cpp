@@ -89,6 +89,7 @@ private:
     std::uint64_t ordered_runs_ = 0;
     std::uint64_t runs_of_last_search_ = 0;
     std::uint64_t random_runs_ = 0;
+    bool has_narrowed_ = false;
     bool has_sampled_loop_ = false;
     bool has_sampled_values_ = false;
 };
@@ -130,6 +131,7 @@ void Attempt::search() {
 /// If even single faults take too long, the bounds that the user has not set give way.
 bool Attempt::narrow() {
     if (!can_narrow()) return false;
+    has_narrowed_ = true;
     const bool has_turns = !bounds_.turns && limits_.turns > fewest_turns;
     const bool has_rounds = !bounds_.rounds && ground_.habits.loop && limits_.rounds > 1;
     --(has_rounds && (!has_turns || limits_.rounds >= limits_.turns) ? limits_.rounds
@@ -302,6 +304,7 @@ std::string Attempt::coverage() const {
         counted(limits_.turns, "turn"), up_to(static_cast<std::uint64_t>(finished_faults_)));
     if (random_runs_ > 0) text += ", and " + counted(random_runs_, "longer random run");
     text += ".";
+    if (has_narrowed_) text += " The usual turns or rounds were too many; set them to go on.";
     if (finished_faults_ < faults_)
         text += fmt::format(
             " The search with {0} was cut short after {1}; verify({{.faults = {2}}}) "
@@ -312,6 +315,8 @@ std::string Attempt::coverage() const {
     if (has_sampled_loop_) sampled.push_back("loops after " + counted(limits_.rounds, "round"));
     if (has_sampled_values_)
         sampled.push_back("random(n) beyond " + counted(limits_.values, "value"));
+    if (ground_.longest_timer > limits_.latency)
+        sampled.emplace_back("how sleeps and waits overlap");
     if (ground_.habits.read_clocks) sampled.emplace_back("the times on the clocks");
     if (!sampled.empty()) text += " Only sampled: " + joined(sampled) + ".";
     return text;
@@ -335,7 +340,7 @@ CheckResult Attempt::verdict(const std::vector<std::string>& names) const {
                         std::max<std::uint64_t>(ordered_runs_, 1) * 10));
     std::string doubt = doubt_about_promises(plan, evidence);
     for (const std::string& name : names) {
-        if (doubt.empty()) doubt = doubt_about(plan, evidence, name);
+        if (doubt.empty()) doubt = doubt_about(plan, evidence, name, names);
         if (doubt.empty() && (name == mutual_exclusion || name == "FENCE-1") &&
             !evidence.has(Evidence::JudgedExclusion))
             doubt =
