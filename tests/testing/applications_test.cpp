@@ -214,7 +214,7 @@ TEST_CASE("applications: the workers go on until a goal is reached") {
 TEST_CASE("applications: destructors may make calls, also during an exception") {
     struct Transaction {
         explicit Transaction(Worker& worker) : me(worker) {}
-        ~Transaction() {
+        ~Transaction() {  // NOLINT(bugprone-exception-escape): a crash may strike here
             me.shared<Counter>().count += me.call("end " + me.new_id(), me.new_id()) ? 1 : 0;
         }
         Transaction(const Transaction&) = delete;

@@ -186,6 +186,7 @@ public:
     /// Returns a Reply with the function's result, or an Answer if it has none. A late request runs
     /// after this call has returned, so the function must capture by value.
     template <class Service, class Function>
+    // NOLINTNEXTLINE(performance-unnecessary-value-param): a plain function must become a pointer
     auto remote(std::string_view name, Function function) {
         using Result = std::decay_t<std::invoke_result_t<Function&, Service&>>;
         std::any result;

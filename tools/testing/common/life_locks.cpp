@@ -40,8 +40,10 @@ public:
     OwnGrant& operator=(const OwnGrant&) = delete;
 
     bool held() override {
-        if (hold_->life != nullptr) look(Look::Once);
-        return !hold_->lost && hold_->life->may_act(*hold_);
+        Life* life = hold_->life;
+        if (life == nullptr) return false;
+        look(Look::Once);
+        return !hold_->lost && life->may_act(*hold_);
     }
     std::stop_token stop_token() override {
         if (hold_->life != nullptr) look(Look::FromNowOn);

@@ -232,8 +232,9 @@ std::vector<Note> PromiseJudge::story_before(Note last) const {
         if (line.weight == Weight::Work) {
             const bool is_seen =
                 !only_keys || line.key == nullptr || sight_.keys.contains(*line.key);
-            tells = troubled.erase(line.actor) > 0 ||
-                    (is_seen && works < notes_in_a_story - 2 && is_new() && ++works > 0);
+            tells = troubled.erase(line.actor) > 0;
+            if (!tells && is_seen && works < notes_in_a_story - 2 && is_new())
+                tells = true, ++works;
         }
         if (tells) notes.push_back(static_cast<Note>(at));
     }

@@ -103,7 +103,7 @@ Setting setting_of(const scenario::Resolved& settings) {
 Application::Application(std::shared_ptr<Job> job, const scenario::Resolved& resolved,
                          sim::World& simulated, world::Recorder& recorder)
     : Run(*job->plan, job->pace, setting_of(resolved),
-          job->demands ? rules_behind(*job->demands) : all_rules, seen),
+          job->demands.empty() ? all_rules : rules_behind(job->demands), seen),
       settings(resolved),
       world(simulated),
       job_(std::move(job)),
@@ -205,9 +205,9 @@ void Application::report(harness::Outcome& outcome) const {
             name_locks_in(text->text, outcome.lock_names);
     add_marks(*this, outcome.marks);
     report_objections(outcome);
-    if (job_->demands)
+    if (!job_->demands.empty())
         for (properties::Report& one : outcome.reports)
-            if (one.first && !is_demanded(*job_->demands, one.id, one.first->kind, evidence))
+            if (one.first && !is_demanded(job_->demands, one.id, one.first->kind, evidence))
                 one = {one.id, properties::Verdict::NotExercised, {}, 0, 0, one.needs, false};
     job_->evidence.add(evidence);
     const auto failed = std::ranges::find(objections(), failed_assertion, &Objection::kind);

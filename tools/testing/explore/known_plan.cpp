@@ -39,7 +39,7 @@ harness::OwnWorker worker_for(std::string name, const std::shared_ptr<Job>& job)
     harness::OwnWorker worker{std::move(name), begin, {}};
     for (const StatedPromise& promise : job->plan->promises)
         worker.marks.push_back(mark_of_promise(promise.name));
-    for (const std::string& demand : job->demands.value_or(std::vector<std::string>()))
+    for (const std::string& demand : job->demands)
         if (demand != no_violation && properties_behind(demand).empty() &&
             std::ranges::count(worker.marks, mark_of_promise(demand)) == 0)
             worker.marks.push_back(mark_of_promise(demand));

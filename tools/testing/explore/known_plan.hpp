@@ -7,7 +7,6 @@
 #include "tools/testing/common/plan.hpp"
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,8 +16,8 @@ namespace lockstep::own {
 /// A test as the simulator runs it, and what its runs in this process have shown.
 struct Job {
     std::shared_ptr<const Plan> plan;
-    /// The names of the matchers. Absent: runs report all violations.
-    std::optional<std::vector<std::string>> demands{};
+    /// The names of the matchers. Without any, runs report all violations.
+    std::vector<std::string> demands{};
     Pace pace{};
     Evidence evidence{};
     /// A second run would make the test framework report the assertion again.

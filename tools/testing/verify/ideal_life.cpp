@@ -103,7 +103,7 @@ void IdealLife::step(IdealStrand& strand, const Move& move) {
 void IdealLife::resume(IdealStrand& strand) {
     if (shares_) remember(Event::Shared, world_.digest_of_shared());
     strand.call = Call::None;
-    strand.fiber->resume();
+    if (strand.fiber) strand.fiber->resume();
     if (shares_) world_.on_shared_by(history_);
 }
 
@@ -172,7 +172,7 @@ void IdealLife::wait(IdealStrand& strand, Call call, Duration after, Duration li
     strand.ready_at.reset();
     strand.ticket = world_.next_ticket();
     strand.has_news = false;
-    strand.fiber->suspend();
+    sim::Fiber::running()->suspend();
 }
 
 void IdealLife::pass_time(Strand& strand, Duration time) {
@@ -338,7 +338,7 @@ Duration IdealLife::local_time() {
     const Duration time = world_.read_clock();
     remember(Event::Result, static_cast<std::uint64_t>(time.ns));
     // Steady clocks of different machines have nothing in common.
-    return time + seconds(86'400) * static_cast<std::int64_t>(1 + worker());
+    return time + seconds(86'400) * (std::int64_t{1} + worker());
 }
 
 Duration IdealLife::wall_time() {

@@ -335,7 +335,7 @@ CheckResult Attempt::verdict(const std::vector<std::string>& names) const {
             fmt::format("NOT FINISHED: the search of all orders with {} was cut short after {}. No "
                         "run has failed. Use fewer workers or turns, or raise the limit: "
                         "verify({{.most_runs = {}}})",
-                        up_to(static_cast<std::uint64_t>(finished_faults_ + 1)),
+                        up_to(static_cast<std::uint64_t>(std::int64_t{finished_faults_} + 1)),
                         counted(ordered_runs_, "run"),
                         std::max<std::uint64_t>(ordered_runs_, 1) * 10));
     std::string doubt = doubt_about_promises(plan, evidence);
