@@ -79,7 +79,9 @@ void draw_faults_at_writes(scenario::Resolved& run, const scenario::Swarm& swarm
             scenario::point_names.at(static_cast<std::size_t>(workloads::Point::BeforeWrite)),
             {},
             1 + static_cast<std::uint32_t>(draws.below(writes))};
-        fault.duration = std::min(whole_ms(draws, takeover, takeover * 2), run.faults_for);
+        // A refusal does most harm if the worker's next requests succeed.
+        const Duration least = kind == DiskFull ? milliseconds(20) : takeover;
+        fault.duration = std::min(whole_ms(draws, least, least * 2), run.faults_for);
         add_if_allowed(run, swarm, std::move(fault));
     }
 }

@@ -14,7 +14,10 @@ int main(int argc, char** argv) {
                               return s.value("balance") == goal;
                           });
     if (argc > 1) {
-        lockstep::add_workload("bank", test);
+        if (const char* only = std::getenv("ONLY"))
+            lockstep::add_workload("bank", test, lockstep::Holds(only));
+        else
+            lockstep::add_workload("bank", test);
         return lockstep::cli_main(argc, argv);
     }
     const auto result = test.explore(100).check(lockstep::NoLostUpdate());

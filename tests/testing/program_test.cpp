@@ -38,6 +38,9 @@ TEST_CASE("commands: explore and gate test the program's worker and its promises
     bank.expect(4, "REPAIRED=1 UNREACHABLE=1", "explore --seeds 30 --no-out", "promise-goal");
     bank.expect(1, "", "gate --budget 20s", "FENCE-");
     bank.expect(0, "REPAIRED=1", "gate --seeds 5", "passed");
+    bank.expect(0, "ONLY=GRANT-1", "gate --seeds 5", "passed");
+    bank.expect(1, "ONLY=FENCE-2", "gate --seeds 5", "FENCE-2");
+    bank.expect(4, "ONLY=typo", "gate --seeds 5", "promise-typo");
     bank.expect(4, "REPAIRED=1 UNREACHABLE=1", "gate --seeds 5", "promise-goal");
 }
 

@@ -17,6 +17,14 @@ Place place_of_note(const Chronicle& log, const WorkerFailure::Note& note) {
     return nowhere;
 }
 
+/// If the note tells of a lost lock, returns the client's own report of that.
+Place place_of_loss(const Chronicle& log, Place of_note, const WorkerFailure::Note& note) {
+    if (!note.text.starts_with("has lost ")) return nowhere;
+    for (Place place = of_note; place-- > 0 && log.time(place) == note.at;)
+        if (log.process(place) == note.process && log.event<events::LossTold>(place)) return place;
+    return nowhere;
+}
+
 /// Adds the worker's last grant before the place, and its end. Returns the place of the grant.
 Place show_last_hold(Telling& t, Place before) {
     for (Place place = before; place-- > 0;) {
@@ -47,10 +55,8 @@ const WorkerFailure* tell_worker(Telling& t) {
     for (const WorkerFailure::Note& note : failure->notes) {
         const Place place = place_of_note(t.log, note);
         if (place == nowhere) continue;
-        // The client's report of a loss says the same as the note that follows it.
-        if (place > 0 && t.log.event<events::LossTold>(place - 1) &&
-            t.log.process(place - 1) == note.process && note.text.starts_with("has lost "))
-            t.step(place - 1, Rank::Needed);
+        if (const Place loss = place_of_loss(t.log, place, note); loss != nowhere)
+            t.step(loss, Rank::Needed);
         else
             t.step(place, Rank::Needed, note.text);
         t.about(note.process);

@@ -66,7 +66,8 @@ bool EndJudge::wants_more_time() {
     const std::uint64_t calls = calls_ - *calm_since_;
     const bool can_go_on = std::ranges::count(strands_, false, &Strand::is_blocked) > 0 ||
                            run_.now() - std::max(last_end_, calm_from_) < longest_last_turn;
-    if (run_.pace.is_patient(calls, run_.now() - calm_from_) && can_go_on) return true;
+    if (run_.pace.is_patient(calls, run_.now() - calm_from_, run_.has_read_clock) && can_go_on)
+        return true;
     if (!finds_deadlock(run_.setting.lease)) run_.promises.give_up_goals(calls);
     return false;
 }

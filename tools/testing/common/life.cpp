@@ -172,12 +172,14 @@ void Life::sleep(std::chrono::nanoseconds time) {
 
 std::chrono::steady_clock::time_point Life::now() const {
     count_poll();
+    run_.has_read_clock = true;
     const Duration time = strands_.front()->life->local_time();
     return std::chrono::steady_clock::time_point(std::chrono::nanoseconds(time.ns));
 }
 
 std::chrono::system_clock::time_point Life::wall_clock() const {
     count_poll();
+    run_.has_read_clock = true;
     const Duration time = strands_.front()->life->wall_time();
     // The finest unit that all standard libraries have.
     return std::chrono::system_clock::time_point(std::chrono::microseconds(time.ns / 1'000));

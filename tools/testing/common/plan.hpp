@@ -47,9 +47,10 @@ struct Pace {
     Duration time_to_goals{};
 
     /// Whether a goal may still be reached, after so many calls and so much time without faults.
-    bool is_patient(std::uint64_t calls, Duration time) const {
+    /// Workers that read clocks may be waiting for a time.
+    bool is_patient(std::uint64_t calls, Duration time, bool with_clocks) const {
         const std::uint64_t least = 2'000 + 10 * (calls_to_goals + most_calls);
-        return calls < least || (time < seconds(3'600) && calls < least + 40'000);
+        return calls < least || (with_clocks && time < seconds(3'600) && calls < least + 40'000);
     }
 };
 

@@ -39,6 +39,7 @@ public:
     EndJudge end;
     std::uint32_t strands = 0;
     std::uint64_t ids = 0;
+    bool has_read_clock = false;
     bool forbids_waits = false;  ///< a stop callback or the function of a remote call is running
 
 private:

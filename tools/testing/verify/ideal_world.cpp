@@ -211,7 +211,7 @@ void IdealWorld::rest_if_idle(Actor worker) {
     // A worker with nothing to do may be waiting for an hour on the clock, or for another's job.
     const bool has_worked = machine.life == nullptr || machine.life->has_worked();
     const bool can_wait =
-        has_read_clock_ || std::ranges::count(machines_, false, &Machine::is_resting) > 0;
+        has_read_clock || std::ranges::count(machines_, false, &Machine::is_resting) > 0;
     const Duration longer = can_wait ? machine.calm_rest * 3 / 2 : machine.calm_rest;
     machine.calm_rest =
         std::clamp(has_worked ? Duration() : longer, shortest_calm_rest, longest_calm_rest);
@@ -319,7 +319,7 @@ void IdealWorld::land(Request& request) {
 
 /// No two steps read the same time.
 Duration IdealWorld::read_clock() {
-    has_read_clock_ = ground.habits.read_clocks = true;
+    ground.habits.read_clocks = true;
     if (!std::exchange(clock_was_read_, true)) now_ += microseconds(1);
     return now_;
 }

@@ -114,7 +114,6 @@ private:
     std::uint64_t turns_left_;
     Duration now_;
     bool clock_was_read_ = false;  ///< in this step
-    bool has_read_clock_ = false;
     Token last_token_ = no_token;
     std::uint64_t tickets_ = 0;
     std::uint64_t steps_ = 0;

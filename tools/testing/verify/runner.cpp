@@ -90,7 +90,7 @@ std::unique_ptr<IdealWorld> Runner::run(Script& script) {
     std::uint64_t calm = std::max(usual_calm(), longest_calm_);
     auto world = run_once(script, calm);
     if (!missed_goal(*world) || !ground_.plan.has(StatedPromise::When::AtEnd)) return world;
-    for (Duration more; ground_.pace.is_patient(calm, more);) {
+    for (Duration more; ground_.pace.is_patient(calm, more, world->has_read_clock);) {
         auto longer = run_once(script, calm *= 2);
         more = longer->now() - world->now();
         if (missed_goal(*longer)) continue;
