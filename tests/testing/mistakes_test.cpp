@@ -14,7 +14,7 @@ constexpr std::array<Mistake, 6> mistakes{{
     {value_kept, "kept its value of balance from an earlier grant of account"},
     {read_before_acquire, "read balance before it acquired account"},
     {release_before_confirmation, "released account before its write was confirmed"},
-    {payment_repeated, "repeated without an idempotency key"},
+    {payment_repeated, "without an idempotency key"},
     {opposite_orders, "take these locks in different orders"},
 }};
 

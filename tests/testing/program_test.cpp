@@ -50,6 +50,7 @@ TEST_CASE("commands: a repro names its worker, and another program refuses it") 
     CHECK(bank.read("r.toml").find("worker = \"bank\"") != std::string::npos);
     bank.expect(1, "", "replay r.toml", "FAILS AGAIN");
     bank.expect(0, "REPAIRED=1", "run r.toml", "as expected");
+    bank.expect(0, "REPAIRED=1", "run calm --set cluster.clients=5", "as expected");
     refuses("replay " + bank.path() + "/r.toml", "add_workload(\"bank\"");
     refuses("run calm --break soon", "expected `violation`");
     refuses("run calm --break 1s", "no debugger");

@@ -100,9 +100,25 @@ bool EndJudge::finds_deadlock(Duration settle) {
 /// A leader or a follower may loop for ever, if its turns never end and it minds its lock.
 bool EndJudge::is_service(const Strand& strand) const {
     const Life& life = *strand.life;
-    if (((run_.pace.finishers | seen_.finishers) & (1U << life.worker())) != 0) return false;
+    if ((run_.pace.finishers & (1U << (life.worker() % run_.plan.turns.size()))) != 0 ||
+        (seen_.finishers & (1U << life.worker())) != 0)
+        return false;
     if (std::ranges::count(life.holds(), true, &Hold::lost) > 0) return false;
     return life.holds().empty() || life.watches_a_lock() || has_progress_;
+}
+
+/// True if the strand keeps asking for a lock that no worker holds.
+bool EndJudge::waits_for_service(const Strand& strand) const {
+    const bool polls = strand.turn.not_granted != nullptr &&
+                       run_.now() - run_.line(strand.turn.refusal).at < longest_last_turn / 2;
+    const NamedLock* lock = strand.asks_for != nullptr ? strand.asks_for
+                            : polls                    ? strand.turn.not_granted
+                                                       : nullptr;
+    return lock != nullptr && std::ranges::none_of(strands_, [lock](const Strand* other) {
+               return std::ranges::any_of(other->life->holds(), [lock](const Hold* hold) {
+                   return hold->lock == lock && !hold->lost;
+               });
+           });
 }
 
 bool EndJudge::is_overdue(const Strand& strand) const {
@@ -155,6 +171,13 @@ bool EndJudge::is_over(Duration settle, bool is_still, bool judges) {
         return is_overdue(*one);
     };
     if (!is_still && !std::ranges::all_of(busy, has_had_its_time)) return false;
+    // Some models of other services stall by design. That is no slip of the worker.
+    if (std::ranges::any_of(strands_, [this](const Strand* one) {
+            return one->is_busy && waits_for_service(*one);
+        })) {
+        run_.evidence.add(Evidence::EndlessTurn);
+        return true;
+    }
     // Others may merely poll for the lock of the one that hangs.
     object(**std::ranges::max_element(busy, {}, [&](const Strand* one) {
         return std::pair(!is_service(*one), one->life->holds().size());

@@ -39,6 +39,7 @@ public:
 private:
     bool finds_deadlock(Duration settle);
     bool is_service(const Strand& strand) const;
+    bool waits_for_service(const Strand& strand) const;
     bool is_overdue(const Strand& strand) const;
     void object(const Strand& strand);
 

@@ -15,7 +15,8 @@ constexpr Duration longest_sleep = seconds(std::int64_t{365} * 24 * 3'600);
 
 }  // namespace
 
-Life::Life(Run& run, Actor worker) : run_(run), worker_(worker), turn_(run.plan.turns.at(worker)) {}
+Life::Life(Run& run, Actor worker)
+    : run_(run), worker_(worker), turn_(run.plan.turns.at(worker % run.plan.turns.size())) {}
 
 Life::~Life() {
     end(false);
