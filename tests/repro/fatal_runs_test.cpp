@@ -101,6 +101,15 @@ budget = "unlimited"
     CHECK(replayed.result == harness::Replay::Result::FailsAgain);
     CHECK(replayed.outcome.seed == deadly_seed);
     CHECK(replayed.others_held == 1);
+
+    // In this release, other seeds are tried only if the code has changed the run.
+    repro.version = harness::own_version();
+    repro.plan_epoch = scenario::plan_epoch;
+    repro.content = harness::repro_content(repro.scenario);
+    repro.digest = harness::replay(repro).outcome.digest;
+    CHECK(harness::replay_any_seed(repro).other_seeds == 0);
+    ++repro.digest;
+    CHECK(harness::replay_any_seed(repro).result == harness::Replay::Result::FailsAgain);
 }
 
 TEST_CASE("fatal: a job that hangs is stopped, and the next job runs") {

@@ -26,7 +26,10 @@ bool says_more(Replay::Result result, Replay::Result best, std::uint64_t held) {
 }
 
 bool needs_other_seeds(const Repro& repro, const Replay& own) {
-    if (!of_another_release(repro) || own.outcome.end == End::OutOfTime) return false;
+    // A harmless change of timing can hide the failure from this seed. An edit means this very run.
+    const bool code_has_changed = !own.same_digest && !own.edited && !own.untrustworthy;
+    if (!(of_another_release(repro) || code_has_changed) || own.outcome.end == End::OutOfTime)
+        return false;
     if (own.result == Replay::Result::FailsAgain) return false;
     // Finding the intended failure with another seed would hide a failure that is not intended.
     const auto unintended = [&](const Fingerprint& why) {

@@ -89,8 +89,9 @@ std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& o
 /// Runs a repro again. Ignores violations that [[expect]] names, except those of the property in
 /// the repro's own fingerprint.
 Replay replay(const Repro& repro, const RunOptions& options = {});
-/// Like replay(). But if the seed of another release's repro no longer shows the failure, tries
-/// other seeds until one does. The facts about the digest are always those of the repro's own seed.
+/// Like replay(). But if the code has changed the run, and its seed no longer shows the failure,
+/// tries other seeds until one does. The facts about the digest are always those of the repro's own
+/// seed.
 Replay replay_any_seed(const Repro& repro, const RunOptions& options = {});
 
 /// The first difference between the events of a run and those of another run.

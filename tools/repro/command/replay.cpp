@@ -89,13 +89,14 @@ void print_seeds(const Repro& repro, const Replay& replay, bool with_sets) {
         fmt::print("  {} was drawn in plan epoch {}; the same seed may now draw another value\n",
                    harness::printable(*drawn), repro.plan_epoch);
     if (replay.other_seeds == 0) return;
+    const char* writer = harness::of_another_release(repro) ? "release" : "build";
     if (with_sets)
         return fmt::print(
-            "  another release wrote this repro, so {} other seeds were tried, too; the result "
+            "  another {} wrote this repro, so {} other seeds were tried, too; the result "
             "is that of seed {}\n",
-            harness::grouped(replay.other_seeds), replay.outcome.seed);
-    fmt::print("  another release wrote this repro, and its seed {} no longer shows the failure\n",
-               repro.seed);
+            writer, harness::grouped(replay.other_seeds), replay.outcome.seed);
+    fmt::print("  another {} wrote this repro, and its seed {} no longer shows the failure\n",
+               writer, repro.seed);
     if (replay.result == Replay::Result::FailsAgain)
         return fmt::print(
             "  tried other seeds: seed {} shows it; `{} accept` keeps the repro with this seed\n",
