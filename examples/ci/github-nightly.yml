@@ -29,8 +29,9 @@ jobs:
       # Exit code 1 is a violation. The job accepts it, so that its results are merged.
       - run: |
           chmod +x lockstep
+          first=$((GITHUB_RUN_NUMBER * SEEDS + 1))  # new each night, and the same in a re-run
           # shellcheck disable=SC2086  # SCENARIOS is a list
-          ./lockstep explore $SCENARIOS --seeds "$SEEDS" --out results || [ $? -eq 1 ]
+          ./lockstep explore $SCENARIOS --seeds "$SEEDS" --first-seed "$first" --out results || [ $? -eq 1 ]
         env:
           LOCKSTEP_SHARD: ${{ matrix.shard }}/4
       - uses: actions/upload-artifact@v4

@@ -62,6 +62,7 @@ private:
         const auto answer = program::shell(
             fmt::format("mkdir -p {0}/{1} && cd {0}/{1} && env -i HOME=$PWD ROOT={0} "
                         "PATH=\"{0}/bin:$PATH\" PROGRAM='{2}' SCENARIOS=mine.toml SEEDS=8 "
+                        "GITHUB_RUN_NUMBER=7 CI_PIPELINE_IID=7 "
                         "LOCKSTEP_ARCHIVE={0}/archive.tar.gz sh -e {3}",
                         root_.path(), folder, places::program, root_.write("job.sh", script)));
         log_ += answer.out;
