@@ -214,7 +214,8 @@ void FaultInjector::strobe(std::size_t fault) {
 void FaultInjector::drift(ProcessId p, std::int64_t ppm) {
     std::int64_t& sum = loads_.at(p.value - 1).drift_ppm;
     sum += ppm;
-    world_.set_drift(p, sum);
+    // Drifts add up, but no clock stops or goes back by drifting.
+    world_.set_drift(p, std::max<std::int64_t>(sum, -990'000));
     check_rates();
 }
 
