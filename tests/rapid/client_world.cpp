@@ -140,11 +140,15 @@ void ClientWorld::answer_renewal(const client::SendRequest& sent, std::uint32_t 
                 {LockId(1 + i), RequestSeq(how / 2 % 8 + i), FencingToken(next_token_++)});
     // Found waiting: some of those that may be, if the client takes the answer at all.
     const LocalTime at = sent_at_.at(renewal.sending);
+    // It ignores the answer to a renewal that is not newer than the last one that it has heard of.
+    const bool is_news = renewal.session == session_ && renewal.sending > newest_answered_;
+    if (is_news) newest_answered_ = renewal.sending;
     if (how % 4 == 1)
         for (auto& [request, wanted] : acquires_) {
             if (request.first != renewal.session || wanted.returned == 1) continue;
             reply.waits.push_back(request.second);
-            if (reply.status == AnswerStatus::Ok) wanted.called = std::max(wanted.called, at);
+            if (is_news && reply.status == AnswerStatus::Ok)
+                wanted.called = std::max(wanted.called, at);
         }
     if (reply.status == AnswerStatus::Ok && allowed_.contains(renewal.session))
         allowed_[renewal.session] =

@@ -71,6 +71,7 @@ private:
     /// The most that what was answered for a session allows.
     std::map<SessionId, LocalTime> allowed_;
     std::map<LockId, FencingToken> believed_;
+    decltype(wire::KeepAlive::sending) newest_answered_{};
     std::map<FencingToken, LocalTime> held_until_;  ///< at most, with hold_max
     std::map<LockId, FencingToken> newest_grant_;   ///< with hold_max
     std::map<Request, Wanted> acquires_;

@@ -1,10 +1,12 @@
-#include "core/base/assert.hpp"
+#include "core/base/format.hpp"
 #include "core/raft/outbox.hpp"
 #include "tests/rapid/luck.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
+#include <string>
 #include <tuple>
 #include <utility>
 #include <variant>
@@ -31,6 +33,20 @@ void add(const raft::Send& send, Said& said) {
         raise(snapshot->term, !snapshot->incomplete, false, snapshot->index, snapshot->round);
 }
 
+std::string text_of(const raft::Send& send) {
+    constexpr std::array kinds{"vote", "append", "snapshot"};
+    const std::size_t kind = std::holds_alternative<raft::VoteReply>(send.message)     ? 0
+                             : std::holds_alternative<raft::AppendReply>(send.message) ? 1
+                                                                                       : 2;
+    Said said;
+    add(send, said);
+    const auto& [subject, highest] = *said.begin();
+    return fmt::format("{}{} reply to n{}, term {}, {}, index {}, round {}",
+                       std::get<4>(subject) ? "pre-" : "", kinds.at(kind), send.to.value,
+                       std::get<2>(subject).value, std::get<3>(subject) ? "yes" : "no",
+                       highest.first.value, highest.second);
+}
+
 raft::Message draw_reply(std::uint64_t kind, std::uint64_t number, Luck& luck) {
     const Term term(1 + luck.below(2));
     const bool yes = luck.below(3) != 0;
@@ -55,20 +71,25 @@ void play_outbox(Luck& luck) {
         send.to = NodeId(luck.below(4) == 0 ? 2 : 1);
         send.message = draw_reply(luck.below(4) == 0 ? luck.below(3) : usual, number, luck);
         add(send, held[needed]);
+        RC_LOG() << "hold until write " << needed.value << ": " << text_of(send) << "\n";
         outbox.hold(needed, send);
     }
     for (const auto& [durable, expected] : held) {
         std::vector<raft::Send> released;
         outbox.release(durable, released);
         Said said;
-        for (const raft::Send& send : released) add(send, said);
-        LOCKSTEP_ASSERT(said == expected, "replies that wait for write {} would be lost or changed",
-                        durable.value);
+        for (const raft::Send& send : released) {
+            add(send, said);
+            RC_LOG() << "write " << durable.value << " releases: " << text_of(send) << "\n";
+        }
+        if (said != expected)
+            RC_FAIL(fmt::format("replies that wait for write {} would be lost or changed",
+                                durable.value));
     }
 }
 
 TEST_CASE("outbox: no held reply is lost, leaves early or says more than was held") {
-    check_with_luck(500, play_outbox);
+    check_with_luck(2000, play_outbox);
 }
 
 }  // namespace lockstep::test::outbox

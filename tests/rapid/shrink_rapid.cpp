@@ -31,27 +31,29 @@ bool fails(const Scenario& scenario, std::uint64_t seed, const Fingerprint& why)
 }  // namespace
 
 TEST_CASE("shrink: what is simpler is another scenario that can be run, and the chain ends") {
-    check_property("simpler scenarios", [] {
-        Scenario at = *rapid::scenarios();
-        at = scenario::pinned(at, harness::resolve(at, *rc::gen::arbitrary<std::uint64_t>()));
-        // Whichever candidate is taken, there are no more some day.
-        for (int taken = 0;; ++taken) {
-            RC_ASSERT(taken < 5'000);
-            const auto candidates = harness::simpler(at);
-            for (const auto& candidate : candidates) {
-                RC_ASSERT(!(candidate.scenario == at));
-                RC_ASSERT(!scenario::check(candidate.scenario).has_value());
+    check_property(
+        "simpler scenarios",
+        [] {
+            Scenario at = *rapid::scenarios();
+            at = scenario::pinned(at, harness::resolve(at, *rc::gen::arbitrary<std::uint64_t>()));
+            // Whichever candidate is taken, there are no more some day.
+            for (int taken = 0;; ++taken) {
+                RC_ASSERT(taken < 5'000);
+                const auto candidates = harness::simpler(at);
+                for (const auto& candidate : candidates) {
+                    RC_ASSERT(!(candidate.scenario == at));
+                    RC_ASSERT(!scenario::check(candidate.scenario).has_value());
+                }
+                if (candidates.empty()) return;
+                at = candidates[*rc::gen::inRange<std::size_t>(0, candidates.size())].scenario;
             }
-            if (candidates.empty()) return;
-            at = candidates[*rc::gen::inRange<std::size_t>(0, candidates.size())].scenario;
-        }
-    });
+        },
+        at_most_cases(30));
 }
 
 TEST_CASE("shrink: the result fails for the same reason, and nothing can be taken away from it") {
-    auto params = rc::detail::configuration().testParams;
-    if (std::getenv("LOCKSTEP_LONG_TESTS") == nullptr)
-        params.maxSuccess = 8;  // each is shrunk twice
+    // Each case is shrunk twice.
+    const auto params = at_most_cases(std::getenv("LOCKSTEP_LONG_TESTS") == nullptr ? 8 : 100);
     const auto property = [] {
         Scenario scenario = *rapid::scenarios();
         // No service answers so quickly: there is something to shrink.

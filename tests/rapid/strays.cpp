@@ -114,8 +114,9 @@ raft::Message flawed_snapshot(const server::Server& server, Prng& luck) {
             snapshot.term = request.term.next();
             break;
         case 3:
-            snapshot.state =
-                Blob::copy_of(snapshot.state.bytes().first(luck.below(snapshot.state.size())));
+            // Without its last byte, an empty table is the same table in the first layout.
+            snapshot.state = Blob::copy_of(snapshot.state.bytes().first(
+                luck.below(snapshot.state.size() - (snapshot.index ? 0 : 1))));
             break;
         case 4:
             request.term = last_term;

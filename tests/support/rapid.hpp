@@ -4,12 +4,20 @@
 
 #include <rapidcheck.h>
 
+#include <algorithm>
 #include <sstream>
 #include <string>
 #include <unordered_map>
 #include <utility>
 
 namespace lockstep::test {
+
+/// For a property that takes milliseconds for each case.
+inline rc::detail::TestParams at_most_cases(int cases) {
+    rc::detail::TestParams params = rc::detail::configuration().testParams;
+    params.maxSuccess = std::min(params.maxSuccess, cases);
+    return params;
+}
 
 /// Checks a RapidCheck property inside a Catch2 test case. A failure prints the shrunk case and the
 /// RC_PARAMS that replay it. (RapidCheck's own Catch2 header knows Catch2 v2 only and prints none.)
@@ -19,8 +27,12 @@ void check_property(const std::string& name, Testable&& testable,
     rc::detail::TestMetadata metadata;
     metadata.id = name;
     metadata.description = name;
-    const auto result =
-        rc::detail::checkTestable(std::forward<Testable>(testable), metadata, params);
+    auto result = rc::detail::checkTestable(std::forward<Testable>(testable), metadata, params);
+    // A property that logs its steps with RC_LOG has no use for the bare numbers behind them.
+    if (result.template is<rc::detail::FailureResult>()) {
+        auto& failure = result.template get<rc::detail::FailureResult>();
+        if (failure.description.find("Log:") != std::string::npos) failure.counterExample.clear();
+    }
     std::ostringstream text;
     rc::detail::printResultMessage(result, text);
     if (result.template is<rc::detail::FailureResult>()) {

@@ -19,10 +19,20 @@ Test drawn_cluster() {
 }  // namespace
 
 TEST_CASE("clusters: no plan of faults that end breaks a promise", "[rapid]") {
-    check_property("no plan of faults that end breaks a promise", [] {
-        const Changes faults = *gen::faults({"holder", "leader", "any-client", "any-server"}, 20s);
-        gen::require(drawn_cluster().with(faults).run(*gen::seed()), all_three() && NoViolation());
-    });
+    check_property(
+        "no plan of faults that end breaks a promise",
+        [] {
+            const Changes faults =
+                *gen::faults({"holder", "leader", "any-client", "any-server"}, 20s);
+            gen::require(drawn_cluster().with(faults).run(*gen::seed()),
+                         all_three() && NoViolation());
+        },
+        at_most_cases(30));
+}
+
+TEST_CASE("clusters: drifts that add up to more than all time do not stop a clock") {
+    const std::string slow = "kind=clock-drift aim=worker-a rate=-60% at=5s for=2s";
+    CHECK_THAT(Test("calm").fault(slow).fault(slow).run(1), NoLostUpdate());
 }
 
 TEST_CASE("clusters: without fencing a lost update is found and its plan shrunk", "[rapid]") {
