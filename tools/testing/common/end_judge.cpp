@@ -72,7 +72,8 @@ bool EndJudge::wants_more_time() {
     return false;
 }
 
-/// Faults can make a cycle that ends by itself. So only one that lasts after all faults counts.
+/// During a fault, workers can wait for each other for a while. That is a deadlock only if they
+/// still wait after all faults have ended.
 bool EndJudge::finds_deadlock(Duration settle) {
     std::vector<const Strand*> waiting;
     for (const Strand* one : strands_)

@@ -302,7 +302,7 @@ void IdealLife::identify(Request& request) {
     world_.trace(hash_of(request.name) + hash_of_value(request.value));
 }
 
-/// The fault of its turn to send decides its fate. Without one, it arrives at any time.
+/// Sends a request without waiting for it. The fault chosen for this call, if any, strikes it.
 void IdealLife::post(Strand& strand, Request& request) {
     IdealStrand& one = ideal(strand);
     identify(request);

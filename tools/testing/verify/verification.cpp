@@ -58,7 +58,11 @@ private:
     bool is_decided() const { return broken_ || !invalid_.empty(); }
     void search();
     bool try_all_orders(int faults, std::uint64_t usual_runs);
-    bool can_narrow() const;
+    bool can_spare_turn() const { return !bounds_.turns && limits_.turns > fewest_turns; }
+    bool can_spare_round() const {
+        return !bounds_.rounds && ground_.habits.loop && limits_.rounds > 1;
+    }
+    bool can_narrow() const { return can_spare_turn() || can_spare_round(); }
     bool narrow();
     void try_random_runs();
     void repeat(const std::string& name);
@@ -132,16 +136,11 @@ void Attempt::search() {
 bool Attempt::narrow() {
     if (!can_narrow()) return false;
     has_narrowed_ = true;
-    const bool has_turns = !bounds_.turns && limits_.turns > fewest_turns;
-    const bool has_rounds = !bounds_.rounds && ground_.habits.loop && limits_.rounds > 1;
-    --(has_rounds && (!has_turns || limits_.rounds >= limits_.turns) ? limits_.rounds
-                                                                     : limits_.turns);
+    if (can_spare_round() && (!can_spare_turn() || limits_.rounds >= limits_.turns))
+        --limits_.rounds;
+    else
+        --limits_.turns;
     return true;
-}
-
-bool Attempt::can_narrow() const {
-    return (!bounds_.turns && limits_.turns > fewest_turns) ||
-           (!bounds_.rounds && ground_.habits.loop && limits_.rounds > 1);
 }
 
 /// Returns true if the search has finished without a failure.
@@ -230,7 +229,7 @@ void Attempt::repeat(const std::string& name) {
     if (auto world = runner_.run(orders); world->has_failed()) judge(std::move(world), &orders);
 }
 
-/// `script` is null for the calm runs.
+/// Reports a failed run. `script` repeats it; it is null for the first runs, which have no faults.
 void Attempt::judge(std::unique_ptr<IdealWorld> world, Script* script) {
     const Journal::Objection& objection = world->objections().front();
     if (objection.kind == wrong_test) {
@@ -304,11 +303,14 @@ std::string Attempt::coverage() const {
         counted(limits_.turns, "turn"), up_to(static_cast<std::uint64_t>(finished_faults_)));
     if (random_runs_ > 0) text += ", and " + counted(random_runs_, "longer random run");
     text += ".";
-    if (has_narrowed_) text += " The usual turns or rounds were too many; set them to go on.";
+    if (has_narrowed_)
+        text +=
+            " To save time, it used fewer turns or rounds than usual. To get more, set .turns or "
+            ".rounds.";
     if (finished_faults_ < faults_)
         text += fmt::format(
-            " The search with {0} was cut short after {1}; verify({{.faults = {2}}}) "
-            "goes on.",
+            " The search with {0} was cut short after {1}. To search further, call "
+            "verify({{.faults = {2}}}).",
             counted(static_cast<std::uint64_t>(finished_faults_) + 1, "fault"),
             counted(runs_of_last_search_, "run"), finished_faults_ + 1);
     std::vector<std::string> sampled;
