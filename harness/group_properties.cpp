@@ -1,6 +1,7 @@
 #include "harness/group_properties.hpp"
 
 #include "core/base/format.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "scenarios/services/raft/groups.hpp"
 
 #include <tuple>
@@ -60,8 +61,8 @@ std::vector<properties::Report> GroupProperties::reports() const {
         std::vector<properties::Report> own = suites_[group].reports();
         for (properties::Report& report : own) {
             // Resources are judged with the first group, whichever group has their lock.
-            const bool of_resource = report.id == properties::PropertyId::Fence1 ||
-                                     report.id == properties::PropertyId::Fence2;
+            const bool of_resource =
+                properties::traits_of(report.id).topic == properties::Topic::Resource;
             if (!report.first || of_resource) continue;
             report.first->group = group;
             report.first->evidence = fmt::format("in group {}, {}", group, report.first->evidence);

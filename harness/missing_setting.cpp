@@ -2,6 +2,7 @@
 
 #include "harness/node_properties.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/property_traits.hpp"
 
 #include <algorithm>
 
@@ -114,46 +115,34 @@ std::string_view missing_setting(Mark mark, const Scenario& s) {
 }
 
 std::string_view missing_setting(properties::PropertyId id, const Scenario& s) {
-    using properties::PropertyId;
-    switch (id) {
-        case PropertyId::Fence1:
-            return missing_setting(Mark::StaleWriteRefused, s);
-        case PropertyId::Raft3:
-        case PropertyId::Raft5:  // a single server can only be compared with itself, after a
-                                 // restart
-        case PropertyId::Avail4:
-        case PropertyId::Time8:
-        case PropertyId::Cost1:
+    using properties::Requires;
+    switch (properties::traits_of(id).setting) {
+        case Requires::Nothing:
+            break;
+        case Requires::Peers:
             return alone(s);
-        case PropertyId::Raft9:
+        case Requires::Operations:
             return without_operations(s);
-        case PropertyId::Time4:
-            return unless(s.workload.wait_max != Duration::max(), "a limit in workload.wait_max");
-        case PropertyId::Time2:
-            return missing_setting(Mark::LockDelayed, s);
-        case PropertyId::Time3:
-            return missing_setting(Mark::HoldEnded, s);
-        case PropertyId::Time7:
-            return missing_setting(Mark::LeaseInherited, s);
-        case PropertyId::Cost4:
-            return never_heals(s);
-        case PropertyId::Audit1:
-        case PropertyId::Http1:
-            return unless(s.run.audits, "run.audits");
-        case PropertyId::Lock4:
-        case PropertyId::Wake1:
-        case PropertyId::Wake2:
+        case Requires::Waiters:
             return without_waiters(s);
-        case PropertyId::Live1:
-        case PropertyId::Live2:
-        case PropertyId::Live3:
-        case PropertyId::Live4:
+        case Requires::Fencing:
+            return missing_setting(Mark::StaleWriteRefused, s);
+        case Requires::WaitLimit:
+            return unless(s.workload.wait_max != Duration::max(), "a limit in workload.wait_max");
+        case Requires::LockDelay:
+            return missing_setting(Mark::LockDelayed, s);
+        case Requires::HoldLimit:
+            return missing_setting(Mark::HoldEnded, s);
+        case Requires::Checkpoints:
+            return missing_setting(Mark::LeaseInherited, s);
+        case Requires::Healing:
             return never_heals(s);
-        case PropertyId::Live5:
+        case Requires::ServedWithin:
             return unless(s.workload.served_within.has_value(), "workload.served_within");
-        default:
-            return {};
+        case Requires::Audits:
+            return unless(s.run.audits, "run.audits");
     }
+    return {};
 }
 
 std::string why_inapplicable(properties::PropertyId id, const Scenario& s) {

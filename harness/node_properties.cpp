@@ -1,6 +1,7 @@
 #include "harness/node_properties.hpp"
 
 #include "core/base/format.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "scenarios/services/lockstepd/hosts.hpp"
 #include "sim/process.hpp"
 
@@ -17,9 +18,9 @@ properties::Setup with_links_of(const scenario::Resolved& settings, properties::
 }  // namespace
 
 std::string_view why_not_for_node(properties::PropertyId id) {
-    using enum properties::PropertyId;
-    if (id == Time3) return "lockstepd never ends a hold";
-    if (id == Time5 || id == Time6 || id == Cost5)
+    const properties::AtNode at_node = properties::traits_of(id).at_node;
+    if (at_node == properties::AtNode::NoHoldLimit) return "lockstepd never ends a hold";
+    if (at_node == properties::AtNode::NoClientTimers)
         return "it judges the timers of a client library, and callers of lockstepd bring their own";
     return {};
 }
@@ -43,14 +44,15 @@ void NodeProperties::object(properties::PropertyId id, const char* kind, sim::Pr
 }
 
 void NodeProperties::report(std::vector<properties::Report>& reports) const {
-    using enum properties::PropertyId;
+    using enum properties::AtNode;
     const std::vector<properties::Report> servers = of_servers_.reports();
     const std::vector<properties::Report> callers = of_callers_.reports();
-    const auto place = [](properties::PropertyId id) { return static_cast<std::size_t>(id); };
-    for (const auto id : {Quorum1, Time1, Time7, Cost2, Cost3, Cost4})
-        reports[place(id)] = servers[place(id)];
-    for (const auto id : {Lock6, Grant2, Keep1, Time4}) reports[place(id)] = callers[place(id)];
-    add_report(reports[place(Quorum1)], callers[place(Quorum1)]);
+    for (std::size_t i = 0; i < reports.size(); ++i) {
+        const properties::AtNode source = properties::traits_of(reports[i].id).at_node;
+        if (source == Servers || source == ServersAndCallers) reports[i] = servers[i];
+        if (source == Callers) reports[i] = callers[i];
+        if (source == ServersAndCallers) add_report(reports[i], callers[i]);
+    }
 }
 
 }  // namespace lockstep::harness

@@ -145,14 +145,6 @@ void resolve_for_worker(scenario::Resolved& resolved, const scenario::Scenario& 
     draw_faults_between_calls(resolved, *scenario.swarm);
 }
 
-bool is_judged_with_worker(properties::PropertyId id) {
-    using enum properties::PropertyId;
-    if (id == Live5) return true;  // the scenario states this limit
-    const std::string_view code = properties::code_of(id);
-    return id != Wake2 && id != Lock5 && !code.starts_with("AVAIL") && !code.starts_with("LIVE") &&
-           !code.starts_with("TIME") && !code.starts_with("COST");
-}
-
 bool leaves_time_for(std::string_view kind, const scenario::Scenario& from,
                      const scenario::Scenario& to) {
     if (from.workload.worker.empty() || !kind.starts_with(at_end_kind)) return true;

@@ -61,9 +61,6 @@ inline constexpr std::string_view numbered_lock = "lock-no-";
 /// Adds these locks, and random faults between the calls of the workers.
 void resolve_for_worker(scenario::Resolved& resolved, const scenario::Scenario& scenario);
 
-/// False for the limits on a service's time and effort. They assume Lockstep's own workloads.
-bool is_judged_with_worker(properties::PropertyId id);
-
 /// The beginning of the kind of each violation of a promise about the end of a run.
 inline constexpr std::string_view at_end_kind = "at-end-";
 /// With fewer workers or less time, even correct workers would break "all jobs are done in the

@@ -8,6 +8,7 @@
 #include "harness/node_properties.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/server_names.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "scenarios/known_systems.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/scenario_fields.hpp"
@@ -475,71 +476,30 @@ scenario::Vocabulary message_names(const ServiceEntry& service) {
 }
 
 bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
-    using properties::PropertyId;
+    using enum properties::Offer;
     if (const BoundRaft* bound = bound_raft(service.name)) return bound->judges(id);
-    if (is_adversary(service.name)) return std::ranges::count(services::adversary::judged, id) > 0;
-    if (id == PropertyId::Own1) return service.built_in_as.empty() && service.name != "raft";
-    if (service.name == "raft") return id != PropertyId::Http1;
-    if (is_lockstepd(service)) return why_not_for_node(id).empty();
-    switch (id) {
-        case PropertyId::Fence1:
+    if (is_adversary(service.name)) return is_judged_in(properties::JudgedIn::Adversary, id);
+    const properties::Offer offer = properties::traits_of(id).offer;
+    if (service.name == "raft") return offer != OwnChecks && offer != Http;
+    if (is_lockstepd(service)) return offer != OwnChecks && why_not_for_node(id).empty();
+    switch (offer) {
+        case Nothing:
+            return true;
+        case Tokens:
             return service.face.gives_tokens;
-        case PropertyId::Belief1:
-        case PropertyId::Lin1:
+        case Exclusion:
             return service.face.excludes;
-        case PropertyId::Act1:
-        case PropertyId::Fence2:
-        case PropertyId::Live2:
-        case PropertyId::Live4:
-        case PropertyId::Live5:
-        case PropertyId::Audit1:
-        case PropertyId::Own1:
-            return true;  // the reports of clients and resources are sufficient
-        case PropertyId::Raft1:
-        case PropertyId::Avail1:
-        case PropertyId::Live1:
+        case Leaders:
             return service.face.reports_leaders;
-        case PropertyId::Lock2:
-            return service.face.reports_grants && service.face.gives_tokens;
-        case PropertyId::Lock1:
-        case PropertyId::Lock3:
-        case PropertyId::Lock4:
-        case PropertyId::Lock5:
-        case PropertyId::Grant1:
-        case PropertyId::Live3:
+        case Grants:
             return service.face.reports_grants;
-        case PropertyId::Raft2:
-        case PropertyId::Raft3:
-        case PropertyId::Raft4:
-        case PropertyId::Raft5:
-        case PropertyId::Raft6:
-        case PropertyId::Raft7:
-        case PropertyId::Raft8:
-        case PropertyId::Raft9:
-        case PropertyId::Avail2:
-        case PropertyId::Avail3:
-        case PropertyId::Avail4:
-        case PropertyId::Lock6:
-        case PropertyId::Grant2:
-        case PropertyId::Keep1:
-        case PropertyId::Wake1:
-        case PropertyId::Wake2:
-        case PropertyId::Quorum1:
-        case PropertyId::Time1:
-        case PropertyId::Time2:
-        case PropertyId::Time3:
-        case PropertyId::Time4:
-        case PropertyId::Time5:
-        case PropertyId::Time6:
-        case PropertyId::Time7:
-        case PropertyId::Time8:
-        case PropertyId::Cost1:
-        case PropertyId::Cost2:
-        case PropertyId::Cost3:
-        case PropertyId::Cost4:
-        case PropertyId::Cost5:
-        case PropertyId::Http1:
-            return false;  // a Reporter cannot report logs and answers
+        case GrantsAndTokens:
+            return service.face.reports_grants && service.face.gives_tokens;
+        case OwnChecks:
+            return service.built_in_as.empty();
+        case Internals:
+        case Http:
+            return false;
     }
     LOCKSTEP_ASSERT(false, "property {}", static_cast<int>(id));
 }

@@ -9,6 +9,7 @@
 #include "harness/observers.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
 #include "scenarios/services/lockstepd/restore.hpp"
@@ -139,19 +140,13 @@ scenario::Resolved with_possible_audits(scenario::Resolved settings) {
     return settings;
 }
 
-/// A restored cluster forgets the log and the holders on purpose. These promises must still hold.
-bool survives_restore(properties::PropertyId id) {
-    using enum properties::PropertyId;
-    constexpr std::array kept{Belief1, Act1, Lock2, Lin1, Fence1, Fence2, Live2, Live4, Live5};
-    return std::ranges::find(kept, id) != kept.end();
-}
-
 /// Before `lockstepd` tells a waiter of its grant, it renews the lease. That takes five messages
 /// between servers, so on a slow or lossy network a prompt notice looks like a late one.
 bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id) {
     const ServiceEntry& service = *find_service(settings.service);
-    if (!settings.workload.worker.empty() && !is_judged_with_worker(id)) return false;
-    if (restores(settings)) return survives_restore(id);
+    if (!settings.workload.worker.empty() && !is_judged_in(properties::JudgedIn::Worker, id))
+        return false;
+    if (restores(settings)) return is_judged_in(properties::JudgedIn::Restore, id);
     // Without pre-votes, any server that comes back may depose the leader.
     if (id == properties::PropertyId::Avail2 && service.name == "raft")
         return services::pre_vote.in(settings);

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "support/text/text.hpp"
 
 #include <algorithm>
@@ -12,7 +13,7 @@ namespace {
 
 bool expects_standstill(const Demands& demands) {
     return std::ranges::any_of(demands.violated, [](properties::PropertyId id) {
-        return properties::code_of(id).starts_with("LIVE-");
+        return properties::traits_of(id).concern == properties::Concern::Liveness;
     });
 }
 

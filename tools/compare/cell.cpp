@@ -2,6 +2,7 @@
 
 #include "harness/services.hpp"
 #include "harness/verdict/exercise.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "tools/compare/vacancy.hpp"
 
 #include <algorithm>
@@ -12,9 +13,11 @@ namespace {
 using properties::PropertyId;
 using properties::Verdict;
 
+/// True for the promises of progress after all faults are over.
 bool is_liveness(PropertyId id) {
-    return id == PropertyId::Live1 || id == PropertyId::Live2 || id == PropertyId::Live3 ||
-           id == PropertyId::Live4;
+    const properties::Traits& traits = properties::traits_of(id);
+    return traits.concern == properties::Concern::Liveness &&
+           traits.setting == properties::Requires::Healing;
 }
 
 /// Of faults that are drawn at random, some always miss. Of the others, each kind must happen.

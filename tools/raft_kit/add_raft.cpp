@@ -1,5 +1,6 @@
 #include "core/base/format.hpp"
 #include "harness/bound_rafts.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "scenarios/operated_services.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "tools/raft_kit/kit_service.hpp"
@@ -47,12 +48,10 @@ world::ServiceFace face_of(const Binding& binding) {
 }
 
 std::vector<properties::PropertyId> judged_for(const std::string& name, const Library& library) {
-    using enum properties::PropertyId;
-    std::vector judged{Raft1, Raft2,  Raft3,  Raft4,   Raft5, Raft6,   Raft7,  Raft8,  Raft9,
-                       Lock1, Lock2,  Lock3,  Lock4,   Lock5, Lock6,   Grant1, Grant2, Act1,
-                       Keep1, Fence1, Fence2, Belief1, Wake1, Quorum1, Avail1, Avail3, Avail4,
-                       Live1, Live2,  Live3,  Live4,   Live5, Lin1,    Own1};
-    if (library.pre_vote) judged.push_back(Avail2);
+    std::vector<properties::PropertyId> judged;
+    for (const properties::PropertyId id : properties::all_properties())
+        if (is_judged_in(properties::JudgedIn::Kit, id)) judged.push_back(id);
+    if (!library.pre_vote) std::erase(judged, properties::PropertyId::Avail2);
     for (const std::string& code : library.not_promised) {
         const auto id = properties::property_of(code);
         if (!id)

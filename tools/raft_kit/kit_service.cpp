@@ -1,5 +1,6 @@
 #include "tools/raft_kit/kit_service.hpp"
 
+#include "properties/facts/property_traits.hpp"
 #include "tools/raft_kit/hosted_server.hpp"
 
 #include <cstddef>
@@ -42,7 +43,9 @@ void KitService::amend(std::vector<properties::Report>& reports) const {
     if (!run_.settings.recoverable)
         for (const auto id : {Avail2, Avail3, Avail4}) leave_unjudged(id);
     if (!run_.referee.leaders_showed_changes())
-        for (const auto id : {Avail1, Avail2, Avail3, Avail4}) leave_unjudged(id);
+        for (const properties::PropertyId id : properties::all_properties())
+            if (properties::traits_of(id).concern == properties::Concern::Availability)
+                leave_unjudged(id);
     run_.referee.amend(reports);
 }
 

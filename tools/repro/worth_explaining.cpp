@@ -1,14 +1,13 @@
 #include "tools/repro/worth_explaining.hpp"
 
 #include "harness/verdict/failure_kinds.hpp"
+#include "properties/facts/property_traits.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <numeric>
 #include <optional>
 #include <span>
-#include <string_view>
 #include <tuple>
 
 namespace lockstep::harness {
@@ -18,10 +17,8 @@ enum class Gravity : std::uint8_t { Safety, BadEnd, Other };
 
 Gravity gravity_of(std::optional<properties::PropertyId> property) {
     if (!property) return Gravity::BadEnd;
-    constexpr std::array<std::string_view, 5> lesser{"AVAIL", "COST", "LIVE", "TIME", "WAKE"};
-    const std::string_view code = properties::code_of(*property);
-    return std::ranges::count(lesser, code.substr(0, code.find('-'))) > 0 ? Gravity::Other
-                                                                          : Gravity::Safety;
+    return properties::traits_of(*property).concern == properties::Concern::Safety ? Gravity::Safety
+                                                                                   : Gravity::Other;
 }
 
 /// The smallest rank is chosen next.

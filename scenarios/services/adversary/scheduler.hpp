@@ -6,7 +6,6 @@
 #include "scenarios/world/guest_settings.hpp"
 #include "sim/types.hpp"
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <string_view>
@@ -16,14 +15,6 @@
 namespace lockstep::services::adversary {
 
 inline constexpr const char* service_name = "adversary";
-
-/// The properties that some layer judges.
-inline constexpr auto judged = [] {
-    using enum properties::PropertyId;
-    return std::array{Raft1,   Raft2, Raft3, Raft4, Raft5, Raft6,  Raft7,
-                      Raft8,   Raft9, Lock2, Lock3, Lock6, Grant1, Keep1,
-                      Quorum1, Live1, Time2, Time3, Lin1,  Audit1, Http1};
-}();
 
 /// Begins the note for a single message or sync. Explanations leave most of these out.
 inline constexpr std::string_view detail = "- ";

@@ -1,10 +1,10 @@
 #include "tools/history/check/checker.hpp"
 
 #include "core/base/format.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "support/text/text.hpp"
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 
 namespace lockstep::history {
@@ -14,10 +14,23 @@ namespace {
 /// times could overflow when a duration is added.
 constexpr std::int64_t latest_time = 9'000'000'000'000'000'000;
 
-constexpr std::array judged_in_histories{
-    PropertyId::Lock1,   PropertyId::Lock2,  PropertyId::Lock3,
-    PropertyId::Grant1,  PropertyId::Fence1, PropertyId::Fence2,
-    PropertyId::Belief1, PropertyId::Lin1,   PropertyId::Live5};
+/// Returns what a history lacks, so that it cannot be judged by a property.
+std::string lack_of_history(properties::InHistory lack) {
+    switch (lack) {
+        case properties::InHistory::NoActs:
+            return "a history does not show what clients were told when they asked whether they "
+                   "may act";
+        case properties::InHistory::NoOrder:
+            return "a history does not show in which order the service received the requests";
+        case properties::InHistory::NoHealing:
+            return "a history does not show when all faults were over";
+        case properties::InHistory::NoServers:
+            return "a history does not contain the reports of the servers";
+        case properties::InHistory::Judged:
+            break;
+    }
+    return "the history has nothing to check";
+}
 
 template <class T>
 bool agree(Maybe<T>& mine, const Maybe<T>& theirs) {
@@ -294,9 +307,6 @@ void Checker::explain_idle(std::vector<Finding>& findings) const {
                        "refused";
             case PropertyId::Grant1:
                 return "no release succeeded, and no write names a lock";
-            case PropertyId::Act1:
-                return "a history does not show what clients were told when they asked whether "
-                       "they may act";
             case PropertyId::Fence1:
                 if (terms_.permits > 1) return "the holders of a semaphore have no order";
                 if (!seen(Op::Write) && !seen(Op::Read)) return "no write or read of a resource";
@@ -308,23 +318,15 @@ void Checker::explain_idle(std::vector<Finding>& findings) const {
                        "writes, and version in reads";
             case PropertyId::Lin1:
                 return linearity_.not_exercised_because();
-            case PropertyId::Lock4:
-            case PropertyId::Wake1:
-                return "a history does not show in which order the service received the requests";
-            case PropertyId::Live1:
-            case PropertyId::Live2:
-            case PropertyId::Live3:
-            case PropertyId::Live4:
-            case PropertyId::Avail1:
-                return "a history does not show when all faults were over";
             case PropertyId::Live5:
                 return waits_.not_exercised_because();
             default:
-                return "a history does not contain the reports of the servers";
+                return lack_of_history(properties::traits_of(id).in_history);
         }
     };
     for (Finding& finding : findings) {
-        finding.beyond_histories = std::ranges::count(judged_in_histories, finding.id) == 0;
+        finding.beyond_histories =
+            properties::traits_of(finding.id).in_history != properties::InHistory::Judged;
         if (finding.state == State::NotExercised)
             finding.not_exercised_because = reason(finding.id);
         if (finding.state != State::Held || !seen(Op::Acquire) || waits_.any_grant()) continue;

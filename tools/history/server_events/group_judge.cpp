@@ -1,22 +1,13 @@
 #include "tools/history/server_events/group_judge.hpp"
 
 #include "core/base/format.hpp"
+#include "properties/facts/property_traits.hpp"
 
 #include <algorithm>
-#include <array>
 #include <variant>
 
 namespace lockstep::live {
 namespace {
-
-using properties::PropertyId;
-
-/// The other properties need the events of clients and resources, or must know all faults.
-constexpr std::array judged_by_servers{
-    PropertyId::Raft1, PropertyId::Raft2,  PropertyId::Raft3, PropertyId::Raft4,
-    PropertyId::Raft5, PropertyId::Raft6,  PropertyId::Raft7, PropertyId::Raft8,
-    PropertyId::Raft9, PropertyId::Lock1,  PropertyId::Lock2, PropertyId::Lock3,
-    PropertyId::Lock4, PropertyId::Grant1, PropertyId::Wake1, PropertyId::Quorum1};
 
 constexpr NodeId imagined_caller{64};  // no member has this number
 
@@ -154,7 +145,7 @@ std::vector<properties::Report> GroupJudge::finish() {
     suite_.finish(now_);
     std::vector<properties::Report> reports = suite_.reports();
     std::erase_if(reports, [](const properties::Report& report) {
-        return std::ranges::find(judged_by_servers, report.id) == judged_by_servers.end();
+        return !is_judged_in(properties::JudgedIn::ServerEvents, report.id);
     });
     return reports;
 }

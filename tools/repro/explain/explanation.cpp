@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "tools/repro/explain/causality.hpp"
 #include "tools/repro/explain/one_group.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
@@ -22,72 +23,37 @@ constexpr std::size_t most_steps = 10;
 constexpr std::size_t least_steps = 6;
 
 void tell_family(Telling& t) {
-    switch (t.violation.id) {
-        case PropertyId::Belief1:
-            return tell_belief(t);
-        case PropertyId::Fence1:
-        case PropertyId::Fence2:
-            return tell_stale_write(t);
-        case PropertyId::Lock3:
-            return tell_early_end(t);
-        case PropertyId::Lock1:
-        case PropertyId::Lock2:
-        case PropertyId::Grant1:
-        case PropertyId::Grant2:
-            return tell_grants(t);
-        case PropertyId::Raft1:
-        case PropertyId::Raft6:
-        case PropertyId::Raft8:
+    using properties::Topic;
+    switch (properties::traits_of(t.violation.id).topic) {
+        case Topic::Elections:
             return tell_elections(t);
-        case PropertyId::Raft2:
-        case PropertyId::Raft3:
-        case PropertyId::Raft4:
-        case PropertyId::Raft5:
+        case Topic::Logs:
             return tell_logs(t);
-        case PropertyId::Raft9:
-            return tell_facts(t);
-        case PropertyId::Raft7:
+        case Topic::Storage:
             return tell_storage(t);
-        case PropertyId::Quorum1:
+        case Topic::Members:
+            return tell_facts(t);
+        case Topic::Quorum:
             return tell_quorum(t);
-        case PropertyId::Act1:
+        case Topic::Grants:
+            return tell_grants(t);
+        case Topic::EarlyEnd:
+            return tell_early_end(t);
+        case Topic::LateAct:
             return tell_late_act(t);
-        case PropertyId::Lock5:
-        case PropertyId::Avail1:
-        case PropertyId::Live1:
-        case PropertyId::Live2:
-        case PropertyId::Live3:
-        case PropertyId::Live4:
-        case PropertyId::Live5:
-            return tell_liveness(t);
-        case PropertyId::Time1:
-        case PropertyId::Time2:
-        case PropertyId::Time3:
-        case PropertyId::Time4:
-        case PropertyId::Time5:
-        case PropertyId::Time6:
-        case PropertyId::Time7:
-        case PropertyId::Time8:
-            return tell_timing(t);
-        case PropertyId::Avail2:
-        case PropertyId::Avail3:
-        case PropertyId::Avail4:
-        case PropertyId::Cost1:
-        case PropertyId::Cost2:
-        case PropertyId::Cost3:
-        case PropertyId::Cost4:
-        case PropertyId::Cost5:
-            return tell_effort(t);
-        case PropertyId::Lock4:
-        case PropertyId::Lock6:
-        case PropertyId::Keep1:
-        case PropertyId::Wake1:
-        case PropertyId::Wake2:
-        case PropertyId::Lin1:
+        case Topic::Resource:
+            return tell_stale_write(t);
+        case Topic::Beliefs:
+            return tell_belief(t);
+        case Topic::Answers:
             return tell_evidence(t);
-        case PropertyId::Audit1:
-        case PropertyId::Http1:
-        case PropertyId::Own1:
+        case Topic::Progress:
+            return tell_liveness(t);
+        case Topic::Timers:
+            return tell_timing(t);
+        case Topic::Effort:
+            return tell_effort(t);
+        case Topic::Objection:
             return tell_objection(t);
     }
 }
@@ -365,8 +331,9 @@ void tell_service(Telling& t, const Causality& causes) {
     } else if (!tell_own_kind(t) && !tell_replica_kind(t)) {
         tell_facts(t);
     }
-    const std::string_view code = properties::code_of(violation.id);
-    if (code.starts_with("AVAIL-") || code.starts_with("LIVE-")) tell_lagging_inbox(t);
+    const properties::Concern concern = properties::traits_of(violation.id).concern;
+    if (concern == properties::Concern::Availability || concern == properties::Concern::Liveness)
+        tell_lagging_inbox(t);
     show_relied_on(t);
     tell_excuse(t);
     fill_up(t, causes);
