@@ -1,5 +1,7 @@
 #include "harness/exercise_meter.hpp"
 
+#include "sim/fault_traits.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <span>
@@ -32,22 +34,18 @@ Duration usual_gap(const scenario::Resolved& settings) {
 
 /// False for faults that leave a process able to work.
 bool hinders(const sim::Fault& fault, bool at_server, const scenario::Resolved& settings) {
-    using sim::FaultKind;
-    const FaultKind kind = fault.kind;
     constexpr std::int64_t mild_loss_ppm = 50'000;
-    if (kind == FaultKind::Loss) return fault.ppm > mild_loss_ppm;
+    const sim::Hinders when = sim::traits_of(fault.kind).hinders;
+    if (when == sim::Hinders::ByChance) return fault.ppm > mild_loss_ppm;
     // A server must stay well within its election timeout. A client needs several round trips in a
     // lease.
-    if (kind == FaultKind::Delay || kind == FaultKind::DiskSlow)
+    if (when == sim::Hinders::ByAmount)
         return fault.amount * 8 > (at_server ? settings.election_min : settings.ttl);
-    return kind != FaultKind::ClockDrift && kind != FaultKind::ClockStep &&
-           kind != FaultKind::ClockStrobe && kind != FaultKind::Duplicate &&
-           kind != FaultKind::Reorder && kind != FaultKind::DropMessage;
+    return when != sim::Hinders::Never;
 }
 
-/// The data that a lying disk has lost stays lost when the fault ends.
 bool does_lasting_harm(const sim::Fault& fault) {
-    return fault.kind == sim::FaultKind::DiskLies;
+    return sim::traits_of(fault.kind).hinders == sim::Hinders::ForGood;
 }
 
 }  // namespace

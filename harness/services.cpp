@@ -18,6 +18,7 @@
 #include "scenarios/services/raft/raft_service.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/world/payloads.hpp"
+#include "sim/fault_traits.hpp"
 
 #include <algorithm>
 #include <array>
@@ -387,9 +388,9 @@ void outlast_takeover(scenario::Resolved& resolved, const scenario::Scenario& sc
     const std::size_t first_drawn = scenario::resolve(listed, resolved.seed).plan.size();
     for (std::size_t i = first_drawn; i < resolved.plan.size(); ++i) {
         sim::Fault& fault = resolved.plan[i];
-        const bool silences = fault.kind == sim::FaultKind::Pause ||
-                              fault.kind == sim::FaultKind::Cut ||
-                              fault.kind == sim::FaultKind::StallFiber;
+        // Longer black holes and swizzles would change the plans of this epoch.
+        const bool silences = sim::effect_of(fault.kind) == sim::FaultEffect::Pause ||
+                              fault.kind == sim::FaultKind::Cut;
         if (silences && fault.duration > resolved.ttl)
             fault.duration =
                 std::min(fault.duration + resolved.recovery, resolved.faults_for - fault.start);

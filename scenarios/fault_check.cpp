@@ -4,6 +4,7 @@
 #include "core/events/event.hpp"
 #include "scenarios/scenario_checker.hpp"
 #include "scenarios/scenario_values.hpp"
+#include "sim/fault_traits.hpp"
 
 namespace lockstep::scenario {
 
@@ -117,37 +118,38 @@ void Checker::strand(const sim::Fault& fault, const std::string& key) {
 }
 
 void Checker::fault_amounts(const sim::Fault& fault, const std::string& key) {
-    using sim::FaultKind;
-    const bool chance = fault.kind == FaultKind::Loss || fault.kind == FaultKind::Duplicate ||
-                        fault.kind == FaultKind::Reorder;
+    using sim::FaultAmount;
+    const FaultAmount amount = sim::traits_of(fault.kind).amount;
+    const bool has_ppm = sim::fields_of(fault.kind).ppm;
+    const bool rate = has_ppm && sim::effect_of(fault.kind) == sim::FaultEffect::ClockRate;
+    const bool chance = has_ppm && !rate;
     if (chance && (fault.ppm <= 0 || fault.ppm > 1'000'000))
         object(key + ".chance", fmt::format("found {}; expected more than 0% and at most 100%",
                                             text_of(Ppm{fault.ppm})));
-    if (fault.kind == FaultKind::ClockDrift &&
-        (fault.ppm == 0 || fault.ppm < -900'000 || fault.ppm > 1'000'000))
+    if (rate && (fault.ppm == 0 || fault.ppm < -900'000 || fault.ppm > 1'000'000))
         object(key + ".rate",
                fmt::format("found {}; expected -90% to 100%, but not 0%", text_of(Ppm{fault.ppm})));
-    if (fault.kind == FaultKind::StallFiber) strand(fault, key + ".strand");
-    if (fault.kind == FaultKind::Delay || fault.kind == FaultKind::DiskSlow)
+    if (sim::fields_of(fault.kind).strand) strand(fault, key + ".strand");
+    if (amount == FaultAmount::Extra)
         span(key + ".extra", fault.amount, nanoseconds(1),
              by_hand_ ? seconds(3'600) : limits::longest);
     // In each period of a crash-loop, the process must be down for at least 1 ms and up for at
     // least 1 ms.
-    const Duration least = milliseconds(fault.kind == FaultKind::CrashLoop ? 2 : 1);
+    const Duration least = milliseconds(amount == FaultAmount::Down ? 2 : 1);
     if (sim::fields_of(fault.kind).period)
         span(key + ".period", fault.period, least, limits::longest);
-    if (fault.kind == FaultKind::CrashLoop && !first_)
+    if (amount == FaultAmount::Down && !first_)
         span(key + ".down", fault.amount, milliseconds(1), fault.period - milliseconds(1));
     if (fault.count == 0 || fault.count > 1'000'000)
         object(key + ".count", fmt::format("found {}; expected 1 to 1000000", fault.count));
-    if (fault.kind == FaultKind::ClockStep || fault.kind == FaultKind::ClockStrobe) {
+    if (amount == FaultAmount::Step) {
         span(key + ".step", fault.amount, -limits::longest, limits::longest);
         if (by_hand_ && fault.amount == Duration{})
             object(key + ".step",
                    "found 0s; expected another duration, such as \"10s\" or \"-10s\"");
     }
     const bool may_name = sim::fields_of(fault.kind).message_optional && !fault.message.empty();
-    if ((fault.kind == FaultKind::DropMessage || may_name) && !is_message(fault.message))
+    if ((sim::fields_of(fault.kind).message || may_name) && !is_message(fault.message))
         object(key + ".message",
                fmt::format("found \"{}\"; expected {}", fault.message, joined(message_names())));
 }

@@ -1,6 +1,7 @@
 // Reads and writes the keys of a fault.
 #include "core/base/joined.hpp"
 #include "scenarios/scenario_spelling.hpp"
+#include "sim/fault_traits.hpp"
 
 #include <algorithm>
 
@@ -25,12 +26,12 @@ void visit_fault(sim::Fault& fault, F&& f) {
 
 /// Returns the name of the key that sets `amount` in faults of this kind.
 const char* amount_key(sim::FaultKind kind) {
-    using sim::FaultKind;
-    if (kind == FaultKind::ClockStep || kind == FaultKind::ClockStrobe) return "step";
-    return kind == FaultKind::CrashLoop ? "down" : "extra";
+    const sim::FaultAmount amount = sim::traits_of(kind).amount;
+    if (amount == sim::FaultAmount::Step) return "step";
+    return amount == sim::FaultAmount::Down ? "down" : "extra";
 }
 const char* ppm_key(sim::FaultKind kind) {
-    return kind == sim::FaultKind::ClockDrift ? "rate" : "chance";
+    return sim::effect_of(kind) == sim::FaultEffect::ClockRate ? "rate" : "chance";
 }
 const char* trigger_key(sim::Trigger::On on) {
     using On = sim::Trigger::On;

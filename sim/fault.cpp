@@ -3,46 +3,8 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 
-#include <array>
-
 namespace lockstep::sim {
 namespace {
-
-constexpr std::array<std::string_view, fault_kinds> names{
-    "pause",      "stall-fiber",  "cut",        "loss",         "delay",      "duplicate",
-    "reorder",    "clock-drift",  "clock-step", "clock-freeze", "crash-kill", "crash-power",
-    "disk-stall", "drop-message", "black-hole", "reset",        "swizzle",    "clock-strobe",
-    "disk-slow",  "disk-error",   "disk-full",  "disk-rot",     "disk-lies",  "crash-at-sync",
-    "crash-loop", "restart-all",  "zone-loss"};
-
-constexpr std::array<std::string_view, fault_kinds> meanings{
-    "the whole process stops, and continues at the end",
-    "one part of the process stops, and the rest continues",
-    "the links to the peers are cut: messages do not get through",
-    "more messages to and from the peers are lost",
-    "messages to and from the peers take longer",
-    "more messages arrive twice",
-    "more messages are overtaken by later ones",
-    "the monotonic clock and the wall clock run fast or slow",
-    "the wall clock jumps, and jumps back at the end",
-    "the monotonic clock stops, although the process runs",
-    "the process is killed and restarts at the end; written data survives",
-    "the process loses power and restarts at the end; unsynced data may be lost",
-    "syncs do not complete",
-    "the next message of one kind is lost",
-    "messages to and from the peers vanish; neither end learns of it",
-    "the connections with the peers are reset; both ends learn of it",
-    "the members of a group are cut off one by one, and return one by one",
-    "the wall clock jumps back and forth, once every period",
-    "each sync takes longer",
-    "syncs fail; unsynced data may be lost",
-    "the disk is full: the process cannot append to files",
-    "one byte of synced data changes",
-    "syncs report success, but do nothing",
-    "the process loses power during its count-th sync, and restarts at the end",
-    "the process is killed every period, and is down for a while each time",
-    "all members of a group lose power at once, and restart at the end",
-    "all servers of a zone lose power at once, and restart at the end"};
 
 /// Names the links in the fault's direction, as `from a to b` or `between a and b`.
 std::string link_of(const Fault& fault) {
@@ -149,81 +111,8 @@ std::string what(const Fault& fault) {
 
 }  // namespace
 
-std::string_view to_string(FaultKind kind) {
-    return names.at(static_cast<std::size_t>(kind));
-}
-
-std::string_view meaning(FaultKind kind) {
-    return meanings.at(static_cast<std::size_t>(kind));
-}
-
-std::optional<FaultKind> fault_kind(std::string_view name) {
-    for (std::size_t i = 0; i < names.size(); ++i)
-        if (names[i] == name) return static_cast<FaultKind>(i);
-    return std::nullopt;
-}
-
 std::string to_string(const Aim& aim) {
     return aim.by == Aim::By::Trigger ? "trigger" : aim.name;
-}
-
-FaultFields fields_of(FaultKind kind) {
-    FaultFields fields;
-    fields.lasts =
-        kind != FaultKind::Reset && kind != FaultKind::DropMessage && kind != FaultKind::DiskRot;
-    switch (kind) {
-        case FaultKind::Pause:
-            fields.clock = true;
-            break;
-        case FaultKind::StallFiber:
-            fields.strand = true;
-            break;
-        case FaultKind::Cut:
-        case FaultKind::BlackHole:
-        case FaultKind::Reset:
-            fields.peers = true;
-            break;
-        case FaultKind::Loss:
-        case FaultKind::Duplicate:
-        case FaultKind::Reorder:
-            fields.peers = fields.ppm = fields.message_optional = true;
-            break;
-        case FaultKind::Delay:
-            fields.peers = fields.amount = fields.message_optional = true;
-            break;
-        case FaultKind::ClockDrift:
-            fields.ppm = true;
-            break;
-        case FaultKind::ClockStep:
-        case FaultKind::DiskSlow:
-            fields.amount = true;
-            break;
-        case FaultKind::ClockStrobe:
-        case FaultKind::CrashLoop:
-            fields.amount = fields.period = true;
-            break;
-        case FaultKind::CrashAtSync:
-            fields.count = true;
-            break;
-        case FaultKind::Swizzle:
-        case FaultKind::RestartAll:
-        case FaultKind::ZoneLoss:
-            fields.group = true;
-            break;
-        case FaultKind::DropMessage:
-            fields.peers = fields.message = true;
-            break;
-        case FaultKind::ClockFreeze:
-        case FaultKind::CrashKill:
-        case FaultKind::CrashPower:
-        case FaultKind::DiskStall:
-        case FaultKind::DiskError:
-        case FaultKind::DiskFull:
-        case FaultKind::DiskLies:
-        case FaultKind::DiskRot:
-            break;
-    }
-    return fields;
 }
 
 std::string Fault::label() const {

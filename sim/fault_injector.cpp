@@ -3,6 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/hash.hpp"
 #include "sim/disk.hpp"
+#include "sim/fault_traits.hpp"
 #include "sim/world.hpp"
 
 #include <algorithm>
@@ -122,7 +123,7 @@ void FaultInjector::triggered(std::size_t fault, ProcessId process, bool at_poin
     ++triggers_.met;
     state.met_at = process;
     const FaultKind kind = plan_[fault].kind;
-    if (at_point && (kind == FaultKind::Pause || kind == FaultKind::StallFiber)) {
+    if (at_point && effect_of(kind) == FaultEffect::Pause) {
         seek(fault);
         return;
     }
@@ -284,7 +285,7 @@ void FaultInjector::start(std::size_t fault) {
     const FaultKind kind = plan_[fault].kind;
     const bool end_is_queued = state.phase == Phase::Seeking;
     if (state.phase == Phase::Seeking) --seeking_;
-    if (kind == FaultKind::DropMessage || kind == FaultKind::CrashAtSync) {
+    if (traits_of(kind).awaits != Awaits::Nothing) {
         state.phase = Phase::Lurking;
         lurk(fault);
     } else {
@@ -297,7 +298,7 @@ void FaultInjector::start(std::size_t fault) {
 
 void FaultInjector::lurk(std::size_t fault) {
     State& state = states_[fault];
-    if (plan_[fault].kind == FaultKind::DropMessage) {
+    if (traits_of(plan_[fault].kind).awaits == Awaits::Message) {
         links(fault, true);
         return;
     }
@@ -307,7 +308,7 @@ void FaultInjector::lurk(std::size_t fault) {
 }
 
 void FaultInjector::stop_lurking(std::size_t fault) {
-    if (plan_[fault].kind == FaultKind::DropMessage)
+    if (traits_of(plan_[fault].kind).awaits == Awaits::Message)
         world_.network().forget_drop(fault);
     else
         world_.process(*states_[fault].target).disk().forget_watch(fault);

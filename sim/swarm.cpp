@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
+#include "sim/fault_traits.hpp"
 #include "sim/swarm_dimension.hpp"
 
 #include <algorithm>
@@ -64,7 +65,7 @@ void Dimension::draw(SwarmPlan& plan) {
     const std::int64_t window_ms = (in_.to - in_.from).ns / 1'000'000;
     const std::int64_t most = std::max<std::int64_t>(1, per_half_minute * window_ms / 30'000);
     const auto drawn = static_cast<std::uint64_t>(rng_.between(1, most + most / 2));
-    const std::uint64_t count = std::min(drawn, at_most());
+    const std::uint64_t count = std::min(drawn, traits_of(kind_).swarm.at_most);
     if (!on) return;
     plan.dimensions.push_back(fmt::format("{}: {} planned, severity {} of 3{}", to_string(kind_),
                                           count, hardness_, freezes_ ? ", clocks may freeze" : ""));

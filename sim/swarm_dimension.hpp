@@ -45,7 +45,6 @@ private:
     bool window(Fault& fault);
     Fault fresh();
     bool wanted();
-    std::uint64_t at_most() const;
     std::vector<std::string> losable_zones() const;
 
     void one(FaultPlan& plan);

@@ -1,4 +1,5 @@
 // How often and how severely each kind of fault is drawn.
+#include "sim/fault_traits.hpp"
 #include "sim/swarm_dimension.hpp"
 
 #include <array>
@@ -7,47 +8,11 @@
 namespace lockstep::sim {
 
 bool Dimension::wanted() {
-    switch (kind_) {
-        case FaultKind::ClockFreeze: {
-            const bool on = rng_.chance(eighth);
-            return on && in_.break_clocks;
-        }
-        case FaultKind::DiskRot:
-        case FaultKind::DiskLies: {
-            const bool on = rng_.chance(quarter);
-            return on && in_.break_disks;
-        }
-        case FaultKind::DiskError:
-        case FaultKind::DiskFull:
-        case FaultKind::Swizzle:
-        case FaultKind::RestartAll:
-            return rng_.chance(quarter);
-        case FaultKind::ZoneLoss: {
-            const bool on = rng_.chance(half);
-            return on && !losable_zones().empty();
-        }
-        default:
-            return rng_.chance(half);
-    }
-}
-
-/// Limits the number of severe faults. Otherwise the service would hardly do any work in the run.
-std::uint64_t Dimension::at_most() const {
-    switch (kind_) {
-        case FaultKind::DiskRot:
-            return 2;
-        case FaultKind::DiskError:
-        case FaultKind::DiskFull:
-        case FaultKind::DiskLies:
-        case FaultKind::Swizzle:
-        case FaultKind::CrashLoop:
-        case FaultKind::RestartAll:
-            return 3;
-        case FaultKind::ZoneLoss:
-            return 4;
-        default:
-            return UINT64_MAX;
-    }
+    const SwarmShare& share = traits_of(kind_).swarm;
+    if (!rng_.chance(share.runs_ppm)) return false;
+    if (share.breaks == SwarmShare::Breaks::Clocks) return in_.break_clocks;
+    if (share.breaks == SwarmShare::Breaks::Disks) return in_.break_disks;
+    return kind_ != FaultKind::ZoneLoss || !losable_zones().empty();
 }
 
 /// Returns the zones that may be lost. Unless `unlimited` is set, a majority of the servers must
@@ -126,7 +91,20 @@ void Dimension::newer(Fault& fault) {
         case FaultKind::CrashLoop:
             crash_loop(fault);
             break;
-        default:
+        case FaultKind::Pause:
+        case FaultKind::StallFiber:
+        case FaultKind::Cut:
+        case FaultKind::Loss:
+        case FaultKind::Delay:
+        case FaultKind::Duplicate:
+        case FaultKind::Reorder:
+        case FaultKind::ClockDrift:
+        case FaultKind::ClockStep:
+        case FaultKind::ClockFreeze:
+        case FaultKind::CrashKill:
+        case FaultKind::CrashPower:
+        case FaultKind::DiskStall:
+        case FaultKind::DropMessage:
             break;  // `one` draws the other kinds
     }
     if (!fields_of(kind_).lasts) fault.duration = Duration{};

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "sim/fault_traits.hpp"
 #include "support/text/text.hpp"
 
 #include <string_view>
@@ -75,8 +76,9 @@ std::string_view Names::why_missed(std::uint32_t position) const {
     if (position >= plan_.size()) return "it had no effect";
     const sim::Fault& fault = plan_[position];
     if (fault.trigger) return "its trigger was not met, or no process matched its aim";
-    if (fault.kind == sim::FaultKind::DropMessage) return "no such message was sent";
-    if (fault.kind == sim::FaultKind::CrashAtSync) return "there were too few syncs";
+    const sim::Awaits awaited = sim::traits_of(fault.kind).awaits;
+    if (awaited == sim::Awaits::Message) return "no such message was sent";
+    if (awaited == sim::Awaits::Sync) return "there were too few syncs";
     return fault.aim.by == sim::Aim::By::Role ? "no process had the role"
                                               : "no process matched its aim";
 }

@@ -1,6 +1,7 @@
 #include "tools/compare/repairs.hpp"
 
 #include "harness/services.hpp"
+#include "sim/fault_traits.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -23,20 +24,26 @@ struct Remedy {
     std::optional<Strength> up_to = {};  ///< the largest rate error that it allows for
 };
 
+std::vector<FaultKind> kinds_with(std::initializer_list<sim::FaultEffect> effects) {
+    std::vector<FaultKind> kinds;
+    for (std::size_t i = 0; i < sim::fault_kinds; ++i) {
+        const auto kind = static_cast<FaultKind>(i);
+        if (std::ranges::count(effects, sim::effect_of(kind)) > 0) kinds.push_back(kind);
+    }
+    return kinds;
+}
+
 std::vector<Remedy> client_remedies() {
-    const std::vector<FaultKind> silence{FaultKind::Cut,        FaultKind::BlackHole,
-                                         FaultKind::Pause,      FaultKind::CrashKill,
-                                         FaultKind::CrashPower, FaultKind::RestartAll};
+    using enum sim::FaultEffect;
+    std::vector<FaultKind> silence = kinds_with({Cut, Pause, Crash});
+    std::erase(silence, FaultKind::StallFiber);  // the other strands still reach the servers
     const std::vector<FaultKind> drift{FaultKind::ClockDrift};
     const std::string bound = "lease.drift_bound=15%";
     constexpr Strength within_bound = 10'000;
     std::vector<Remedy> all{
         {{FaultKind::StallFiber}, "Let the client renew its lock.", {"renewal=compare"}},
         {drift, "Allow for such clocks: clients then stop earlier.", {bound}, false, within_bound},
-        {{FaultKind::Reset, FaultKind::DropMessage},
-         "Let waiters ask again from time to time.",
-         {"wake_up=poll"},
-         true}};
+        {kinds_with({Mishap}), "Let waiters ask again from time to time.", {"wake_up=poll"}, true}};
     for (const char* deadline : {"careful_client=true", "stops_by_clock=true", "stops_in_time=true",
                                  "session_monitor=true"}) {
         all.push_back(
@@ -51,8 +58,7 @@ std::vector<Remedy> client_remedies() {
 }
 
 std::vector<Remedy> all_remedies() {
-    const std::vector<FaultKind> crashes{FaultKind::CrashKill, FaultKind::CrashPower,
-                                         FaultKind::RestartAll};
+    const std::vector<FaultKind> crashes = kinds_with({sim::FaultEffect::Crash});
     const std::vector<Remedy> of_servers{
         {crashes,
          "Keep servers silent after a restart until all old locks have expired.",

@@ -3,6 +3,7 @@
 #include "harness/built_in.hpp"
 #include "harness/services.hpp"
 #include "scenarios/resolve.hpp"
+#include "sim/fault_traits.hpp"
 #include "tools/repro/as_kind.hpp"
 
 #include <algorithm>
@@ -23,38 +24,23 @@ using Trouble = Cause::Trouble;
 constexpr Duration patience = seconds(2);
 
 Trouble trouble_of(const sim::Fault& fault) {
-    switch (fault.kind) {
-        case FaultKind::Pause:
+    using enum sim::FaultEffect;
+    switch (sim::effect_of(fault.kind)) {
+        case Pause:
             return fault.clock == sim::ClockMode::Frozen ? Trouble::Clock : Trouble::Delay;
-        case FaultKind::StallFiber:
-        case FaultKind::Cut:
-        case FaultKind::Loss:
-        case FaultKind::Delay:
-        case FaultKind::Duplicate:
-        case FaultKind::Reorder:
-        case FaultKind::DiskStall:
-        case FaultKind::DropMessage:
-        case FaultKind::BlackHole:
-        case FaultKind::Reset:
-        case FaultKind::Swizzle:
-        case FaultKind::DiskSlow:
+        case Cut:
+        case Loss:
+        case Delay:
+        case Disorder:
+        case Mishap:
+        case SlowDisk:
             return Trouble::Delay;
-        case FaultKind::ClockDrift:
-        case FaultKind::ClockStep:
-        case FaultKind::ClockFreeze:
-        case FaultKind::ClockStrobe:
+        case ClockRate:
+        case WallClock:
             return Trouble::Clock;
-        case FaultKind::CrashKill:
-        case FaultKind::CrashPower:
-        case FaultKind::CrashAtSync:
-        case FaultKind::CrashLoop:
-        case FaultKind::RestartAll:
-        case FaultKind::ZoneLoss:
+        case Crash:
             return Trouble::Restart;
-        case FaultKind::DiskError:
-        case FaultKind::DiskFull:
-        case FaultKind::DiskRot:
-        case FaultKind::DiskLies:
+        case BadDisk:
             return Trouble::Disk;
     }
     return Trouble::None;

@@ -1,6 +1,7 @@
 #include "tools/repro/explain/every_fault.hpp"
 
 #include "core/base/format.hpp"
+#include "sim/fault_traits.hpp"
 #include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/explain/phrases.hpp"
 
@@ -17,9 +18,11 @@ constexpr std::size_t most_added_faults = 30;
 /// True if a step tells the fault, or the pause or crash that is all of the fault's effect.
 bool story_shows(const Explanation& told, const Chronicle& log, const SpanTale& fault,
                  sim::FaultKind kind) {
-    using enum sim::FaultKind;
-    const bool pauses = kind == Pause || kind == StallFiber;
-    const bool crashes = kind == CrashKill || kind == CrashPower;
+    const sim::FaultFields has = sim::fields_of(kind);
+    const bool pauses = sim::effect_of(kind) == sim::FaultEffect::Pause;
+    // The step of a crash does not tell that it repeats, or at which sync it came.
+    const bool crashes =
+        sim::effect_of(kind) == sim::FaultEffect::Crash && !has.period && !has.count;
     return std::ranges::any_of(told.story, [&](const ExplainedStep& step) {
         // The step for a missed time limit has the position of another record, and no process.
         if (step.process != fault.process || step.at != log.time(fault.from)) return false;

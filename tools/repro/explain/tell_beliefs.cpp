@@ -1,5 +1,6 @@
 // Explains why two clients relied on the same lock, and why a lease ended too early.
 #include "core/base/format.hpp"
+#include "sim/fault_traits.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 #include <algorithm>
@@ -161,8 +162,7 @@ private:
                 fault.fault >= t_.settings.plan.size())
                 continue;
             const sim::FaultKind kind = t_.settings.plan[fault.fault].kind;
-            if (kind == sim::FaultKind::ClockDrift || kind == sim::FaultKind::ClockFreeze)
-                t_.decide(fault.from);
+            if (sim::effect_of(kind) == sim::FaultEffect::ClockRate) t_.decide(fault.from);
         }
     }
 

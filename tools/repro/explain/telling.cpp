@@ -1,6 +1,7 @@
 #include "tools/repro/explain/telling.hpp"
 
 #include "core/base/format.hpp"
+#include "sim/fault_traits.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -10,36 +11,8 @@ namespace {
 
 /// True for faults that cause an event of their own. That event tells the reader more.
 bool told_by_its_effect(sim::FaultKind kind) {
-    switch (kind) {
-        case sim::FaultKind::Pause:
-        case sim::FaultKind::StallFiber:
-        case sim::FaultKind::CrashKill:
-        case sim::FaultKind::CrashPower:
-        case sim::FaultKind::CrashAtSync:
-        case sim::FaultKind::CrashLoop:
-        case sim::FaultKind::RestartAll:
-        case sim::FaultKind::ZoneLoss:
-            return true;
-        default:
-            return false;
-    }
-}
-
-/// True for faults that make things slower or less likely, but alone make nothing impossible.
-bool hardly_decisive(sim::FaultKind kind) {
-    switch (kind) {
-        case sim::FaultKind::Loss:
-        case sim::FaultKind::Delay:
-        case sim::FaultKind::Duplicate:
-        case sim::FaultKind::Reorder:
-        case sim::FaultKind::ClockStep:
-        case sim::FaultKind::ClockStrobe:
-        case sim::FaultKind::Reset:
-        case sim::FaultKind::DiskSlow:
-            return true;
-        default:
-            return false;
-    }
+    const sim::FaultEffect effect = sim::effect_of(kind);
+    return effect == sim::FaultEffect::Pause || effect == sim::FaultEffect::Crash;
 }
 
 }  // namespace
@@ -101,7 +74,7 @@ void Telling::troubles(const std::vector<sim::ProcessId>& whom, Place from, Plac
         if (known && told_by_its_effect(settings.plan[fault.fault].kind)) continue;
         std::string text = "FAULT: " + words.fault(fault.fault);
         if (fault.to == nowhere || fault.to > to) text += ", until " + words.when(fault.to);
-        const bool mild = known && hardly_decisive(settings.plan[fault.fault].kind);
+        const bool mild = known && !sim::traits_of(settings.plan[fault.fault].kind).decisive;
         step(fault.from, mild ? std::min(rank, Rank::Helpful) : rank, std::move(text));
     }
 }

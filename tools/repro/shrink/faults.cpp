@@ -2,6 +2,7 @@
 #include "core/base/format.hpp"
 #include "harness/server_names.hpp"
 #include "scenarios/scenario_fields.hpp"
+#include "sim/fault_traits.hpp"
 #include "tools/repro/as_kind.hpp"
 #include "tools/repro/shrink/candidates.hpp"
 
@@ -50,28 +51,9 @@ private:
     const Fault& fault_;
 };
 
-/// Returns the next weaker kind, or std::nullopt if there is none.
-std::optional<FaultKind> milder(FaultKind kind) {
-    switch (kind) {
-        case FaultKind::CrashKill:
-            return FaultKind::Pause;
-        case FaultKind::CrashPower:
-        case FaultKind::CrashLoop:
-            return FaultKind::CrashKill;
-        case FaultKind::CrashAtSync:
-            return FaultKind::CrashPower;
-        case FaultKind::BlackHole:
-            return FaultKind::Cut;
-        default:
-            return std::nullopt;
-    }
-}
-
 /// Offers a fault on one member in place of a fault on the whole group.
-void on_one_alone(Weaker& weaker, const Scenario& scenario) {
+void on_one_alone(Weaker& weaker, const Scenario& scenario, FaultKind kind) {
     const Fault& fault = weaker.fault();
-    const FaultKind kind =
-        fault.kind == FaultKind::Swizzle ? FaultKind::Cut : FaultKind::CrashPower;
     std::vector<std::string> members;
     if (fault.aim.name == "servers" || fault.aim.name == sim::zone_of_leader)
         members = servers_of(scenario);
@@ -89,9 +71,12 @@ void on_one_alone(Weaker& weaker, const Scenario& scenario) {
 
 void weaker_kinds(Weaker& weaker, const Scenario& scenario) {
     const Fault& fault = weaker.fault();
-    if (sim::fields_of(fault.kind).group) on_one_alone(weaker, scenario);
-    if (const auto kind = milder(fault.kind))
-        weaker.offer(as_kind(fault, *kind), sim::to_string(*kind));
+    if (const auto kind = sim::traits_of(fault.kind).milder) {
+        if (sim::fields_of(fault.kind).group)
+            on_one_alone(weaker, scenario, *kind);
+        else
+            weaker.offer(as_kind(fault, *kind), sim::to_string(*kind));
+    }
     if (fault.kind == FaultKind::Pause && fault.clock == sim::ClockMode::Frozen) {
         Fault changed = fault;
         changed.clock = sim::ClockMode::Runs;
