@@ -8,6 +8,7 @@
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "harness/variants.hpp"
+#include "harness/worker_scenario.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_toml.hpp"
 

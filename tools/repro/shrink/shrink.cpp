@@ -3,9 +3,9 @@
 #include "harness/built_in.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
-#include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "tools/repro/cause_finder.hpp"
+#include "tools/repro/shrink/end_promises.hpp"
 #include "tools/repro/shrink/search.hpp"
 
 #include <algorithm>

@@ -2,10 +2,12 @@
 
 #include "core/base/format.hpp"
 #include "harness/marks.hpp"
+#include "harness/worker_run.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 #include "scenarios/world/payloads.hpp"
 #include "sim/disk.hpp"
 #include "sim/network.hpp"
+#include "tools/repro/shrink/end_promises.hpp"
 #include "tools/testing/common/search.hpp"
 #include "tools/testing/common/story.hpp"
 
