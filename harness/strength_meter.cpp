@@ -1,6 +1,9 @@
 #include "harness/strength_meter.hpp"
 
+#include "sim/fault_traits.hpp"
+
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -11,23 +14,45 @@ namespace {
 constexpr Duration grant_in_flight = milliseconds(100);
 
 bool takes_down(sim::FaultKind kind) {
-    using sim::FaultKind;
-    return kind == FaultKind::CrashKill || kind == FaultKind::CrashPower ||
-           kind == FaultKind::RestartAll;
+    return sim::effect_of(kind) == sim::FaultEffect::Crash;
 }
 
 bool blocks_links(const sim::Fault& fault, Duration lease) {
-    using sim::FaultKind;
     if (!fault.message.empty()) return false;
-    return fault.kind == FaultKind::Cut || fault.kind == FaultKind::BlackHole ||
-           (fault.kind == FaultKind::Loss && fault.ppm >= 1'000'000) ||
-           (fault.kind == FaultKind::Delay && fault.amount >= lease);
+    const sim::FaultEffect effect = sim::effect_of(fault.kind);
+    return effect == sim::FaultEffect::Cut ||
+           (effect == sim::FaultEffect::Loss && fault.ppm >= 1'000'000) ||
+           (effect == sim::FaultEffect::Delay && fault.amount >= lease);
+}
+
+/// Returns how long the fault holds up messages or syncs, if that is too short to test anything.
+std::optional<Duration> small_delay(const sim::Fault& fault, const scenario::Resolved& settings) {
+    const sim::FaultEffect effect = sim::effect_of(fault.kind);
+    const Duration delay = sim::fields_of(fault.kind).amount ? fault.amount : fault.duration;
+    if (effect == sim::FaultEffect::Delay && fault.message.empty() && delay * 2 < settings.ttl)
+        return delay;
+    // A slower disk can cost a server its lead, and that is a test.
+    if (effect == sim::FaultEffect::SlowDisk &&
+        delay * 8 <= std::min(settings.election_min, settings.ttl))
+        return delay;
+    return std::nullopt;
+}
+
+/// A fault that hits a whole group starts at no process. Zones have only servers.
+sim::ProcessKind kind_of_target(const sim::Fault& fault, sim::ProcessId process,
+                                const scenario::Resolved& settings) {
+    using enum sim::ProcessKind;
+    if (sim::fields_of(fault.kind).group) {
+        if (fault.aim.name == "clients") return Client;
+        return fault.aim.name == "resources" ? Resource : Server;
+    }
+    if (process.value <= settings.servers.size()) return Server;
+    return process.value <= settings.servers.size() + settings.clients.size() ? Client : Resource;
 }
 
 /// True if no server hears from the process, or from one of its threads, during the fault.
 bool silences(const sim::Fault& fault, const scenario::Resolved& settings) {
-    using sim::FaultKind;
-    if (fault.kind == FaultKind::Pause || fault.kind == FaultKind::StallFiber) return true;
+    if (sim::effect_of(fault.kind) == sim::FaultEffect::Pause) return true;
     if (!blocks_links(fault, settings.ttl)) return false;
     const auto names = [&](const std::string& peer) {
         return std::ranges::find(fault.peers, peer) != fault.peers.end();
@@ -75,7 +100,16 @@ void StrengthMeter::on(const world::Stamp& stamp, const events::Event& event) {
 
 void StrengthMeter::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
     if (const auto* start = std::get_if<sim::FaultStarted>(&event)) started(stamp, start->fault);
-    if (const auto* end = std::get_if<sim::FaultEnded>(&event)) ended(stamp.at, end->fault);
+    if (const auto* end = std::get_if<sim::FaultEnded>(&event)) {
+        crash_loops_.erase(end->fault);
+        ended(stamp.at, end->fault);
+    }
+    // Each crash of a loop is an outage of its own. A grant between two of them masks nothing.
+    for (const auto& [position, server] : crash_loops_) {
+        if (server != stamp.process) continue;
+        if (std::holds_alternative<sim::ProcessStopped>(event)) outages_[position] = {stamp.at};
+        if (std::holds_alternative<sim::ProcessStarted>(event)) ended(stamp.at, position);
+    }
 }
 
 void StrengthMeter::granted(const world::Stamp& stamp, LockId lock) {
@@ -85,7 +119,7 @@ void StrengthMeter::granted(const world::Stamp& stamp, LockId lock) {
         taken_over_ = taken_over_ || !old->knows_loss || is_silent(old->client);
     holders_[lock] = {client, stamp.at};
     for (auto& [fault, silence] : silences_)
-        if (silence.process == client) silence.of_holder = true;
+        if (silence.affects(client)) silence.of_holder = true;
     for (auto& [fault, outage] : outages_)
         if (!outage.failed_over && stamp.at > outage.since + grant_in_flight) outage.masked = true;
 }
@@ -93,21 +127,22 @@ void StrengthMeter::granted(const world::Stamp& stamp, LockId lock) {
 void StrengthMeter::started(const world::Stamp& stamp, std::uint32_t position) {
     const sim::Fault& fault = settings_.plan[position];
     fired_ = true;
-    const bool at_server = stamp.process.value <= settings_.servers.size();
-    const bool at_resource =
-        stamp.process.value > settings_.servers.size() + settings_.clients.size();
-    const bool silent = !at_resource && silences(fault, settings_);
-    if (fault.kind == sim::FaultKind::ClockStep || fault.kind == sim::FaultKind::ClockDrift) {
+    const sim::ProcessKind target = kind_of_target(fault, stamp.process, settings_);
+    const bool at_server = target == sim::ProcessKind::Server;
+    const bool silent = target != sim::ProcessKind::Resource && silences(fault, settings_);
+    const sim::FaultEffect effect = sim::effect_of(fault.kind);
+    if (effect == sim::FaultEffect::WallClock || effect == sim::FaultEffect::ClockRate) {
         step_ = std::max({step_, fault.amount, -fault.amount});
         // A small error is enough to repeat a tick.
         if (settings_.workload.kind == scenario::WorkloadKind::Cron) other_test_ = true;
+    } else if (at_server && takes_down(fault.kind) && sim::fields_of(fault.kind).period) {
+        crash_loops_[position] = stamp.process;
     } else if (at_server && (silent || takes_down(fault.kind))) {
         outages_[position] = {stamp.at};
     } else if (silent) {
         client_falls_silent(stamp, position);
-    } else if (fault.kind == sim::FaultKind::Delay && fault.message.empty() &&
-               fault.amount * 2 < settings_.ttl) {
-        delay_ = std::max(delay_, fault.amount);
+    } else if (const auto delay = small_delay(fault, settings_)) {
+        delay_ = std::max(delay_, *delay);
     } else {
         other_test_ = true;
     }
@@ -115,12 +150,14 @@ void StrengthMeter::started(const world::Stamp& stamp, std::uint32_t position) {
 
 void StrengthMeter::client_falls_silent(const world::Stamp& stamp, std::uint32_t position) {
     const sim::Fault& fault = settings_.plan[position];
+    Silence begun{stamp.process, stamp.at};
     // A waiter can lose its session, and with it its place in the queue.
-    if (waiting_.contains(stamp.process) && fault.duration >= settings_.ttl) other_test_ = true;
-    const bool holds = std::any_of(holders_.begin(), holders_.end(), [&](const auto& lock) {
-        return lock.second.client == stamp.process;
+    for (const auto& [client, waits] : waiting_)
+        if (begun.affects(client) && fault.duration >= settings_.ttl) other_test_ = true;
+    begun.of_holder = std::any_of(holders_.begin(), holders_.end(), [&](const auto& lock) {
+        return begun.affects(lock.second.client);
     });
-    silences_[position] = {stamp.process, stamp.at, holds};
+    silences_[position] = begun;
     FlatMap<sim::ProcessId, bool> silent;
     for (const auto& [other, silence] : silences_) silent[silence.process] = true;
     most_silent_ = std::max(most_silent_, silent.size());
@@ -150,7 +187,7 @@ void StrengthMeter::service_returns(sim::SimTime now, const Outage& outage) {
 
 bool StrengthMeter::is_silent(sim::ProcessId process) const {
     return std::any_of(silences_.begin(), silences_.end(),
-                       [&](const auto& fault) { return fault.second.process == process; });
+                       [&](const auto& fault) { return fault.second.affects(process); });
 }
 
 void StrengthMeter::report(Exercise& exercise) const {

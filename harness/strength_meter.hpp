@@ -26,9 +26,11 @@ public:
 private:
     /// A pause or a cut of a client that has not ended yet.
     struct Silence {
-        sim::ProcessId process;
+        sim::ProcessId process;  ///< none: all clients, one after the other
         sim::SimTime since;
         bool of_holder = false;
+
+        bool affects(sim::ProcessId client) const { return !process || process == client; }
     };
     /// A crash, pause or cut of a server that has not ended yet.
     struct Outage {
@@ -51,8 +53,9 @@ private:
     bool is_silent(sim::ProcessId process) const;
 
     const scenario::Resolved& settings_;
-    FlatMap<std::uint32_t, Silence> silences_;  ///< by position in the plan
-    FlatMap<std::uint32_t, Outage> outages_;    ///< likewise
+    FlatMap<std::uint32_t, Silence> silences_;            ///< by position in the plan
+    FlatMap<std::uint32_t, Outage> outages_;              ///< likewise
+    FlatMap<std::uint32_t, sim::ProcessId> crash_loops_;  ///< their servers, likewise
     FlatMap<LockId, Holder> holders_;
     FlatMap<sim::ProcessId, bool> waiting_;
     bool fired_ = false;

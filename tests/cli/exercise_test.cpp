@@ -155,6 +155,49 @@ TEST_CASE("exercise: an outage that the lock survives gets no warning") {
     }
 }
 
+TEST_CASE("exercise: a harmless fault gets its warning, whatever its kind is called") {
+    constexpr const char* idle_outage = "no holder kept its lock through the outage";
+    constexpr const char* short_cut = "the longest pause or cut ended after";
+    constexpr const char* small_step = "the largest clock step was 10 ms, and ended no lease";
+    constexpr const char* small_delay = "the longest delay was 1 ms";
+    constexpr const char* no_silence = "the holder could always renew its lease";
+    const auto fault_and_warning = GENERATE_COPY(table<std::string, std::string>({
+        {"kind='crash-power', aim='n1', at='0s', for='3s'", idle_outage},
+        {"kind='zone-loss', aim='zone-1', at='0s', for='3s'", idle_outage},
+        {"kind='restart-all', aim='servers', at='0s', for='3s'", idle_outage},
+        {"kind='crash-loop', aim='n1', at='0s', for='3s', period='4s', down='3s'", idle_outage},
+        {"kind='crash-loop', aim='n1', at='0s', for='9s', period='10s', down='1s'", idle_outage},
+        {"kind='clock-step', aim='n1', at='5s', for='3s', step='10ms'", small_step},
+        {"kind='clock-strobe', aim='n1', at='5s', for='3s', step='10ms', period='1s'", small_step},
+        {"kind='clock-drift', aim='n1', at='5s', for='10ms', rate='-90%'", no_silence},
+        {"kind='clock-freeze', aim='n1', at='5s', for='10ms'", no_silence},
+        {"kind='cut', aim='clients', at='5s', for='100ms'", short_cut},
+        {"kind='swizzle', aim='clients', at='5s', for='100ms'", short_cut},
+        {"kind='swizzle', aim='servers', at='5s', for='100ms'", short_cut},
+        {"kind='delay', aim='n1', at='5s', for='3s', extra='1ms'", small_delay},
+        {"kind='disk-slow', aim='n1', at='5s', for='3s', extra='1ms'", small_delay},
+        {"kind='disk-stall', aim='n1', at='5s', for='1ms'", small_delay},
+    }));
+    const auto& [fault, warning] = fault_and_warning;
+    CAPTURE(fault);
+    const Answer answer = with_file(
+        "service='redis'\ncluster={servers=1, clients=3, zones=1}\nresource.fencing='none'\n"
+        "fault=[{" +
+            fault + "}]",
+        "explore s.toml --seeds 5 --jobs 1");
+    CHECK(answer.code == 0);
+    CHECK(says(answer, warning));
+}
+
+TEST_CASE("exercise: a crash at a sync is an outage, and a crash of all clients is none") {
+    const std::string outage = "no holder kept its lock through the outage";
+    CHECK(says(with_file("cluster.servers=1\nfault=[{kind='crash-at-sync', aim='n1', for='3s'}]",
+                         "run s.toml"),
+               outage));
+    CHECK_FALSE(says(
+        with_file("fault=[{kind='restart-all', aim='clients', for='3s'}]", "run s.toml"), outage));
+}
+
 TEST_CASE("exercise: only drawn faults are made longer for Consul") {
     for (const std::string swarm : {"", "swarm.kinds = ['reset']\n"})
         CHECK(says(with_file(swarm + one_fault,
