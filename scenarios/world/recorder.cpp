@@ -1,6 +1,7 @@
 #include "scenarios/world/recorder.hpp"
 
 #include "core/base/assert.hpp"
+#include "scenarios/world/blame.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 
 namespace lockstep::world {
@@ -101,7 +102,13 @@ void Recorder::object(Judge judge, sim::ProcessId process, std::string_view prom
     found.stamp = {world_->now(), process, ordinal_};
     found.promise = fingerprint_words(promise, true);
     if (found.promise.empty()) found.promise = "unnamed";
-    const std::string text = fmt::format("breaks the promise {}: {}", found.promise, evidence);
+    // An audit looks inside one process, and a server answers for what it says over HTTP. All other
+    // checks depend on what others did.
+    const bool is_culprit =
+        !process || judge == Judge::Audits ||
+        (judge == Judge::Http && world_->process(process).kind() == sim::ProcessKind::Server);
+    const std::string text = fmt::format("{} {}: {}", is_culprit ? breaks_promise : notices_breach,
+                                         found.promise, evidence);
     found.evidence =
         fmt::format("{} {}", process ? world_->process(process).name() : "the service", text);
     note(process, text);

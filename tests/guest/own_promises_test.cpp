@@ -57,7 +57,8 @@ TEST_CASE("guest: the story of its own promise ends with the objection") {
     REQUIRE(own_report(outcome).first);
     const harness::Explanation why =
         harness::explain(outcome, harness::resolve(scenario, 1), violation_in(outcome));
-    CHECK(why.harm == "n1 breaks the promise one-holder-v2: lock 1 has a holder");
+    CHECK(why.harm == "n1 notices a breach of the promise one-holder-v2: lock 1 has a holder");
+    CHECK(why.looks_like.empty());
     REQUIRE(why.story.size() > 2);
     CHECK(why.story.back().text.ends_with("one-holder-v2: lock 1 has a holder"));
     CHECK(why.story.back().decisive);

@@ -1,6 +1,7 @@
 // Explains what an audit or the tested service has objected to. No event shows such a violation,
 // but the objection has left a note in the log.
 #include "core/base/format.hpp"
+#include "scenarios/world/blame.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 #include <cstddef>
@@ -32,9 +33,12 @@ void tell_objection(Telling& t) {
     tell_facts(t);
     if (note == nowhere) return;
     const sim::ProcessId process = t.log.process(note);
-    t.looks_like =
-        fmt::format("a bug in the code that {} runs", process ? t.name(process) : "the service");
-    // The step that went wrong is the last one of this process, so show its input and its events.
+    const std::string name = process ? t.name(process) : "the service";
+    if (std::get<MessageLine>(t.log.at(note).what).text.starts_with(world::breaks_promise))
+        t.looks_like = fmt::format("a bug in the code that {} runs", name);
+    else
+        t.pivot = fmt::format("The check ran in {}, but the bug can be in any process", name);
+    // The objection came in the last step of this process, so show its input and its events.
     constexpr std::size_t most_steps_before = 5;
     std::size_t shown = 0;
     for (Place place = note; place-- > 0 && shown < most_steps_before;) {
