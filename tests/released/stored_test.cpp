@@ -161,7 +161,7 @@ TEST_CASE("released: a repro whose seed no longer fails is tried with other seed
     const Stored files("d62095c");
     files.edit("repro.toml", "[[expect]]\nviolated = \"FENCE-2\"", "");
     use_seed_that_holds(files);
-    files.expect("replay repro.toml", 1, "tried other seeds: seed ");
+    files.expect("replay repro.toml", 1, "shows it; `");
     files.write("regressions/paused.toml", files.read("repro.toml"));
     files.expect("gate calm --regressions regressions --corpus 1 --seeds 1", 1, "paused.toml");
     files.expect("accept repro.toml --to . --name new", 0, "still fails");
@@ -170,7 +170,7 @@ TEST_CASE("released: a repro whose seed no longer fails is tried with other seed
     files.edit("repro.toml", "ttl = \"2s\"", "ttl = \"1s..9s\"");
     files.expect("replay repro.toml", 1, "lease.ttl was drawn in plan epoch 2");
     files.edit("repro.toml", "fencing = \"none\"", "fencing = \"fenced\"");
-    files.expect("replay repro.toml", 0, "other seeds: none shows it");
+    files.expect("replay repro.toml", 0, "nearby timings: none shows it");
 }
 
 TEST_CASE("released: an old repro does not hold if other seeds fail otherwise, or miss its fault") {
@@ -180,7 +180,7 @@ TEST_CASE("released: an old repro does not hold if other seeds fail otherwise, o
     use_seed_that_holds(files);
     files.expect("replay repro.toml", 1, "FAILS OTHERWISE  FENCE-2/lost-update");
     files.edit("repro.toml", "nth = 1", "nth = 500");
-    files.expect("replay repro.toml", 3, "and 0 hold with all faults");
+    files.expect("replay repro.toml", 3, "and 0 of the seeds hold with all faults");
 }
 
 TEST_CASE("released: a regression can be accepted again in its place") {

@@ -113,7 +113,7 @@ GateRegression replay_regression(const RegressionFile& file) {
         record_replay(file.repro, replayed, findings);
         Outcome outcome;
         outcome.digest = replayed.outcome.digest;
-        outcome.measured = {replayed.outcome.seed == file.repro.seed ? 0 : 1};
+        outcome.measured = {replayed.outcome.seed == file.repro.seed && !replayed.retimed ? 0 : 1};
         outcome.end_detail = encode_findings(findings);
         return outcome;
     });
@@ -128,7 +128,7 @@ GateRegression replay_regression(const RegressionFile& file) {
     if (failed(one)) return one;
     const auto second = !first ? std::nullopt : in_fresh_process([&] {
         const HeapNoise noise(file.repro.seed);
-        // Search a second time only if the first result came from another seed.
+        // Search a second time only if the first result came from another seed or timing.
         return (first->measured.front() != 0 ? replay_any_seed(file.repro) : replay(file.repro))
             .outcome;
     });

@@ -1,19 +1,22 @@
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
+#include "tools/repro/nearby_timing.hpp"
 #include "tools/repro/repro.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 namespace lockstep::harness {
 namespace {
 
 // The search is limited by steps and not by time, so that its result is the same on all machines.
-constexpr std::uint64_t fewest_other_seeds = 100;
-constexpr std::uint64_t most_other_seeds = 1'000;
-constexpr std::uint64_t steps_for_other_seeds = 3'000'000;
+// Seeds and timings have these limits each.
+constexpr std::uint64_t fewest_tries = 100;
+constexpr std::uint64_t most_tries = 1'000;
+constexpr std::uint64_t steps_for_tries = 3'000'000;
 
 /// If the repro's own seed misses a fault, this many others must hold before the failure is gone.
 constexpr std::uint64_t fewest_that_hold = 30;
@@ -63,41 +66,66 @@ Replay replay_and_survive(const Repro& repro, const RunOptions& options) {
                                                : replay(repro, options);
 }
 
-/// Replays other seeds in a child process, because any of them may end its process.
-class OtherSeeds {
+/// Counts the tries of one kind.
+struct Tries {
+    std::uint64_t runs = 0;
+    std::uint64_t steps = 0;
+
+    bool are_used_up() const {
+        return runs >= (steps < steps_for_tries ? most_tries : fewest_tries);
+    }
+};
+
+/// Replays the neighbours of a repro in a child process, because any of them may end its process.
+/// Neighbour 2n is the repro with seed n. Neighbour 2n + 1 has timing n.
+class Neighbours {
 public:
-    OtherSeeds(Repro repro, const RunOptions& options)
+    Neighbours(Repro repro, const RunOptions& options)
         : repro_(std::move(repro)),
           options_(options),
-          child_([this](std::size_t seed) { return judge(seed); }) {
+          child_([this](std::size_t number) { return judge(number); }) {
         repro_.build.clear();  // comparing builds would read the whole program for each seed
     }
-    OtherSeeds(const OtherSeeds&) = delete;
-    OtherSeeds& operator=(const OtherSeeds&) = delete;
+    Neighbours(const Neighbours&) = delete;
+    Neighbours& operator=(const Neighbours&) = delete;
 
-    /// Returns only the result and a summary of the outcome.
-    Replay briefly(std::uint64_t seed) {
+    static bool is_retimed(std::size_t number) { return number % 2 == 1; }
+
+    /// Returns std::nullopt if this number would give the repro itself.
+    std::optional<Repro> at(std::size_t number) const {
+        const std::uint64_t n = number / 2;
+        Repro other = repro_;
+        if (!is_retimed(number)) {
+            other.seed = n;
+            return n == repro_.seed ? std::nullopt : std::optional(std::move(other));
+        }
+        auto retimed = nearby_timing(repro_.scenario, n);
+        if (!retimed) return std::nullopt;
+        other.scenario = *std::move(retimed);
+        // The own seed keeps most of what the clients did. But it may also be what hides the bug.
+        if (n % 2 == 0) other.seed = most_tries + n;
+        return other;
+    }
+
+    /// Returns only the result and a summary of the outcome. `other` is at(number).
+    Replay briefly(std::size_t number, const Repro& other) {
         Replay brief;
-        brief.outcome = child_.run(seed, options_.stop);
-        brief.outcome.seed = seed;
-        if (is_fatal(brief.outcome.end_detail))
-            return fatal_replay(repro_, brief.outcome, options_);
+        brief.outcome = child_.run(number, options_.stop);
+        brief.outcome.seed = other.seed;
+        if (is_fatal(brief.outcome.end_detail)) return fatal_replay(other, brief.outcome, options_);
         if (brief.outcome.end == End::OutOfTime) return brief;
-        if (brief.outcome.measured.empty()) return in_full(brief);  // judge() threw
+        if (brief.outcome.measured.empty()) return in_full(other, brief);  // judge() threw
         brief.result = static_cast<Replay::Result>(brief.outcome.measured.front());
         return brief;
     }
 
-    Replay in_full(const Replay& brief) {
-        if (is_fatal(brief.outcome.end_detail)) return brief;
-        repro_.seed = brief.outcome.seed;
-        return replay(repro_, options_);
+    Replay in_full(const Repro& other, const Replay& brief) const {
+        return is_fatal(brief.outcome.end_detail) ? brief : replay(other, options_);
     }
 
 private:
-    Outcome judge(std::uint64_t seed) {
-        repro_.seed = seed;
-        Replay tried = replay(repro_);
+    Outcome judge(std::size_t number) const {
+        Replay tried = replay(at(number).value_or(repro_));
         tried.outcome.measured = {static_cast<std::int64_t>(tried.result)};
         return std::move(tried.outcome);
     }
@@ -107,34 +135,48 @@ private:
     IsolatedJobs child_;
 };
 
+/// Other times cannot show that the repro's own faults hit. And a lock that is meant to fail may
+/// well break other promises under other faults.
+bool counts_if_retimed(Replay::Result result, const Repro& repro) {
+    return result == Replay::Result::FailsAgain ||
+           (result == Replay::Result::FailsOtherwise && !is_intended(repro));
+}
+
+void adopt_result(Replay& result, Replay tried) {
+    // What failed in an earlier run must still block a gate.
+    for (const Fingerprint& why : result.found)
+        if (std::ranges::find(tried.found, why) == tried.found.end()) tried.found.push_back(why);
+    result.result = tried.result;
+    result.outcome = std::move(tried.outcome);
+    result.found = std::move(tried.found);
+    result.missed = std::move(tried.missed);
+}
+
 }  // namespace
 
 Replay replay_any_seed(const Repro& repro, const RunOptions& options) {
     Replay result = replay_and_survive(repro, options);
     if (is_fatal(result.outcome.end_detail) || !needs_other_seeds(repro, result)) return result;
-    OtherSeeds others(repro, options);
-    std::uint64_t steps = 0;
-    for (std::uint64_t seed = 1; result.result != Replay::Result::FailsAgain; ++seed) {
-        if (result.other_seeds >=
-            (steps < steps_for_other_seeds ? most_other_seeds : fewest_other_seeds))
-            break;
-        if (seed == repro.seed) continue;
-        Replay tried = others.briefly(seed);
-        ++result.other_seeds;
-        steps += tried.outcome.steps;
+    Neighbours neighbours(repro, options);
+    Tries seeds;
+    Tries timings;
+    constexpr std::size_t last = 2 * (most_tries + 1) + 1;  // one of the seeds may be its own
+    for (std::size_t number = 2; number <= last; ++number) {
+        const bool retimed = Neighbours::is_retimed(number);
+        Tries& tries = retimed ? timings : seeds;
+        const auto other = tries.are_used_up() ? std::nullopt : neighbours.at(number);
+        if (!other) continue;
+        Replay tried = neighbours.briefly(number, *other);
+        (retimed ? result.other_timings : result.other_seeds) = ++tries.runs;
+        tries.steps += tried.outcome.steps;
         if (options.stop && options.stop()) tried.outcome.end = End::OutOfTime;
         if (tried.outcome.end == End::OutOfTime) return tried;
+        if (retimed && !counts_if_retimed(tried.result, repro)) continue;
         if (tried.result == Replay::Result::Held) ++result.others_held;
         if (!says_more(tried.result, result.result, result.others_held)) continue;
-        tried = others.in_full(tried);
-        // What failed with the earlier seed must still block a gate.
-        for (const Fingerprint& why : result.found)
-            if (std::ranges::find(tried.found, why) == tried.found.end())
-                tried.found.push_back(why);
-        result.result = tried.result;
-        result.outcome = std::move(tried.outcome);
-        result.found = std::move(tried.found);
-        result.missed = std::move(tried.missed);
+        adopt_result(result, neighbours.in_full(*other, tried));
+        result.retimed = retimed ? std::optional(other->scenario) : std::nullopt;
+        if (result.result == Replay::Result::FailsAgain) break;
     }
     return result;
 }

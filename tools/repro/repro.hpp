@@ -82,6 +82,10 @@ struct Replay {
     /// How many other seeds replay_any_seed() has tried. `outcome.seed` is the seed of the result.
     std::uint64_t other_seeds = 0;
     std::uint64_t others_held = 0;  ///< those of them in which all faults hit and nothing failed
+    /// How many runs it has tried with the faults, operations or moves at slightly other times.
+    std::uint64_t other_timings = 0;
+    /// The scenario of `outcome`, if the result comes from such a run.
+    std::optional<scenario::Scenario> retimed = std::nullopt;
 };
 /// Returns fingerprints(outcome). After a bad end, leaves out the violations that [[expect]] names,
 /// so that a run which crashes never counts as intended.
@@ -90,8 +94,8 @@ std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& o
 /// the repro's own fingerprint.
 Replay replay(const Repro& repro, const RunOptions& options = {});
 /// Like replay(). But if the code has changed the run, and its seed no longer shows the failure,
-/// tries other seeds until one does. The facts about the digest are always those of the repro's own
-/// seed.
+/// tries other seeds and nearby timings until one does. The facts about the digest are always those
+/// of the repro's own run.
 Replay replay_any_seed(const Repro& repro, const RunOptions& options = {});
 
 /// The first difference between the events of a run and those of another run.

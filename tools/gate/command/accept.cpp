@@ -65,6 +65,7 @@ ExitCode accept(const AcceptArguments& arguments) {
         return bad_input({"exists already; choose another --name", to.string()});
     const Replay replay = harness::replay_any_seed(repro);
     if (const auto error = refuse(replay, arguments.file)) return bad_input(*error);
+    if (replay.retimed) repro.scenario = *replay.retimed;
     if (!arguments.story.empty()) repro.scenario.story = arguments.story;
     if (repro.scenario.story.empty())
         return bad_input({"has no story; describe the failure with --story", arguments.file});

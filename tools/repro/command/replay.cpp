@@ -28,10 +28,19 @@ using harness::Replay;
 using harness::Repro;
 using harness::Tone;
 
+/// Returns the scenario of the run that gave the result.
+const scenario::Scenario& scenario_of(const Repro& repro, const Replay& replay) {
+    return replay.retimed ? *replay.retimed : repro.scenario;
+}
+
+bool is_own_run(const Repro& repro, const Replay& replay) {
+    return replay.outcome.seed == repro.seed && !replay.retimed;
+}
+
 std::string why_text(const Repro& repro, const Replay& replay, const Fingerprint& why,
                      const Paint& paint) {
     const auto* violation = harness::violation_of(replay.outcome, why);
-    const auto settings = harness::resolve(repro.scenario, replay.outcome.seed);
+    const auto settings = harness::resolve(scenario_of(repro, replay), replay.outcome.seed);
     const auto text_of = [&](const harness::Explanation& explanation) {
         return harness::explanation_text(explanation, replay.outcome.process_names, paint,
                                          harness::width_for(STDOUT_FILENO));
@@ -43,12 +52,13 @@ std::string why_text(const Repro& repro, const Replay& replay, const Fingerprint
                        replay.outcome.end_detail);
 }
 
-void print_story(const Repro& repro, const harness::Outcome& outcome, const Paint& paint) {
+void print_story(const scenario::Scenario& scenario, const harness::Outcome& outcome,
+                 const Paint& paint) {
     harness::StoryOptions story;
     story.paint = paint;
     story.width = harness::width_for(STDOUT_FILENO);
-    fmt::print("{}\n", harness::tell_story(
-                           outcome, harness::resolve(repro.scenario, outcome.seed).plan, story));
+    fmt::print("{}\n",
+               harness::tell_story(outcome, harness::resolve(scenario, outcome.seed).plan, story));
 }
 
 void print_result(const Repro& repro, const Replay& replay, const Paint& paint) {
@@ -90,24 +100,26 @@ void print_seeds(const Repro& repro, const Replay& replay, bool with_sets) {
                    harness::printable(*drawn), repro.plan_epoch);
     if (replay.other_seeds == 0) return;
     const char* writer = harness::of_another_release(repro) ? "release" : "build";
+    const std::string tried =
+        fmt::format("{} other seed{} and {} nearby timing{}", harness::grouped(replay.other_seeds),
+                    replay.other_seeds == 1 ? "" : "s", harness::grouped(replay.other_timings),
+                    replay.other_timings == 1 ? "" : "s");
+    const std::string run =
+        fmt::format("seed {}{}", replay.outcome.seed, replay.retimed ? " with shifted times" : "");
     if (with_sets)
         return fmt::print(
-            "  another {} wrote this repro, so {} other seeds were tried, too; the result "
-            "is that of seed {}\n",
-            writer, harness::grouped(replay.other_seeds), replay.outcome.seed);
+            "  another {} wrote this repro, so {} were tried, too; the result is that of {}\n",
+            writer, tried, run);
     fmt::print("  another {} wrote this repro, and its seed {} no longer shows the failure\n",
                writer, repro.seed);
     if (replay.result == Replay::Result::FailsAgain)
-        return fmt::print(
-            "  tried other seeds: seed {} shows it; `{} accept` keeps the repro with this seed\n",
-            replay.outcome.seed, harness::program_name());
+        return fmt::print("  tried {}: {} shows it; `{} accept` keeps that run\n", tried, run,
+                          harness::program_name());
     fmt::print(
-        "  tried {} other seeds: none shows it, and {} hold with all faults; `{} confirm --seeds "
+        "  tried {}: none shows it, and {} of the seeds hold with all faults; `{} confirm --seeds "
         "N` tries more\n",
-        harness::grouped(replay.other_seeds), harness::grouped(replay.others_held),
-        harness::program_name());
-    if (replay.outcome.seed != repro.seed)
-        fmt::print("  the result above is that of seed {}\n", replay.outcome.seed);
+        tried, harness::grouped(replay.others_held), harness::program_name());
+    if (!is_own_run(repro, replay)) fmt::print("  the result above is that of {}\n", run);
 }
 
 void print_digest(const Repro& repro, const Replay& replay, const Paint& paint) {
@@ -191,10 +203,12 @@ ExitCode replay(const ReplayArguments& arguments) {
     const bool wants_events = !arguments.events.empty() || !arguments.against.empty();
     Replay replay = harness::replay_any_seed(repro, options);
     const bool fatal = harness::is_fatal(replay.outcome.end_detail);
-    if (fatal) replay.outcome = harness::with_crash_log(repro.scenario, replay.outcome, options);
+    if (fatal)
+        replay.outcome =
+            harness::with_crash_log(scenario_of(repro, replay), replay.outcome, options);
     Replay own;
     if (wants_events)
-        own = fatal && replay.outcome.seed == repro.seed ? replay : harness::replay(repro, options);
+        own = fatal && is_own_run(repro, replay) ? replay : harness::replay(repro, options);
     if (replay.outcome.end == harness::End::OutOfTime || own.outcome.end == harness::End::OutOfTime)
         return ExitCode::Undecided;
     if (events.value()) {
@@ -208,13 +222,14 @@ ExitCode replay(const ReplayArguments& arguments) {
         if (events.value().is_standard_output()) return ExitCode::AsExpected;
     }
     const Paint paint = harness::paint_for(STDOUT_FILENO);
-    if (replay.outcome.end == harness::End::Crashed) print_story(repro, replay.outcome, paint);
+    if (replay.outcome.end == harness::End::Crashed)
+        print_story(scenario_of(repro, replay), replay.outcome, paint);
     print_result(repro, replay, paint);
     if (!arguments.sets.empty()) print_repair(arguments, repro, replay);
     print_seeds(repro, replay, !arguments.sets.empty());
-    if (wants_events && replay.outcome.seed != repro.seed)
+    if (wants_events && !is_own_run(repro, replay))
         fmt::print("  the events are those of the repro's own seed, {}\n", repro.seed);
-    if (!fatal && replay.outcome.seed == repro.seed && (arguments.sets.empty() || !replay.edited))
+    if (!fatal && is_own_run(repro, replay) && (arguments.sets.empty() || !replay.edited))
         print_digest(repro, replay, paint);
     if (const auto compared = compare(arguments, repro, own); !compared)
         return bad_input(compared.error());
