@@ -31,7 +31,8 @@ void Server::become_ready(LocalTime now, Effects& effects) {
             lead.leases.start(id, ttl, now);
             return;
         }
-        lead.leases.start(id, ttl, *checkpoint, now);
+        // What move_lease_end() had added may have lost its reason since.
+        lead.leases.start(id, ttl, std::min(*checkpoint, ttl), now);
         lead.coverage.cover(id);
         effects.events.push_back(events::LeaseInherited{id, *checkpoint, lead.term});
     });
