@@ -1,5 +1,7 @@
+#include "core/base/assert.hpp"
 #include "core/base/format.hpp"
 #include "core/node/call.hpp"
+#include "core/node/routes.hpp"
 #include "core/node/target.hpp"
 #include "core/node/views.hpp"
 #include "core/wire/messages.hpp"
@@ -17,35 +19,6 @@ namespace lockstep::node {
 namespace {
 
 using Json = nlohmann::ordered_json;
-
-struct Route {
-    std::string_view method;
-    std::array<std::string_view, 4> path;  ///< "*" stands for any segment
-    Verb verb;
-    Role role;
-};
-
-constexpr std::array routes{
-    Route{"POST", {"locks", "*", "acquire"}, Verb::Acquire, Role::Client},
-    Route{"POST", {"locks", "*", "renew"}, Verb::Renew, Role::Client},
-    Route{"POST", {"locks", "*", "revoke"}, Verb::Revoke, Role::Admin},
-    Route{"DELETE", {"locks", "*"}, Verb::Release, Role::Client},
-    Route{"GET", {"locks", "*"}, Verb::Show, Role::Client},
-    Route{"GET", {"locks"}, Verb::List, Role::Client},
-    Route{"POST", {"sessions"}, Verb::OpenSession, Role::Client},
-    Route{"POST", {"sessions", "*", "renew"}, Verb::RenewSession, Role::Client},
-    Route{"DELETE", {"sessions", "*"}, Verb::CloseSession, Role::Client},
-    // Releases before 0.4.0 would ignore a value in an acquire, but they refuse this route.
-    Route{"POST", {"locks", "*", "campaign"}, Verb::Acquire, Role::Client},
-    Route{"GET", {"locks", "*", "watch"}, Verb::Watch, Role::Client},
-    Route{"GET", {"health"}, Verb::Health, Role::Stranger},
-    Route{"GET", {"cluster"}, Verb::Status, Role::Admin},
-    Route{"POST", {"cluster", "members"}, Verb::Join, Role::Admin},
-    Route{"POST", {"cluster", "members", "*", "promote"}, Verb::Promote, Role::Admin},
-    Route{"DELETE", {"cluster", "members", "*"}, Verb::Remove, Role::Admin},
-    Route{"POST", {"cluster", "leader"}, Verb::Transfer, Role::Admin},
-    Route{"GET", {"cluster", "backup"}, Verb::Backup, Role::Admin},
-};
 
 bool has_path(const Route& route, const std::vector<std::string>& segments) {
     const auto* const end = std::ranges::find(route.path, "");
@@ -132,7 +105,8 @@ private:
 /// Reads the members of the body and the parameters of the query. Keeps the first complaint.
 class Fields {
 public:
-    Fields(std::string_view body, const Target& target) : target_(target) {
+    Fields(const Route& route, std::string_view body, const Target& target)
+        : route_(route), target_(target) {
         if (body.empty()) return;
         // The parser takes a NUL for the end of the text.
         if (!body_.read(body) || body.find('\0') != std::string_view::npos)
@@ -206,7 +180,10 @@ public:
     }
 
 private:
-    const Json* in_body(std::string_view name) const { return body_.find(name); }
+    const Json* in_body(std::string_view name) const {
+        LOCKSTEP_ASSERT(route_.has(name), "the table of routes lacks {}", name);
+        return body_.find(name);
+    }
     const std::string* in_query(std::string_view name) const {
         for (const auto& [key, value] : target_.query)
             if (key == name) return &value;
@@ -216,6 +193,7 @@ private:
         complain(fmt::format("{} differs between the body and the query; give it once", name));
     }
 
+    const Route& route_;
     const Target& target_;
     BodyMembers body_;
     std::string complaint_;
@@ -381,7 +359,7 @@ std::variant<Intent, Response> parse(const Request& request, const Config& confi
         return refusal(route->verb, 413, fmt::format("the body has over {} bytes", max_body));
 
     Intent intent{route->verb};
-    Fields fields(request.body, *target);
+    Fields fields(*route, request.body, *target);
     read_fields(target->segments, config, fields, intent);
     if (request.idempotency_key.size() > max_idempotency_key)
         fields.complain(fmt::format("Idempotency-Key has over {} bytes", max_idempotency_key));
