@@ -28,7 +28,8 @@ set(without_replica admission ask backup gateway greeting links parse rations re
 list(TRANSFORM without_replica REPLACE "(.+)" "node/\\1.cpp")
 state_machine(node APART ${without_replica}
   LINKS lockstep::server HEADERS_OF nlohmann_json::nlohmann_json)
-state_machine(holder LINKS lockstep::base)
+state_machine(holder APART holder/http.cpp
+  LINKS lockstep::base HEADERS_OF nlohmann_json::nlohmann_json)
 
 lockstep_umbrella(core lockstep::base lockstep::events lockstep::wire lockstep::raft lockstep::lock
   lockstep::client lockstep::resource lockstep::server lockstep::node lockstep::holder)

@@ -1,11 +1,13 @@
 #pragma once
 
 #include "core/base/time.hpp"
+#include "core/holder/schedule.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace lockstep::holder {
 
@@ -38,6 +40,17 @@ struct Terms {
     /// How often a waiter makes sure that its server still works.
     Duration probe_interval() const { return std::min(lease / 3, seconds(3)); }
 };
+
+/// The terms of lockstep::Client. The arguments come from its ClientOptions.
+inline Terms library_terms(std::size_t servers, Duration lease, Duration overtime,
+                           std::string key) {
+    return {.servers = servers,
+            .lease = lease,
+            .grace = margin_of(lease),
+            .timeout = seconds(5),
+            .key = std::move(key),
+            .first_try = std::max(overtime / 3, milliseconds(100))};
+}
 
 /// A request for a lock.
 struct Wish {

@@ -109,13 +109,9 @@ struct Client::Parts {
     const ClientOptions options;
     const serve::TlsFiles tls{options.tls_cert, options.tls_key, options.tls_ca};
     const std::vector<std::string> servers = or_throw(serve::parse_servers(options.servers, tls));
-    const holder::Terms terms{
-        .servers = servers.size(),
-        .lease = Duration{options.lease.count()},
-        .grace = holder::margin_of(Duration{options.lease.count()}),
-        .timeout = seconds(5),
-        .key = serve::random_key(),
-        .first_try = std::max(Duration{options.overtime.count()} / 3, milliseconds(100))};
+    const holder::Terms terms =
+        holder::library_terms(servers.size(), Duration{options.lease.count()},
+                              Duration{options.overtime.count()}, serve::random_key());
     const std::shared_ptr<serve::SharedSession> session =
         std::make_shared<serve::SharedSession>(terms, new_courier(), options);
     std::mutex mutex;

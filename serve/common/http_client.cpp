@@ -1,6 +1,7 @@
 #include "serve/common/http_client.hpp"
 
 #include "core/base/format.hpp"
+#include "core/holder/http.hpp"
 #include "serve/common/failure.hpp"
 #include "serve/common/name_cache.hpp"
 #include "serve/common/time.hpp"
@@ -269,15 +270,7 @@ Result<std::vector<std::string>> parse_servers(std::string_view list, const TlsF
 }
 
 std::string percent_encoded(std::string_view text) {
-    std::string encoded;
-    for (const char c : text) {
-        // A dot is encoded, too, so that no proxy takes the name ".." for a step in the path.
-        const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                           (c >= '0' && c <= '9') || c == '-' || c == '_';
-        encoded +=
-            plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c) + 0U);
-    }
-    return encoded;
+    return holder::percent_encoded(text);
 }
 
 struct HttpClient::State {

@@ -1,0 +1,31 @@
+#pragma once
+
+#include "core/holder/calls.hpp"
+
+#include <string>
+#include <string_view>
+
+/// The mapping between the calls of this folder and the text of docs/http.md.
+namespace lockstep::holder {
+
+struct CallText {
+    const char* method = "POST";
+    std::string target{};  ///< path and query, percent-encoded
+    std::string body{};
+};
+
+struct Reading {
+    Answer answer;
+    std::string reason{};  ///< for people; empty after a success
+};
+
+/// Encodes a path segment or the value of a query parameter.
+std::string percent_encoded(std::string_view text);
+
+/// The driver adds Call::key as the header Idempotency-Key.
+CallText text_of(const Call& call, const std::string& client_id);
+
+/// Accepts any status and body.
+Reading read_answer(const Call& call, int status, std::string_view body);
+
+}  // namespace lockstep::holder
