@@ -72,7 +72,8 @@ void HttpAudit::check_claim(const Claim& claim) {
 
 /// The server of a waiting call keeps the waiter's lease alive.
 void HttpAudit::check_lost_place(const Claim& claim) {
-    if (crowded_at_ >= claim.began || !scene_.weather.healthy_since(claim.began) ||
+    const sim::SimTime since = std::max(claim.began, claim.ended - longest_lease_);
+    if (crowded_at_ >= since || !scene_.weather.healthy_since(since) ||
         scene_.times.lease < scene_.times.request * 4)
         return;
     for (const auto& [id, record] : calls_) {

@@ -51,9 +51,10 @@ void HttpAudit::check_watch(const Record& record, const Answer& answer, Duration
     const sim::SimTime change = std::max(last_true(lock, call.token), record.received);
     if (changed && change > record.received) scene_.hit("http-watch-woken");
     const Duration enough = scene_.times.request * 4 + scene_.settings.election_max * 2;
-    const bool healthy = scene_.weather.healthy_since(record.received) &&
-                         scene_.serves_all(record.server) && !was_crowded_since(record.received);
-    LOCKSTEP_DEMAND("watch-wakes", !healthy || change >= record.answered - enough,
+    const sim::SimTime lately = record.answered - enough;
+    const bool healthy = scene_.weather.healthy_since(lately) && scene_.serves_all(record.server) &&
+                         !was_crowded_since(lately);
+    LOCKSTEP_DEMAND("watch-wakes", !healthy || change >= lately,
                     "{}, only {} ms after the holder had changed", told(record, answer),
                     (record.answered - change).ns / million);
 }

@@ -76,8 +76,7 @@ bool Weather::down(sim::ProcessId server) const {
 }
 
 bool Weather::healthy_since(sim::SimTime time) const {
-    return !faults_ && disks_honest_ && disturbed_ + settings_.election_max * 3 < time &&
-           std::ranges::all_of(leaders_, [](const Leader& leader) { return bool(leader.server); });
+    return disks_honest_ && calm_from() < time;
 }
 
 }  // namespace lockstep::services::lockstepd
