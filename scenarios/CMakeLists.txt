@@ -24,7 +24,7 @@ lockstep_library(services_lockstepd FOLDERS services/lockstepd APART ${with_repl
   LINKS lockstep::services_raft lockstep::node lockstep::holder)
 target_link_libraries(lockstep_services_lockstepd PRIVATE ${simdjson_target})
 lockstep_library(services_adversary FOLDERS services/adversary HEADERS_OF nlohmann_json::nlohmann_json
-  LINKS lockstep::services_raft lockstep::node)
+  LINKS lockstep::services_raft lockstep::node lockstep::holder)
 
 # The models of other services. Each is compiled apart, because they use the same names.
 lockstep_library(services_kv FOLDERS services/kv APART services/kv/consensus.cpp

@@ -14,24 +14,32 @@
 namespace lockstep::scenario {
 namespace {
 
-constexpr std::size_t move_kinds = static_cast<std::size_t>(Move::Kind::Stop) + 1;
+constexpr std::size_t move_kinds = static_cast<std::size_t>(Move::Kind::Calm) + 1;
 constexpr std::array<std::string_view, move_kinds> move_names{
-    "tick",     "elect",   "wait",    "power-loss", "kill", "late",    "drop",
-    "cut",      "mute",    "stall",   "pause",      "heal", "reset",   "members",
-    "transfer", "propose", "confirm", "compact",    "open", "acquire", "renew",
-    "release",  "cancel",  "close",   "repeat",     "read", "revoke",  "stop"};
+    "tick",    "elect",   "wait",   "power-loss", "kill",  "late",    "drop",     "cut",
+    "mute",    "stall",   "pause",  "heal",       "reset", "members", "transfer", "propose",
+    "confirm", "compact", "open",   "acquire",    "renew", "release", "cancel",   "close",
+    "repeat",  "read",    "revoke", "stop",       "watch", "lag",     "calm"};
 constexpr std::uint32_t move_variants = 100'000;
 
 bool is_played(Move::Kind kind, Layer layer) {
-    if (kind < Move::Kind::Propose) return true;
+    if (kind < Move::Kind::Propose || kind >= Move::Kind::Lag) return true;
     if (kind < Move::Kind::Open) return layer == Layer::Raft;
-    return kind < Move::Kind::Read ? layer != Layer::Raft : layer == Layer::Node;
+    // The clients decide for themselves when to open, renew and repeat.
+    if (layer == Layer::Client &&
+        (kind == Move::Kind::Open || kind == Move::Kind::Renew || kind == Move::Kind::Repeat))
+        return false;
+    return kind < Move::Kind::Read ? layer != Layer::Raft : layer >= Layer::Node;
 }
 
 /// Work and repairs come in every run, or nothing would be at stake. A third of the other kinds is
 /// left out, so that the rest comes more often.
-std::uint64_t draw_weight(Move::Kind kind, Prng& prng) {
+std::uint64_t draw_weight(Move::Kind kind, Layer layer, Prng& prng) {
     using enum Move::Kind;
+    // These two take many steps, and end all faults.
+    if (kind == Calm && layer == Layer::Client) return 1U << prng.below(3);
+    if (kind == Calm) return layer == Layer::Node ? prng.below(2) : 0;
+    if (kind == Lag) return prng.below(3) / 2;
     if (kind == Propose || kind == Acquire) return 8U << prng.below(3);
     if (kind == Tick || kind == Release) return 4U << prng.below(3);
     if (kind == Heal || kind == Elect || kind == Open) return 1U << prng.below(3);
@@ -44,11 +52,36 @@ std::uint64_t draw_weight(Move::Kind kind, Prng& prng) {
 /// Returns how many of eight such moves go to a leader.
 std::uint64_t aims_at_leader(Move::Kind kind, Layer layer) {
     using enum Move::Kind;
-    if (kind == Elect || kind == Members || kind == Transfer || kind == Reset) return 0;
+    if (kind == Elect || kind == Members || kind == Transfer || kind == Reset || kind == Lag)
+        return 0;
     if (kind == Propose || kind == Confirm) return 8;
-    if (kind == Tick) return layer == Layer::Node ? 6 : 8;
+    if (kind == Tick) return layer >= Layer::Node ? 6 : 8;
     if (kind >= Open && layer == Layer::Server) return 7;
     return kind == Compact || kind == Cut ? 4 : 1;
+}
+
+/// A snapshot's transfer is over within a few steps. So the faults that hit it follow at once, and
+/// the cluster must recover before a newer snapshot makes up for them.
+void draw_after_lag(std::uint32_t follower, Prng& prng, std::vector<Move>& moves) {
+    using enum Move::Kind;
+    const std::array<Move, 12> faults{{{Kill, follower},
+                                       {PowerLoss, follower},
+                                       {Drop, follower},
+                                       {Elect, follower},
+                                       {Elect},
+                                       {Elect},
+                                       {Elect},
+                                       {Kill},
+                                       {Reset},
+                                       {Late},
+                                       {Compact},
+                                       {Transfer, follower}}};
+    for (std::uint64_t left = prng.below(6); left > 0; --left) {
+        Move& move = moves.emplace_back(faults.at(prng.below(faults.size())));
+        move.steps = static_cast<std::uint32_t>(prng.below(4) / 3 * prng.below(6));
+        move.variant = static_cast<std::uint32_t>(prng.below(move_variants));
+    }
+    moves.push_back({Calm, 0, 0, static_cast<std::uint32_t>(prng.below(move_variants))});
 }
 
 std::optional<std::uint32_t> move_number(std::string_view word) {
@@ -86,18 +119,30 @@ std::vector<Move> draw_moves(std::uint64_t seed, Layer layer, std::uint32_t serv
     std::vector<Move::Kind> bag;
     for (std::size_t i = 0; i < move_kinds; ++i)
         if (const auto kind = static_cast<Move::Kind>(i); is_played(kind, layer))
-            bag.insert(bag.end(), draw_weight(kind, prng), kind);
+            bag.insert(bag.end(), draw_weight(kind, layer, prng), kind);
     const std::uint64_t usual_steps = std::uint64_t{layer == Layer::Raft ? 3U : 5U}
                                       << prng.below(4);
-    std::vector<Move> moves(count);
-    for (Move& move : moves) {
+    std::vector<Move> moves;
+    while (moves.size() < count) {
+        Move& move = moves.emplace_back();
         move.kind = bag[prng.below(bag.size())];
         if (prng.below(8) >= aims_at_leader(move.kind, layer))
             move.server = static_cast<std::uint32_t>(1 + prng.below(servers));
         while (prng.below(usual_steps) != 0) ++move.steps;
         move.variant = static_cast<std::uint32_t>(prng.below(move_variants));
+        if (move.kind == Move::Kind::Lag) {
+            move.steps = 0;
+            draw_after_lag(move.server, prng, moves);
+        }
     }
+    moves.resize(count);
     return moves;
+}
+
+bool disturbs(Move::Kind kind) {
+    using enum Move::Kind;
+    if (kind == Wait || kind == Heal || kind == Calm) return false;
+    return kind <= Transfer || kind == Stop || kind == Lag;
 }
 
 std::string moves_text(const std::vector<Move>& moves) {

@@ -12,7 +12,7 @@
 namespace lockstep::scenario {
 
 /// The part of the core that the adversary plays against. Each contains the one before it.
-enum class Layer : std::uint8_t { Raft, Server, Node };
+enum class Layer : std::uint8_t { Raft, Server, Node, Client };
 
 struct Move {
     enum class Kind : std::uint8_t {
@@ -43,10 +43,14 @@ struct Move {
         Cancel,
         Close,
         Repeat,
-        // Only Layer::Node has these.
+        // Only Layer::Node and Layer::Client have these.
         Read,
         Revoke,
         Stop,
+        Watch,
+        // All layers have these.
+        Lag,
+        Calm,
     };
     static constexpr std::uint32_t all = 9'999;  ///< as `steps`: until nothing is left to do
 
@@ -58,6 +62,9 @@ struct Move {
 
     bool operator==(const Move&) const = default;
 };
+
+/// False for the calls of clients, and for the moves that only let time pass or end faults.
+bool disturbs(Move::Kind kind);
 
 /// The setting that lists the moves, and its value if the seed draws them.
 inline constexpr const char* moves_setting = "moves";

@@ -104,14 +104,14 @@ constexpr std::array rows{
     Row{promise(Lock4, "LOCK-4", "Fifo",
                 "clients get a lock in the order of their requests in the log", server_disks),
         {Concern::Safety, Topic::Answers, Requires::Waiters, Offer::Grants, AtNode::Run,
-         InHistory::NoOrder, Kit | ServerEvents | Worker}},
+         InHistory::NoOrder, Adversary | Kit | ServerEvents | Worker}},
     Row{promise(
             Lock5, "LOCK-5", "NoOrphan",
             "a queue keeps no cancelled request and no ended session, and a grant that its client "
             "gave up ends in time",
             majority, server_disks, server_rates, client_rates),
         {Concern::Safety, Topic::Progress, Requires::Nothing, Offer::Grants, AtNode::Run,
-         InHistory::NoServers, Kit}},
+         InHistory::NoServers, Adversary | Kit}},
     Row{promise(
             Lock6, "LOCK-6", "RetriesAreIdempotent",
             "a request takes effect at most once, however often it is repeated, and its answers do "
@@ -132,13 +132,13 @@ constexpr std::array rows{
                 "is true",
                 server_disks),
         {Concern::Safety, Topic::Grants, Requires::Nothing, Offer::Internals, AtNode::Callers,
-         InHistory::NoServers, Kit | Worker}},
+         InHistory::NoServers, Adversary | Kit | Worker}},
     Row{promise(
             Act1, "ACT-1", "ActsInTime",
             "a client does not rely on a lock after its deadline, and soon tells its application "
             "about the loss"),
         {Concern::Safety, Topic::LateAct, Requires::Nothing, Offer::Nothing, AtNode::Run,
-         InHistory::NoActs, Kit | Restore | Worker}},
+         InHistory::NoActs, Adversary | Kit | Restore | Worker}},
     Row{promise(Keep1, "KEEP-1", "OverIsOver",
                 "a client learns that its session is over only after the end of the session was "
                 "applied",
@@ -161,19 +161,19 @@ constexpr std::array rows{
                 "two clients never believe at the same time that they hold one lock", server_rates,
                 client_rates, client_clocks_run, server_disks),
         {Concern::Safety, Topic::Beliefs, Requires::Nothing, Offer::Exclusion, AtNode::Run,
-         InHistory::Judged, Kit | Restore | Worker}},
+         InHistory::Judged, Adversary | Kit | Restore | Worker}},
     Row{promise(Wake1, "WAKE-1", "OneWake",
                 "if a lock becomes free while somebody waits, the same log entry grants it to a "
                 "waiter, "
                 "and only this waiter is told",
                 server_disks),
         {Concern::Wakeups, Topic::Answers, Requires::Waiters, Offer::Internals, AtNode::Run,
-         InHistory::NoOrder, Kit | ServerEvents | Worker}},
+         InHistory::NoOrder, Adversary | Kit | ServerEvents | Worker}},
     Row{promise(Wake2, "WAKE-2", "PromptNotice",
                 "a waiter learns of its grant at once, not only when it renews its session",
                 server_rates, client_rates),
         {Concern::Wakeups, Topic::Answers, Requires::Waiters, Offer::Internals, AtNode::Run,
-         InHistory::NoServers, None}},
+         InHistory::NoServers, Adversary | None}},
     Row{promise(Quorum1, "QUORUM-1", "MinorityIsSilent",
                 "a leader answers a request only after a quorum has stored its log up to the "
                 "answer, and "
@@ -216,12 +216,12 @@ constexpr std::array rows{
             "time limit ends",
             majority, server_disks),
         {Concern::Liveness, Topic::Progress, Requires::Healing, Offer::Nothing, AtNode::Run,
-         InHistory::NoHealing, Kit | Restore}},
+         InHistory::NoHealing, Adversary | Kit | Restore}},
     Row{promise(Live3, "LIVE-3", "DeadHolderFreed",
                 "when all faults are over, the lock of a dead holder becomes free in time",
                 majority, server_disks, server_rates),
         {Concern::Liveness, Topic::Progress, Requires::Healing, Offer::Grants, AtNode::Run,
-         InHistory::NoHealing, Kit}},
+         InHistory::NoHealing, Adversary | Kit}},
     Row{promise(Live4, "LIVE-4", "NothingStuck",
                 "workers get to work beside a healthy service, and at the end a fresh client can "
                 "acquire "
@@ -255,19 +255,19 @@ constexpr std::array rows{
                 "an acquire times out when its maximum wait is over, not earlier and not later",
                 client_rates, client_clocks_run),
         {Concern::Timing, Topic::Timers, Requires::WaitLimit, Offer::Internals, AtNode::Callers,
-         InHistory::NoServers, None}},
+         InHistory::NoServers, Adversary | None}},
     Row{promise(Time5, "TIME-5", "RenewsInTime",
                 "a client renews its session at least once every renewal interval", client_rates,
                 client_clocks_run),
         {Concern::Timing, Topic::Timers, Requires::Nothing, Offer::Internals,
-         AtNode::NoClientTimers, InHistory::NoServers, None}},
+         AtNode::NoClientTimers, InHistory::NoServers, Adversary | None}},
     Row{promise(
             Time6, "TIME-6", "DeadlineFits",
             "a client relies on its lease as long as its last answered renewal allows: not longer, "
             "and not much shorter",
             client_rates, client_clocks_run, server_disks),
         {Concern::Timing, Topic::Timers, Requires::Nothing, Offer::Internals,
-         AtNode::NoClientTimers, InHistory::NoServers, None}},
+         AtNode::NoClientTimers, InHistory::NoServers, Adversary | None}},
     Row{promise(Time7, "TIME-7", "CheckpointsCome",
                 "the leader writes a checkpoint of the leases once every checkpoint interval",
                 server_rates, server_disks),
@@ -301,7 +301,7 @@ constexpr std::array rows{
                 "clients pause between attempts to reach the service", client_rates,
                 client_clocks_run),
         {Concern::Cost, Topic::Effort, Requires::Nothing, Offer::Internals, AtNode::NoClientTimers,
-         InHistory::NoServers, None}},
+         InHistory::NoServers, Adversary | None}},
     Row{promise(Lin1, "LIN-1", "Linearizable",
                 "for each lock, some sequential order explains all calls and answers",
                 server_disks),

@@ -38,7 +38,8 @@ void Adversary::play(const Advance& advance) {
     const scenario::Layer played = layer.in(stage_.settings);
     const auto cluster = played == scenario::Layer::Raft     ? make_replicas(stage_)
                          : played == scenario::Layer::Server ? make_servers(stage_)
-                                                             : make_nodes(stage_);
+                         : played == scenario::Layer::Node   ? make_nodes(stage_)
+                                                             : make_clients(stage_);
     try {
         cluster->play(moves_of(stage_.settings), advance);
     } catch (const Broken& broken) {

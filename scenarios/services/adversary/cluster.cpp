@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::size_t most_flying = 80;  ///< beyond these, the oldest messages are lost
 constexpr std::size_t most_past = 256;
-/// Without faults and with instant messages, a cluster needs one or two election timeouts.
-constexpr std::int64_t timeouts_to_recover = 60;
+/// The last grants can wait for each other, and each can have a minimum time of some leases.
+constexpr std::int64_t leases_to_end = 12;
 
 std::uint32_t founders_of(const scenario::Resolved& settings) {
     const std::uint64_t servers = settings.servers.size();
@@ -27,13 +27,18 @@ Cluster::Cluster(Stage& run, std::uint32_t groups)
       groups_(groups),
       founders_(founders_of(run.settings)),
       deaf_(run.settings.servers.size() + 1),
-      muted_(Packet::Kinds) {}
+      muted_(Packet::Kinds),
+      newest_(groups) {}
 
 void Cluster::play(const std::vector<Move>& moves, const Scheduler::Advance& advance) {
     advance_ = &advance;
     begin();
     for (const Move& move : moves) play(move);
-    recover();
+    Choices choices(static_cast<std::uint32_t>(stage.settings.seed) | 1U);
+    recover(choices);
+    on_end();
+    run_for(stage.settings.ttl * leases_to_end + stage.settings.election_max * 4,
+            [this] { return is_idle(); });
 }
 
 void Cluster::begin() {
@@ -100,6 +105,7 @@ void Cluster::follow_disks(Host& host) {
 void Cluster::stepped(Host& host, std::uint32_t group, std::span<const raft::Persist> writes) {
     stage.step();
     judge(group).on_step(host.id, replica(host, group), writes);
+    notice_changes(host, group);
     if (!writes.empty()) host.disks[group].write(writes);
 }
 
@@ -139,6 +145,9 @@ void Cluster::deliver(Packet packet) {
         judge(packet.group)
             .on_delivery(packet.from, packet.to, replica(host, packet.group), *packet.message,
                          packet.sent);
+    const auto* reply =
+        packet.message ? std::get_if<raft::SnapshotReply>(&*packet.message) : nullptr;
+    if (reply != nullptr && reply->incomplete && reply->bytes > 0) ++pieces_;
     receive(host, std::move(packet));
 }
 
@@ -160,7 +169,9 @@ bool Cluster::take_step(bool in_order, Choices& choices) {
         Packet packet = std::move(*next);
         flying_.erase(next);
         if (stage.tells())
-            stage.tell(packet.to, "{}receives from {}: {}", detail, stage.name(packet.from),
+            stage.tell(packet.part == Packet::Part::Answer ? packet.from : packet.to,
+                       "{}receives from {}: {}", detail,
+                       stage.name(packet.part == Packet::Part::Answer ? packet.to : packet.from),
                        describe(packet));
         if (repeats_messages()) shelve(packet);
         deliver(std::move(packet));
@@ -185,7 +196,10 @@ bool Cluster::take_step(bool in_order, Choices& choices) {
 void Cluster::flow(std::uint32_t steps, Choices& choices) {
     const auto too_many = std::ssize(flying_) - std::ptrdiff_t{most_flying};
     for (std::ptrdiff_t i = 0; i < too_many; ++i) shelve(std::move(flying_[std::size_t(i)]));
-    if (too_many > 0) flying_.erase(flying_.begin(), flying_.begin() + too_many);
+    if (too_many > 0) {
+        flying_.erase(flying_.begin(), flying_.begin() + too_many);
+        end_calm();
+    }
     const bool in_order = choices.below(2) == 0;
     for (std::uint32_t taken = 0; taken < steps; ++taken)
         if (!take_step(in_order, choices)) return;
@@ -198,12 +212,12 @@ void Cluster::pass(Duration span, Servers frozen) {
         if ((frozen & only(host.id)) == 0) host.clock = host.clock + span;
 }
 
-/// Time passes as in real life: each timer fires when it is due, and messages take no time.
 void Cluster::run_for(Duration span, const std::function<bool()>& done) {
     const sim::SimTime end = stage.now.time + span;
     Choices plain(0);
     for (flow(Move::all, plain); stage.now.time < end && !done(); flow(Move::all, plain)) {
-        Duration soonest = end - stage.now.time;
+        notice_calm();
+        Duration soonest = std::clamp(others_due(), stage.now.time, end) - stage.now.time;
         Host* first = nullptr;
         for (Host& host : hosts_) {
             if (!host.up || (paused_ & only(host.id)) != 0) continue;
@@ -214,47 +228,8 @@ void Cluster::run_for(Duration span, const std::function<bool()>& done) {
         }
         pass(std::max(soonest, microseconds(100)));
         if (first != nullptr) tick(*first);
+        on_time();
     }
-}
-
-/// Returns what the group still lacks, or nothing.
-std::string Cluster::unsettled(std::uint32_t group, std::uint64_t since) {
-    std::string lack = "has no leader that a majority answers";
-    for (const Host& host : hosts_) {
-        if (!host.up) continue;
-        const raft::Replica& own = replica(host, group);
-        if (!own.leads() || !judge(group).is_confirmed(host.id, since)) continue;
-        const auto lags = [&](const raft::Member& member) {
-            return member.id.value <= hosts_.size() &&
-                   !judge(group).keeps(member.id, own.last_index(), own.log().last_term());
-        };
-        const auto behind = std::ranges::find_if(own.members().members, lags);
-        if (behind != own.members().members.end())
-            lack = fmt::format("has not brought n{} up to date", behind->id.value);
-        else if (own.commit_index() < own.last_index())
-            lack = fmt::format("has not committed entry {}", own.last_index().value);
-        else
-            return {};
-    }
-    return lack;
-}
-
-void Cluster::recover() {
-    pass(milliseconds(1));
-    stage.tell({}, "all faults end, and time passes");
-    heal();
-    for (Host& host : hosts_)
-        if (host.up && is_stopping(host)) restart(host);
-    const std::uint64_t healed = stage.now.step;
-    for (std::uint32_t group = 0; group < groups_; ++group) {
-        run_for(stage.settings.election_max * timeouts_to_recover,
-                [&] { return unsettled(group, healed).empty(); });
-        const std::string lack = unsettled(group, healed);
-        LOCKSTEP_PROMISE(stage, Live1, "no-recovery", lack.empty(),
-                         "{} election timeouts after the last fault, the cluster {}{}",
-                         timeouts_to_recover, lack, stage.in_shard(group));
-    }
-    run_for(std::max(promised_until(), stage.now.time) - stage.now.time, [] { return false; });
 }
 
 }  // namespace lockstep::services::adversary

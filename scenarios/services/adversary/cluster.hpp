@@ -13,6 +13,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace lockstep::services::adversary {
@@ -37,6 +38,10 @@ struct Packet {
     std::optional<wire::Request> request{};  ///< of a caller
     Blob frame{};                            ///< between nodes; it also contains `message`
     std::uint64_t sent = 0;                  ///< the step
+    /// Unless zero, the packet belongs to this HTTP call of a client, and `to` is the call's
+    /// server.
+    std::size_t call = 0;
+    enum class Part : std::uint8_t { Call, HangUp, Answer } part = Part::Call;
 };
 
 /// Thrown when the run is cut off before its end.
@@ -84,8 +89,17 @@ protected:
     virtual bool repeats_messages() const { return true; }
     /// True if the process is about to end by itself.
     virtual bool is_stopping(const Host& /*host*/) const { return false; }
-    /// Until then, the end of a lease could break a promise.
-    virtual sim::SimTime promised_until() const { return {}; }
+    /// False while time alone could still break a promise, as by the end of a lease.
+    virtual bool is_idle() const { return true; }
+    /// When on_time() must be called next, for what runs beside the servers.
+    virtual sim::SimTime others_due() const { return sim::SimTime::never(); }
+    virtual void on_time() {}
+    /// Stage::calm_since and Stage::members have been set.
+    virtual void on_calm() {}
+    /// The moves are over.
+    virtual void on_end() {}
+    /// True while a call of the operator may still change the members or the leader.
+    virtual bool is_changing() const { return false; }
 
     /// Call this after each step of a server, for each group, before its messages are sent.
     void stepped(Host& host, std::uint32_t group, std::span<const raft::Persist> writes);
@@ -97,6 +111,13 @@ protected:
     bool is_founder(const Host& host) const { return host.id.value <= founders_; }
     RaftJudge& judge(std::uint32_t group) { return judges_[group]; }
     std::uint32_t groups() const { return groups_; }
+    Host& host_of(NodeId id) { return hosts_.at(id.value - 1); }
+    /// The members of all groups, as the servers with the most committed entries know them.
+    Servers members() const;
+    /// Time passes as in real life: each timer fires when it is due, and messages take no time.
+    void run_for(Duration span, const std::function<bool()>& done);
+    /// Something has happened from which the cluster must recover.
+    void end_calm();
 
     Stage& stage;
 
@@ -111,9 +132,16 @@ private:
     bool take_step(bool in_order, Choices& choices);
     void flow(std::uint32_t steps, Choices& choices);
     void pass(Duration span, Servers frozen = 0);
-    void run_for(Duration span, const std::function<bool()>& done);
-    std::string unsettled(std::uint32_t group, std::uint64_t since);
-    void recover();
+
+    // cluster_recovery.cpp
+    void notice_changes(const Host& host, std::uint32_t group);
+    void notice_calm();
+    std::string unsettled(std::uint32_t group, std::uint64_t since, Servers down);
+    bool can_spare(Servers down) const;
+    void recover(Choices& choices);
+    void demand_progress(Servers down);
+    void work(Choices& choices);
+    void lag(Host& host, Choices& choices);
 
     // cluster_moves.cpp
     void play(const Move& move);
@@ -143,10 +171,16 @@ private:
     bool loses_ = false;          ///< such messages are lost, and not only held up
     Servers stalled_ = 0;         ///< their disks finish no sync
     Servers paused_ = 0;
+
+    std::uint64_t disturbed_ = 0;  ///< the step that last ended the calm
+    std::uint64_t pieces_ = 0;     ///< how many pieces of unfinished snapshots were acknowledged
+    /// By group, the newest term and change of members that any server has seen.
+    std::vector<std::pair<Term, LogIndex>> newest_;
 };
 
 std::unique_ptr<Cluster> make_replicas(Stage& stage);
 std::unique_ptr<Cluster> make_servers(Stage& stage);
 std::unique_ptr<Cluster> make_nodes(Stage& stage);
+std::unique_ptr<Cluster> make_clients(Stage& stage);
 
 }  // namespace lockstep::services::adversary

@@ -30,14 +30,22 @@ void Cluster::play(const Move& move) {
     Host& host = leader != nullptr ? *leader : hosts_[place % hosts_.size()];
     // Without a leader, such moves would do nothing until the next `elect`.
     const bool needs_leader = move.kind == Tick || move.kind == Propose || move.kind == Acquire;
-    if (move.kind == Elect || (needs_leader && move.server == 0 && leader == nullptr))
+    const bool elects =
+        move.kind == Elect || (needs_leader && move.server == 0 && leader == nullptr);
+    if (elects || scenario::disturbs(move.kind)) end_calm();
+    if (elects)
         elect(host, choices);
+    else if (move.kind == Lag)
+        lag(host, choices);
+    else if (move.kind == Calm)
+        work(choices);
     else if (move.kind == Members || move.kind == Transfer)
         operate(move.kind, host, choices);
     else if (move.kind < Members)
         disturb(move.kind, host, choices);
     else if (host.up && (paused_ & only(host.id)) == 0)
         act(move.kind, host, choices);
+    on_time();
     flow(move.steps, choices);
 }
 

@@ -32,6 +32,7 @@ void GrantJudge::follow(const RaftJudge& log, NodeId server, const lock::Table& 
         apply(entry);
         follow_sessions();
         for (std::size_t lock = 0; lock < grants_.size(); ++lock) follow_lock(lock);
+        if (after_entry) after_entry(table_);
         hashes_.push_back(table_.state_hash());
     }
     const std::uint64_t applied = table.applied().value;
@@ -67,8 +68,11 @@ void GrantJudge::apply(const raft::Entry& entry) {
 
 void GrantJudge::follow_sessions() {
     for (const events::Event& event : outcome_.events) {
-        if (const auto* opened = std::get_if<events::SessionOpened>(&event))
-            leases_[opened->session] = {opened->client, opened->ttl, stage_.now};
+        if (const auto* opened = std::get_if<events::SessionOpened>(&event)) {
+            Lease& lease = leases_[opened->session] = {opened->client, opened->ttl, stage_.now};
+            if (const auto* caller = table_.callers().find(opened->session))
+                lease.label = caller->label.text();
+        }
         const auto* ended = std::get_if<events::SessionEnded>(&event);
         if (ended == nullptr) continue;
         Lease& lease = leases_[ended->session];

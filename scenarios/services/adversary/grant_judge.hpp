@@ -40,6 +40,7 @@ struct Lease {
     std::optional<Moment> ended{};
     bool expired = false;
     sim::SimTime promised{};
+    std::string label{};  ///< the clientId, if the session was opened for an HTTP call
 };
 
 /// What callers have asked for that could end a grant.
@@ -75,6 +76,9 @@ public:
     /// The lock's grants, oldest first.
     const std::vector<Grant>& grants_of(std::size_t lock) const { return grants_.at(lock); }
     sim::SimTime promised_until() const { return promised_until_; }
+
+    /// If it is set, it is called after each entry, with the table that the log gives.
+    std::function<void(const lock::Table&)> after_entry;
 
 private:
     void apply(const raft::Entry& entry);

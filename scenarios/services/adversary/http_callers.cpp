@@ -1,158 +1,245 @@
 #include "scenarios/services/adversary/http_callers.hpp"
 
-#include "core/wire/shards.hpp"
+#include "core/base/assert.hpp"
+#include "core/holder/http.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace lockstep::services::adversary {
+namespace {
 
-HttpCallers::HttpCallers(Stage& stage, std::vector<const RaftJudge*> logs)
-    : stage_(stage), logs_(std::move(logs)) {
-    const auto groups = static_cast<std::uint32_t>(logs_.size());
-    for (const std::string& lock : stage.settings.locks)
-        groups_of_locks_.push_back(wire::group_of(lock, groups));
-    for (std::uint32_t group = 0; group < groups; ++group)
-        grants_.emplace_back(
-            stage, group, [this](const Grant& grant) { return consent_to(grant); }, false);
+using Kind = scenario::Move::Kind;
+
+/// The move that makes such calls. The compiler notices a verb that has none.
+Kind move_for(Verb verb) {
+    switch (verb) {
+        case Verb::Acquire:
+            return Kind::Acquire;
+        case Verb::Renew:
+        case Verb::RenewSession:
+            return Kind::Renew;
+        case Verb::Release:
+            return Kind::Release;
+        case Verb::OpenSession:
+            return Kind::Open;
+        case Verb::CloseSession:
+            return Kind::Close;
+        case Verb::Revoke:
+            return Kind::Revoke;
+        case Verb::Watch:
+            return Kind::Watch;
+        case Verb::Show:
+        case Verb::List:
+        case Verb::Backup:
+        case Verb::Health:
+        case Verb::Status:
+            return Kind::Read;
+        case Verb::Join:
+        case Verb::Promote:
+        case Verb::Remove:
+        case Verb::Transfer:
+        case Verb::Move:
+            break;
+    }
+    return Kind::Members;
 }
+
+std::string json_of(Duration span) {
+    return std::to_string(span.ns / million);
+}
+
+std::string json_of(std::string_view plain_text) {
+    return fmt::format(R"("{}")", plain_text);
+}
+
+/// A flag that is false can also be left out.
+std::string draw_flag(bool& flag, std::uint64_t one_in, Choices& choices) {
+    flag = choices.rarely(one_in);
+    if (flag) return "true";
+    return choices.rarely(4) ? "false" : "";
+}
+
+Duration whole_ms(Duration span) {
+    return milliseconds(std::clamp<std::int64_t>(span.ns / million, 1, 600'000));
+}
+
+}  // namespace
+
+HttpCallers::HttpCallers(Stage& stage, const HttpCalls& calls)
+    : stage_(stage),
+      calls_(calls),
+      in_sessions_(1 + hash_words(stage.settings.seed, hash_name("adversary/sessions")) % 3) {}
 
 std::string HttpCallers::address_of(NodeId server) {
     return fmt::format("n{}:7400", server.value);
 }
 
-sim::SimTime HttpCallers::promised_until() const {
-    return std::ranges::max_element(grants_, {}, &GrantJudge::promised_until)->promised_until();
+void HttpCallers::learn(const HttpCall& call, FencingToken token, const std::string& session) {
+    if (call.verb == Verb::Acquire) held_.push_back({call.caller, call.lock, token});
+    if (call.verb == Verb::OpenSession)
+        sessions_.push_back({.caller = call.caller, .session = session});
 }
 
-std::optional<std::size_t> HttpCallers::begin(scenario::Move::Kind kind, NodeId server,
-                                              Choices& choices) {
-    using enum scenario::Move::Kind;
-    using Call = HttpCall::Kind;
-    if (kind == Open) return add(open(choices), server);
-    if (kind == Read) return add(read(choices), server);
-    if (kind == Repeat && !calls_.empty()) return add(choices.recent(calls_), server);
-    if (!sessions_.empty() && (kind == Close || (kind == Renew && choices.rarely(3))))
-        return add(about_session(kind == Close ? Call::Close : Call::RenewSession, choices),
-                   server);
-    if (!held_.empty() && (kind == Renew || kind == Release || kind == Revoke)) {
-        const Call call = kind == Renew     ? Call::Renew
-                          : kind == Release ? Call::Release
-                                            : Call::Revoke;
-        return add(about_grant(call, choices), server);
-    }
-    if (kind == Acquire || kind == Release) return add(acquire(choices), server);
-    return std::nullopt;
+bool HttpCallers::can_draw(Verb verb) const {
+    if (verb == Verb::RenewSession || verb == Verb::CloseSession) return !sessions_.empty();
+    return verb == Verb::Renew || verb == Verb::Release ? !held_.empty() : true;
 }
 
-std::size_t HttpCallers::begin(const raft::Change& change, NodeId server) {
+std::optional<HttpCall> HttpCallers::draw(Kind kind, Choices& choices) {
+    if (kind == Kind::Repeat && !calls_.empty()) return choices.recent(calls_);
+    if (kind == Kind::Release && held_.empty()) kind = Kind::Acquire;
+    std::vector<const node::Route*> candidates;
+    for (const node::Route& route : node::routes)
+        if (move_for(route.verb) == kind && can_draw(route.verb)) candidates.push_back(&route);
+    if (candidates.empty()) return std::nullopt;
+    // Of the reads, the first two say most.
+    const std::uint64_t reach = kind == Kind::Read && !choices.rarely(2) ? 2 : candidates.size();
+    const node::Route& route = *candidates[choices.below(reach)];
+    HttpCall call{.verb = route.verb};
+    draw_subject(call, choices);
+    write(route, call, choices);
+    return call;
+}
+
+HttpCall HttpCallers::draw(const raft::Change& change, Choices& choices) {
     using enum events::ChangeKind;
-    HttpCall call{.kind = HttpCall::Kind::Change, .target = "/cluster/members"};
-    if (change.kind == AddLearner) {
-        call.body = fmt::format(R"({{"address":"{}"}})", address_of(change.server));
-    } else if (change.kind == Transfer) {
-        call.target = "/cluster/leader";
-        call.body = fmt::format(R"({{"member":{}}})", change.server.value);
-    } else {
-        call.method = change.kind == Remove ? "DELETE" : "POST";
-        call.target +=
-            fmt::format("/{}{}", change.server.value, change.kind == Remove ? "" : "/promote");
+    HttpCall call{.verb = change.kind == AddLearner ? Verb::Join
+                          : change.kind == Transfer ? Verb::Transfer
+                          : change.kind == Remove   ? Verb::Remove
+                                                    : Verb::Promote};
+    member_ = change.server;
+    write(*std::ranges::find(node::routes, call.verb, &node::Route::verb), call, choices);
+    return call;
+}
+
+/// Chooses the caller, and the lock, grant or session that the call is about.
+void HttpCallers::draw_subject(HttpCall& call, Choices& choices) {
+    const Verb verb = call.verb;
+    const bool acquires = verb == Verb::Acquire;
+    Known subject{choices.below(stage_.settings.clients.size()),
+                  choices.below(stage_.settings.locks.size())};
+    const bool names_session = verb == Verb::RenewSession || verb == Verb::CloseSession ||
+                               (acquires && choices.below(4) >= 4 - in_sessions_);
+    const bool names_grant = verb == Verb::Renew || verb == Verb::Release || verb == Verb::Revoke ||
+                             (verb == Verb::Watch && !choices.rarely(3));
+    if (names_session && !sessions_.empty()) {
+        const Known& known = choices.recent(sessions_);
+        subject.session = known.session;
+        if (!choices.rarely(10)) subject.caller = known.caller;
+    } else if (names_grant && !held_.empty()) {
+        const Known& known = choices.recent(held_);
+        subject.token = known.token;
+        if (!choices.rarely(10)) subject.caller = known.caller;
+        if (!choices.rarely(20)) subject.lock = known.lock;
     }
-    return add(std::move(call), server);
-}
-
-std::size_t HttpCallers::add(HttpCall call, NodeId server) {
-    call.server = server;
-    call.sent = stage_.step();
-    call.answered.reset();
-    stage_.tell(stage_.caller_id(call.caller), "makes call {} at n{}: {} {} {}{}{}",
-                calls_.size() + 1, server.value, call.method, call.target, call.body,
-                call.key.empty() ? "" : " with the Idempotency-Key ", call.key);
-    calls_.push_back(std::move(call));
-    return calls_.size() - 1;
-}
-
-std::string HttpCallers::lease_member(Choices& choices) const {
-    const Duration lease = stage_.settings.ttl * std::int64_t(1 + choices.below(4) / 3 * 2);
-    return fmt::format(R"("leaseDurationMs":{})", std::max<std::int64_t>(lease.ns / million, 1));
-}
-
-HttpCall HttpCallers::acquire(Choices& choices) {
-    HttpCall call;
-    call.caller = choices.below(stage_.settings.clients.size());
-    call.lock = choices.below(stage_.settings.locks.size());
-    if (!sessions_.empty() && choices.rarely(3)) {
-        const Known& session = choices.recent(sessions_);
-        if (!choices.rarely(10)) call.caller = session.caller;
-        call.session = session.session;
-    }
-    const std::string lease = call.session.empty()
-                                  ? lease_member(choices)
-                                  : fmt::format(R"("sessionId":"{}")", call.session);
-    const std::int64_t wait = stage_.settings.ttl.ns / million * std::int64_t(choices.below(3));
-    call.target = fmt::format("/locks/{}/acquire", stage_.settings.locks[call.lock]);
-    call.body = fmt::format(R"({{"clientId":"{}",{},"waitMs":{}}})", label_of(call), lease,
-                            std::min<std::int64_t>(wait, 60'000));
+    call.caller = subject.caller;
+    call.lock = subject.lock;
+    call.token = subject.token;
+    call.session = subject.session;
     // Different calls share a key now and then. Only the same call with that key is a repeat.
-    if (choices.rarely(2)) call.key = fmt::format("k{}", choices.rarely(3) ? 0 : calls_.size() + 1);
-    return call;
+    if ((acquires || verb == Verb::OpenSession) && choices.below(3) != 0)
+        call.key = fmt::format("k{}", choices.rarely(4) ? 0 : calls_.size() + 1);
+    // The same acquire with another wait asks for its place or grant again, or leaves the queue.
+    if (!acquires || calls_.empty() || !choices.rarely(6)) return;
+    if (const HttpCall& old = choices.recent(calls_); old.verb == Verb::Acquire)
+        call = {.caller = old.caller, .lock = old.lock, .session = old.session, .key = old.key};
 }
 
-HttpCall HttpCallers::open(Choices& choices) {
-    HttpCall call{.kind = HttpCall::Kind::Open, .target = "/sessions"};
-    call.caller = choices.below(stage_.settings.clients.size());
-    call.body = fmt::format(R"({{"clientId":"{}",{}}})", label_of(call), lease_member(choices));
-    if (choices.rarely(2)) call.key = fmt::format("k{}", choices.rarely(3) ? 0 : calls_.size() + 1);
-    return call;
-}
-
-HttpCall HttpCallers::about_grant(HttpCall::Kind kind, Choices& choices) {
-    const Known& held = choices.recent(held_);
-    HttpCall call{kind, held.caller, held.lock, held.token};
-    if (choices.rarely(10)) call.caller = choices.below(stage_.settings.clients.size());
-    if (choices.rarely(20)) call.lock = choices.below(stage_.settings.locks.size());
-    call.target = "/locks/" + stage_.settings.locks[call.lock];
-    if (kind == HttpCall::Kind::Revoke) {
-        call.immediately = choices.rarely(3);
-        if (choices.rarely(2)) call.token = {};
-        call.target += "/revoke";
-        call.body =
-            fmt::format(R"({{"immediately":{}{}}})", call.immediately,
-                        call.token ? fmt::format(R"(,"fencingToken":{})", call.token.value) : "");
-        return call;
+void HttpCallers::write(const node::Route& route, HttpCall& call, Choices& choices) {
+    call.method = route.method;
+    for (const std::string_view segment : route.path) {
+        if (segment.empty()) break;
+        call.target += '/';
+        call.target += segment != "*"             ? std::string(segment)
+                       : route.path[0] == "locks" ? stage_.settings.locks[call.lock]
+                       : call.session.empty()     ? std::to_string(member_.value)
+                                                  : call.session;
     }
-    if (kind == HttpCall::Kind::Renew)
-        call.target += "/renew";
-    else
-        call.method = "DELETE";
-    call.body =
-        fmt::format(R"({{"clientId":"{}","fencingToken":{}}})", label_of(call), call.token.value);
-    return call;
-}
-
-HttpCall HttpCallers::about_session(HttpCall::Kind kind, Choices& choices) {
-    const Known& known = choices.recent(sessions_);
-    HttpCall call{.kind = kind, .caller = known.caller, .session = known.session};
-    if (choices.rarely(10)) call.caller = choices.below(stage_.settings.clients.size());
-    const bool closes = kind == HttpCall::Kind::Close;
-    const bool partial = !closes && choices.rarely(2);
-    if (closes) call.method = "DELETE";
-    call.target = fmt::format("/sessions/{}{}", call.session, closes ? "" : "/renew");
-    call.body = fmt::format(R"({{"clientId":"{}"{}}})", label_of(call),
-                            partial ? R"(,"partial":true)" : "");
-    return call;
-}
-
-HttpCall HttpCallers::read(Choices& choices) {
-    HttpCall call{.kind = HttpCall::Kind::Show, .method = "GET"};
-    call.lock = choices.below(stage_.settings.locks.size());
-    call.target = "/locks/" + stage_.settings.locks[call.lock];
-    if (choices.rarely(3)) {
-        const bool lists = choices.below(2) == 0;
-        call.kind = lists ? HttpCall::Kind::List : HttpCall::Kind::Backup;
-        call.target = lists ? "/locks" : "/cluster/backup";
+    std::string query;
+    const auto add = [&](std::string_view name, const std::string& json, bool in_query) {
+        if (json.empty()) return;
+        const std::string plain = json.front() == '"' ? json.substr(1, json.size() - 2) : json;
+        if (in_query)
+            query += fmt::format("{}{}={}", query.empty() ? '?' : '&', name,
+                                 holder::percent_encoded(plain));
+        else
+            call.body += fmt::format(R"({}"{}":{})", call.body.empty() ? '{' : ',', name, json);
+    };
+    const bool in_query = route.method == "GET" || choices.rarely(8);
+    for (const std::string_view name : route.members) {
+        const std::string json = name.empty() ? "" : draw_member(name, call, choices);
+        add(name, json, in_query);
+        if (json.empty() || !choices.rarely(100)) continue;
+        call.contradicts_itself = true;
+        add(name, "424242", !in_query);
     }
-    return call;
+    // A member of another call means nothing here.
+    const node::Route& other = node::routes.at(choices.below(node::routes.size()));
+    const std::string_view stray = other.members.at(choices.below(other.members.size()));
+    if (HttpCall ignored = call; !stray.empty() && !route.has(stray))
+        add(stray, draw_member(stray, ignored, choices), in_query);
+    call.target += query;
+    if (!call.body.empty()) call.body += '}';
+}
+
+std::string HttpCallers::draw_member(std::string_view name, HttpCall& call, Choices& choices) {
+    const Duration ttl = stage_.settings.ttl;
+    if (name == "clientId") return json_of(stage_.settings.clients[call.caller]);
+    if (name == "sessionId") return call.session.empty() ? "" : json_of(call.session);
+    if (name == "leaseDurationMs") {
+        if (!call.session.empty() && !choices.rarely(50)) return "";
+        call.contradicts_itself = call.contradicts_itself || !call.session.empty();
+        return json_of(call.lease = whole_ms(ttl * (choices.rarely(4) ? 3 : 1)));
+    }
+    if (name == "waitMs") return draw_wait(call, choices);
+    if (name == "keepPlace") {
+        const std::string json = draw_flag(call.keeps_place, call.key.empty() ? 50 : 2, choices);
+        call.contradicts_itself = call.contradicts_itself || (call.keeps_place && call.key.empty());
+        return json;
+    }
+    if (name == "value") {
+        if (choices.rarely(4)) return "";
+        return json_of(call.value = fmt::format("v{}", choices.rarely(2) ? 0 : calls_.size() + 1));
+    }
+    if (name == "atLeastMs") {
+        constexpr std::array<std::int64_t, 4> half_leases{0, 1, 4, 8};
+        const Duration time = ttl * half_leases.at(choices.below(half_leases.size())) / 2;
+        return time.ns == 0 ? "" : json_of(call.at_least = whole_ms(time));
+    }
+    if (name == "fencingToken") {
+        if (call.verb == Verb::Revoke && choices.rarely(2)) call.token = {};
+        return call.token ? std::to_string(call.token.value) : "";
+    }
+    if (name == "immediately") return draw_flag(call.immediately, 3, choices);
+    if (name == "partial") return draw_flag(call.partial, 2, choices);
+    if (name == "afterAtLeast") return draw_flag(call.after_at_least, 2, choices);
+    if (name == "address") return json_of(address_of(member_));
+    if (name == "member") return std::to_string(member_.value);
+    if (name == "group")
+        return choices.rarely(2) ? std::to_string(choices.below(shards.in(stage_.settings))) : "";
+    return draw_page(name, call, choices);
+}
+
+std::string HttpCallers::draw_wait(HttpCall& call, Choices& choices) const {
+    const auto leases = static_cast<std::int64_t>(choices.below(3));
+    const bool watches = call.verb == Verb::Watch;
+    if (choices.rarely(watches ? 2 : 8)) {
+        call.wait = watches ? seconds(30) : Duration();  // the documented defaults
+        return "";
+    }
+    return json_of(call.wait = leases == 0 ? Duration() : whole_ms(stage_.settings.ttl * leases));
+}
+
+std::string HttpCallers::draw_page(std::string_view name, HttpCall& call, Choices& choices) const {
+    LOCKSTEP_ASSERT(name == "prefix" || name == "after" || name == "limit",
+                    "the adversary cannot draw the member {}", name);
+    if (!choices.rarely(3)) return "";
+    if (name == "limit") return std::to_string(call.limit = 1 + choices.below(2));
+    const std::string& lock = stage_.settings.locks[choices.below(stage_.settings.locks.size())];
+    std::string& text = name == "prefix" ? call.prefix : call.after;
+    return json_of(text = lock.substr(0, lock.size() - choices.below(2)));
 }
 
 }  // namespace lockstep::services::adversary

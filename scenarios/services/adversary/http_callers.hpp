@@ -1,109 +1,58 @@
 #pragma once
 
-#include "core/node/http.hpp"
+#include "core/node/routes.hpp"
 #include "core/raft/members.hpp"
 #include "scenarios/moves.hpp"
-#include "scenarios/services/adversary/grant_judge.hpp"
+#include "scenarios/services/adversary/http_call.hpp"
 #include "scenarios/services/adversary/stage.hpp"
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace lockstep::services::adversary {
 
-/// One call of docs/http.md.
-struct HttpCall {
-    enum class Kind : std::uint8_t {
-        Acquire,
-        Renew,
-        Release,
-        Show,
-        List,
-        Open,
-        RenewSession,
-        Close,
-        Revoke,
-        Backup,
-        Change,
-    };
-
-    Kind kind = Kind::Acquire;
-    std::size_t caller = 0;
-    std::size_t lock = 0;
-    FencingToken token{};
-    std::string session{};
-    bool immediately = false;
-    const char* method = "POST";
-    std::string target{};
-    std::string body{};
-    std::string key{};  ///< the Idempotency-Key
-
-    NodeId server{};
-    Moment sent{};
-    std::optional<Moment> answered{};
-};
-
-/// Callers that make any call at any time: with old tokens, with those of others, and again. Two
-/// processes may share a clientId. Each answer is judged by its status and documented members.
+/// Callers that make any call of node::routes at any time, with any of its members: with old
+/// tokens, with those of others, in contradiction, and again. Two processes may share a clientId.
 class HttpCallers {
 public:
-    /// `logs` has the judge of each group.
-    HttpCallers(Stage& stage, std::vector<const RaftJudge*> logs);
+    /// `calls` are those that were made so far.
+    HttpCallers(Stage& stage, const HttpCalls& calls);
 
-    /// Returns the number of a new call. There is none for a move that is no call.
-    std::optional<std::size_t> begin(scenario::Move::Kind kind, NodeId server, Choices& choices);
-    std::size_t begin(const raft::Change& change, NodeId server);
-    const std::deque<HttpCall>& calls() const { return calls_; }
-    void on_answer(std::size_t number, const node::Response& response);
+    /// Returns std::nullopt for a move that is no call, or that has nothing to refer to yet.
+    std::optional<HttpCall> draw(scenario::Move::Kind kind, Choices& choices);
+    HttpCall draw(const raft::Change& change, Choices& choices);
+    /// The call has got a grant or a session, to which later calls can refer.
+    void learn(const HttpCall& call, FencingToken token, const std::string& session);
 
-    GrantJudge& grants(std::uint32_t group) { return grants_[group]; }
-    sim::SimTime promised_until() const;
     static std::string address_of(NodeId server);
 
 private:
-    struct Answer;
     struct Known {
-        std::size_t caller;
+        std::size_t caller = 0;
         std::size_t lock = 0;
         FencingToken token{};
         std::string session{};
     };
 
-    // http_callers.cpp
-    std::size_t add(HttpCall call, NodeId server);
-    HttpCall acquire(Choices& choices);
-    HttpCall open(Choices& choices);
-    HttpCall about_grant(HttpCall::Kind kind, Choices& choices);
-    HttpCall about_session(HttpCall::Kind kind, Choices& choices);
-    HttpCall read(Choices& choices);
-    std::string lease_member(Choices& choices) const;
-    const std::string& label_of(const HttpCall& call) const {
-        return stage_.settings.clients[call.caller];
-    }
-
-    // http_answers.cpp
-    Consent consent_to(const Grant& grant) const;
-    std::uint32_t group_of(std::size_t lock) const { return groups_of_locks_[lock]; }
-    void on_success(std::size_t number, const Answer& answer);
-    void on_conflict(const HttpCall& call);
-    Grant& on_own_grant(const HttpCall& call, std::size_t lock, FencingToken token,
-                        sim::SimTime until);
-    void on_acquired(std::size_t number, const Answer& answer);
-    void on_session(const HttpCall& call, const Answer& answer);
-    void on_listed(const HttpCall& call, const Answer& answer);
-    void check_confirmed(const HttpCall& call, std::uint32_t group);
-    bool is_revoked(const Grant& grant) const;
+    bool can_draw(Verb verb) const;
+    void draw_subject(HttpCall& call, Choices& choices);
+    void write(const node::Route& route, HttpCall& call, Choices& choices);
+    /// Sets the member's meaning in `call`, and returns its JSON. Returns "" to leave it out.
+    std::string draw_member(std::string_view name, HttpCall& call, Choices& choices);
+    std::string draw_wait(HttpCall& call, Choices& choices) const;
+    std::string draw_page(std::string_view name, HttpCall& call, Choices& choices) const;
 
     Stage& stage_;
-    const std::vector<const RaftJudge*> logs_;
-    std::vector<std::uint32_t> groups_of_locks_;
-    std::deque<GrantJudge> grants_;  ///< by group
-    std::deque<HttpCall> calls_;
-    std::vector<Known> held_;  ///< all that callers were ever told, like the next
-    std::vector<Known> sessions_;
+    const HttpCalls& calls_;
+    /// So many of four acquires use a session. The seed draws it, because some bugs need many
+    /// locks in one session, and others need many sessions.
+    const std::uint64_t in_sessions_;
+    NodeId member_;                ///< whom the operator's current call concerns
+    std::vector<Known> held_;      ///< each grant that a caller was told of, even if it is over
+    std::vector<Known> sessions_;  ///< each session that a caller was told of, even if it is over
 };
 
 }  // namespace lockstep::services::adversary

@@ -1,237 +1,299 @@
-// Judges the answers that HTTP callers get.
-#include "scenarios/services/adversary/http_callers.hpp"
+// Keeps the calls, and judges the answers that give or end a grant or session.
+#include "scenarios/services/adversary/http_judge.hpp"
 
-#include <nlohmann/json.hpp>
+#include "core/wire/shards.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <string_view>
+#include <utility>
 
 namespace lockstep::services::adversary {
 
-/// The documented members of an answer with the status 200.
-struct HttpCallers::Answer {
-    struct Listed {
-        std::size_t lock;
-        FencingToken token;
-        std::string holder;
-    };
-
-    /// Throws if the body is no JSON object, or a member has another type.
-    Answer(const std::string& body, const std::vector<std::string>& locks) {
-        const auto json = nlohmann::json::parse(body);
-        token = FencingToken(json.value("fencingToken", json.value("highestToken", 0UL)));
-        valid_for = milliseconds(json.value("validForMs", 0L));
-        session = json.value("sessionId", "");
-        const auto add = [&](const nlohmann::json& lock) {
-            const nlohmann::json& grant = lock.contains("holder") ? lock.at("holder") : lock;
-            const auto known = std::ranges::find(locks, lock.value("resourceKey", ""));
-            if (grant.contains("fencingToken") && known != locks.end())
-                listed.push_back({static_cast<std::size_t>(known - locks.begin()),
-                                  FencingToken(grant.value("fencingToken", 0UL)),
-                                  grant.value("clientId", "")});
+HttpJudge::HttpJudge(Stage& stage, std::vector<const RaftJudge*> logs)
+    : stage_(stage), logs_(std::move(logs)), hosts_(stage.settings.servers.size() + 1) {
+    const auto groups = static_cast<std::uint32_t>(logs_.size());
+    for (std::uint32_t group = 0; group < groups; ++group) {
+        grants_.emplace_back(
+            stage, group, [this](const Grant& grant) { return consent_to(grant); }, false);
+        grants_.back().after_entry = [this, group](const lock::Table& table) {
+            for (std::size_t lock = 0; lock < models_.size(); ++lock)
+                if (group_of(lock) == group) models_[lock].follow(table);
         };
-        add(json);
-        if (json.contains("locks"))
-            for (const nlohmann::json& lock : json.at("locks")) add(lock);
     }
-
-    FencingToken token;
-    Duration valid_for;
-    std::string session;
-    std::vector<Listed> listed;
-};
-
-namespace {
-
-/// A sessionId has the number of its session in each group: "12-7".
-SessionId session_in(std::string_view name, std::uint32_t group) {
-    for (; group > 0; --group) name.remove_prefix(std::min(name.find('-'), name.size() - 1) + 1);
-    SessionId id;
-    std::from_chars(name.data(), name.data() + name.size(), id.value);
-    return id;
-}
-
-/// A revocation without a token means a grant that lasted at some time of its call.
-bool revokes(const HttpCall& call, const Grant& grant) {
-    if (call.kind != HttpCall::Kind::Revoke || call.lock != grant.lock) return false;
-    if (call.token) return call.token == grant.token;
-    return !call.answered || grant.began.step <= call.answered->step;
-}
-
-}  // namespace
-
-Consent HttpCallers::consent_to(const Grant& grant) const {
-    Consent consent = Consent::None;
-    for (const HttpCall& call : calls_) {
-        const bool releases = call.kind == HttpCall::Kind::Release && call.lock == grant.lock &&
-                              call.token == grant.token;
-        const bool closes = call.kind == HttpCall::Kind::Close &&
-                            session_in(call.session, group_of(grant.lock)) == grant.session;
-        if ((releases || closes) && label_of(call) == grant.label) return Consent::AtOnce;
-        if (!revokes(call, grant)) continue;
-        if (call.immediately) return Consent::AtOnce;
-        consent = Consent::AfterLease;
+    for (const std::string& lock : stage.settings.locks) {
+        const std::uint32_t group = groups_of_locks_.emplace_back(wire::group_of(lock, groups));
+        models_.emplace_back(stage, calls_, models_.size(), group, grants_[group]);
     }
-    return consent;
 }
 
-bool HttpCallers::is_revoked(const Grant& grant) const {
-    return std::ranges::any_of(calls_, [&](const HttpCall& call) { return revokes(call, grant); });
+std::size_t HttpJudge::on_sent(HttpCall call, NodeId server) {
+    call.fate = {server, stage_.step()};
+    stage_.tell(stage_.caller_id(call.caller), "makes call {} at n{}: {} {} {}{}{}",
+                calls_.size() + 1, server.value, call.method, call.target, call.body,
+                call.key.empty() ? "" : " with the Idempotency-Key ", call.key);
+    calls_.push_back(std::move(call));
+    return calls_.size() - 1;
 }
 
-void HttpCallers::on_answer(std::size_t number, const node::Response& response) {
-    LOCKSTEP_PROMISE(stage_, Http1, "one-answer",
-                     number < calls_.size() && !calls_[number].answered,
-                     "call {} gets an answer, but it is not open", number + 1);
+void HttpJudge::on_arrival(std::size_t number, LocalTime clock, std::uint64_t log_key) {
+    HttpCall::Fate& fate = calls_[number].fate;
+    fate.arrived = clock;
+    fate.log_key = log_key;
+    hosts_[fate.server.value].open.push_back(number);
+}
+
+void HttpJudge::on_hangup(std::size_t number) {
     HttpCall& call = calls_[number];
-    call.answered = stage_.now;
+    stage_.tell(stage_.caller_id(call.caller), "hangs up on call {}", number + 1);
+    if (!call.fate.hung_up) call.fate.hung_up = stage_.now;
+}
+
+void HttpJudge::on_sigterm(NodeId server) {
+    for (const std::size_t number : open_at(server)) calls_[number].fate.stopped = stage_.now;
+}
+
+void HttpJudge::on_start(NodeId server) {
+    for (const std::size_t number : open_at(server)) calls_[number].fate.died = stage_.now;
+    hosts_[server.value] = {.locks = std::vector<Shown>(models_.size())};
+}
+
+void HttpJudge::follow(NodeId server, std::uint32_t group, const lock::Table& table,
+                       LocalTime clock) {
+    grants_[group].follow(*logs_[group], server, table);
+    Host& host = hosts_[server.value];
+    if (std::exchange(host.applied.at(group), table.applied()) == table.applied()) return;
+    for (std::size_t lock = 0; lock < models_.size(); ++lock) {
+        if (group_of(lock) != group) continue;
+        const FencingToken token = table.token_of(table.number_of(std::string_view(name_of(lock))));
+        if (host.locks[lock].token != token) host.locks[lock] = {token, clock};
+    }
+}
+
+Consent HttpJudge::consent_to(const Grant& grant) const {
+    const CallModel& lock = models_[grant.lock];
+    if (lock.is_released(grant) || lock.is_closed(grant.session, false) ||
+        lock.is_closed(grant.session, true) || lock.is_revoked(grant, true))
+        return Consent::AtOnce;
+    return lock.is_revoked(grant) ? Consent::AfterLease : Consent::None;
+}
+
+bool HttpJudge::has_expired(const HttpCall& call) const {
+    for (std::uint32_t group = 0; group < grants_.size(); ++group)
+        if (const Lease* lease = grants_[group].find(call.session_in(group)); lease != nullptr)
+            if (lease->expired) return true;
+    return false;
+}
+
+bool HttpJudge::is_over(const HttpCall& call) const {
+    for (std::uint32_t group = 0; group < grants_.size(); ++group) {
+        const Lease* lease = grants_[group].find(call.session_in(group));
+        if (lease == nullptr || lease->ended || lease->label != label_of(call)) return true;
+    }
+    return std::ranges::any_of(calls_, [&](const HttpCall& other) {
+        return other.verb == Verb::CloseSession && other.session == call.session &&
+               other.caller == call.caller && !other.contradicts_itself;
+    });
+}
+
+std::optional<HttpAnswer> HttpJudge::on_answer(std::size_t number, const node::Response& response) {
+    HttpCall& call = calls_[number];
+    LOCKSTEP_PROMISE(stage_, Http1, "one-answer", !call.fate.answered,
+                     "call {} gets an answer, but it is not open", number + 1);
+    call.fate.answered = stage_.now;
+    call.fate.status = response.status;
+    std::erase(hosts_[call.fate.server.value].open, number);
     stage_.add_to_digest(number, response.status);
     if (stage_.tells())
-        stage_.tell(call.server, "answers call {}: {} {}", number + 1, response.status,
+        stage_.tell(call.fate.server, "answers call {}: {} {}", number + 1, response.status,
                     response.body.substr(0, response.body.find('\n')));
+    const bool invalid = response.status > 200 && response.status < 408;
+    LOCKSTEP_PROMISE(stage_, Http1, "validity", invalid == call.contradicts_itself,
+                     "call {} {}, and gets the status {}", number + 1,
+                     call.contradicts_itself ? "contradicts itself" : "is valid", response.status);
     if (response.status == 409) on_conflict(call);
-    if (response.status != 200 || call.kind == HttpCall::Kind::Change) return;
-    try {
-        on_success(number, Answer(response.body, stage_.settings.locks));
-    } catch (const nlohmann::json::exception&) {
+    if (response.status >= 500) on_failure(call);
+    if (call.verb == Verb::Acquire && call.is_refused()) models_[call.lock].on_refusal(call);
+    if (response.status != 200) return std::nullopt;
+    std::optional<HttpAnswer> answer = read_http_answer(response.body, stage_.settings.locks);
+    if (!answer)
         throw Broken(properties::PropertyId::Http1, "well-formed",
                      fmt::format("the answer to call {} is malformed", number + 1));
+    on_success(number, *answer);
+    return answer;
+}
+
+void HttpJudge::on_success(std::size_t number, const HttpAnswer& answer) {
+    HttpCall& call = calls_[number];
+    if (call.verb == Verb::Show || call.verb == Verb::Watch)
+        LOCKSTEP_PROMISE(stage_, Http1, "well-formed",
+                         answer.locks.size() == 1 && answer.locks.front().lock == call.lock,
+                         "the answer to call {} is not about its lock", number + 1);
+    switch (call.verb) {
+        case Verb::Acquire:
+            return on_acquired(number, answer);
+        case Verb::Renew:
+            on_own_grant(call, call.lock, call.token, call.fate.sent.time + answer.valid_for);
+            return;
+        case Verb::OpenSession:
+        case Verb::RenewSession:
+            return on_session(call, answer);
+        case Verb::CloseSession:
+            return on_closed(call);
+        case Verb::Revoke:
+            return on_revoked(call, answer);
+        case Verb::Show:
+            return on_shown(call, answer.locks.front());
+        case Verb::List:
+            return on_list(call, answer);
+        case Verb::Watch:
+            return on_watch(call, answer);
+        case Verb::Backup:
+            return on_backup(call, answer);
+        case Verb::Release: {
+            const Grant* grant = find(call.lock, call.token);
+            LOCKSTEP_PROMISE(stage_, Http1, "release-not-committed",
+                             grant != nullptr && grant->ended && grant->label == label_of(call),
+                             "call {} is told that it has released its grant, but the committed "
+                             "log does not say so",
+                             number + 1);
+            return;
+        }
+        default:
+            return;
     }
 }
 
-void HttpCallers::on_success(std::size_t number, const Answer& answer) {
-    using enum HttpCall::Kind;
-    const HttpCall& call = calls_[number];
-    if (call.kind == Acquire) on_acquired(number, answer);
-    if (call.kind == Renew)
-        on_own_grant(call, call.lock, call.token, call.sent.time + answer.valid_for);
-    if (call.kind == Open || call.kind == RenewSession) on_session(call, answer);
-    if (call.kind == Show || call.kind == List) on_listed(call, answer);
-    if (call.kind == Release) {
-        const Grant* grant = grants(group_of(call.lock)).find(call.lock, call.token);
-        LOCKSTEP_PROMISE(stage_, Http1, "release-not-committed",
-                         grant != nullptr && grant->ended && grant->label == label_of(call),
-                         "call {} is told that it has released its grant, but the committed log "
-                         "does not say so",
-                         number + 1);
-    }
-    if (call.kind != Backup) return;
-    for (std::size_t lock = 0; lock < groups_of_locks_.size(); ++lock)
-        for (const Grant& grant : grants(group_of(lock)).grants_of(lock))
-            LOCKSTEP_PROMISE(stage_, Lock2, "backup-misses-token",
-                             grant.began.step > call.sent.step || grant.token <= answer.token,
-                             "a backup names {} as the highest token, but {} was granted before it",
-                             answer.token.value, grant.token.value);
-}
-
-/// A 409 tells a holder to stop working, so its grant must be over.
-void HttpCallers::on_conflict(const HttpCall& call) {
-    if (call.kind != HttpCall::Kind::Renew && call.kind != HttpCall::Kind::Release) return;
-    const Grant* grant = grants(group_of(call.lock)).find(call.lock, call.token);
-    if (grant == nullptr || grant->label != label_of(call) || grant->began.step > call.sent.step)
-        return;
-    LOCKSTEP_PROMISE(stage_, Keep1, "live-grant-denied", grant->ended || is_revoked(*grant),
-                     "{} is told that it does not hold {} with token {}, but the committed log has "
-                     "not ended this grant",
-                     label_of(call), stage_.settings.locks[call.lock], call.token.value);
-}
-
-void HttpCallers::check_confirmed(const HttpCall& call, std::uint32_t group) {
+void HttpJudge::check_confirmed(const HttpCall& call, std::uint32_t group) {
     LOCKSTEP_PROMISE(stage_, Quorum1, "confirmed-without-majority",
-                     logs_[group]->any_confirmed(call.sent.step),
+                     logs_[group]->any_confirmed(call.fate.sent.step),
                      "{} {} gets 200, but no majority has answered a leader{} since the call began",
                      call.method, call.target, stage_.in_shard(group));
 }
 
-Grant& HttpCallers::on_own_grant(const HttpCall& call, std::size_t lock, FencingToken token,
-                                 sim::SimTime until) {
+/// For its holder, a grant is also over once a revocation or a close has been confirmed.
+void HttpJudge::check_not_ended(const HttpCall& call, const Grant& grant) {
+    const auto has_ended_it = [&](const HttpCall& other) {
+        if (!other.succeeded_before(call.fate.sent.step)) return false;
+        if (other.verb == Verb::Revoke)
+            return other.lock == grant.lock && other.fate.revoked == grant.token;
+        return other.verb == Verb::CloseSession &&
+               other.session_in(group_of(grant.lock)) == grant.session;
+    };
+    LOCKSTEP_PROMISE(
+        stage_, Lin1, "names-ended-grant",
+        !grant.ended_before(call.fate.sent.step) && std::ranges::none_of(calls_, has_ended_it),
+        "{} is told that it holds {} with token {}, which had ended before the call",
+        label_of(call), name_of(grant.lock), grant.token.value);
+}
+
+Grant& HttpJudge::on_own_grant(const HttpCall& call, std::size_t lock, FencingToken token,
+                               sim::SimTime until) {
     const std::uint32_t group = group_of(lock);
-    const std::string& name = stage_.settings.locks[lock];
-    if (const Grant* grant = grants(group).find(lock, token)) {
-        const bool in_session =
-            call.session.empty() || session_in(call.session, group) == grant->session;
-        LOCKSTEP_PROMISE(stage_, Grant1, "answer-for-other-caller",
-                         grant->label == label_of(call) && in_session,
-                         "{} is told that it holds {} with token {}, but the log gives this grant "
-                         "to {}, in session {}",
-                         label_of(call), name, token.value, grant->label, grant->session.value);
-        LOCKSTEP_PROMISE(stage_, Lin1, "names-ended-grant", !grant->ended_before(call.sent.step),
-                         "{} is told that it holds {} with token {}, which had ended before the "
-                         "call",
-                         label_of(call), name, token.value);
+    if (const Grant* grant = find(lock, token)) {
+        const bool in_session = call.session.empty() || call.session_in(group) == grant->session;
+        LOCKSTEP_PROMISE(
+            stage_, Grant1, "answer-for-other-caller", grant->label == label_of(call) && in_session,
+            "{} is told that it holds {} with token {}, but the log gives this grant "
+            "to {}, in session {}",
+            label_of(call), name_of(lock), token.value, grant->label, grant->session.value);
+        check_not_ended(call, *grant);
     }
-    Grant& grant = grants(group).name(stage_.caller_id(call.caller), lock, token, until);
+    Grant& grant = grants_[group].name(stage_.caller_id(call.caller), lock, token, until);
     check_confirmed(call, group);
+    models_[lock].check_minimum_time(grant);
+    const Duration lease = grants_[group].find(grant.session)->ttl;
+    LOCKSTEP_PROMISE(
+        stage_, Http1, "full-lease",
+        until - call.fate.sent.time >= lease && (call.lease.ns == 0 || call.lease == lease),
+        "{} {} does not get the lease that its caller has asked for", call.method, call.target);
     return grant;
 }
 
-void HttpCallers::on_acquired(std::size_t number, const Answer& answer) {
+void HttpJudge::on_acquired(std::size_t number, const HttpAnswer& answer) {
     const HttpCall& call = calls_[number];
-    Grant& grant = on_own_grant(call, call.lock, answer.token, call.sent.time + answer.valid_for);
+    Grant& grant =
+        on_own_grant(call, call.lock, answer.token, call.fate.sent.time + answer.valid_for);
     const auto repeats = [&](const HttpCall& other) {
         return &other == &call ||
-               (!call.key.empty() && other.key == call.key && other.target == call.target &&
-                other.caller == call.caller && other.session == call.session);
+               (!call.key.empty() && other.key == call.key && other.verb == call.verb &&
+                other.lock == call.lock && other.caller == call.caller &&
+                other.session == call.session && other.lease == call.lease &&
+                other.value == call.value && other.at_least == call.at_least);
     };
     const auto first = std::ranges::find_if(calls_, repeats);
     const auto first_number = static_cast<std::size_t>(first - calls_.begin()) + 1;
     LOCKSTEP_PROMISE(stage_, Grant1, "answer-for-other-caller",
-                     grant.began.step > first->sent.step &&
+                     grant.began.step > first->fate.sent.step &&
+                         repeats(models_[call.lock].call_for(grant)) &&
                          (grant.acquired_by == 0 || grant.acquired_by == first_number),
                      "call {} gets the grant of {} with token {}, which was made for another "
                      "acquire of {}",
-                     number + 1, stage_.settings.locks[call.lock], answer.token.value, grant.label);
+                     number + 1, name_of(call.lock), answer.token.value, grant.label);
     grant.acquired_by = first_number;
-    held_.push_back({call.caller, call.lock, answer.token});
 }
 
-void HttpCallers::on_session(const HttpCall& call, const Answer& answer) {
-    const std::string& session = call.session.empty() ? answer.session : call.session;
-    const sim::SimTime until = call.sent.time + answer.valid_for;
+void HttpJudge::on_session(const HttpCall& call, const HttpAnswer& answer) {
+    HttpCall about = call;
+    if (about.session.empty()) about.session = answer.session;
+    const Moment sent = call.fate.sent;
+    const sim::SimTime until = sent.time + answer.valid_for;
+    const bool was_closed = std::ranges::any_of(calls_, [&](const HttpCall& other) {
+        return other.verb == Verb::CloseSession && other.session == about.session &&
+               other.succeeded_before(sent.step);
+    });
     for (std::uint32_t group = 0; group < grants_.size(); ++group) {
         const Lease& lease =
-            grants(group).promise(stage_.caller_id(call.caller), session_in(session, group), until);
+            grants_[group].promise(stage_.caller_id(call.caller), about.session_in(group), until);
         LOCKSTEP_PROMISE(stage_, Lin1, "names-ended-grant",
-                         !lease.ended || lease.ended->step > call.sent.step,
+                         !was_closed && (!lease.ended || lease.ended->step > sent.step),
                          "{} gets a lease for session {}, which had ended before the call",
-                         label_of(call), session);
+                         label_of(call), about.session);
+        LOCKSTEP_PROMISE(stage_, Grant1, "answer-for-other-caller", lease.label == label_of(call),
+                         "{} gets a lease for session {}, which belongs to {}", label_of(call),
+                         about.session, lease.label);
         check_confirmed(call, group);
     }
-    if (call.session.empty())
-        return sessions_.push_back({.caller = call.caller, .session = session});
-    for (const Answer::Listed& one : answer.listed) on_own_grant(call, one.lock, one.token, until);
-    on_listed(call, answer);
+    if (call.verb == Verb::OpenSession) return;
+    for (const HttpAnswer::Lock& one : answer.locks) on_own_grant(call, one.lock, one.token, until);
+    // A caller without `partial` takes the renewal for one of all its locks.
+    for (std::size_t lock = 0; lock < models_.size(); ++lock) {
+        const Grant* grant = find(lock, models_[lock].now().token);
+        if (grant == nullptr || grant->began.step > sent.step ||
+            grant->session != call.session_in(group_of(lock)))
+            continue;
+        LOCKSTEP_PROMISE(stage_, Keep1, "live-grant-denied",
+                         std::ranges::count(answer.locks, lock, &HttpAnswer::Lock::lock) > 0 ||
+                             (call.partial && models_[lock].is_revoked(*grant)),
+                         "{} {} leaves out that {} holds {} with token {}", call.method,
+                         call.target, grant->label, name_of(lock), grant->token.value);
+    }
 }
 
-/// A read names each grant that lasted throughout the call, and none that was over before it.
-void HttpCallers::on_listed(const HttpCall& call, const Answer& answer) {
-    for (const Answer::Listed& one : answer.listed) {
-        const Grant& grant =
-            grants(group_of(one.lock)).name(stage_.caller_id(call.caller), one.lock, one.token);
-        LOCKSTEP_PROMISE(stage_, Lin1, "names-ended-grant",
-                         !grant.ended_before(call.sent.step) &&
-                             (one.holder.empty() || one.holder == grant.label),
-                         "{} {} says that {} holds {} with token {}, which was not true during the "
-                         "call",
-                         call.method, call.target, one.holder, stage_.settings.locks[one.lock],
-                         one.token.value);
+/// Only the grants whose minimum time a close has spared may be left.
+void HttpJudge::on_closed(const HttpCall& call) {
+    for (std::size_t lock = 0; lock < models_.size(); ++lock) {
+        const CallModel& model = models_[lock];
+        const SessionId session = call.session_in(group_of(lock));
+        const Grant* grant = find(lock, model.now().token);
+        const bool holds =
+            grant != nullptr && grant->session == session &&
+            !(model.call_for(*grant).at_least.ns > 0 && model.is_closed(session, true));
+        const bool waits =
+            std::ranges::count(model.now().queue, session, &CallModel::Place::session) > 0;
+        LOCKSTEP_PROMISE(stage_, Lock5, "closed-but-kept", !holds && !waits,
+                         "{} is told that session {} is closed, but it still {} {}", label_of(call),
+                         call.session, holds ? "holds" : "waits for", name_of(lock));
     }
-    for (std::size_t lock = 0; lock < groups_of_locks_.size(); ++lock) {
-        const std::vector<Grant>& all = grants(group_of(lock)).grants_of(lock);
-        if (all.empty() || all.back().ended || all.back().began.step > call.sent.step) continue;
-        const bool concerns =
-            call.kind == HttpCall::Kind::RenewSession
-                ? session_in(call.session, group_of(lock)) == all.back().session &&
-                      !is_revoked(all.back())
-                : call.kind == HttpCall::Kind::List || lock == call.lock;
-        if (concerns)
-            LOCKSTEP_PROMISE(stage_, Keep1, "live-grant-denied",
-                             std::ranges::count(answer.listed, lock, &Answer::Listed::lock) > 0,
-                             "{} {} leaves out that {} holds {} with token {}", call.method,
-                             call.target, all.back().label, stage_.settings.locks[lock],
-                             all.back().token.value);
-    }
+}
+
+void HttpJudge::on_revoked(HttpCall& call, const HttpAnswer& answer) {
+    const Grant* grant = find(call.lock, answer.token);
+    LOCKSTEP_PROMISE(stage_, Http1, "revocation-untrue",
+                     grant != nullptr && !grant->ended_before(call.fate.sent.step) &&
+                         (!call.token || call.token == answer.token) &&
+                         (grant->ended || !call.immediately),
+                     "{} {} says that it has revoked token {}, which the committed log contradicts",
+                     call.method, call.target, answer.token.value);
+    call.fate.revoked = answer.token;
 }
 
 }  // namespace lockstep::services::adversary

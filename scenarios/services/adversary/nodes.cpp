@@ -1,88 +1,27 @@
-// The layer `node`: all of lockstepd that is not IO, with HTTP callers.
+#include "scenarios/services/adversary/nodes.hpp"
+
 #include "core/node/ask.hpp"
-#include "core/node/node.hpp"
-#include "scenarios/services/adversary/cluster.hpp"
-#include "scenarios/services/adversary/http_callers.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace lockstep::services::adversary {
-namespace {
 
-class Nodes final : public Cluster {
-public:
-    explicit Nodes(Stage& run)
-        : Cluster(run, static_cast<std::uint32_t>(shards.in(run.settings))),
-          programs_(run.settings.servers.size()) {
-        reader_.cluster = 1;
-        reader_.groups = groups();
-    }
+Nodes::Nodes(Stage& run)
+    : Cluster(run, static_cast<std::uint32_t>(shards.in(run.settings))),
+      programs_(run.settings.servers.size()) {
+    reader_.cluster = 1;
+    reader_.groups = groups();
+}
 
-private:
-    struct Program {
-        std::unique_ptr<node::Node> node;
-        /// The calls to this life. As in lockstepd, each life counts its node::CallId from one.
-        std::vector<std::size_t> calls;
-        bool stopping = false;
-    };
-
-    node::Node& node_of(const Host& host) const { return *programs_[host.id.value - 1].node; }
-    HttpCallers& callers();
-
-    raft::Stored first_log() const override;
-    void start(Host& host, std::vector<raft::Stored> logs) override;
-    const raft::Replica& replica(const Host& host, std::uint32_t group) const override {
-        return node_of(host).server(group).replica();
-    }
-    LocalTime wake_at(const Host& host) const override { return node_of(host).wake_at(); }
-    void tick(Host& host) override {
-        node_of(host).tick({host.clock}, effects_);
-        collect(host);
-    }
-    void receive(Host& host, Packet packet) override {
-        node_of(host).on_frame(packet.frame.bytes(), {host.clock}, effects_);
-        collect(host);
-    }
-    void persisted(Host& host, std::uint32_t group, PersistId id) override {
-        node_of(host).on_persisted(group, id, {host.clock}, effects_);
-        collect(host);
-    }
-    void reset_link(Host& host, NodeId peer) override {
-        node_of(host).on_link_reset(peer, {host.clock}, effects_);
-        collect(host);
-    }
-    void change(const raft::Change& asked, Host& leader, Choices& /*choices*/) override {
-        call(leader, callers().begin(asked, leader.id));
-    }
-    void act(Move::Kind kind, Host& host, Choices& choices) override;
-    std::string describe(const Packet& packet) const override;
-    bool repeats_messages() const override { return false; }
-    bool is_stopping(const Host& host) const override {
-        return programs_[host.id.value - 1].stopping;
-    }
-    sim::SimTime promised_until() const override {
-        return callers_ ? callers_->promised_until() : sim::SimTime();
-    }
-
-    void call(Host& host, std::size_t number);
-    void hang_up(Host& host, Choices& choices);
-    void collect(Host& host);
-    void post(const Host& host, node::Effects::Frame frame);
-
-    std::vector<Program> programs_;
-    node::Effects effects_;
-    std::vector<raft::Persist> writes_;
-    node::Config reader_;  ///< opens frames for the judges
-    std::optional<HttpCallers> callers_;
-};
-
-HttpCallers& Nodes::callers() {
-    if (callers_) return *callers_;
+HttpJudge& Nodes::http() {
+    if (http_) return *http_;
     std::vector<const RaftJudge*> logs;
     logs.reserve(groups());
     for (std::uint32_t group = 0; group < groups(); ++group) logs.push_back(&judge(group));
-    return callers_.emplace(stage, std::move(logs));
+    http_ = std::make_unique<HttpJudge>(stage, std::move(logs));
+    callers_ = std::make_unique<HttpCallers>(stage, http_->calls());
+    return *http_;
 }
 
 raft::Stored Nodes::first_log() const {
@@ -103,59 +42,98 @@ void Nodes::start(Host& host, std::vector<raft::Stored> logs) {
                                                 node::Now{host.clock}, effects_);
     program.calls.clear();
     program.stopping = false;
+    http().on_start(host.id);
     collect(host);
+}
+
+void Nodes::tick(Host& host) {
+    node_of(host).tick({host.clock}, effects_);
+    collect(host);
+}
+
+void Nodes::receive(Host& host, Packet packet) {
+    node_of(host).on_frame(packet.frame.bytes(), {host.clock}, effects_);
+    collect(host);
+}
+
+void Nodes::persisted(Host& host, std::uint32_t group, PersistId id) {
+    node_of(host).on_persisted(group, id, {host.clock}, effects_);
+    collect(host);
+}
+
+void Nodes::reset_link(Host& host, NodeId peer) {
+    node_of(host).on_link_reset(peer, {host.clock}, effects_);
+    collect(host);
+}
+
+void Nodes::change(const raft::Change& asked, Host& leader, Choices& choices) {
+    take_call(leader, http().on_sent(callers_->draw(asked, choices), leader.id));
 }
 
 void Nodes::act(Move::Kind kind, Host& host, Choices& choices) {
-    if (kind == Move::Kind::Cancel) return hang_up(host, choices);
-    if (kind == Move::Kind::Stop) {
+    if (kind == Move::Kind::Cancel) {
+        const std::vector<std::size_t>& open = http().open_at(host.id);
+        if (!open.empty()) hang_up(host, choices.recent(open));
+    } else if (kind == Move::Kind::Stop) {
         if (std::exchange(programs_[host.id.value - 1].stopping, true)) return;
         stage.tell(host.id, "FAULT: gets SIGTERM");
+        http().on_sigterm(host.id);
         node_of(host).leave({host.clock}, effects_);
-        return collect(host);
+        collect(host);
+    } else if (std::optional<HttpCall> call = callers_->draw(kind, choices)) {
+        if (call->changes_members()) end_calm();
+        take_call(host, http().on_sent(*std::move(call), host.id));
     }
-    if (const auto number = callers().begin(kind, host.id, choices)) call(host, *number);
 }
 
-void Nodes::call(Host& host, std::size_t number) {
-    const HttpCall& call = callers().calls()[number];
+bool Nodes::is_changing() const {
+    for (NodeId id(1); id.value <= programs_.size(); id = id.next())
+        for (const std::size_t number : http_->open_at(id))
+            if (http_->calls()[number].changes_members()) return true;
+    return false;
+}
+
+void Nodes::take_call(Host& host, std::size_t number) {
+    const HttpCall& call = http().calls()[number];
     std::vector<std::size_t>& own = programs_[host.id.value - 1].calls;
     own.push_back(number);
-    node_of(host).on_request(node::CallId(own.size()),
-                             {call.method, call.target, call.body, call.key, node::Role::Admin},
+    const node::CallId id(own.size());
+    node_of(host).on_request(id, {call.method, call.target, call.body, call.key, node::Role::Admin},
                              {host.clock}, effects_);
+    http().on_arrival(number, host.clock, node_of(host).key_of(id));
     collect(host);
 }
 
-void Nodes::hang_up(Host& host, Choices& choices) {
-    const std::deque<HttpCall>& calls = callers().calls();
+void Nodes::hang_up(Host& host, std::size_t number) {
+    if (std::ranges::count(http().open_at(host.id), number) == 0) return;
     const std::vector<std::size_t>& own = programs_[host.id.value - 1].calls;
-    std::vector<std::size_t> open;
-    for (std::size_t place = 0; place < own.size(); ++place)
-        if (!calls[own[place]].answered) open.push_back(place);
-    if (open.empty()) return;
-    const std::size_t place = choices.recent(open);
-    stage.tell(stage.caller_id(calls[own[place]].caller), "hangs up on call {}", own[place] + 1);
+    const auto place = static_cast<std::size_t>(std::ranges::find(own, number) - own.begin());
+    http().on_hangup(number);
     node_of(host).on_hangup(node::CallId(place + 1), {host.clock}, effects_);
     collect(host);
 }
 
 void Nodes::collect(Host& host) {
+    const node::Node& node = node_of(host);
     for (std::uint32_t group = 0; group < groups(); ++group) {
         writes_.clear();
         for (node::Effects::Write& write : effects_.writes)
             if (write.group == group) writes_.push_back(std::move(write.persist));
         stepped(host, group, writes_);
-        callers().grants(group).follow(judge(group), host.id, node_of(host).server(group).table());
+        http().follow(host.id, group, node.server(group).table(), host.clock);
     }
     for (node::Effects::Frame& frame : effects_.frames) post(host, std::move(frame));
     const std::vector<std::size_t>& own = programs_[host.id.value - 1].calls;
     for (const node::Effects::Answer& answer : effects_.answers) {
         LOCKSTEP_PROMISE(stage, Http1, "one-answer", answer.call && answer.call.value <= own.size(),
                          "n{} answers a call that it has not got", host.id.value);
-        callers().on_answer(own[answer.call.value - 1], answer.response);
+        const std::size_t number = own[answer.call.value - 1];
+        if (const std::optional<HttpAnswer> told = http().on_answer(number, answer.response))
+            callers_->learn(http().calls()[number], told->token, told->session);
+        on_response(number, answer.response);
     }
     effects_.clear();
+    http().check_times(host.id, node, host.clock);
 }
 
 void Nodes::post(const Host& host, node::Effects::Frame frame) {
@@ -184,8 +162,6 @@ std::string Nodes::describe(const Packet& packet) const {
         return fmt::format("the reply to its forwarded call {}", reply->id % 1'000);
     return "a wake-up for a waiting call";
 }
-
-}  // namespace
 
 std::unique_ptr<Cluster> make_nodes(Stage& stage) {
     return std::make_unique<Nodes>(stage);

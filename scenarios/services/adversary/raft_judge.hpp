@@ -15,12 +15,6 @@
 
 namespace lockstep::services::adversary {
 
-/// One bit for each server's id.
-using Servers = std::uint64_t;
-constexpr Servers only(NodeId id) {
-    return id.value < 64 ? Servers{1} << id.value : 0;
-}
-
 /// Judges each promise of one Raft group at the moment when a replica makes it.
 ///
 /// A replica only says what it claims: that it leads, which log it has, and what is committed. The

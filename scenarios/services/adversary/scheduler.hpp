@@ -19,11 +19,12 @@ inline constexpr const char* service_name = "adversary";
 /// Begins the note for a single message or sync. Explanations leave most of these out.
 inline constexpr std::string_view detail = "- ";
 
-inline constexpr world::Choice<scenario::Layer, 3> layer{
+inline constexpr world::Choice<scenario::Layer, 4> layer{
     "layer",
     scenario::Layer::Raft,
-    "raft: replicas and their log files; server: with the lock table; node: with HTTP",
-    {"raft", "server", "node"}};
+    "raft: replicas and their log files; server: with the lock table; node: with HTTP; "
+    "client: with the logic of the C++ client and of lockstepctl",
+    {"raft", "server", "node", "client"}};
 inline constexpr world::Setting<std::uint64_t> length{"length", 400, "how many moves a seed draws",
                                                       1, 100'000};
 

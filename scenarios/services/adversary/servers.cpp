@@ -71,7 +71,7 @@ private:
         collect(leader);
     }
     void act(Move::Kind kind, Host& host, Choices& choices) override;
-    sim::SimTime promised_until() const override { return grants_.promised_until(); }
+    bool is_idle() const override { return grants_.promised_until() <= stage.now.time; }
 
     void collect(Host& host);
     std::optional<Sent> request_for(Move::Kind kind, Choices& choices);

@@ -3,7 +3,7 @@
 namespace lockstep::services::adversary {
 
 std::string Stage::in_shard(std::uint32_t group) const {
-    const bool several = layer.in(settings) == scenario::Layer::Node && shards.in(settings) > 1;
+    const bool several = layer.in(settings) >= scenario::Layer::Node && shards.in(settings) > 1;
     return several ? fmt::format(" in shard {}", group) : "";
 }
 

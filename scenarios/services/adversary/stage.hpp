@@ -31,6 +31,12 @@ struct Moment {
     sim::SimTime time;
 };
 
+/// One bit for each server's id.
+using Servers = std::uint64_t;
+constexpr Servers only(NodeId id) {
+    return id.value < 64 ? Servers{1} << id.value : 0;
+}
+
 /// What all parts of one run share.
 struct Stage {
     const scenario::Resolved& settings;
@@ -38,6 +44,18 @@ struct Stage {
     Moment now{};
     std::uint64_t digest = 0;
     std::array<std::uint64_t, properties::property_count> checks{};
+    /// From then on, no fault has an effect: each group has a leader that keeps all members up to
+    /// date, and timers fire when they are due. It may be in the future, or never.
+    sim::SimTime calm_since = sim::SimTime::never();
+    Servers members = 0;  ///< of all groups, while it is calm
+
+    bool is_calm() const { return calm_since <= now.time; }
+    /// True if the server has been a member of a calm cluster since that time.
+    bool serves_calmly(NodeId server, sim::SimTime since) const {
+        return calm_since <= since && (members & only(server)) != 0;
+    }
+    /// Messages take no time in a calm cluster, so this is ample for whatever is done "at once".
+    Duration soon() const { return settings.election_min; }
 
     /// Begins a step, and returns its moment.
     Moment step() {
@@ -83,7 +101,7 @@ private:
 };
 
 inline constexpr world::Setting<std::uint64_t> shards{
-    "shards", 1, "Raft groups on each server; only the layer node has several", 1, 4};
+    "shards", 1, "Raft groups on each server; only the layers node and client have several", 1, 4};
 
 }  // namespace lockstep::services::adversary
 

@@ -1,0 +1,281 @@
+#include "scenarios/services/adversary/client_judge.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace lockstep::services::adversary {
+namespace {
+
+using holder::Setback;
+
+/// docs/client.md: the grant of a late acquire is released "within about 3 s".
+constexpr Duration late_acquire = seconds(3);
+/// docs/client.md: a lock survives so much of its lease without a leader.
+constexpr std::int64_t survived_percent = 45;
+
+}  // namespace
+
+Process& ClientJudge::add_process(std::size_t caller, Duration lease) {
+    return processes_.emplace_back(Process{processes_.size() + 1, caller, lease});
+}
+
+Claim& ClientJudge::on_request(Process& process, std::size_t lock, holder::Wish wish) {
+    Claim& claim = claims_.emplace_back(
+        Claim{&process, lock, std::move(wish), stage_.step(), stage_.now.time});
+    open_.push_back(&claim);
+    return claim;
+}
+
+std::string ClientJudge::text_of(const Claim& claim) const {
+    return fmt::format("{}'s {} of {}", stage_.settings.clients[claim.process->caller],
+                       claim.token ? fmt::format("grant (token {})", claim.token.value) : "request",
+                       stage_.settings.locks[claim.lock]);
+}
+
+sim::SimTime ClientJudge::free_since(const Process& process) const {
+    return stage_.members == 0 ? sim::SimTime::never()
+                               : std::max(stage_.calm_since, process.held_up_until);
+}
+
+void ClientJudge::on_grant(Claim& claim, FencingToken token, sim::SimTime stops,
+                           sim::SimTime ends) {
+    const Grant* grant = http_.find(claim.lock, token);
+    const HttpCall* call = grant == nullptr ? nullptr : &http_.model(claim.lock).call_for(*grant);
+    const bool is_used = std::ranges::any_of(claims_, [&](const Claim& other) {
+        return other.lock == claim.lock && other.token == token;
+    });
+    claim.token = token;
+    claim.granted = stage_.now.time;
+    LOCKSTEP_PROMISE(stage_, Grant1, "grant-of-other-request",
+                     call != nullptr && !is_used && call->process == claim.process->number &&
+                         call->fate.sent.step > claim.asked.step &&
+                         call->value == claim.wish.value && call->at_least == claim.wish.at_least,
+                     "{} was not made for this request, with its value and minimum time",
+                     text_of(claim));
+    check_order(claim);
+    claim.stops = sim::SimTime::never();
+    on_extension(claim, stops, ends);
+}
+
+void ClientJudge::on_extension(Claim& claim, sim::SimTime stops, sim::SimTime ends) {
+    const sim::SimTime now = stage_.now.time;
+    LOCKSTEP_PROMISE(stage_, Act1, "acts-late", !claim.lost && now < claim.stops && now < stops,
+                     "{} counts as held, although its deadline has passed", text_of(claim));
+    const sim::SimTime promised = http_.find(claim.lock, claim.token)->promised;
+    LOCKSTEP_PROMISE(stage_, Time6, "relies-too-long", stops < ends && ends <= promised,
+                     "{} may be used until {} ms after the time that the servers have promised",
+                     text_of(claim), (std::max(stops, ends) - promised).ns / million);
+    claim.stops = stops;
+    claim.ends = ends;
+}
+
+void ClientJudge::on_loss(Claim& claim, Setback setback) {
+    const Grant& grant = *http_.find(claim.lock, claim.token);
+    const CallModel& model = http_.model(claim.lock);
+    const bool is_true =
+        setback == Setback::RenewalRefused
+            ? grant.ended || model.is_revoked(grant) || http_.has_expired(model.call_for(grant))
+            : stage_.now.time >= claim.stops;
+    LOCKSTEP_PROMISE(
+        stage_, Keep1, "lost-without-reason", is_true,
+        "{} is reported lost, but the servers keep it, and its deadline has not passed",
+        text_of(claim));
+    claim.lost = true;
+}
+
+void ClientJudge::on_refusal(Claim& claim, Setback setback) {
+    const Duration took = stage_.now.time - claim.asked.time;
+    if (setback == Setback::Busy) {
+        // The clocks of clients are at most 1% slow, and none is fast.
+        LOCKSTEP_PROMISE(stage_, Time4, "wait-too-short",
+                         claim.wish.wait && took >= *claim.wish.wait,
+                         "{} is refused after {} ms, before its wait is over", text_of(claim),
+                         took.ns / million);
+        const auto states = http_.model(claim.lock).since(claim.asked.step);
+        const bool follows_own = claim.first_since > claim.asked.time ||
+                                 std::ranges::any_of(open_, [&](const Claim* other) {
+                                     return other->process == claim.process &&
+                                            other->lock == claim.lock &&
+                                            other->asked.step < claim.asked.step;
+                                 });
+        // A session that ends during an outage is refused like a held lock.
+        LOCKSTEP_PROMISE(stage_, Grant2, "free-lock-refused",
+                         follows_own || std::ranges::any_of(states, &CallModel::State::taken) ||
+                             free_since(*claim.process) > claim.asked.time,
+                         "{} is refused because the lock is held, but it was free all the time",
+                         text_of(claim));
+    } else {
+        LOCKSTEP_PROMISE(stage_, Live2, "request-rejected",
+                         setback != Setback::Rejected && setback != Setback::Unsupported,
+                         "{} fails with an error, although it is valid", text_of(claim));
+        LOCKSTEP_PROMISE(
+            stage_, Live2, "gives-up-on-healthy-cluster",
+            free_since(*claim.process) > claim.asked.time || claim.first_since > claim.asked.time,
+            "{} ends without an answer after {} ms, although the cluster has been "
+            "healthy all the time",
+            text_of(claim), took.ns / million);
+    }
+    on_end(claim);
+}
+
+void ClientJudge::on_end(Claim& claim) {
+    if (claim.over) return;
+    if (claim.token) check_belief(claim);
+    claim.over = stage_.now.time;
+    std::erase(open_, &claim);
+    if (claim.keeps_minimum_time) kept_.push_back(&claim);
+    for (Claim* other : open_)
+        if (other->process == claim.process && other->lock == claim.lock &&
+            other->asked.step > claim.asked.step)
+            other->first_since = stage_.now.time;
+}
+
+void ClientJudge::check_belief(const Claim& claim) {
+    const Grant& grant = *http_.find(claim.lock, claim.token);
+    LOCKSTEP_PROMISE(stage_, Belief1, "believes-too-long",
+                     !grant.ended || grant.ended->time >= claim.ends ||
+                         http_.model(claim.lock).is_revoked(grant, true),
+                     "{} ends while its holder may still work for {} ms", text_of(claim),
+                     (claim.ends - grant.ended.value_or(stage_.now).time).ns / million);
+}
+
+void ClientJudge::check() {
+    const sim::SimTime now = stage_.now.time;
+    for (Claim* claim : open_) {
+        if (!claim->token) continue;
+        check_belief(*claim);
+        const Duration lease = claim->process->lease;
+        if (claim->lost) {
+            claim->process->held_up_until = now;
+            continue;
+        }
+        LOCKSTEP_PROMISE(stage_, Act1, "loss-not-told", now < claim->stops,
+                         "{} is not reported lost, although its deadline has passed",
+                         text_of(*claim));
+        if (stage_.members == 0 || stage_.calm_since > now - lease / 3 ||
+            now < claim->granted + stage_.soon())
+            continue;
+        LOCKSTEP_PROMISE(stage_, Time5, "renews-late",
+                         claim->stops - now >= lease * survived_percent / 100 - stage_.soon() / 4,
+                         "{} would survive only {} ms without a leader, although the servers "
+                         "answer; the lease is {} ms",
+                         text_of(*claim), (claim->stops - now).ns / million, lease.ns / million);
+    }
+    std::erase_if(kept_, [&](const Claim* claim) {
+        const Grant& grant = *http_.find(claim->lock, claim->token);
+        LOCKSTEP_PROMISE(
+            stage_, Lock3, "minimum-time-cut",
+            !grant.ended || grant.ended->time >= grant.began.time + claim->wish.at_least ||
+                http_.model(claim->lock).is_revoked(grant),
+            "{} ends before its minimum time, although its job has run", text_of(*claim));
+        return grant.ended.has_value();
+    });
+    if (!stage_.is_calm() || stage_.members == 0) return;
+    for (const Claim* claim : open_)
+        if (claim->waits()) check_wait(*claim);
+    for (std::size_t lock = 0; lock < stage_.settings.locks.size(); ++lock) check_leftover(lock);
+}
+
+void ClientJudge::check_wait(const Claim& claim) {
+    const sim::SimTime now = stage_.now.time;
+    const Duration enough = late_acquire + stage_.soon();
+    // A call that a fault has lost is repeated after a lease, or after as long as it has waited.
+    sim::SimTime from = std::max(free_since(*claim.process), claim.asked.time);
+    if (claim.asked.time < stage_.calm_since)
+        from = from + std::max(claim.process->lease, stage_.calm_since - claim.asked.time);
+    if (claim.wish.wait)
+        LOCKSTEP_PROMISE(stage_, Time4, "wait-too-long",
+                         now <= std::max(from, claim.asked.time + *claim.wish.wait) + enough,
+                         "{} still waits after {} ms, although the cluster is healthy",
+                         text_of(claim), (now - claim.asked.time).ns / million);
+    const CallModel::State& state = http_.model(claim.lock).now();
+    const bool follows_own = std::ranges::any_of(open_, [&](const Claim* other) {
+        return other->process == claim.process && other->lock == claim.lock &&
+               other->asked.step < claim.asked.step;
+    });
+    if (state.taken || follows_own) return;
+    from = std::max({from, claim.first_since, state.began.time});
+    LOCKSTEP_PROMISE(stage_, Live2, "free-lock-not-taken", now <= from + enough,
+                     "{} still waits, although the cluster is healthy, and the lock has been free "
+                     "for {} ms",
+                     text_of(claim), (now - state.began.time).ns / million);
+}
+
+/// A renewal also keeps the grants that the application has given up, or has never heard of.
+void ClientJudge::check_leftover(std::size_t lock) {
+    const Grant* grant = http_.find(lock, http_.model(lock).now().token);
+    if (grant == nullptr) return;
+    const auto uses_it = [&](const Claim* claim) {
+        return claim->lock == lock && claim->token == grant->token;
+    };
+    if (std::ranges::any_of(open_, uses_it) || std::ranges::any_of(kept_, uses_it)) return;
+    const std::size_t number = http_.model(lock).call_for(*grant).process;
+    if (number == 0 || !processes_[number - 1].answers_for_grants) return;
+    const Process& process = processes_[number - 1];
+    sim::SimTime from = std::max(grant->began.time, free_since(process));
+    if (grant->began.time < stage_.calm_since || http_.model(lock).is_revoked(*grant))
+        from = from + process.lease;
+    for (const Claim& claim : claims_)
+        if (uses_it(&claim)) from = std::max(from, claim.over.value_or(from));
+    LOCKSTEP_PROMISE(stage_, Lock5, "client-leaves-grant",
+                     stage_.now.time <= from + late_acquire + stage_.soon(),
+                     "{} keeps {} with token {}, which its application does not use, although the "
+                     "cluster is healthy",
+                     grant->label, stage_.settings.locks[lock], grant->token.value);
+}
+
+/// In a calm cluster, a client neither gives up its place nor waits outside of the queue.
+void ClientJudge::check_order(const Claim& claim) {
+    const sim::SimTime asked_before = claim.asked.time - late_acquire - stage_.soon();
+    for (const Claim* other : open_) {
+        if (other->lock != claim.lock || !other->waits() || other->process == claim.process ||
+            free_since(*other->process) > other->asked.time)
+            continue;
+        const bool is_first = std::ranges::none_of(open_, [&](const Claim* own) {
+            return own->process == other->process && own->lock == other->lock &&
+                   own->asked.step < other->asked.step;
+        });
+        const bool still_waits =
+            !other->wish.wait || other->asked.time + *other->wish.wait > stage_.now.time;
+        LOCKSTEP_PROMISE(stage_, Lock4, "overtaken",
+                         !is_first || !still_waits || other->first_since > asked_before,
+                         "{} overtakes {}, although the cluster has been healthy", text_of(claim),
+                         text_of(*other));
+    }
+}
+
+void ClientJudge::on_observed(const Claim& watch, const holder::Answer& answer) {
+    const CallModel& model = http_.model(watch.lock);
+    const Grant* grant = http_.find(watch.lock, answer.token);
+    const bool has_names = grant == nullptr || (answer.holder == grant->label &&
+                                                answer.value == model.call_for(*grant).value);
+    const bool was_true = std::ranges::count(model.since(watch.asked.step), answer.token,
+                                             &CallModel::State::token) > 0;
+    LOCKSTEP_PROMISE(stage_, Lin1, "observes-wrong-holder",
+                     answer.kind == holder::Answer::Kind::Yes && was_true && has_names,
+                     R"(an observer of {} gets token {} and value "{}", which was not true )"
+                     "during its call",
+                     stage_.settings.locks[watch.lock], answer.token.value, answer.value);
+    LOCKSTEP_PROMISE(
+        stage_, Time4, "wait-too-short",
+        answer.token != watch.token ||
+            (watch.wish.wait && stage_.now.time >= watch.asked.time + *watch.wish.wait),
+        "an observer of {} gets the same holder before its wait is over",
+        stage_.settings.locks[watch.lock]);
+}
+
+void ClientJudge::check_watch(const Claim& watch) {
+    if (!stage_.is_calm() || stage_.members == 0) return;
+    const auto states = http_.model(watch.lock).since(watch.asked.step);
+    const auto seen =
+        std::ranges::find(states.rbegin(), states.rend(), watch.token, &CallModel::State::token);
+    sim::SimTime due = seen == states.rbegin() ? sim::SimTime::never() : seen.base()->began.time;
+    if (watch.wish.wait) due = std::min(due, watch.asked.time + *watch.wish.wait);
+    due = std::max({due, watch.asked.time, stage_.calm_since});
+    LOCKSTEP_PROMISE(stage_, Wake2, "observer-not-told", stage_.now.time - stage_.soon() <= due,
+                     "an observer of {} still waits {} ms after its answer was due, although the "
+                     "cluster is healthy",
+                     stage_.settings.locks[watch.lock], (stage_.now.time - due).ns / million);
+}
+
+}  // namespace lockstep::services::adversary

@@ -1,0 +1,87 @@
+#pragma once
+
+#include "core/holder/calls.hpp"
+#include "core/holder/terms.hpp"
+#include "scenarios/services/adversary/http_judge.hpp"
+#include "scenarios/services/adversary/stage.hpp"
+
+#include <cstddef>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::services::adversary {
+
+/// A process that uses a state machine of core/holder.
+struct Process {
+    std::size_t number = 0;  ///< from one, as in HttpCall::process
+    std::size_t caller = 0;  ///< its place in the scenario's clients
+    Duration lease{};
+    /// False once it has died, or has said that it could not reach the servers to give up its
+    /// locks.
+    bool answers_for_grants = true;
+    /// Until then, a lock that it has lost may keep it from changing its session.
+    sim::SimTime held_up_until{};
+};
+
+/// An application's request for a lock, and then its grant. All times are simulated times.
+struct Claim {
+    Process* process = nullptr;
+    std::size_t lock = 0;
+    holder::Wish wish{};
+    Moment asked{};
+    sim::SimTime first_since{};  ///< no earlier claim of the process has wanted the lock since then
+
+    FencingToken token{};
+    sim::SimTime granted{};
+    sim::SimTime stops{};  ///< the application stops working then, unless this is extended
+    sim::SimTime ends{};   ///< by then, it has stopped
+    bool lost = false;
+
+    std::optional<sim::SimTime> over{};  ///< when the application gave it up
+    bool keeps_minimum_time = false;     ///< after that
+
+    bool waits() const { return !over && !token; }
+};
+
+/// Judges what docs/client.md promises an application, and what `lockstepctl lock` promises a job.
+/// Safety is judged against the committed log and the servers' own promises. Progress is demanded
+/// while the cluster is calm.
+class ClientJudge {
+public:
+    ClientJudge(Stage& stage, const HttpJudge& http) : stage_(stage), http_(http) {}
+
+    Process& add_process(std::size_t caller, Duration lease);
+    Claim& on_request(Process& process, std::size_t lock, holder::Wish wish);
+    void on_grant(Claim& claim, FencingToken token, sim::SimTime stops, sim::SimTime ends);
+    void on_extension(Claim& claim, sim::SimTime stops, sim::SimTime ends);
+    void on_loss(Claim& claim, holder::Setback setback);
+    /// Setback::None means that the application has waited long enough for any answer.
+    void on_refusal(Claim& claim, holder::Setback setback);
+    void on_end(Claim& claim);
+    /// A watch for a holder other than `seen` has ended with this answer.
+    void on_observed(const Claim& watch, const holder::Answer& answer);
+    /// Call this while such a watch goes on. `watch.token` is the token that was seen last.
+    void check_watch(const Claim& watch);
+    /// Call this whenever time has passed, after the clients have run their timers.
+    void check();
+
+private:
+    void check_belief(const Claim& claim);
+    void check_wait(const Claim& claim);
+    void check_leftover(std::size_t lock);
+    void check_order(const Claim& claim);
+    /// Since when neither the cluster nor a lost lock can have delayed the process.
+    sim::SimTime free_since(const Process& process) const;
+    std::string text_of(const Claim& claim) const;
+
+    Stage& stage_;
+    const HttpJudge& http_;
+    std::deque<Process> processes_;
+    std::deque<Claim> claims_;
+    std::vector<Claim*> open_;  ///< those that are not over, oldest first
+    std::vector<Claim*> kept_;  ///< those that are over, and whose minimum time may last
+};
+
+}  // namespace lockstep::services::adversary

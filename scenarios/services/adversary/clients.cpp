@@ -1,0 +1,307 @@
+// The layer `client`: the layer `node`, called by the logic of lockstep::Client and of
+// `lockstepctl lock`. Each call, hang-up and answer is a message that the scheduler owns.
+#include "core/holder/http.hpp"
+#include "scenarios/services/adversary/applications.hpp"
+#include "scenarios/services/adversary/client_judge.hpp"
+#include "scenarios/services/adversary/nodes.hpp"
+
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <optional>
+#include <utility>
+
+namespace lockstep::services::adversary {
+namespace {
+
+/// A client with six requests and five servers that all fail makes a third of these in a second.
+constexpr std::uint64_t most_calls_in_a_second = 600;
+
+HttpCall meaning_of(const holder::Call& call, const Process& process, const Stage& stage) {
+    // In the order of holder::Call::Verb.
+    constexpr std::array verbs{Verb::OpenSession, Verb::RenewSession, Verb::CloseSession,
+                               Verb::Acquire,     Verb::Renew,        Verb::Release,
+                               Verb::Watch};
+    const std::vector<std::string>& locks = stage.settings.locks;
+    const auto lock = static_cast<std::size_t>(std::ranges::find(locks, call.lock) - locks.begin());
+    holder::CallText text = holder::text_of(call, stage.settings.clients[process.caller]);
+    return {.verb = verbs.at(static_cast<std::size_t>(call.verb)),
+            .caller = process.caller,
+            .process = process.number,
+            .lock = lock % locks.size(),
+            .token = call.token,
+            .session = call.session,
+            .lease = call.lease,
+            .wait = call.wait,
+            .at_least = call.at_least,
+            .value = call.value,
+            .keeps_place = call.keeps_place,
+            .partial = true,
+            .after_at_least = call.after_at_least,
+            .method = text.method,
+            .target = std::move(text.target),
+            .body = std::move(text.body),
+            .key = call.key};
+}
+
+class Clients final : public Nodes {
+public:
+    explicit Clients(Stage& run) : Nodes(run), seats_(run.settings.clients.size() + 1) {}
+
+private:
+    /// Where one process runs after the other. Every third seat runs jobs, and the last observes.
+    struct Seat {
+        std::unique_ptr<Application> application;
+        std::vector<std::size_t> open{};  ///< its connections that await an answer
+        sim::SimTime second{};            ///< the start of the second in which it made `calls`
+        std::uint64_t calls = 0;
+    };
+    /// One call. Packet::call is its place, from one.
+    struct Connection {
+        Seat* seat;  ///< null once the client has stopped waiting for the answer
+        holder::Call call;
+        NodeId server;
+        NodeId client;
+        LocalTime timeout;
+        std::optional<std::size_t> number{};  ///< at the HttpJudge; empty if it was refused
+        bool hung_up = false;                 ///< the server has noticed that
+        holder::Answer answer{};
+    };
+
+    void act(Move::Kind kind, Host& host, Choices& choices) override;
+    void receive(Host& host, Packet packet) override;
+    std::string describe(const Packet& packet) const override;
+    void on_response(std::size_t number, const node::Response& response) override;
+    sim::SimTime others_due() const override;
+    void on_time() override;
+    void on_calm() override;
+    void on_end() override;
+    bool is_idle() const override;
+
+    ClientJudge& client_judge() { return judge_ ? *judge_ : judge_.emplace(stage, http()); }
+    void start_process(Seat& seat, Choices& choices);
+    void kill(Seat& seat, Choices& choices);
+    void run(Seat& seat);
+    void carry_out(Seat& seat);
+    void connect(Seat& seat, const holder::Call& call);
+    void post(std::size_t place, Packet::Part part);
+    void close(std::size_t place);
+    void answer(std::size_t place, const holder::Answer& answer);
+
+    std::optional<ClientJudge> judge_;
+    std::vector<Seat> seats_;
+    std::deque<Connection> connections_;
+    std::vector<std::size_t> places_;  ///< by the HttpJudge's number; from one, and zero for none
+};
+
+void Clients::act(Move::Kind kind, Host& host, Choices& choices) {
+    using enum Move::Kind;
+    if (kind == Open || kind == Read || kind == Revoke || kind == Stop)
+        return Nodes::act(kind, host, choices);
+    if (kind != Acquire && kind != Release && kind != Cancel && kind != Close && kind != Watch)
+        return;
+    on_time();
+    Seat& seat = kind == Watch ? seats_.back() : seats_[choices.below(seats_.size() - 1)];
+    if (!seat.application && (kind == Acquire || kind == Watch)) start_process(seat, choices);
+    if (!seat.application) return;
+    if (kind != Close)
+        seat.application->act(kind, choices);
+    else if (choices.rarely(3))
+        return kill(seat, choices);
+    else
+        seat.application->leave();
+    run(seat);
+}
+
+void Clients::start_process(Seat& seat, Choices& choices) {
+    const auto place = static_cast<std::size_t>(&seat - seats_.data());
+    seat.application = &seat == &seats_.back() ? make_observer(stage, client_judge(), 0)
+                       : place % 3 == 2        ? make_job(stage, client_judge(), place, choices)
+                                               : make_library_user(stage, client_judge(), place);
+}
+
+/// The servers notice a process that is killed, but not a machine that loses power.
+void Clients::kill(Seat& seat, Choices& choices) {
+    Process& process = seat.application->process;
+    const bool silently = choices.rarely(2);
+    stage.tell(stage.caller_id(process.caller), "FAULT: {}",
+               silently ? "loses power" : "is killed");
+    process.answers_for_grants = false;
+    seat.application->die();
+    for (const std::size_t place : std::exchange(seat.open, {})) {
+        connections_[place].seat = nullptr;
+        if (!silently) post(place, Packet::Part::HangUp);
+    }
+    seat.application.reset();
+}
+
+void Clients::run(Seat& seat) {
+    Application& application = *seat.application;
+    application.machine().tick(application.now(), application.effects);
+    carry_out(seat);
+}
+
+void Clients::carry_out(Seat& seat) {
+    Application& application = *seat.application;
+    application.follow();
+    const holder::Effects due = std::exchange(application.effects, {});
+    for (const holder::CallId id : due.hang_ups) {
+        const auto has_id = [&](std::size_t place) { return connections_[place].call.id == id; };
+        const auto found = std::ranges::find_if(seat.open, has_id);
+        LOCKSTEP_PROMISE(stage, Audit1, "hangs-up-twice", found != seat.open.end(),
+                         "a client hangs up on a call that is not open");
+        post(*found, Packet::Part::HangUp);
+        close(*found);
+    }
+    for (const holder::Call& call : due.calls) connect(seat, call);
+    if (!application.has_left()) return;
+    while (!seat.open.empty()) close(seat.open.back());
+    seat.application.reset();
+}
+
+void Clients::connect(Seat& seat, const holder::Call& call) {
+    const Application& application = *seat.application;
+    const Process& process = application.process;
+    if (stage.now.time >= seat.second + seconds(1)) {
+        seat.second = stage.now.time;
+        seat.calls = 0;
+    }
+    LOCKSTEP_PROMISE(stage, Cost5, "no-pause", ++seat.calls <= most_calls_in_a_second,
+                     "{} makes {} calls within a second", stage.settings.clients[process.caller],
+                     seat.calls);
+    const std::size_t servers = stage.settings.servers.size();
+    const NodeId server(static_cast<std::uint32_t>(1 + (call.server + process.number) % servers));
+    const std::size_t place = connections_.size();
+    Connection& connection = connections_.emplace_back(Connection{
+        &seat, call, server, stage.caller_id(process.caller), application.now() + call.patience});
+    seat.open.push_back(place);
+    // A server that is no member has not been started yet, or has been turned off.
+    if ((members() & only(server)) == 0) {
+        connection.answer.kind = holder::Answer::Kind::NotSent;
+        return post(place, Packet::Part::Answer);
+    }
+    const std::size_t number = http().on_sent(meaning_of(call, process, stage), server);
+    connection.number = number;
+    places_.resize(number + 1);
+    places_[number] = place + 1;
+    post(place, Packet::Part::Call);
+}
+
+void Clients::post(std::size_t place, Packet::Part part) {
+    const Connection& connection = connections_[place];
+    send({.from = connection.client,
+          .to = connection.server,
+          .kind = part == Packet::Part::Answer ? Packet::Reply : Packet::Request,
+          .call = place + 1,
+          .part = part});
+}
+
+void Clients::close(std::size_t place) {
+    std::erase(std::exchange(connections_[place].seat, nullptr)->open, place);
+}
+
+void Clients::answer(std::size_t place, const holder::Answer& answer) {
+    Seat& seat = *connections_[place].seat;
+    Application& application = *seat.application;
+    close(place);
+    application.machine().on_answer(connections_[place].call.id, answer, application.now(),
+                                    application.effects);
+    carry_out(seat);
+}
+
+void Clients::receive(Host& host, Packet packet) {
+    if (packet.call == 0) return Nodes::receive(host, std::move(packet));
+    const std::size_t place = packet.call - 1;
+    Connection& connection = connections_[place];
+    if (packet.part == Packet::Part::Answer) {
+        if (connection.seat != nullptr) answer(place, connection.answer);
+        return;
+    }
+    if (!connection.number) return;
+    if (packet.part == Packet::Part::Call) take_call(host, *connection.number);
+    connection.hung_up = connection.hung_up || packet.part == Packet::Part::HangUp;
+    if (connection.hung_up) hang_up(host, *connection.number);
+}
+
+std::string Clients::describe(const Packet& packet) const {
+    if (packet.call == 0) return Nodes::describe(packet);
+    const std::optional<std::size_t>& number = connections_[packet.call - 1].number;
+    if (!number) return "a refused connection";
+    constexpr std::array parts{"", "the hang-up on ", "the answer to "};
+    return fmt::format("{}call {}", parts.at(static_cast<std::size_t>(packet.part)), *number + 1);
+}
+
+void Clients::on_response(std::size_t number, const node::Response& response) {
+    if (number >= places_.size() || places_[number] == 0) return;
+    const std::size_t place = places_[number] - 1;
+    Connection& connection = connections_[place];
+    if (connection.seat == nullptr) return;
+    connection.answer = holder::read_answer(connection.call, response.status, response.body).answer;
+    post(place, Packet::Part::Answer);
+}
+
+sim::SimTime Clients::others_due() const {
+    sim::SimTime first = sim::SimTime::never();
+    for (const Seat& seat : seats_) {
+        if (!seat.application) continue;
+        LocalTime due = seat.application->due();
+        for (const std::size_t place : seat.open) due = std::min(due, connections_[place].timeout);
+        first = std::min(first, seat.application->simulated(due));
+    }
+    return first;
+}
+
+void Clients::on_time() {
+    for (Seat& seat : seats_) {
+        for (const std::size_t place : std::vector(seat.open)) {
+            if (connections_[place].seat == nullptr ||
+                connections_[place].timeout > seat.application->now())
+                continue;
+            post(place, Packet::Part::HangUp);
+            answer(place, {});
+        }
+        // Like the real driver, it gives the machine no tick that the machine has not asked for.
+        if (seat.application && seat.application->machine().wake_at() <= seat.application->now())
+            run(seat);
+        else if (seat.application)
+            carry_out(seat);
+    }
+    client_judge().check();
+}
+
+/// Once the network works, TCP reports each connection whose call or answer was lost.
+void Clients::on_calm() {
+    for (Seat& seat : seats_)
+        for (const std::size_t place : std::vector(seat.open)) {
+            const Connection& connection = connections_[place];
+            const bool lives =
+                connection.number && (stage.members & only(connection.server)) != 0 &&
+                std::ranges::count(http().open_at(connection.server), *connection.number) > 0;
+            if (lives || connection.seat == nullptr) continue;
+            post(place, Packet::Part::HangUp);
+            answer(place, {});
+        }
+}
+
+void Clients::on_end() {
+    // The calm must last for long enough to show what the faults have left behind.
+    run_for(stage.settings.ttl * 2, [] { return false; });
+    for (Seat& seat : seats_) {
+        if (!seat.application) continue;
+        seat.application->leave();
+        run(seat);
+    }
+}
+
+bool Clients::is_idle() const {
+    const auto runs = [](const Seat& seat) { return seat.application != nullptr; };
+    return std::ranges::none_of(seats_, runs) && Nodes::is_idle();
+}
+
+}  // namespace
+
+std::unique_ptr<Cluster> make_clients(Stage& stage) {
+    return std::make_unique<Clients>(stage);
+}
+
+}  // namespace lockstep::services::adversary

@@ -1,0 +1,182 @@
+// Ends the faults, demands progress, and tells the judges since when no fault is an excuse.
+#include "core/base/joined.hpp"
+#include "scenarios/services/adversary/cluster.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace lockstep::services::adversary {
+namespace {
+
+/// Without faults and with instant messages, a cluster needs one or two election timeouts.
+constexpr std::int64_t timeouts_to_recover = 60;
+
+}  // namespace
+
+void Cluster::end_calm() {
+    stage.calm_since = sim::SimTime::never();
+    disturbed_ = stage.now.step;
+}
+
+/// An election or a change of members can also come without a move, from an old call or timer.
+void Cluster::notice_changes(const Host& host, std::uint32_t group) {
+    const raft::Replica& own = replica(host, group);
+    if (!own.leads()) return;
+    const std::pair now(own.term(), own.members().since);
+    if (now > newest_[group] || own.transfers()) end_calm();
+    newest_[group] = std::max(newest_[group], now);
+}
+
+void Cluster::notice_calm() {
+    if (stage.calm_since != sim::SimTime::never() || stalled_ != 0 || paused_ != 0) return;
+    const auto is_set = [](Servers servers) { return servers != 0; };
+    const auto is_away = [this](const Host& host) { return !host.up || is_stopping(host); };
+    if (std::ranges::any_of(deaf_, is_set) || std::ranges::any_of(muted_, is_set) ||
+        std::ranges::any_of(hosts_, is_away) || is_changing())
+        return;
+    for (std::uint32_t group = 0; group < groups_; ++group)
+        if (!unsettled(group, disturbed_, 0).empty()) return;
+    // Whatever was lost is sent again within an election timeout.
+    stage.calm_since = stage.now.time + stage.settings.election_max;
+    stage.members = members();
+    on_calm();
+}
+
+Servers Cluster::members() const {
+    Servers all = ~Servers{0};
+    for (std::uint32_t group = 0; group < groups_; ++group) {
+        const raft::Replica* newest = nullptr;
+        for (const Host& host : hosts_)
+            if (host.up &&
+                (newest == nullptr || replica(host, group).commit_index() > newest->commit_index()))
+                newest = &replica(host, group);
+        if (newest == nullptr) continue;
+        Servers own = 0;
+        for (const raft::Member& member : newest->members().members) own |= only(member.id);
+        all &= own;
+    }
+    return all;
+}
+
+/// Returns what the group still lacks, or nothing. The servers in `down` do not count.
+std::string Cluster::unsettled(std::uint32_t group, std::uint64_t since, Servers down) {
+    std::string lack = "has no leader that a majority answers";
+    for (const Host& host : hosts_) {
+        if (!host.up || (down & only(host.id)) != 0) continue;
+        const raft::Replica& own = replica(host, group);
+        if (!own.leads() || !judge(group).is_confirmed(host.id, since)) continue;
+        const auto lags = [&](const raft::Member& member) {
+            return member.id.value <= hosts_.size() && (down & only(member.id)) == 0 &&
+                   !judge(group).keeps(member.id, own.last_index(), own.log().last_term());
+        };
+        const auto behind = std::ranges::find_if(own.members().members, lags);
+        if (behind != own.members().members.end())
+            lack = fmt::format("has not brought n{} up to date", behind->id.value);
+        else if (own.commit_index() < own.last_index())
+            lack = fmt::format("has not committed entry {}", own.last_index().value);
+        else
+            return {};
+    }
+    return lack;
+}
+
+/// True if the others are a majority of the voters in every server's log.
+bool Cluster::can_spare(Servers down) const {
+    for (const Host& host : hosts_)
+        for (std::uint32_t group = 0; group < groups_; ++group) {
+            if (!host.up) return false;
+            const std::vector<NodeId> voters = replica(host, group).members().voters();
+            const auto gone =
+                std::ranges::count_if(voters, [&](NodeId id) { return (down & only(id)) != 0; });
+            if (gone > 0 && gone * 2 >= std::ssize(voters)) return false;
+        }
+    return true;
+}
+
+void Cluster::demand_progress(Servers down) {
+    const std::uint64_t healed = stage.now.step;
+    for (std::uint32_t group = 0; group < groups_; ++group) {
+        // An old call of the operator can still make one of the missing servers necessary.
+        const auto lack = [&] {
+            return down == 0 || can_spare(down) ? unsettled(group, healed, down) : "";
+        };
+        run_for(stage.settings.election_max * timeouts_to_recover, [&] { return lack().empty(); });
+        LOCKSTEP_PROMISE(stage, Live1, down == 0 ? "no-recovery" : "majority-stuck", lack().empty(),
+                         "{} election timeouts after the last fault, {} {}{}", timeouts_to_recover,
+                         down == 0 ? "the cluster" : "the healthy majority", lack(),
+                         stage.in_shard(group));
+    }
+}
+
+/// With all servers, a fresh one could make up for a server that is stuck. So a majority goes
+/// first.
+void Cluster::recover(Choices& choices) {
+    pass(milliseconds(1));
+    if (stage.calm_since != sim::SimTime::never()) return;
+    heal();
+    for (Host& host : hosts_)
+        if (host.up && is_stopping(host)) restart(host);
+    Servers down = 0;
+    std::vector<std::string> names;
+    for (std::uint64_t tries = choices.below(hosts_.size() + 1); tries > 0; --tries) {
+        const NodeId id = hosts_[choices.below(hosts_.size())].id;
+        if ((down & only(id)) != 0 || !can_spare(down | only(id))) continue;
+        down |= only(id);
+        deaf_[id.value] = ~Servers{0};
+        names.push_back(stage.name(id));
+    }
+    if (down != 0) {
+        stage.tell({}, "FAULT: {} stops; all other faults end, and time passes", joined(names));
+        paused_ = down;
+        loses_ = true;
+        demand_progress(down);
+        heal();
+    }
+    stage.tell({}, "all faults end, and time passes");
+    demand_progress(0);
+}
+
+/// The cluster recovers. Then the callers work for a while, as they would on a good day.
+void Cluster::work(Choices& choices) {
+    using enum Move::Kind;
+    recover(choices);
+    if (layer.in(stage.settings) < scenario::Layer::Node) return;
+    constexpr std::array calls{Acquire, Acquire, Acquire, Acquire, Release, Release,
+                               Open,    Renew,   Watch,   Cancel,  Close,   Read};
+    const Duration span = stage.settings.ttl / std::int64_t(1U << choices.below(4));
+    for (std::uint64_t left = 1 + choices.below(12); left > 0; --left) {
+        run_for(span * std::int64_t(1 + choices.below(8)) / 8, [] { return false; });
+        Host& host = hosts_[choices.below(hosts_.size())];
+        act(calls.at(choices.below(calls.size())), host, choices);
+    }
+}
+
+/// Leaves the server behind the leader's snapshot, and stops in the middle of its transfer.
+void Cluster::lag(Host& host, Choices& choices) {
+    Host* const leader = a_leader(choices);
+    if (leader == nullptr || leader == &host || !host.up) return;
+    stage.tell(host.id, "FAULT: gets no messages while the log grows; all other faults end");
+    heal();
+    deaf_[host.id.value] = ~Servers{0};
+    loses_ = true;
+    Choices plain(0);
+    const auto is_behind = [&] {
+        return replica(*leader, 0).first_index() > replica(host, 0).last_index().next();
+    };
+    for (int left = 8; left > 0 && !is_behind(); --left)
+        // Each layer ignores the moves of the others.
+        for (const Move::Kind kind : {Move::Kind::Propose, Move::Kind::Open, Move::Kind::Compact}) {
+            act(kind, *leader, plain);
+            flow(Move::all, plain);
+        }
+    stage.tell(host.id, "gets messages again");
+    heal();
+    const std::uint64_t enough = pieces_ + 1 + choices.below(2);
+    for (int left = 4; left > 0 && is_behind() && pieces_ < enough; --left) {
+        wake(*leader, stage.settings.heartbeat, 0);
+        for (int steps = 200; steps > 0 && pieces_ < enough && take_step(true, plain);) --steps;
+    }
+}
+
+}  // namespace lockstep::services::adversary

@@ -1,0 +1,116 @@
+#pragma once
+
+#include "core/node/http.hpp"
+#include "core/node/node.hpp"
+#include "scenarios/services/adversary/call_model.hpp"
+#include "scenarios/services/adversary/grant_judge.hpp"
+#include "scenarios/services/adversary/http_answer.hpp"
+#include "scenarios/services/adversary/http_call.hpp"
+#include "scenarios/services/adversary/stage.hpp"
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::services::adversary {
+
+/// Keeps all HTTP calls of a run, and judges each answer by its status and documented members. It
+/// also objects if an answer, or the end of a grant, does not come.
+class HttpJudge {
+public:
+    /// `logs` has the judge of each group.
+    HttpJudge(Stage& stage, std::vector<const RaftJudge*> logs);
+    HttpJudge(const HttpJudge&) = delete;
+    HttpJudge& operator=(const HttpJudge&) = delete;
+
+    /// Returns the call's number.
+    std::size_t on_sent(HttpCall call, NodeId server);
+    void on_arrival(std::size_t number, LocalTime clock, std::uint64_t log_key);
+    void on_hangup(std::size_t number);
+    void on_sigterm(NodeId server);
+    void on_start(NodeId server);
+    /// Call this after each step of a server, before on_answer().
+    void follow(NodeId server, std::uint32_t group, const lock::Table& table, LocalTime clock);
+    /// Returns what a success says.
+    std::optional<HttpAnswer> on_answer(std::size_t number, const node::Response& response);
+    /// Call this after the answers of each step.
+    void check_times(NodeId server, const node::Node& node, LocalTime clock);
+
+    const HttpCalls& calls() const { return calls_; }
+    /// The numbers of the calls that this life of the server has got, and has not answered.
+    const std::vector<std::size_t>& open_at(NodeId server) const {
+        return hosts_[server.value].open;
+    }
+    std::uint32_t group_of(std::size_t lock) const { return groups_of_locks_[lock]; }
+    const GrantJudge& grants(std::uint32_t group) const { return grants_[group]; }
+    const Grant* find(std::size_t lock, FencingToken token) const {
+        return grants_[group_of(lock)].find(lock, token);
+    }
+    const CallModel& model(std::size_t lock) const { return models_[lock]; }
+    /// True if the call's session has expired in some group.
+    bool has_expired(const HttpCall& call) const;
+    /// True if the call's session has ended in some group, or a call has asked to close it.
+    bool is_over(const HttpCall& call) const;
+    /// True if no lock is taken, no promised lease lasts, and no answer is due.
+    bool is_idle() const;
+
+private:
+    /// What a server's own table shows of a lock, and since when on its clock.
+    struct Shown {
+        FencingToken token{};
+        LocalTime since{};
+    };
+    struct Host {
+        std::vector<std::size_t> open{};
+        std::vector<Shown> locks{};
+        std::array<LogIndex, 4> applied{};  ///< by group
+        sim::SimTime next_look{};  ///< the checks that read all calls are not made in each step
+    };
+
+    // http_judge.cpp
+    Consent consent_to(const Grant& grant) const;
+    void on_success(std::size_t number, const HttpAnswer& answer);
+    Grant& on_own_grant(const HttpCall& call, std::size_t lock, FencingToken token,
+                        sim::SimTime until);
+    void on_acquired(std::size_t number, const HttpAnswer& answer);
+    void on_session(const HttpCall& call, const HttpAnswer& answer);
+    void on_closed(const HttpCall& call);
+    void on_revoked(HttpCall& call, const HttpAnswer& answer);
+    void check_confirmed(const HttpCall& call, std::uint32_t group);
+    void check_not_ended(const HttpCall& call, const Grant& grant);
+
+    // http_refusals.cpp
+    void on_conflict(const HttpCall& call);
+    void on_taken(const HttpCall& call);
+    void on_failure(const HttpCall& call);
+
+    // http_reads.cpp
+    void on_shown(const HttpCall& call, const HttpAnswer::Lock& shown);
+    void on_list(const HttpCall& call, const HttpAnswer& answer);
+    void on_watch(const HttpCall& call, const HttpAnswer& answer);
+    void on_backup(const HttpCall& call, const HttpAnswer& answer);
+
+    // http_times.cpp
+    void check_open(std::size_t number, Duration timeout, LocalTime clock);
+    void check_told(std::size_t number);
+    void check_overdue(std::size_t lock, NodeId leader, LocalTime clock);
+    bool may_renew(const HttpCall& call, const Grant& grant) const;
+
+    const std::string& label_of(const HttpCall& call) const {
+        return stage_.settings.clients[call.caller];
+    }
+    const std::string& name_of(std::size_t lock) const { return stage_.settings.locks[lock]; }
+
+    Stage& stage_;
+    const std::vector<const RaftJudge*> logs_;
+    std::vector<std::uint32_t> groups_of_locks_;
+    HttpCalls calls_;
+    std::deque<GrantJudge> grants_;  ///< by group
+    std::deque<CallModel> models_;   ///< by lock
+    std::vector<Host> hosts_;        ///< by id
+};
+
+}  // namespace lockstep::services::adversary

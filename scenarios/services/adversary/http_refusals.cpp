@@ -1,0 +1,77 @@
+// Judges refusals: the reason of each must have been true at some time of the call.
+#include "scenarios/services/adversary/http_judge.hpp"
+
+#include <algorithm>
+
+namespace lockstep::services::adversary {
+
+void HttpJudge::on_conflict(const HttpCall& call) {
+    if (call.verb == Verb::Acquire) return on_taken(call);
+    if (call.verb == Verb::RenewSession) {
+        bool has_revoked_lock = false;
+        for (std::size_t lock = 0; lock < models_.size() && !call.partial; ++lock)
+            for (const Grant& grant : grants_[group_of(lock)].grants_of(lock))
+                has_revoked_lock =
+                    has_revoked_lock ||
+                    (grant.session == call.session_in(group_of(lock)) &&
+                     !grant.ended_before(call.fate.sent.step) && models_[lock].is_revoked(grant));
+        LOCKSTEP_PROMISE(stage_, Keep1, "live-session-denied", has_revoked_lock || is_over(call),
+                         "{} is told that session {} is over, but the committed log has not ended "
+                         "it",
+                         label_of(call), call.session);
+    }
+    // A 409 tells a holder to stop working, so its grant must be over.
+    if (call.verb != Verb::Renew && call.verb != Verb::Release) return;
+    const Grant* grant = find(call.lock, call.token);
+    if (grant == nullptr || grant->label != label_of(call) ||
+        grant->began.step > call.fate.sent.step)
+        return;
+    const CallModel& model = models_[call.lock];
+    LOCKSTEP_PROMISE(stage_, Keep1, "live-grant-denied",
+                     grant->ended || model.is_revoked(*grant) ||
+                         (call.verb == Verb::Renew && model.is_closed(grant->session, true)),
+                     "{} is told that it does not hold {} with token {}, but the committed log has "
+                     "not ended this grant",
+                     label_of(call), name_of(call.lock), call.token.value);
+}
+
+void HttpJudge::on_taken(const HttpCall& call) {
+    if (call.fate.hung_up || call.fate.stopped || (!call.session.empty() && is_over(call))) return;
+    const auto states = models_[call.lock].since(call.fate.sent.step);
+    LOCKSTEP_PROMISE(stage_, Grant2, "free-lock-refused",
+                     std::ranges::any_of(states, &CallModel::State::taken),
+                     "{} is told that {} is held, but it was free during the whole call",
+                     label_of(call), name_of(call.lock));
+    // A session's second acquire of a lock does not wait.
+    const SessionId session = call.session_in(group_of(call.lock));
+    const auto has_session = [&](const CallModel::State& state) {
+        const Grant* grant = find(call.lock, state.token);
+        return (grant != nullptr && grant->session == session) ||
+               std::ranges::count(state.queue, session, &CallModel::Place::session) > 0;
+    };
+    const auto is_rival = [&](const HttpCall& other) {
+        return other.verb == Verb::Acquire && other.lock == call.lock &&
+               other.session == call.session && other.fate.log_key != call.fate.log_key;
+    };
+    if (session && std::ranges::any_of(states, has_session) &&
+        std::ranges::any_of(calls_, is_rival))
+        return;
+    const Duration took = stage_.now.time - call.fate.sent.time;
+    LOCKSTEP_PROMISE(stage_, Time4, "wait-too-short", took >= call.wait,
+                     "{} is refused {} after {} ms, but it wants to wait for {} ms", label_of(call),
+                     name_of(call.lock), took.ns / million, call.wait.ns / million);
+}
+
+void HttpJudge::on_failure(const HttpCall& call) {
+    const bool may_overload = stage_.settings.limits.pending <= calls_.size();
+    // A session can end, or meet a limit, in one shard only.
+    const bool may_be_partial = grants_.size() > 1 && call.fate.status == 504 &&
+                                call.verb >= Verb::OpenSession && call.verb <= Verb::CloseSession;
+    LOCKSTEP_PROMISE(stage_, Live2, "healthy-cluster-serves",
+                     !stage_.serves_calmly(call.fate.server, call.fate.sent.time) ||
+                         call.fate.hung_up || may_overload || may_be_partial,
+                     "{} {} gets {}, although the cluster has been healthy during the whole call",
+                     call.method, call.target, call.fate.status);
+}
+
+}  // namespace lockstep::services::adversary

@@ -1,0 +1,154 @@
+// Objects to what does not come: an answer, or the end of a grant.
+//
+// What a server can do by itself is judged on its own clock, whatever the faults are. What needs
+// the cluster is judged from the end of the last fault.
+#include "scenarios/services/adversary/http_judge.hpp"
+
+#include <algorithm>
+
+namespace lockstep::services::adversary {
+
+void HttpJudge::check_times(NodeId server, const node::Node& node, LocalTime clock) {
+    Host& host = hosts_[server.value];
+    if (stage_.now.time < host.next_look || node.wake_at() <= clock) return;
+    host.next_look = stage_.now.time + stage_.soon() / 4;
+    const node::Config& config = node.config();
+    for (const std::size_t number : host.open) {
+        const bool changes = calls_[number].changes_members();
+        check_open(number, changes ? config.change_timeout : config.call_timeout, clock);
+        if (stage_.serves_calmly(server, stage_.now.time)) check_told(number);
+    }
+    for (std::size_t lock = 0; lock < models_.size(); ++lock)
+        if (stage_.is_calm() && node.server(group_of(lock)).replica().leads())
+            check_overdue(lock, server, clock);
+}
+
+void HttpJudge::check_open(std::size_t number, Duration timeout, LocalTime clock) {
+    const HttpCall& call = calls_[number];
+    const HttpCall::Fate& fate = call.fate;
+    const LocalTime timed_out = fate.arrived + timeout;
+    LOCKSTEP_PROMISE(stage_, Http1, "answer-late", clock <= timed_out + call.wait + stage_.soon(),
+                     "n{} has not answered call {} after {} ms, although it has run its timers",
+                     fate.server.value, number + 1, (clock - fate.arrived).ns / million);
+    if (call.verb != Verb::Watch) return;
+    // Until its timeout, the watch may still be asking the leader how new an answer must be.
+    const Shown& shown = hosts_[fate.server.value].locks[call.lock];
+    LOCKSTEP_PROMISE(
+        stage_, Http1, "watch-wakes",
+        shown.token == call.token || clock <= std::max(timed_out, shown.since) + stage_.soon(),
+        "n{} has known for {} ms that the token of {} is {}, and has not told call {}, "
+        "which watches token {}",
+        fate.server.value, (clock - std::max(fate.arrived, shown.since)).ns / million,
+        name_of(call.lock), shown.token.value, number + 1, call.token.value);
+}
+
+void HttpJudge::check_told(std::size_t number) {
+    const HttpCall& call = calls_[number];
+    const CallModel& model = models_[call.lock];
+    const sim::SimTime from = std::max(call.fate.sent.time, stage_.calm_since);
+    const Duration age = stage_.now.time - from;
+    const bool waits = call.verb == Verb::Acquire || call.verb == Verb::Watch;
+    if (call.changes_members() || age <= stage_.soon()) return;
+    LOCKSTEP_PROMISE(stage_, Live2, "healthy-cluster-answers",
+                     waits && age <= call.wait + stage_.soon(),
+                     "call {} has had no answer for {} ms, although the cluster is healthy",
+                     number + 1, age.ns / million);
+    const auto states = model.since(call.fate.sent.step);
+    const auto is_news = [&](const CallModel::State& state) {
+        if (call.verb == Verb::Watch) return state.token != call.token;
+        const Grant* grant = find(call.lock, state.token);
+        return grant == nullptr ? !state.taken
+                                : model.call_for(*grant).fate.log_key == call.fate.log_key &&
+                                      !model.is_revoked(*grant);
+    };
+    const auto old = std::find_if_not(states.rbegin(), states.rend(), is_news);
+    if (old == states.rbegin()) return;
+    // A fault may have lost the wake-up. Then the server finds the grant while the lease lasts.
+    const sim::SimTime since = old.base()->began.time;
+    const Grant* grant = find(call.lock, model.now().token);
+    const bool may_be_lost = call.verb == Verb::Acquire && call.fate.sent.time < stage_.calm_since;
+    const Duration lease = grant == nullptr
+                               ? stage_.settings.ttl * 3
+                               : grants_[group_of(call.lock)].find(grant->session)->ttl;
+    LOCKSTEP_PROMISE(
+        stage_, Wake2, "waiter-not-told",
+        stage_.now.time <=
+            std::max(from + (may_be_lost ? lease : Duration()), since) + stage_.soon(),
+        "call {} still waits for {}, {} ms after it could have been answered, although "
+        "the cluster is healthy",
+        number + 1, name_of(call.lock), (stage_.now.time - std::max(from, since)).ns / million);
+}
+
+bool HttpJudge::may_renew(const HttpCall& call, const Grant& grant) const {
+    if (label_of(call) != grant.label || call.contradicts_itself) return false;
+    const std::uint32_t group = group_of(grant.lock);
+    if (call.verb == Verb::Renew) {
+        const Grant* named = find(call.lock, call.token);
+        return named != nullptr && group_of(call.lock) == group && named->session == grant.session;
+    }
+    if (call.verb == Verb::OpenSession) return !call.key.empty();
+    if (call.verb == Verb::RenewSession) return call.session_in(group) == grant.session;
+    if (call.verb != Verb::Acquire) return false;
+    return call.session_in(group) == grant.session ||
+           call.fate.log_key == models_[grant.lock].call_for(grant).fate.log_key;
+}
+
+void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) {
+    const CallModel::State& state = models_[lock].now();
+    const sim::SimTime now = stage_.now.time;
+    const Grant* grant = find(lock, state.token);
+    const GrantJudge& grants = grants_[group_of(lock)];
+    if (grant == nullptr) {
+        if (!state.taken) return;
+        const sim::SimTime from = std::max(
+            grants.grants_of(lock).back().ended.value_or(stage_.now).time, stage_.calm_since);
+        LOCKSTEP_PROMISE(stage_, Time2, "ended-late",
+                         now <= from + stage_.settings.lock_delay + stage_.soon(),
+                         "the lock delay of {} has lasted {} ms in a healthy cluster",
+                         name_of(lock), (now - from).ns / million);
+        return;
+    }
+    const Duration lease = grants.find(grant->session)->ttl;
+    sim::SimTime due = std::max(grant->began.time, stage_.calm_since) + lease;
+    sim::SimTime revoked = sim::SimTime::never();
+    for (const HttpCall& call : calls_) {
+        const HttpCall::Fate& fate = call.fate;
+        const sim::SimTime end = fate.answered.value_or(fate.died.value_or(stage_.now)).time;
+        if (end + lease > due && may_renew(call, *grant)) due = end + lease;
+        if (call.lock == lock && fate.revoked == grant->token)
+            revoked = std::min(revoked, std::max(end, stage_.calm_since) + lease);
+    }
+    // A minimum time counts from when the leader's own table showed the grant, in this life.
+    for (std::size_t other = 0; other < models_.size(); ++other) {
+        if (group_of(other) != group_of(lock)) continue;
+        const Shown& shown = hosts_[leader.value].locks[other];
+        for (const Grant& own : grants.grants_of(other)) {
+            const Duration at_least = models_[other].call_for(own).at_least;
+            if (own.session != grant->session || at_least.ns == 0) continue;
+            const Duration age = shown.token == own.token ? clock - shown.since : Duration();
+            due = std::max(due, own.ended ? own.ended->time : now + (at_least - age));
+        }
+    }
+    due = std::min(due, revoked);
+    LOCKSTEP_PROMISE(stage_, Live3, "grant-overdue", now <= due + stage_.soon(),
+                     "{} still holds {} with token {}, {} ms after its time is over, although the "
+                     "cluster is healthy",
+                     grant->label, name_of(lock), grant->token.value, (now - due).ns / million);
+}
+
+bool HttpJudge::is_idle() const {
+    const auto has_work = [&](const Host& host) {
+        return std::ranges::any_of(host.open, [&](std::size_t number) {
+            const HttpCall& call = calls_[number];
+            return call.verb != Verb::Watch || call.token != models_[call.lock].now().token;
+        });
+    };
+    const auto is_taken = [](const CallModel& model) { return model.now().taken; };
+    const auto has_promised = [&](const GrantJudge& judge) {
+        return judge.promised_until() > stage_.now.time;
+    };
+    return std::ranges::none_of(hosts_, has_work) && std::ranges::none_of(models_, is_taken) &&
+           std::ranges::none_of(grants_, has_promised);
+}
+
+}  // namespace lockstep::services::adversary
