@@ -1,3 +1,4 @@
+#include "core/node/routes.hpp"
 #include "scenarios/moves.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
@@ -7,6 +8,8 @@
 
 #include <array>
 #include <chrono>
+#include <map>
+#include <sstream>
 #include <string>
 
 namespace lockstep::test::gate_adversary {
@@ -16,7 +19,9 @@ using program::says;
 
 void explore_each_layer(const std::string& seeds) {
     const auto said = program::Folder().lockstep_says(
-        "explore adversary-raft adversary-server adversary-node --no-out --seeds " + seeds);
+        "explore adversary-raft adversary-server adversary-node adversary-client --no-out "
+        "--seeds " +
+        seeds);
     INFO(said.out);
     CHECK(said.code == 0);
     CHECK_FALSE(says(said, "is not required"));
@@ -30,8 +35,74 @@ TEST_CASE("adversary: the core keeps its promises under thousands of schedules",
     explore_each_layer("1000");
 }
 
+/// True if the target has the route's path.
+bool follows(const node::Route& route, const std::string& target) {
+    std::istringstream path(target.substr(1, target.find('?') - 1));
+    std::size_t place = 0;
+    for (std::string segment; std::getline(path, segment, '/'); ++place)
+        if (place == route.path.size() ||
+            (route.path.at(place) != "*" && route.path.at(place) != segment))
+            return false;
+    return place == route.path.size() || route.path.at(place).empty();
+}
+
+/// Appends the text of each successful call in the output to that of its route.
+void add_successes(const std::string& output, std::map<const node::Route*, std::string>& sent) {
+    std::map<std::string, std::string> calls;  // by number
+    std::istringstream lines(output);
+    for (std::string line; std::getline(lines, line);) {
+        std::istringstream words(line);
+        std::array<std::string, 7>
+            head;  // TIME WHO makes call N at SERVER, or ... answers call N: STATUS
+        for (std::string& word : head) words >> word;
+        if (head[2] == "makes") std::getline(words, calls[head[4] + ":"]);
+        if (head[2] != "answers" || head[5] != "200") continue;
+        std::string method;
+        std::string target;
+        std::istringstream(calls[head[4]]) >> method >> target;
+        for (const node::Route& route : node::routes)
+            if (route.method == method && follows(route, target)) sent[&route] += calls[head[4]];
+    }
+}
+
+TEST_CASE("adversary: each call of the parser's table succeeds with each of its members") {
+    const program::Folder folder;
+    std::map<const node::Route*, std::string> sent;
+    for (int seed = 1; seed <= 25; ++seed)
+        add_successes(
+            folder.lockstep_says("run adversary-node --verbose --seed " + std::to_string(seed)).out,
+            sent);
+    for (const node::Route& route : node::routes) {
+        INFO(route.method << " /" << route.path[0] << "/" << route.path[1] << "/" << route.path[2]);
+        CHECK(sent.contains(&route));
+        for (const std::string_view member : route.members) {
+            INFO(member);
+            const std::string name(member);
+            const std::string& text = sent[&route];
+            CHECK((name.empty() || text.find(name + "=") != std::string::npos ||
+                   text.find('"' + name + "\":") != std::string::npos));
+        }
+    }
+}
+
+TEST_CASE("adversary: a transfer stops half-way, and a majority must recover before the rest") {
+    const program::Folder folder;
+    folder.write("lag.toml",
+                 "service = \"adversary\"\n[raft]\nsnapshot_piece = 64\n[service_settings]\n"
+                 "moves = \"elect n2 all 0; lag n1 0 0; kill n1 0 0\"\n");
+    const std::string out = folder.lockstep_says("run lag.toml --verbose --seed 2").out;
+    INFO(out);
+    const std::size_t killed = out.find("is killed");
+    CHECK(out.find("receives from n2: snapshot") < killed);
+    CHECK(killed < out.find("stops; all other faults end"));
+    CHECK(out.find("stops; all other faults end") < out.find("all faults end"));
+    CHECK(killed < out.find("installs a snapshot"));
+    CHECK(out.find("installs a snapshot") != std::string::npos);
+}
+
 TEST_CASE("adversary: drawn moves can be written down and read back") {
-    for (const auto layer : {scenario::Layer::Raft, scenario::Layer::Node}) {
+    for (const auto layer :
+         {scenario::Layer::Raft, scenario::Layer::Node, scenario::Layer::Client}) {
         const auto moves = scenario::draw_moves(7, layer, 3, 200);
         CHECK(scenario::parse_moves(scenario::moves_text(moves)).value() == moves);
     }
