@@ -265,6 +265,8 @@ std::optional<scenario::Objection> check_abilities(const ServiceEntry& service,
         return {{scenario.swarm ? "swarm" : "fault[1].kind",
                  "leave the faults out, because the adversary makes its own; "
                  "service_settings.moves can list its moves"}};
+    if (is_adversary(service.name) && scenario::value_of(scenario, "cluster.clients") == "0")
+        return {{"cluster.clients", "expected at least 1, because the adversary needs a caller"}};
     if (is_lockstepd(service)) {
         if (changes(scenario, "lease.hold_max"))
             return {{"lease.hold_max", "leave it out, because lockstepd never ends a hold"}};

@@ -78,7 +78,7 @@ void draw_after_lag(std::uint32_t follower, Prng& prng, std::vector<Move>& moves
                                        {Transfer, follower}}};
     for (std::uint64_t left = prng.below(6); left > 0; --left) {
         Move& move = moves.emplace_back(faults.at(prng.below(faults.size())));
-        move.steps = static_cast<std::uint32_t>(prng.below(4) / 3 * prng.below(6));
+        if (prng.below(4) == 0) move.steps = static_cast<std::uint32_t>(prng.below(6));
         move.variant = static_cast<std::uint32_t>(prng.below(move_variants));
     }
     moves.push_back({Calm, 0, 0, static_cast<std::uint32_t>(prng.below(move_variants))});

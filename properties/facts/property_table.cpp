@@ -192,7 +192,7 @@ constexpr std::array rows{
                 "the leader of a majority that is up, connected and steady continues to lead",
                 majority, server_rates, server_disks),
         {Concern::Availability, Topic::Effort, Requires::Nothing, Offer::Internals, AtNode::Run,
-         InHistory::NoServers, Kit}},
+         InHistory::NoServers, Adversary | Kit}},
     Row{promise(Avail3, "AVAIL-3", "ShortElections",
                 "a majority that is up, connected and steady soon elects a leader", majority,
                 server_rates, server_disks),

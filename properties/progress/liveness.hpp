@@ -74,7 +74,7 @@ public:
     void on(const Stamp&, const events::HoldEnded&);
     void on(const Stamp&, const events::DeadlineMoved&);
     void on(const Stamp&, const sim::AssumptionBroken& e) {
-        sound_ = false;
+        sound_ = sound_ && e.kind == sim::ProcessKind::Resource;
         if (e.assumption == Assumption::DiskHonest && e.kind == sim::ProcessKind::Server)
             queues_kept_ = false;
     }

@@ -31,7 +31,9 @@ public:
     void on(const Stamp&, const events::LimitMet&);
     void on(const Stamp&, const events::SessionOpened& e) { sessions_[e.session] = {}; }
     void on(const Stamp&, const events::SessionEnded& e) { sessions_.erase(e.session); }
-    void on(const Stamp&, const sim::AssumptionBroken&) { sound_ = false; }
+    void on(const Stamp&, const sim::AssumptionBroken& e) {
+        sound_ = sound_ && e.kind == sim::ProcessKind::Resource;
+    }
     void finish(const Stamp&);
 
 private:

@@ -20,7 +20,9 @@ public:
     void on(const Stamp& stamp, const sim::ProcessStarted&) { servers_[stamp.process] = {}; }
     void on(const Stamp& stamp, const sim::ProcessStopped&) { servers_[stamp.process].down = true; }
     void on(const Stamp&, const sim::LinkTroubled& e) { slow_links_ |= e.on && !e.cut; }
-    void on(const Stamp&, const sim::AssumptionBroken&) { sound_ = false; }
+    void on(const Stamp&, const sim::AssumptionBroken& e) {
+        sound_ = sound_ && e.kind != sim::ProcessKind::Server;
+    }
 
 private:
     struct Server {

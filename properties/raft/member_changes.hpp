@@ -26,7 +26,9 @@ public:
     void on(const Stamp& stamp, const sim::ProcessStopped& /*e*/) { silent(stamp); }
     void on(const Stamp& stamp, const events::LogMissing& /*e*/) { silent(stamp); }
     void on(const Stamp& /*stamp*/, const sim::LinkTroubled& e) { late_answers_ |= e.on; }
-    void on(const Stamp& /*stamp*/, const sim::AssumptionBroken& /*e*/) { late_answers_ = true; }
+    void on(const Stamp& /*stamp*/, const sim::AssumptionBroken& e) {
+        late_answers_ |= e.kind == sim::ProcessKind::Server;
+    }
 
 private:
     struct Server {

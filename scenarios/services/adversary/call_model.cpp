@@ -176,7 +176,7 @@ const HttpCall& CallModel::call_for(const Grant& grant) const {
 bool CallModel::is_closed(SessionId session, bool after_at_least) const {
     return std::ranges::any_of(calls_, [&](const HttpCall& call) {
         return call.verb == Verb::CloseSession && call.after_at_least == after_at_least &&
-               !call.contradicts_itself && call.session_in(group_) == session &&
+               call.may_act() && call.session_in(group_) == session &&
                label_of(call) == grants_.find(session)->label;
     });
 }
@@ -184,18 +184,17 @@ bool CallModel::is_closed(SessionId session, bool after_at_least) const {
 /// A revocation without a token means a grant that lasted at some time of its call.
 bool CallModel::is_revoked(const Grant& grant, bool immediately) const {
     return std::ranges::any_of(calls_, [&](const HttpCall& call) {
-        if (call.verb != Verb::Revoke || call.lock != lock_ || call.contradicts_itself)
-            return false;
+        if (call.verb != Verb::Revoke || call.lock != lock_ || !call.may_act()) return false;
         if (immediately && !call.immediately) return false;
         if (call.token) return call.token == grant.token;
-        return !call.fate.answered || grant.began.step <= call.fate.answered->step;
+        return grant.began.step <= call.end().value_or(stage_.now).step;
     });
 }
 
 bool CallModel::is_released(const Grant& grant) const {
     return std::ranges::any_of(calls_, [&](const HttpCall& call) {
         return call.verb == Verb::Release && call.lock == lock_ && call.token == grant.token &&
-               !call.contradicts_itself && label_of(call) == grant.label;
+               call.may_act() && label_of(call) == grant.label;
     });
 }
 

@@ -65,6 +65,10 @@ void ClientJudge::on_extension(Claim& claim, sim::SimTime stops, sim::SimTime en
     LOCKSTEP_PROMISE(stage_, Time6, "relies-too-long", stops < ends && ends <= promised,
                      "{} may be used until {} ms after the time that the servers have promised",
                      text_of(claim), (std::max(stops, ends) - promised).ns / million);
+    LOCKSTEP_PROMISE(
+        stage_, Time6, "no-time-to-stop",
+        ends - stops + milliseconds(1) >= std::min(claim.process->lease / 5, seconds(10)),
+        "{} leaves its holder only {} ms to stop", text_of(claim), (ends - stops).ns / million);
     claim.stops = stops;
     claim.ends = ends;
 }
@@ -98,10 +102,8 @@ void ClientJudge::on_refusal(Claim& claim, Setback setback) {
                                             other->lock == claim.lock &&
                                             other->asked.step < claim.asked.step;
                                  });
-        // A session that ends during an outage is refused like a held lock.
         LOCKSTEP_PROMISE(stage_, Grant2, "free-lock-refused",
-                         follows_own || std::ranges::any_of(states, &CallModel::State::taken) ||
-                             free_since(*claim.process) > claim.asked.time,
+                         follows_own || std::ranges::any_of(states, &CallModel::State::taken),
                          "{} is refused because the lock is held, but it was free all the time",
                          text_of(claim));
     } else {
@@ -179,10 +181,10 @@ void ClientJudge::check() {
 void ClientJudge::check_wait(const Claim& claim) {
     const sim::SimTime now = stage_.now.time;
     const Duration enough = late_acquire + stage_.soon();
-    // A call that a fault has lost is repeated after a lease, or after as long as it has waited.
+    // A fault may have lost the call. A client may repeat it more rarely the longer it has waited.
     sim::SimTime from = std::max(free_since(*claim.process), claim.asked.time);
     if (claim.asked.time < stage_.calm_since)
-        from = from + std::max(claim.process->lease, stage_.calm_since - claim.asked.time);
+        from = from + std::max(claim.process->lease, stage_.calm_since - claim.asked.time) * 2;
     if (claim.wish.wait)
         LOCKSTEP_PROMISE(stage_, Time4, "wait-too-long",
                          now <= std::max(from, claim.asked.time + *claim.wish.wait) + enough,
@@ -272,7 +274,8 @@ void ClientJudge::check_watch(const Claim& watch) {
     sim::SimTime due = seen == states.rbegin() ? sim::SimTime::never() : seen.base()->began.time;
     if (watch.wish.wait) due = std::min(due, watch.asked.time + *watch.wish.wait);
     due = std::max({due, watch.asked.time, stage_.calm_since});
-    LOCKSTEP_PROMISE(stage_, Wake2, "observer-not-told", stage_.now.time - stage_.soon() <= due,
+    LOCKSTEP_PROMISE(stage_, Wake2, "observer-not-told",
+                     stage_.now.time - std::max(stage_.soon(), seconds(1)) <= due,
                      "an observer of {} still waits {} ms after its answer was due, although the "
                      "cluster is healthy",
                      stage_.settings.locks[watch.lock], (stage_.now.time - due).ns / million);

@@ -236,6 +236,9 @@ void Clients::on_response(std::size_t number, const node::Response& response) {
     const std::size_t place = places_[number] - 1;
     Connection& connection = connections_[place];
     if (connection.seat == nullptr) return;
+    // A limit of the service delays a call.
+    if (response.status == 429 || (response.status == 503 && stage.is_calm()))
+        connection.seat->application->process.held_up_until = stage.now.time + stage.soon();
     connection.answer = holder::read_answer(connection.call, response.status, response.body).answer;
     post(place, Packet::Part::Answer);
 }

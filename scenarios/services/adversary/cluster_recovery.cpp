@@ -24,6 +24,11 @@ void Cluster::notice_changes(const Host& host, std::uint32_t group) {
     const raft::Replica& own = replica(host, group);
     if (!own.leads()) return;
     const std::pair now(own.term(), own.members().since);
+    // With several groups, the leaders spread over the servers.
+    if (stage.is_calm() && groups_ == 1 && pre_vote.in(stage.settings))
+        LOCKSTEP_PROMISE(stage, Avail2, "needless-election", now.first <= newest_[group].first,
+                         "n{} begins to lead term {}, although the cluster was healthy",
+                         host.id.value, now.first.value);
     if (now > newest_[group] || own.transfers()) end_calm();
     newest_[group] = std::max(newest_[group], now);
 }

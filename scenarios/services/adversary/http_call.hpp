@@ -45,7 +45,7 @@ struct HttpCall {
     struct Fate {
         NodeId server{};
         Moment sent{};
-        LocalTime arrived{};        ///< on the server's clock
+        LocalTime arrived{};        ///< on the server's clock; zero until then
         std::uint64_t log_key = 0;  ///< what the log calls it; zero if it never got so far
         std::optional<Moment> hung_up{};
         std::optional<Moment> stopped{};  ///< its server got SIGTERM while the call was open
@@ -59,6 +59,9 @@ struct HttpCall {
     bool changes_members() const { return verb >= Verb::Join && verb <= Verb::Transfer; }
     /// True if its answer has said that nothing was done.
     bool is_refused() const { return fate.answered && fate.status != 200 && fate.status != 504; }
+    bool may_act() const { return !contradicts_itself && !is_refused(); }
+    /// When it was answered, or its server restarted.
+    std::optional<Moment> end() const { return fate.answered ? fate.answered : fate.died; }
     bool succeeded_before(std::uint64_t step) const {
         return fate.status == 200 && fate.answered && fate.answered->step < step;
     }

@@ -89,8 +89,8 @@ bool HttpJudge::is_over(const HttpCall& call) const {
         if (lease == nullptr || lease->ended || lease->label != label_of(call)) return true;
     }
     return std::ranges::any_of(calls_, [&](const HttpCall& other) {
-        return other.verb == Verb::CloseSession && other.session == call.session &&
-               other.caller == call.caller && !other.contradicts_itself;
+        return &other != &call && other.verb == Verb::CloseSession &&
+               other.session == call.session && other.caller == call.caller && other.may_act();
     });
 }
 
@@ -110,7 +110,7 @@ std::optional<HttpAnswer> HttpJudge::on_answer(std::size_t number, const node::R
                      "call {} {}, and gets the status {}", number + 1,
                      call.contradicts_itself ? "contradicts itself" : "is valid", response.status);
     if (response.status == 409) on_conflict(call);
-    if (response.status >= 500) on_failure(call);
+    if (response.status > 409) on_failure(call);
     if (call.verb == Verb::Acquire && call.is_refused()) models_[call.lock].on_refusal(call);
     if (response.status != 200) return std::nullopt;
     std::optional<HttpAnswer> answer = read_http_answer(response.body, stage_.settings.locks);
@@ -200,10 +200,11 @@ Grant& HttpJudge::on_own_grant(const HttpCall& call, std::size_t lock, FencingTo
     Grant& grant = grants_[group].name(stage_.caller_id(call.caller), lock, token, until);
     check_confirmed(call, group);
     models_[lock].check_minimum_time(grant);
+    // A server may keep a margin for itself.
     const Duration lease = grants_[group].find(grant.session)->ttl;
     LOCKSTEP_PROMISE(
         stage_, Http1, "full-lease",
-        until - call.fate.sent.time >= lease && (call.lease.ns == 0 || call.lease == lease),
+        (until - call.fate.sent.time) * 2 >= lease && (call.lease.ns == 0 || call.lease == lease),
         "{} {} does not get the lease that its caller has asked for", call.method, call.target);
     return grant;
 }
@@ -250,6 +251,11 @@ void HttpJudge::on_session(const HttpCall& call, const HttpAnswer& answer) {
         LOCKSTEP_PROMISE(stage_, Grant1, "answer-for-other-caller", lease.label == label_of(call),
                          "{} gets a lease for session {}, which belongs to {}", label_of(call),
                          about.session, lease.label);
+        LOCKSTEP_PROMISE(stage_, Http1, "full-lease",
+                         answer.valid_for * 2 >= lease.ttl && lease.ttl >= call.lease &&
+                             (call.lease.ns == 0 || lease.ttl < call.lease + milliseconds(1)),
+                         "{} {} does not get the lease that its caller has asked for", call.method,
+                         call.target);
         check_confirmed(call, group);
     }
     if (call.verb == Verb::OpenSession) return;

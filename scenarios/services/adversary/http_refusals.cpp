@@ -2,6 +2,7 @@
 #include "scenarios/services/adversary/http_judge.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace lockstep::services::adversary {
 
@@ -19,6 +20,20 @@ void HttpJudge::on_conflict(const HttpCall& call) {
                          "{} is told that session {} is over, but the committed log has not ended "
                          "it",
                          label_of(call), call.session);
+    }
+    if (call.verb == Verb::CloseSession)
+        LOCKSTEP_PROMISE(stage_, Keep1, "live-session-denied", is_over(call),
+                         "{} cannot close session {}, which the committed log has not ended",
+                         label_of(call), call.session);
+    if (call.verb == Verb::Revoke) {
+        const auto is_other = [&](const CallModel::State& state) {
+            return !state.token || (call.token && state.token != call.token);
+        };
+        LOCKSTEP_PROMISE(
+            stage_, Keep1, "live-grant-denied",
+            std::ranges::any_of(models_[call.lock].since(call.fate.sent.step), is_other),
+            "{} {} finds no grant, although it lasted during the whole call", call.method,
+            call.target);
     }
     // A 409 tells a holder to stop working, so its grant must be over.
     if (call.verb != Verb::Renew && call.verb != Verb::Release) return;
@@ -63,7 +78,22 @@ void HttpJudge::on_taken(const HttpCall& call) {
 }
 
 void HttpJudge::on_failure(const HttpCall& call) {
-    const bool may_overload = stage_.settings.limits.pending <= calls_.size();
+    const auto& limits = stage_.settings.limits;
+    if (call.fate.status == 429) {
+        // Each call makes at most one session, wait or grant.
+        LOCKSTEP_PROMISE(
+            stage_, Grant2, "limit-not-reached",
+            std::min({limits.sessions, limits.waiters, limits.locks_per_session}) < calls_.size(),
+            "{} {} is refused for a limit that so few calls cannot reach", call.method,
+            call.target);
+        return;
+    }
+    const auto overlaps = [&](const HttpCall& other) {
+        return &other != &call && other.fate.arrived != LocalTime() &&
+               other.end().value_or(stage_.now).step > call.fate.sent.step;
+    };
+    const bool may_overload =
+        std::cmp_less_equal(limits.pending, std::ranges::count_if(calls_, overlaps));
     // A session can end, or meet a limit, in one shard only.
     const bool may_be_partial = grants_.size() > 1 && call.fate.status == 504 &&
                                 call.verb >= Verb::OpenSession && call.verb <= Verb::CloseSession;

@@ -113,7 +113,8 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
     sim::SimTime revoked = sim::SimTime::never();
     for (const HttpCall& call : calls_) {
         const HttpCall::Fate& fate = call.fate;
-        const sim::SimTime end = fate.answered.value_or(fate.died.value_or(stage_.now)).time;
+        const sim::SimTime end =
+            call.end().value_or(fate.arrived == LocalTime() ? fate.sent : stage_.now).time;
         if (end + lease > due && may_renew(call, *grant)) due = end + lease;
         if (call.lock == lock && fate.revoked == grant->token)
             revoked = std::min(revoked, std::max(end, stage_.calm_since) + lease);

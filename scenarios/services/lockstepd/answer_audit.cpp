@@ -192,7 +192,8 @@ void HttpAudit::check_session(const Record& record, const Answer& answer) {
     if (call.verb == Verb::Open && !answer.ok()) return;
     if (call.verb == Verb::Close) return check_close(record, answer);
     if (!answer.ok()) {
-        LOCKSTEP_DEMAND("session-answer-is-true", session_over(call) || may_be_revoked(call),
+        LOCKSTEP_DEMAND("session-answer-is-true",
+                        session_over(call) || may_be_revoked(call, record.received),
                         "{}, but the session lives", told(record, answer));
         return;
     }

@@ -204,7 +204,9 @@ void Evidence::check_own_grant(const Exchange& exchange) {
 void Evidence::check_session(const Exchange& exchange) {
     if (exchange.answer.ok()) return;
     sink_->checked(PropertyId::Keep1);
-    if (has_ended(exchange.call.session) || scene_.audit.may_be_revoked(exchange.call)) return;
+    if (has_ended(exchange.call.session) ||
+        scene_.audit.may_be_revoked(exchange.call, exchange.sent))
+        return;
     sink_->object(PropertyId::Keep1, "false-session-end", exchange.caller,
                   fmt::format("was told that its session {} is over; no server had applied the end "
                               "of this session",

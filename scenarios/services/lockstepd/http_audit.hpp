@@ -68,7 +68,7 @@ public:
     /// True if an operator has asked to revoke the grant, and was not refused.
     bool may_be_revoked(const Claim& claim) const;
     /// True if that excuses the refusal of this renewal of a session.
-    bool may_be_revoked(const Call& renewal) const;
+    bool may_be_revoked(const Call& renewal, sim::SimTime sent) const;
     /// When an operator first got 200 for revoking the grant.
     std::optional<sim::SimTime> revoked_at(LockId lock, FencingToken token) const;
     /// True if a limit of open calls could have been reached since then.

@@ -111,13 +111,13 @@ void HttpAudit::check_times(const Record& record, const Answer& answer) {
     }
 }
 
-bool HttpAudit::may_be_revoked(const Call& renewal) const {
+bool HttpAudit::may_be_revoked(const Call& renewal, sim::SimTime sent) const {
     if (renewal.verb != Verb::RenewSession || renewal.partial()) return false;
     const std::vector<SessionId> sessions = sessions_in(renewal.session);
     return std::ranges::any_of(revokes_, [&](const auto& item) {
         const Grant& grant = item.first.first;
         const Claim* claim = scene_.claims.grant(grant.first, grant.second);
-        return claim != nullptr && item.second.unrefused > 0 &&
+        return claim != nullptr && item.second.unrefused > 0 && claim->ended >= sent &&
                std::ranges::count(sessions, claim->session) > 0;
     });
 }

@@ -65,7 +65,8 @@ bool HttpAudit::may_be_partial(const Record& record) {
     const std::vector<SessionId> sessions = opens ? opened_[call.ask] : sessions_in(call.session);
     const bool may_be_full = scene_.config.server.limits.sessions <= last_call_.value ||
                              scene_.config.server.text_bytes < name_bytes.by_default;
-    if ((opens && !sessions.empty() && may_be_full) || may_be_revoked(call)) return true;
+    if ((opens && !sessions.empty() && may_be_full) || may_be_revoked(call, record.received))
+        return true;
     return std::ranges::any_of(sessions, [&](SessionId id) {
         const Claims::Session* session = scene_.claims.session(id);
         return session != nullptr && session->ended != sim::SimTime::never() &&
