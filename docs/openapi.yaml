@@ -72,6 +72,7 @@ paths:
                   fencingToken: {$ref: "#/components/schemas/Token"}
                   expiresAt: {$ref: "#/components/schemas/Expiry"}
                   validForMs: {$ref: "#/components/schemas/ValidFor"}
+                  warning: {$ref: "#/components/schemas/Warning"}
         "409":
           description: The lock is held, even if by this clientId; or the session has ended.
           content:
@@ -111,6 +112,7 @@ paths:
           description: Of the holder that the caller saw last; 0 for nobody.
           schema: {type: integer, format: int64, minimum: 0, default: 0}
         - {name: waitMs, in: query, description: At most --wait-max., schema: {type: integer, minimum: 0, default: 30000}}
+        - {name: members, in: query, schema: {$ref: "#/components/schemas/WantsMembers"}}
       responses:
         "200":
           description: The holder has changed, or waitMs is over. The answer has no times and no waiters.
@@ -146,6 +148,7 @@ paths:
                   renewed: {const: true}
                   newExpiresAt: {$ref: "#/components/schemas/Expiry"}
                   validForMs: {$ref: "#/components/schemas/ValidFor"}
+                  members: {$ref: "#/components/schemas/Members"}
         "409":
           description: The caller does not hold the lock with this token, and must stop at once.
           content:
@@ -295,6 +298,7 @@ paths:
               properties:
                 clientId: {$ref: "#/components/schemas/ClientId"}
                 leaseDurationMs: {$ref: "#/components/schemas/Lease"}
+                members: {$ref: "#/components/schemas/WantsMembers"}
       responses:
         "200":
           description: The session is open in every shard.
@@ -308,6 +312,7 @@ paths:
                   sessionId: {$ref: "#/components/schemas/SessionId"}
                   expiresAt: {$ref: "#/components/schemas/Expiry"}
                   validForMs: {$ref: "#/components/schemas/ValidFor"}
+                  members: {$ref: "#/components/schemas/Members"}
         "409":
           description: The session ended before the call could be answered. Open another one.
           content:
@@ -339,6 +344,7 @@ paths:
                 partial:
                   type: boolean
                   description: While one of the locks is revoked, list the others instead of answering 409.
+                members: {$ref: "#/components/schemas/WantsMembers"}
       responses:
         "200":
           description: The lease covers exactly the listed locks. Stop using any other.
@@ -351,6 +357,7 @@ paths:
                   renewed: {const: true}
                   newExpiresAt: {$ref: "#/components/schemas/Expiry"}
                   validForMs: {$ref: "#/components/schemas/ValidFor"}
+                  members: {$ref: "#/components/schemas/Members"}
                   locks:
                     type: array
                     items:
@@ -679,6 +686,12 @@ components:
       description: |
         The lease lasts at least this many milliseconds from when the caller sent the call.
         Subtract 1% for clock drift.
+    WantsMembers: {type: boolean, default: false, description: Asks for the addresses of the members.}
+    Members:
+      type: array
+      description: HOST:PORT of each member that this server knows. Releases up to 0.4.0 leave it out.
+      items: {type: string}
+    Warning: {type: string, description: "The acquire had a value or atLeastMs, which only a campaign reads."}
     Count: {type: integer, format: int64, minimum: 0}
     ClusterId: {type: string, pattern: "^[0-9a-f]{16}$"}
     MemberId: {type: integer, minimum: 1}
@@ -687,12 +700,14 @@ components:
       type: object
       required: [clientId, fencingToken]
       properties:
+        members: {$ref: "#/components/schemas/WantsMembers", description: Only a renewal reads it.}
         clientId: {$ref: "#/components/schemas/ClientId"}
         fencingToken: {$ref: "#/components/schemas/Token"}
     Lock:
       type: object
       required: [resourceKey, held, waiterCount]
       properties:
+        members: {$ref: "#/components/schemas/Members"}
         resourceKey: {$ref: "#/components/schemas/ResourceKey"}
         held: {type: boolean}
         changed: {type: boolean, description: Only in the answer to a watch.}
@@ -753,6 +768,7 @@ components:
       required: [error]
       properties:
         error: {type: string, minLength: 1, description: A sentence for people.}
+        warning: {$ref: "#/components/schemas/Warning"}
         acquired: {const: false}
         renewed: {const: false}
         released: {const: false}

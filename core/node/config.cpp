@@ -11,6 +11,7 @@ namespace lockstep::node {
 server::Config default_server_config() {
     server::Config config;
     config.limits.sessions = 250'000;
+    config.limits.locks_per_session = 2'000;  // with its waits
     // No client of a node repeats an Open command, so ended sessions need not be remembered.
     config.limits.ended_nonces = 1;
     config.snapshot_every = 10'000;

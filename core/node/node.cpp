@@ -166,10 +166,13 @@ void Node::Parts::pass_on(Now now, Effects& effects) {
         sorting.clear();
     }
     for (const auto& [id, intent, ending] : gateway.finished) {
-        if (intent.verb == Verb::Move)
+        if (intent.verb == Verb::Move) {
             groups[intent.group.value_or(0)].get().moving = false;
-        else
-            effects.answers.push_back({id, render(intent, ending, config, now)});
+            continue;
+        }
+        effects.answers.push_back({id, render(intent, ending, config, now)});
+        add_notes(intent, groups[0].get().server.replica().members(),
+                  effects.answers.back().response);
     }
     gateway.finished.clear();
 }

@@ -121,6 +121,19 @@ public:
         return in_body(name) != nullptr || in_query(name) != nullptr;
     }
 
+    bool has_ignored() const {
+        return std::ranges::any_of(route_.ignored, [this](std::string_view name) {
+            return !name.empty() && (body_.find(name) != nullptr || in_query(name) != nullptr);
+        });
+    }
+    /// False if the route has no such member. Releases up to 0.4.0 ignore it, whatever its value.
+    bool is_true(std::string_view name) const {
+        if (!route_.has(name)) return false;
+        const Json* member = in_body(name);
+        const std::string* parameter = in_query(name);
+        return member != nullptr ? *member == true : parameter != nullptr && *parameter == "true";
+    }
+
     std::string text(std::string_view name, std::size_t longest, std::size_t shortest = 1) {
         const Json* member = in_body(name);
         const std::string* value = in_query(name);
@@ -361,6 +374,8 @@ std::variant<Intent, Response> parse(const Request& request, const Config& confi
     Intent intent{route->verb};
     Fields fields(*route, request.body, *target);
     read_fields(target->segments, config, fields, intent);
+    intent.wants_members = fields.is_true("members");
+    intent.ignores_extras = fields.has_ignored();
     if (request.idempotency_key.size() > max_idempotency_key)
         fields.complain(fmt::format("Idempotency-Key has over {} bytes", max_idempotency_key));
     if (intent.keeps_place && request.idempotency_key.empty())

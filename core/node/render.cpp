@@ -384,6 +384,23 @@ Response render(const Intent& intent, const Ending& ending, const Config& config
                                message));
 }
 
+void add_notes(const Intent& intent, const raft::Membership& members, Response& response) {
+    std::string notes;
+    if (intent.ignores_extras)
+        notes = R"(,"warning":"acquire ignores value and atLeastMs; send them to )"
+                R"(POST /locks/KEY/campaign")";
+    if (intent.wants_members && response.status == 200) {
+        notes += R"(,"members":[)";
+        for (const raft::Member& member : members.members) {
+            if (member.address.empty()) continue;
+            if (notes.back() != '[') notes += ',';
+            append_quoted(member.address, notes);
+        }
+        notes += ']';
+    }
+    if (!notes.empty()) response.body.insert(response.body.rfind('}'), notes);
+}
+
 Response render_health(std::string_view trouble) {
     if (!trouble.empty()) return refusal(Verb::Health, 503, trouble);
     return {200, "{\"healthy\":true}\n", {}, naming(Verb::Health).call};

@@ -17,6 +17,8 @@ struct Route {
     Role role;
     /// The members of the body or query. The parser asserts that it reads no others.
     std::array<std::string_view, 7> members{};
+    /// Members that mean something only in a campaign. The answer warns of them.
+    std::array<std::string_view, 2> ignored{};
 
     bool has(std::string_view member) const { return std::ranges::count(members, member) > 0; }
 };
@@ -27,8 +29,13 @@ inline constexpr std::array routes{
           {"locks", "*", "acquire"},
           Verb::Acquire,
           Role::Client,
-          {"clientId", "sessionId", "leaseDurationMs", "waitMs", "keepPlace"}},
-    Route{"POST", {"locks", "*", "renew"}, Verb::Renew, Role::Client, {"clientId", "fencingToken"}},
+          {"clientId", "sessionId", "leaseDurationMs", "waitMs", "keepPlace"},
+          {"value", "atLeastMs"}},
+    Route{"POST",
+          {"locks", "*", "renew"},
+          Verb::Renew,
+          Role::Client,
+          {"clientId", "fencingToken", "members"}},
     Route{"POST",
           {"locks", "*", "revoke"},
           Verb::Revoke,
@@ -37,12 +44,16 @@ inline constexpr std::array routes{
     Route{"DELETE", {"locks", "*"}, Verb::Release, Role::Client, {"clientId", "fencingToken"}},
     Route{"GET", {"locks", "*"}, Verb::Show, Role::Client},
     Route{"GET", {"locks"}, Verb::List, Role::Client, {"prefix", "after", "limit"}},
-    Route{"POST", {"sessions"}, Verb::OpenSession, Role::Client, {"clientId", "leaseDurationMs"}},
+    Route{"POST",
+          {"sessions"},
+          Verb::OpenSession,
+          Role::Client,
+          {"clientId", "leaseDurationMs", "members"}},
     Route{"POST",
           {"sessions", "*", "renew"},
           Verb::RenewSession,
           Role::Client,
-          {"clientId", "partial"}},
+          {"clientId", "partial", "members"}},
     Route{"DELETE",
           {"sessions", "*"},
           Verb::CloseSession,
@@ -55,7 +66,11 @@ inline constexpr std::array routes{
         Verb::Acquire,
         Role::Client,
         {"clientId", "sessionId", "leaseDurationMs", "waitMs", "keepPlace", "value", "atLeastMs"}},
-    Route{"GET", {"locks", "*", "watch"}, Verb::Watch, Role::Client, {"fencingToken", "waitMs"}},
+    Route{"GET",
+          {"locks", "*", "watch"},
+          Verb::Watch,
+          Role::Client,
+          {"fencingToken", "waitMs", "members"}},
     Route{"GET", {"health"}, Verb::Health, Role::Stranger},
     Route{"GET", {"cluster"}, Verb::Status, Role::Admin},
     Route{"POST", {"cluster", "members"}, Verb::Join, Role::Admin, {"address"}},
