@@ -14,15 +14,17 @@
 namespace lockstep::scenario {
 namespace {
 
-constexpr std::size_t move_kinds = static_cast<std::size_t>(Move::Kind::Calm) + 1;
+constexpr std::size_t move_kinds = static_cast<std::size_t>(Move::Kind::Slow) + 1;
 constexpr std::array<std::string_view, move_kinds> move_names{
-    "tick",    "elect",   "wait",   "power-loss", "kill",  "late",    "drop",     "cut",
-    "mute",    "stall",   "pause",  "heal",       "reset", "members", "transfer", "propose",
-    "confirm", "compact", "open",   "acquire",    "renew", "release", "cancel",   "close",
-    "repeat",  "read",    "revoke", "stop",       "watch", "lag",     "calm"};
+    "tick",     "elect",   "wait",    "power-loss", "kill", "late",    "drop",
+    "cut",      "mute",    "stall",   "pause",      "heal", "reset",   "members",
+    "transfer", "propose", "confirm", "compact",    "open", "acquire", "renew",
+    "release",  "cancel",  "close",   "repeat",     "read", "revoke",  "stop",
+    "watch",    "lag",     "calm",    "forget",     "slow"};
 constexpr std::uint32_t move_variants = 100'000;
 
 bool is_played(Move::Kind kind, Layer layer) {
+    if (kind >= Move::Kind::Forget) return layer == Layer::Client;
     if (kind < Move::Kind::Propose || kind >= Move::Kind::Lag) return true;
     if (kind < Move::Kind::Open) return layer == Layer::Raft;
     // The clients decide for themselves when to open, renew and repeat.
@@ -45,7 +47,7 @@ std::uint64_t draw_weight(Move::Kind kind, Layer layer, Prng& prng) {
     if (kind == Heal || kind == Elect || kind == Open) return 1U << prng.below(3);
     if (prng.below(3) == 0) return 0;
     if (kind == Renew) return 2U << prng.below(4);
-    if (kind == Wait || kind == Stop || kind == Pause) return 1U << prng.below(2);
+    if (kind == Wait || kind == Stop || kind == Pause || kind == Slow) return 1U << prng.below(2);
     return 1U << prng.below(4);
 }
 
@@ -142,7 +144,7 @@ std::vector<Move> draw_moves(std::uint64_t seed, Layer layer, std::uint32_t serv
 bool disturbs(Move::Kind kind) {
     using enum Move::Kind;
     if (kind == Wait || kind == Heal || kind == Calm) return false;
-    return kind <= Transfer || kind == Stop || kind == Lag;
+    return kind <= Transfer || kind == Stop || kind == Lag || kind == Slow;
 }
 
 std::string moves_text(const std::vector<Move>& moves) {

@@ -51,6 +51,9 @@ struct Move {
         // All layers have these.
         Lag,
         Calm,
+        // Only Layer::Client has these.
+        Forget,
+        Slow,
     };
     static constexpr std::uint32_t all = 9'999;  ///< as `steps`: until nothing is left to do
 

@@ -41,6 +41,10 @@ struct Call {
     FencingToken token{};         ///< Renew, Release and Watch
     bool after_at_least = false;  ///< CloseSession
     bool keeps_place = false;     ///< Acquire
+    /// HOST:PORT of a member that the client has learned of. If it is empty, `server` counts.
+    std::string address{};
+    bool fresh = false;          ///< the driver must not use a connection that it has open
+    bool wants_members = false;  ///< see Answer::members
 };
 
 struct Answer {
@@ -65,6 +69,7 @@ struct Answer {
     std::map<std::string, FencingToken> locks{};  ///< RenewSession
     std::string holder{};                         ///< Watch, like the next
     std::string value{};
+    std::vector<std::string> members{};  ///< HOST:PORT of each; older servers name none
 
     bool decides() const { return kind == Kind::Yes || kind == Kind::No; }
 };

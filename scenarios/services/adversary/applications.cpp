@@ -3,6 +3,7 @@
 #include "core/holder/holder.hpp"
 #include "core/holder/session.hpp"
 #include "core/holder/watcher.hpp"
+#include "scenarios/services/adversary/cluster.hpp"
 
 #include <algorithm>
 #include <map>
@@ -48,13 +49,21 @@ Claim& Application::request(Claim drawn) {
     return judge.on_request(process, drawn.lock, std::move(drawn.wish));
 }
 
+std::vector<NodeId> given_servers(const Stage& stage, const Process& process) {
+    const std::size_t founders = founders_of(stage.settings);
+    std::vector<NodeId> servers;
+    for (std::size_t place = 0; place < founders; ++place)
+        servers.emplace_back(static_cast<std::uint32_t>(1 + (place + process.number) % founders));
+    return servers;
+}
+
 namespace {
 
 /// The default of lockstep::ClientOptions.
 constexpr Duration overtime = seconds(2);
 
 holder::Terms library_terms(const Stage& stage, const Process& process) {
-    return holder::library_terms(stage.settings.servers.size(), process.lease, overtime,
+    return holder::library_terms(founders_of(stage.settings), process.lease, overtime,
                                  fmt::format("p{}", process.number));
 }
 
@@ -161,7 +170,7 @@ public:
     Job(Stage& run, ClientJudge& its_judge, std::size_t caller, Choices& choices)
         : Application(run, its_judge, caller),
           claim_(request(with_minimum_time(draw_claim(choices), choices))),
-          holder_({.servers = run.settings.servers.size(),
+          holder_({.servers = founders_of(run.settings),
                    .lease = process.lease,
                    .grace = holder::margin_of(process.lease),
                    .key = fmt::format("p{}", process.number)},

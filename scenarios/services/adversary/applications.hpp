@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <vector>
 
 namespace lockstep::services::adversary {
 
@@ -52,6 +53,9 @@ protected:
 private:
     const Ppm slow_;
 };
+
+/// The servers that the user has named: the founders, each process in another order.
+std::vector<NodeId> given_servers(const Stage& stage, const Process& process);
 
 /// lockstep::Client with any number of threads.
 std::unique_ptr<Application> make_library_user(Stage& stage, ClientJudge& judge,

@@ -12,6 +12,8 @@ using holder::Setback;
 constexpr Duration late_acquire = seconds(3);
 /// docs/client.md: a lock survives so much of its lease without a leader.
 constexpr std::int64_t survived_percent = 45;
+/// A request may need so many calls in a row: to give back, close, open, acquire and renew.
+constexpr std::int64_t most_calls = 6;
 
 }  // namespace
 
@@ -33,8 +35,34 @@ std::string ClientJudge::text_of(const Claim& claim) const {
 }
 
 sim::SimTime ClientJudge::free_since(const Process& process) const {
-    return stage_.members == 0 ? sim::SimTime::never()
-                               : std::max(stage_.calm_since, process.held_up_until);
+    if ((stage_.members & process.knows) == 0) return sim::SimTime::never();
+    return std::max(stage_.calm_since, process.held_up_until);
+}
+
+/// Only a timeout shows that a connection is dead, and only a later renewal does so for a wait.
+Duration ClientJudge::delay_of(const Process& process) const {
+    const bool met_dead = process.met_dead_connection > stage_.now.time - process.lease * 3;
+    return answer_time * most_calls + (met_dead ? process.lease + late_acquire * 2 : Duration());
+}
+
+/// An application gives up soon after its wait. Was that enough for the calls that it needed?
+bool ClientJudge::had_time_for(const Claim& claim) const {
+    const Process& process = *claim.process;
+    const sim::SimTime lately = claim.asked.time - delay_of(process);
+    const auto has_session = [&](const Claim* other) {
+        return other->process == &process && other->token && other->granted < claim.asked.time;
+    };
+    const auto gave_back = [&](const Claim& other) {
+        return other.process == &process && other.lock == claim.lock && other.over > lately;
+    };
+    // A free lock in an open session needs one call.
+    const bool is_simple = std::ranges::any_of(open_, has_session) &&
+                           std::ranges::none_of(claims_, gave_back) &&
+                           std::ranges::none_of(http_.model(claim.lock).since(claim.asked.step),
+                                                &CallModel::State::taken);
+    const Duration had = stage_.now.time - claim.asked.time - claim.wish.wait.value_or(Duration());
+    if (is_simple && claim.wish.wait == Duration()) return answer_time * 2 < had;
+    return delay_of(process) < had;
 }
 
 void ClientJudge::on_grant(Claim& claim, FencingToken token, sim::SimTime stops,
@@ -84,6 +112,12 @@ void ClientJudge::on_loss(Claim& claim, Setback setback) {
         stage_, Keep1, "lost-without-reason", is_true,
         "{} is reported lost, but the servers keep it, and its deadline has not passed",
         text_of(claim));
+    const Duration lease = claim.process->lease;
+    LOCKSTEP_PROMISE(
+        stage_, Time5, "lost-beside-healthy-cluster",
+        setback == Setback::RenewalRefused || stage_.calm_since > claim.stops - lease ||
+            (stage_.members & claim.process->knows) == 0,
+        "{} is lost, although the servers have answered for a whole lease", text_of(claim));
     claim.lost = true;
 }
 
@@ -110,12 +144,12 @@ void ClientJudge::on_refusal(Claim& claim, Setback setback) {
         LOCKSTEP_PROMISE(stage_, Live2, "request-rejected",
                          setback != Setback::Rejected && setback != Setback::Unsupported,
                          "{} fails with an error, although it is valid", text_of(claim));
-        LOCKSTEP_PROMISE(
-            stage_, Live2, "gives-up-on-healthy-cluster",
-            free_since(*claim.process) > claim.asked.time || claim.first_since > claim.asked.time,
-            "{} ends without an answer after {} ms, although the cluster has been "
-            "healthy all the time",
-            text_of(claim), took.ns / million);
+        LOCKSTEP_PROMISE(stage_, Live2, "gives-up-on-healthy-cluster",
+                         free_since(*claim.process) > claim.asked.time ||
+                             claim.first_since > claim.asked.time || !had_time_for(claim),
+                         "{} ends without an answer after {} ms, although the cluster has been "
+                         "healthy all the time",
+                         text_of(claim), took.ns / million);
     }
     on_end(claim);
 }
@@ -154,11 +188,16 @@ void ClientJudge::check() {
         LOCKSTEP_PROMISE(stage_, Act1, "loss-not-told", now < claim->stops,
                          "{} is not reported lost, although its deadline has passed",
                          text_of(*claim));
-        if (stage_.members == 0 || stage_.calm_since > now - lease / 3 ||
-            now < claim->granted + stage_.soon())
+        const Process& process = *claim->process;
+        if ((stage_.members & process.knows) == 0 || stage_.calm_since > now - lease / 2 ||
+            now < claim->granted + stage_.soon() + answer_time * 2 + lease / 5)
             continue;
+        // A renewal may wait for the answer to another, and docs/http.md gives it a sixth of the
+        // lease.
+        const Duration late = stage_.soon() / 4 + answer_time * 2 +
+                              (process.met_dead_connection > now - lease ? lease / 5 : Duration());
         LOCKSTEP_PROMISE(stage_, Time5, "renews-late",
-                         claim->stops - now >= lease * survived_percent / 100 - stage_.soon() / 4,
+                         claim->stops - now >= lease * survived_percent / 100 - late,
                          "{} would survive only {} ms without a leader, although the servers "
                          "answer; the lease is {} ms",
                          text_of(*claim), (claim->stops - now).ns / million, lease.ns / million);
@@ -172,15 +211,15 @@ void ClientJudge::check() {
             "{} ends before its minimum time, although its job has run", text_of(*claim));
         return grant.ended.has_value();
     });
-    if (!stage_.is_calm() || stage_.members == 0) return;
+    if (!stage_.is_calm()) return;
     for (const Claim* claim : open_)
-        if (claim->waits()) check_wait(*claim);
+        if (claim->waits() && free_since(*claim->process) <= now) check_wait(*claim);
     for (std::size_t lock = 0; lock < stage_.settings.locks.size(); ++lock) check_leftover(lock);
 }
 
 void ClientJudge::check_wait(const Claim& claim) {
     const sim::SimTime now = stage_.now.time;
-    const Duration enough = late_acquire + stage_.soon();
+    const Duration enough = late_acquire + stage_.soon() + delay_of(*claim.process);
     // A fault may have lost the call. A client may repeat it more rarely the longer it has waited.
     sim::SimTime from = std::max(free_since(*claim.process), claim.asked.time);
     if (claim.asked.time < stage_.calm_since)
@@ -214,13 +253,14 @@ void ClientJudge::check_leftover(std::size_t lock) {
     const std::size_t number = http_.model(lock).call_for(*grant).process;
     if (number == 0 || !processes_[number - 1].answers_for_grants) return;
     const Process& process = processes_[number - 1];
+    if (free_since(process) > stage_.now.time) return;
     sim::SimTime from = std::max(grant->began.time, free_since(process));
     if (grant->began.time < stage_.calm_since || http_.model(lock).is_revoked(*grant))
         from = from + process.lease;
     for (const Claim& claim : claims_)
         if (uses_it(&claim)) from = std::max(from, claim.over.value_or(from));
     LOCKSTEP_PROMISE(stage_, Lock5, "client-leaves-grant",
-                     stage_.now.time <= from + late_acquire + stage_.soon(),
+                     stage_.now.time <= from + late_acquire + stage_.soon() + delay_of(process),
                      "{} keeps {} with token {}, which its application does not use, although the "
                      "cluster is healthy",
                      grant->label, stage_.settings.locks[lock], grant->token.value);
@@ -228,11 +268,12 @@ void ClientJudge::check_leftover(std::size_t lock) {
 
 /// In a calm cluster, a client neither gives up its place nor waits outside of the queue.
 void ClientJudge::check_order(const Claim& claim) {
-    const sim::SimTime asked_before = claim.asked.time - late_acquire - stage_.soon();
     for (const Claim* other : open_) {
         if (other->lock != claim.lock || !other->waits() || other->process == claim.process ||
-            free_since(*other->process) > other->asked.time)
+            other->process->has_left_call || free_since(*other->process) > other->asked.time)
             continue;
+        const sim::SimTime asked_before =
+            claim.asked.time - late_acquire - stage_.soon() - delay_of(*other->process);
         const bool is_first = std::ranges::none_of(open_, [&](const Claim* own) {
             return own->process == other->process && own->lock == other->lock &&
                    own->asked.step < other->asked.step;
@@ -267,18 +308,19 @@ void ClientJudge::on_observed(const Claim& watch, const holder::Answer& answer) 
 }
 
 void ClientJudge::check_watch(const Claim& watch) {
-    if (!stage_.is_calm() || stage_.members == 0) return;
+    if (free_since(*watch.process) > stage_.now.time) return;
     const auto states = http_.model(watch.lock).since(watch.asked.step);
     const auto seen =
         std::ranges::find(states.rbegin(), states.rend(), watch.token, &CallModel::State::token);
     sim::SimTime due = seen == states.rbegin() ? sim::SimTime::never() : seen.base()->began.time;
     if (watch.wish.wait) due = std::min(due, watch.asked.time + *watch.wish.wait);
     due = std::max({due, watch.asked.time, stage_.calm_since});
-    LOCKSTEP_PROMISE(stage_, Wake2, "observer-not-told",
-                     stage_.now.time - std::max(stage_.soon(), seconds(1)) <= due,
-                     "an observer of {} still waits {} ms after its answer was due, although the "
-                     "cluster is healthy",
-                     stage_.settings.locks[watch.lock], (stage_.now.time - due).ns / million);
+    LOCKSTEP_PROMISE(
+        stage_, Wake2, "observer-not-told",
+        stage_.now.time - std::max(stage_.soon(), seconds(1)) - delay_of(*watch.process) <= due,
+        "an observer of {} still waits {} ms after its answer was due, although the "
+        "cluster is healthy",
+        stage_.settings.locks[watch.lock], (stage_.now.time - due).ns / million);
 }
 
 }  // namespace lockstep::services::adversary

@@ -23,6 +23,12 @@ struct Process {
     bool answers_for_grants = true;
     /// Until then, a lock that it has lost may keep it from changing its session.
     sim::SimTime held_up_until{};
+    /// The servers that it was given, and those that it has had the chance to learn of.
+    Servers knows = 0;
+    /// It has last used a connection that a firewall had forgotten.
+    std::optional<sim::SimTime> met_dead_connection{};
+    /// An acquire waits on at a server, which has not noticed that the connection is dead.
+    bool has_left_call = false;
 };
 
 /// An application's request for a lock, and then its grant. All times are simulated times.
@@ -67,6 +73,8 @@ public:
     /// Call this whenever time has passed, after the clients have run their timers.
     void check();
 
+    Duration answer_time{};  ///< how long each answer takes to reach its client
+
 private:
     void check_belief(const Claim& claim);
     void check_wait(const Claim& claim);
@@ -74,6 +82,9 @@ private:
     void check_order(const Claim& claim);
     /// Since when neither the cluster nor a lost lock can have delayed the process.
     sim::SimTime free_since(const Process& process) const;
+    /// How long slow answers and dead connections may delay the process in getting one thing done.
+    Duration delay_of(const Process& process) const;
+    bool had_time_for(const Claim& claim) const;
     std::string text_of(const Claim& claim) const;
 
     Stage& stage_;

@@ -38,6 +38,7 @@ HttpCall meaning_of(const holder::Call& call, const Process& process, const Stag
             .keeps_place = call.keeps_place,
             .partial = true,
             .after_at_least = call.after_at_least,
+            .wants_members = call.wants_members,
             .method = text.method,
             .target = std::move(text.target),
             .body = std::move(text.body),
@@ -55,6 +56,8 @@ private:
         std::vector<std::size_t> open{};  ///< its connections that await an answer
         sim::SimTime second{};            ///< the start of the second in which it made `calls`
         std::uint64_t calls = 0;
+        /// The connections that it keeps for later calls, oldest first. True if one is dead.
+        std::vector<std::pair<NodeId, bool>> idle{};
     };
     /// One call. Packet::call is its place, from one.
     struct Connection {
@@ -65,7 +68,9 @@ private:
         LocalTime timeout;
         std::optional<std::size_t> number{};  ///< at the HttpJudge; empty if it was refused
         bool hung_up = false;                 ///< the server has noticed that
+        bool dead = false;                    ///< nothing passes, and neither end knows
         holder::Answer answer{};
+        sim::SimTime answer_due = sim::SimTime::never();  ///< while a slow answer is under way
     };
 
     void act(Move::Kind kind, Host& host, Choices& choices) override;
@@ -79,8 +84,12 @@ private:
     bool is_idle() const override;
 
     ClientJudge& client_judge() { return judge_ ? *judge_ : judge_.emplace(stage, http()); }
+    NodeId server_for(const holder::Call& call, const Process& process) const;
+    bool can_learn_from(const HttpCall& call) const;
     void start_process(Seat& seat, Choices& choices);
     void kill(Seat& seat, Choices& choices);
+    void forget_connections();
+    void slow_down(Choices& choices);
     void run(Seat& seat);
     void carry_out(Seat& seat);
     void connect(Seat& seat, const holder::Call& call);
@@ -92,12 +101,15 @@ private:
     std::vector<Seat> seats_;
     std::deque<Connection> connections_;
     std::vector<std::size_t> places_;  ///< by the HttpJudge's number; from one, and zero for none
+    std::optional<sim::SimTime> forgotten_;  ///< when the firewall last forgot the connections
 };
 
 void Clients::act(Move::Kind kind, Host& host, Choices& choices) {
     using enum Move::Kind;
     if (kind == Open || kind == Read || kind == Revoke || kind == Stop)
         return Nodes::act(kind, host, choices);
+    if (kind == Forget) return forget_connections();
+    if (kind == Slow) return slow_down(choices);
     if (kind != Acquire && kind != Release && kind != Cancel && kind != Close && kind != Watch)
         return;
     on_time();
@@ -118,6 +130,36 @@ void Clients::start_process(Seat& seat, Choices& choices) {
     seat.application = &seat == &seats_.back() ? make_observer(stage, client_judge(), 0)
                        : place % 3 == 2        ? make_job(stage, client_judge(), place, choices)
                                                : make_library_user(stage, client_judge(), place);
+    seat.idle.clear();
+    Process& process = seat.application->process;
+    for (const NodeId server : given_servers(stage, process)) process.knows |= only(server);
+}
+
+/// New connections work, so this is no excuse. But no client could keep its locks if each retry
+/// died, too, or took long.
+void Clients::forget_connections() {
+    const Duration lease = stage.settings.ttl;
+    if (forgotten_ > stage.now.time - lease || client_judge().answer_time > lease / 10) return;
+    forgotten_ = stage.now.time;
+    stage.tell({}, "FAULT: a firewall forgets the open connections of all clients");
+    for (Seat& seat : seats_) {
+        for (auto& [server, dead] : seat.idle) dead = true;
+        for (const std::size_t place : seat.open) {
+            connections_[place].dead = true;
+            Process& process = seat.application->process;
+            process.met_dead_connection = stage.now.time;
+            if (connections_[place].call.verb == holder::Call::Verb::Acquire)
+                process.has_left_call = true;
+        }
+    }
+}
+
+void Clients::slow_down(Choices& choices) {
+    constexpr std::array<std::int64_t, 4> percent_of_lease{7, 18, 0, 0};
+    Duration& time = client_judge().answer_time;
+    time = stage.settings.ttl * percent_of_lease.at(choices.below(percent_of_lease.size())) / 100;
+    stage.tell({}, "FAULT: from now on, each answer takes {} ms to reach its client",
+               time.ns / million);
 }
 
 /// The servers notice a process that is killed, but not a machine that loses power.
@@ -159,9 +201,24 @@ void Clients::carry_out(Seat& seat) {
     seat.application.reset();
 }
 
+NodeId Clients::server_for(const holder::Call& call, const Process& process) const {
+    if (call.address.empty()) return given_servers(stage, process).at(call.server);
+    for (NodeId id(1); id.value <= stage.settings.servers.size(); id = id.next())
+        if (HttpCallers::address_of(id) == call.address) return id;
+    throw Broken(properties::PropertyId::Audit1, "unknown-address",
+                 fmt::format("a client calls {}, which no member has ever had", call.address));
+}
+
+/// docs/client.md: a client learns of the members with each renewal or watch.
+bool Clients::can_learn_from(const HttpCall& call) const {
+    return call.fate.status == 200 && stage.calm_since <= call.fate.sent.time &&
+           (call.verb == Verb::Renew || call.verb == Verb::RenewSession ||
+            call.verb == Verb::Watch);
+}
+
 void Clients::connect(Seat& seat, const holder::Call& call) {
     const Application& application = *seat.application;
-    const Process& process = application.process;
+    Process& process = application.process;
     if (stage.now.time >= seat.second + seconds(1)) {
         seat.second = stage.now.time;
         seat.calls = 0;
@@ -169,12 +226,17 @@ void Clients::connect(Seat& seat, const holder::Call& call) {
     LOCKSTEP_PROMISE(stage, Cost5, "no-pause", ++seat.calls <= most_calls_in_a_second,
                      "{} makes {} calls within a second", stage.settings.clients[process.caller],
                      seat.calls);
-    const std::size_t servers = stage.settings.servers.size();
-    const NodeId server(static_cast<std::uint32_t>(1 + (call.server + process.number) % servers));
+    const NodeId server = server_for(call, process);
     const std::size_t place = connections_.size();
     Connection& connection = connections_.emplace_back(Connection{
         &seat, call, server, stage.caller_id(process.caller), application.now() + call.patience});
     seat.open.push_back(place);
+    const auto idle = std::ranges::find(seat.idle, server, &std::pair<NodeId, bool>::first);
+    if (!call.fresh && idle != seat.idle.end()) {
+        connection.dead = idle->second;
+        seat.idle.erase(idle);
+    }
+    if (connection.dead) process.met_dead_connection = stage.now.time;
     // A server that is no member has not been started yet, or has been turned off.
     if ((members() & only(server)) == 0) {
         connection.answer.kind = holder::Answer::Kind::NotSent;
@@ -189,6 +251,7 @@ void Clients::connect(Seat& seat, const holder::Call& call) {
 
 void Clients::post(std::size_t place, Packet::Part part) {
     const Connection& connection = connections_[place];
+    if (connection.dead) return;
     send({.from = connection.client,
           .to = connection.server,
           .kind = part == Packet::Part::Answer ? Packet::Reply : Packet::Request,
@@ -214,8 +277,11 @@ void Clients::receive(Host& host, Packet packet) {
     const std::size_t place = packet.call - 1;
     Connection& connection = connections_[place];
     if (packet.part == Packet::Part::Answer) {
-        if (connection.seat != nullptr) answer(place, connection.answer);
-        return;
+        if (connection.seat == nullptr || connection.dead) return;
+        if (connection.number) connection.seat->idle.emplace_back(connection.server, false);
+        if (connection.number && can_learn_from(http().calls()[*connection.number]))
+            connection.seat->application->process.knows |= stage.members;
+        return answer(place, connection.answer);
     }
     if (!connection.number) return;
     if (packet.part == Packet::Part::Call) take_call(host, *connection.number);
@@ -240,7 +306,10 @@ void Clients::on_response(std::size_t number, const node::Response& response) {
     if (response.status == 429 || (response.status == 503 && stage.is_calm()))
         connection.seat->application->process.held_up_until = stage.now.time + stage.soon();
     connection.answer = holder::read_answer(connection.call, response.status, response.body).answer;
-    post(place, Packet::Part::Answer);
+    if (const Duration time = client_judge().answer_time; time.ns > 0)
+        connection.answer_due = stage.now.time + time;
+    else
+        post(place, Packet::Part::Answer);
 }
 
 sim::SimTime Clients::others_due() const {
@@ -248,7 +317,10 @@ sim::SimTime Clients::others_due() const {
     for (const Seat& seat : seats_) {
         if (!seat.application) continue;
         LocalTime due = seat.application->due();
-        for (const std::size_t place : seat.open) due = std::min(due, connections_[place].timeout);
+        for (const std::size_t place : seat.open) {
+            due = std::min(due, connections_[place].timeout);
+            first = std::min(first, connections_[place].answer_due);
+        }
         first = std::min(first, seat.application->simulated(due));
     }
     return first;
@@ -257,6 +329,10 @@ sim::SimTime Clients::others_due() const {
 void Clients::on_time() {
     for (Seat& seat : seats_) {
         for (const std::size_t place : std::vector(seat.open)) {
+            if (connections_[place].answer_due <= stage.now.time) {
+                connections_[place].answer_due = sim::SimTime::never();
+                post(place, Packet::Part::Answer);
+            }
             if (connections_[place].seat == nullptr ||
                 connections_[place].timeout > seat.application->now())
                 continue;
@@ -280,7 +356,9 @@ void Clients::on_calm() {
             const bool lives =
                 connection.number && (stage.members & only(connection.server)) != 0 &&
                 std::ranges::count(http().open_at(connection.server), *connection.number) > 0;
-            if (lives || connection.seat == nullptr) continue;
+            if (lives || connection.seat == nullptr ||
+                connection.answer_due != sim::SimTime::never())
+                continue;
             post(place, Packet::Part::HangUp);
             answer(place, {});
         }

@@ -15,12 +15,12 @@ constexpr std::size_t most_past = 256;
 /// The last grants can wait for each other, and each can have a minimum time of some leases.
 constexpr std::int64_t leases_to_end = 12;
 
+}  // namespace
+
 std::uint32_t founders_of(const scenario::Resolved& settings) {
     const std::uint64_t servers = settings.servers.size();
     return static_cast<std::uint32_t>(servers - std::min(joiners.in(settings), servers - 1));
 }
-
-}  // namespace
 
 Cluster::Cluster(Stage& run, std::uint32_t groups)
     : stage(run),

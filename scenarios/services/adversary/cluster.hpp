@@ -25,6 +25,9 @@ inline constexpr world::Setting<std::uint64_t> joiners{
 inline constexpr world::Setting<bool> pre_vote{"pre_vote", true,
                                                "a server asks before it begins an election"};
 
+/// How many servers are members at first. They have the lowest ids.
+std::uint32_t founders_of(const scenario::Resolved& settings);
+
 /// A message on its way.
 struct Packet {
     /// The kinds of Raft's messages come first, in their order.

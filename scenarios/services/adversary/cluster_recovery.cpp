@@ -147,8 +147,8 @@ void Cluster::work(Choices& choices) {
     using enum Move::Kind;
     recover(choices);
     if (layer.in(stage.settings) < scenario::Layer::Node) return;
-    constexpr std::array calls{Acquire, Acquire, Acquire, Acquire, Release, Release,
-                               Open,    Renew,   Watch,   Cancel,  Close,   Read};
+    constexpr std::array calls{Acquire, Acquire, Acquire, Acquire, Release, Release, Open,
+                               Renew,   Watch,   Cancel,  Close,   Read,    Forget};
     const Duration span = stage.settings.ttl / std::int64_t(1U << choices.below(4));
     for (std::uint64_t left = 1 + choices.below(12); left > 0; --left) {
         run_for(span * std::int64_t(1 + choices.below(8)) / 8, [] { return false; });

@@ -35,6 +35,9 @@ struct HttpCall {
     bool immediately = false;
     bool partial = false;
     bool after_at_least = false;
+    bool wants_members = false;
+    bool has_ignored =
+        false;  ///< a member that only another route reads, and that it seems to need
     bool contradicts_itself = false;
 
     std::string method = "POST";

@@ -171,7 +171,7 @@ void HttpCallers::write(const node::Route& route, HttpCall& call, Choices& choic
     for (const std::string_view name : route.members) {
         const std::string json = name.empty() ? "" : draw_member(name, call, choices);
         add(name, json, in_query);
-        if (json.empty() || !choices.rarely(100)) continue;
+        if (json.empty() || name == "members" || !choices.rarely(100)) continue;
         call.contradicts_itself = true;
         add(name, "424242", !in_query);
     }
@@ -180,6 +180,9 @@ void HttpCallers::write(const node::Route& route, HttpCall& call, Choices& choic
     const std::string_view stray = other.members.at(choices.below(other.members.size()));
     if (HttpCall ignored = call; !stray.empty() && !route.has(stray))
         add(stray, draw_member(stray, ignored, choices), in_query);
+    call.has_ignored = std::ranges::any_of(route.ignored, [&](std::string_view name) {
+        return !name.empty() && (query + call.body).find(name) != std::string::npos;
+    });
     call.target += query;
     if (!call.body.empty()) call.body += '}';
 }
@@ -215,6 +218,7 @@ std::string HttpCallers::draw_member(std::string_view name, HttpCall& call, Choi
     if (name == "immediately") return draw_flag(call.immediately, 3, choices);
     if (name == "partial") return draw_flag(call.partial, 2, choices);
     if (name == "afterAtLeast") return draw_flag(call.after_at_least, 2, choices);
+    if (name == "members") return draw_flag(call.wants_members, 4, choices);
     if (name == "address") return json_of(address_of(member_));
     if (name == "member") return std::to_string(member_.value);
     if (name == "group")
