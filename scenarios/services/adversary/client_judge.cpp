@@ -106,7 +106,7 @@ void ClientJudge::on_loss(Claim& claim, Setback setback) {
     const CallModel& model = http_.model(claim.lock);
     const bool is_true =
         setback == Setback::RenewalRefused
-            ? grant.ended || model.is_revoked(grant) || http_.has_expired(model.call_for(grant))
+            ? grant.ended || model.is_revoked(grant) || http_.has_ended(model.call_for(grant), true)
             : stage_.now.time >= claim.stops;
     LOCKSTEP_PROMISE(
         stage_, Keep1, "lost-without-reason", is_true,

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 
 namespace lockstep::services::adversary {
@@ -67,9 +68,10 @@ Duration whole_ms(Duration span) {
 
 }  // namespace
 
-HttpCallers::HttpCallers(Stage& stage, const HttpCalls& calls)
+HttpCallers::HttpCallers(Stage& stage, const HttpJudge& judge)
     : stage_(stage),
-      calls_(calls),
+      judge_(judge),
+      calls_(judge.calls()),
       in_sessions_(1 + hash_words(stage.settings.seed, hash_name("adversary/sessions")) % 3) {}
 
 std::string HttpCallers::address_of(NodeId server) {
@@ -114,6 +116,19 @@ HttpCall HttpCallers::draw(const raft::Change& change, Choices& choices) {
     return call;
 }
 
+/// Most grants and sessions are soon over. Calls about the others must not get rare, or a session
+/// would seldom have several locks.
+const HttpCallers::Known& HttpCallers::pick(const std::vector<Known>& all, Choices& choices) const {
+    std::vector<const Known*> live;
+    for (const Known& known : std::span(all).last(std::min<std::size_t>(all.size(), 8))) {
+        const bool lasts = known.token ? judge_.model(known.lock).now().token == known.token
+                                       : !judge_.has_ended({.session = known.session});
+        if (lasts) live.push_back(&known);
+    }
+    if (live.empty() || choices.rarely(3)) return choices.recent(all);
+    return *live[live.size() - 1 - choices.below(choices.rarely(2) ? live.size() : 1)];
+}
+
 /// Chooses the caller, and the lock, grant or session that the call is about.
 void HttpCallers::draw_subject(HttpCall& call, Choices& choices) {
     const Verb verb = call.verb;
@@ -125,15 +140,18 @@ void HttpCallers::draw_subject(HttpCall& call, Choices& choices) {
     const bool names_grant = verb == Verb::Renew || verb == Verb::Release || verb == Verb::Revoke ||
                              (verb == Verb::Watch && !choices.rarely(3));
     if (names_session && !sessions_.empty()) {
-        const Known& known = choices.recent(sessions_);
+        const Known& known = pick(sessions_, choices);
         subject.session = known.session;
         if (!choices.rarely(10)) subject.caller = known.caller;
     } else if (names_grant && !held_.empty()) {
-        const Known& known = choices.recent(held_);
+        const Known& known = pick(held_, choices);
         subject.token = known.token;
         if (!choices.rarely(10)) subject.caller = known.caller;
         if (!choices.rarely(20)) subject.lock = known.lock;
     }
+    // A second draw makes free locks more likely.
+    if (acquires && judge_.model(subject.lock).now().taken)
+        subject.lock = choices.below(stage_.settings.locks.size());
     call.caller = subject.caller;
     call.lock = subject.lock;
     call.token = subject.token;

@@ -3,7 +3,7 @@
 #include "core/node/routes.hpp"
 #include "core/raft/members.hpp"
 #include "scenarios/moves.hpp"
-#include "scenarios/services/adversary/http_call.hpp"
+#include "scenarios/services/adversary/http_judge.hpp"
 #include "scenarios/services/adversary/stage.hpp"
 
 #include <cstdint>
@@ -18,8 +18,8 @@ namespace lockstep::services::adversary {
 /// tokens, with those of others, in contradiction, and again. Two processes may share a clientId.
 class HttpCallers {
 public:
-    /// `calls` are those that were made so far.
-    HttpCallers(Stage& stage, const HttpCalls& calls);
+    /// The callers aim better with what the judge knows.
+    HttpCallers(Stage& stage, const HttpJudge& judge);
 
     /// Returns std::nullopt for a move that is no call, or that has nothing to refer to yet.
     std::optional<HttpCall> draw(scenario::Move::Kind kind, Choices& choices);
@@ -38,6 +38,7 @@ private:
     };
 
     bool can_draw(Verb verb) const;
+    const Known& pick(const std::vector<Known>& all, Choices& choices) const;
     void draw_subject(HttpCall& call, Choices& choices);
     void write(const node::Route& route, HttpCall& call, Choices& choices);
     /// Sets the member's meaning in `call`, and returns its JSON. Returns "" to leave it out.
@@ -46,6 +47,7 @@ private:
     std::string draw_page(std::string_view name, HttpCall& call, Choices& choices) const;
 
     Stage& stage_;
+    const HttpJudge& judge_;
     const HttpCalls& calls_;
     /// So many of four acquires use a session. The seed draws it, because some bugs need many
     /// locks in one session, and others need many sessions.

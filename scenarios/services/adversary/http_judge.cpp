@@ -76,10 +76,10 @@ Consent HttpJudge::consent_to(const Grant& grant) const {
     return lock.is_revoked(grant) ? Consent::AfterLease : Consent::None;
 }
 
-bool HttpJudge::has_expired(const HttpCall& call) const {
+bool HttpJudge::has_ended(const HttpCall& call, bool expired) const {
     for (std::uint32_t group = 0; group < grants_.size(); ++group)
         if (const Lease* lease = grants_[group].find(call.session_in(group)); lease != nullptr)
-            if (lease->expired) return true;
+            if (expired ? lease->expired : lease->ended.has_value()) return true;
     return false;
 }
 
@@ -113,7 +113,7 @@ std::optional<HttpAnswer> HttpJudge::on_answer(std::size_t number, const node::R
         LOCKSTEP_PROMISE(
             stage_, Http1, "notes-of-answer",
             call.has_ignored == (response.body.find(R"("warning":)") != std::string::npos) &&
-                (!call.wants_members || response.body.find(R"("members":[")") != std::string::npos),
+                (!call.wants_members || response.body.find(R"("members":[)") != std::string::npos),
             "the answer to call {} has a wrong warning, or lacks the members", number + 1);
     if (response.status == 409) on_conflict(call);
     if (response.status > 409) on_failure(call);

@@ -50,8 +50,8 @@ public:
         return grants_[group_of(lock)].find(lock, token);
     }
     const CallModel& model(std::size_t lock) const { return models_[lock]; }
-    /// True if the call's session has expired in some group.
-    bool has_expired(const HttpCall& call) const;
+    /// True if the call's session has ended in some group, or with `expired` only in this way.
+    bool has_ended(const HttpCall& call, bool expired = false) const;
     /// True if the call's session has ended in some group, or a call has asked to close it.
     bool is_over(const HttpCall& call) const;
     /// True if no lock is taken, no promised lease lasts, and no answer is due.

@@ -88,9 +88,12 @@ bool HttpJudge::may_renew(const HttpCall& call, const Grant& grant) const {
     }
     if (call.verb == Verb::OpenSession) return !call.key.empty();
     if (call.verb == Verb::RenewSession) return call.session_in(group) == grant.session;
-    if (call.verb != Verb::Acquire) return false;
-    return call.session_in(group) == grant.session ||
-           call.fate.log_key == models_[grant.lock].call_for(grant).fate.log_key;
+    if (call.verb != Verb::Acquire || group_of(call.lock) != group) return false;
+    // A call that only waits must not keep the other locks of a client that may be dead.
+    return std::ranges::any_of(grants_[group].grants_of(call.lock), [&](const Grant& own) {
+        return own.session == grant.session &&
+               models_[call.lock].call_for(own).fate.log_key == call.fate.log_key;
+    });
 }
 
 void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) {

@@ -20,7 +20,7 @@ HttpJudge& Nodes::http() {
     logs.reserve(groups());
     for (std::uint32_t group = 0; group < groups(); ++group) logs.push_back(&judge(group));
     http_ = std::make_unique<HttpJudge>(stage, std::move(logs));
-    callers_ = std::make_unique<HttpCallers>(stage, http_->calls());
+    callers_ = std::make_unique<HttpCallers>(stage, *http_);
     return *http_;
 }
 
