@@ -172,8 +172,9 @@ stage_threads() {
     cmake --preset dev -B build/threads -DLOCKSTEP_SANITIZE=thread >build/threads.txt || fail "cmake; see build/threads.txt"
     ninja -C build/threads client_cases deposit election
     # This sanitizer needs fixed addresses on newer kernels.
-    LOCKSTEP_CLIENTS=$PWD/build/threads/tests TSAN_OPTIONS=halt_on_error=1 setarch -R \
-        /usr/bin/python3 -B tests/serve/client_test.py Cases Examples || fail "the client under ThreadSanitizer"
+    PYTHONPATH=tests/serve LOCKSTEP_CLIENTS=$PWD/build/threads/tests TSAN_OPTIONS=halt_on_error=1 setarch -R \
+        /usr/bin/python3 -B -m unittest client_test.Cases client_test.Examples client_trouble_test.Library ||
+        fail "the client under ThreadSanitizer"
 }
 
 fuzz() {

@@ -13,6 +13,8 @@
 namespace lockstep::holder {
 
 using CallId = Strong<struct HolderCallTag, std::uint64_t>;
+/// Stands for one request, and then for its grant.
+using Ticket = Strong<struct TicketTag, std::uint64_t>;
 
 /// One call of docs/http.md. The driver adds the name of the client. It sends each renewal of a
 /// session with `partial`.
@@ -29,7 +31,7 @@ struct Call {
 
     CallId id{};
     Verb verb = Verb::OpenSession;
-    std::size_t server = 0;  ///< below Terms::servers
+    std::size_t server = 0;  ///< below Terms::servers, unless there is an `address`
     Duration patience{};     ///< then the driver hangs up, and reports that no answer came
     std::string session{};
     std::string lock{};
@@ -43,8 +45,12 @@ struct Call {
     bool keeps_place = false;     ///< Acquire
     /// HOST:PORT of a member that the client has learned of. If it is empty, `server` counts.
     std::string address{};
-    bool fresh = false;          ///< the driver must not use a connection that it has open
+    /// The driver must close its idle connections, and make a new one for this call.
+    bool fresh = false;
     bool wants_members = false;  ///< see Answer::members
+
+    /// The driver keeps connections for these calls, which others cannot take.
+    bool keeps_session() const { return verb <= Verb::CloseSession || verb == Verb::Renew; }
 };
 
 struct Answer {
@@ -70,6 +76,8 @@ struct Answer {
     std::string holder{};                         ///< Watch, like the next
     std::string value{};
     std::vector<std::string> members{};  ///< HOST:PORT of each; older servers name none
+    /// With BadCertificate: the client's own files were usable at its start, and are not now.
+    bool has_changed_files = false;
 
     bool decides() const { return kind == Kind::Yes || kind == Kind::No; }
 };
@@ -92,7 +100,7 @@ enum class Notice : std::uint8_t {
     Extended,     ///< schedule() has moved
     KillJob,      ///< at once; then call on_job_end()
     Queued,       ///< the lock is taken, and the wait goes on
-    ServerHangs,  ///< the answer just given came from the server of a waiting call
+    ServerHangs,  ///< the call that has just failed was at the server of a waiting call
     StillTrying,  ///< no server has served us for Terms::timeout; comes once for each outage
 };
 
@@ -100,6 +108,8 @@ struct Effects {
     std::vector<CallId> hang_ups;  ///< carry them out before `calls`
     std::vector<Call> calls;
     std::vector<Notice> notices;
+    /// The last call that has taken too long. This only serves for messages: the call stays open.
+    CallId timed_out{};
 };
 
 /// A state machine that makes calls. Its driver calls tick() first, and again at wake_at(). It

@@ -6,20 +6,57 @@
 #include <utility>
 
 namespace lockstep::holder {
+namespace {
 
-Failover::Failover(Terms terms) : terms_(std::move(terms)) {
-    LOCKSTEP_ASSERT(terms_.servers > 0, "a client needs a server");
+using Kind = Answer::Kind;
+
+/// So many calls may start within `burst_time`. One that is decided makes room at once.
+constexpr std::size_t burst = 16;
+constexpr Duration burst_time = milliseconds(50);
+/// Each slow attempt keeps a descriptor. The session's own calls always have room.
+constexpr std::size_t most_slow_on_line = 3;
+constexpr std::size_t most_slow = 32;
+/// Certificate, key and authority are files that somebody replaces one after the other.
+constexpr Duration replacing_certificates = seconds(60);
+
+void end_call(CallId id, Effects& effects) {
+    const auto is_it = [id](const Call& call) { return call.id == id; };
+    if (std::erase_if(effects.calls, is_it) == 0) effects.hang_ups.push_back(id);
+}
+
+}  // namespace
+
+Duration Failover::renewal_patience() const {
+    const auto attempts =
+        static_cast<std::int64_t>(std::clamp<std::size_t>(servers_.count(), 3, 6));
+    return std::max(terms_.renewal_patience() * 3 / attempts, milliseconds(250));
+}
+
+LocalTime Failover::room_at() const {
+    return started_.size() < burst ? at_once : started_.front().second + burst_time;
 }
 
 /// The first round looks for a server that answers quickly. Later rounds allow for slow ones.
 void Failover::send(Line& line, Call call, LocalTime now, Effects& effects) {
     LOCKSTEP_ASSERT(!line.open, "call={}", line.call.id.value);
     call.id = last_call_ = last_call_.next();
-    call.server = server_;
+    call.server = servers_.current();
+    call.address = servers_.learned_address(call.server);
+    call.wants_members = servers_.learns();
+    call.fresh = std::exchange(line.doubts_connections, false) || call.fresh;
     call.wait = std::clamp(call.wait, Duration(), terms_.longest_wait);
-    if (call.patience.ns == 0)
-        call.patience =
-            call.wait + (has_tried_all(line) ? terms_.answer_patience() : terms_.short_patience());
+    if (call.patience.ns == 0) {
+        // If all answers are slow, a second attempt only adds to the load.
+        const Duration brief = terms_.short_patience();
+        const Duration usual = std::clamp(answer_time_ * 3 / 2, brief, brief * 2);
+        call.patience = has_tried_all(line) ? terms_.answer_patience()
+                                            : std::min(usual, terms_.answer_patience());
+    }
+    line.overdue = now + call.wait + call.patience;
+    call.patience =
+        call.wait + call.patience + std::max(terms_.answer_patience(), terms_.lease / 2);
+    if (!call.keeps_session()) started_.emplace_back(call.id, now);
+    if (started_.size() > burst) started_.pop_front();
     effects.calls.push_back(call);
     line.call = std::move(call);
     line.sent = now;
@@ -27,21 +64,71 @@ void Failover::send(Line& line, Call call, LocalTime now, Effects& effects) {
 }
 
 void Failover::hang_up(Line& line, Effects& effects) {
-    if (!std::exchange(line.open, false)) return;
-    const auto is_it = [&](const Call& call) { return call.id == line.call.id; };
-    if (std::erase_if(effects.calls, is_it) == 0) effects.hang_ups.push_back(line.call.id);
+    slow_calls_ -= line.slow.size();
+    for (const Line::Attempt& attempt : std::exchange(line.slow, {}))
+        end_call(attempt.call.id, effects);
+    if (std::exchange(line.open, false)) end_call(line.call.id, effects);
+}
+
+bool Failover::times_out(Line& line, LocalTime now, Effects& effects) {
+    if (now < line.timeout()) return false;
+    effects.timed_out = line.call.id;
+    // The oldest attempt stays, because it would be answered first.
+    if (line.slow.size() >= most_slow_on_line ||
+        (slow_calls_ >= most_slow && !line.call.keeps_session())) {
+        end_call(line.call.id, effects);
+    } else {
+        line.slow.push_back({line.call, line.sent});
+        ++slow_calls_;
+    }
+    return true;
+}
+
+bool Failover::claims(Line& line, CallId id, const Answer& answer, Effects& effects) {
+    if (line.open && line.call.id == id) return true;
+    const auto found = std::ranges::find_if(
+        line.slow, [id](const Line::Attempt& attempt) { return attempt.call.id == id; });
+    if (found == line.slow.end()) return false;
+    Line::Attempt attempt = std::move(*found);
+    line.slow.erase(found);
+    --slow_calls_;
+    if (!answer.decides()) return false;
+    hang_up(line, effects);
+    servers_.use(attempt.call.server);
+    line.call = std::move(attempt.call);
+    line.sent = attempt.sent;
+    line.open = true;
+    return true;
+}
+
+void Failover::on_decision(Line& line, const Answer& answer, LocalTime now, Effects& effects) {
+    if (has_tried_all(line)) has_warned_ = false;
+    line.failures = 0;
+    line.doubts_connections = false;
+    hang_up(line, effects);
+    if (line.call.wait.ns == 0) answer_time_ = now - line.sent;
+    std::erase_if(started_, [&](const auto& call) { return call.first == line.call.id; });
+    servers_.on_answer(line.call.server);
+    servers_.learn(answer.members);
+}
+
+bool Failover::is_certificate_hopeless(const Answer& answer, LocalTime now) {
+    bad_certificates_ = answer.kind == Kind::BadCertificate ? bad_certificates_ + 1 : 0;
+    if (bad_certificates_ == 1) bad_certificates_since_ = now;
+    const bool were_good = has_reached_ || answer.has_changed_files;
+    return bad_certificates_ >= servers_.count() &&
+           (!were_good || now >= bad_certificates_since_ + replacing_certificates);
 }
 
 std::optional<Setback> Failover::take(Line& line, const Answer& answer, LocalTime now,
                                       Effects& effects) {
-    using Kind = Answer::Kind;
     const Duration wait = line.call.wait;
     line.open = false;
     line.next = now;
     has_reached_ = has_reached_ || answer.kind <= Kind::Unknown;
-    bad_certificates_ = answer.kind == Kind::BadCertificate ? bad_certificates_ + 1 : 0;
+    const bool bad_certificate = is_certificate_hopeless(answer, now);
     if (answer.decides()) {
-        if (std::exchange(line.failures, 0) >= terms_.servers) has_warned_ = false;
+        on_decision(line, answer, now, effects);
         return std::nullopt;
     }
     if (answer.kind == Kind::WaitTooLong && wait.ns > 0) {
@@ -49,13 +136,18 @@ std::optional<Setback> Failover::take(Line& line, const Answer& answer, LocalTim
             std::min(terms_.longest_wait, wait / 2 < milliseconds(100) ? Duration{} : wait / 2);
         return std::nullopt;
     }
-    if (line.call.server == server_) server_ = (server_ + 1) % terms_.servers;
+    ++failures_;
+    // A firewall may have forgotten all connections that are open.
+    if (answer.kind == Kind::Silence) line.doubts_connections = true;
+    servers_.on_failure(line.call.server);
     if (line.failures == 0) line.trying_since = std::min(line.sent + wait, now);
-    if (++line.failures % terms_.servers == 0) line.next = line.sent + between_rounds;
+    if (++line.failures % servers_.count() == 0) line.next = line.sent + between_rounds;
     // Another server may know more about the members.
     if (answer.kind == Kind::Unsupported)
         return has_tried_all(line) ? std::optional(Setback::Unsupported) : std::nullopt;
-    if (answer.kind >= Kind::WaitTooLong || bad_certificates_ >= terms_.servers)
+    // From where the client is, a member's address may lead to something else.
+    if ((answer.kind >= Kind::WaitTooLong && servers_.is_trusted(line.call.server)) ||
+        bad_certificate)
         return Setback::Rejected;
     if (has_tried_all(line) && now >= line.trying_since + terms_.timeout &&
         !std::exchange(has_warned_, true))

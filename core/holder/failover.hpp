@@ -1,55 +1,94 @@
 #pragma once
 
 #include "core/holder/calls.hpp"
+#include "core/holder/servers.hpp"
 #include "core/holder/terms.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
+#include <string>
+#include <utility>
+#include <vector>
 
 namespace lockstep::holder {
 
 inline constexpr LocalTime at_once{INT64_MIN};
 inline constexpr Duration between_rounds = milliseconds(200);
 
-/// The attempts at one task. At most one call is open.
+/// The attempts at one task. At most one of them is open. One that takes too long counts as failed,
+/// but its connection stays, and its answer is still taken.
 struct Line {
+    struct Attempt {
+        Call call;
+        LocalTime sent;
+    };
+
     Call call{};  ///< the last one
     LocalTime sent{};
     bool open = false;
-    LocalTime next = at_once;  ///< no call before then
-    std::size_t failures = 0;  ///< in a row
+    LocalTime overdue{};          ///< while it is open: then it has taken too long
+    std::vector<Attempt> slow{};  ///< those that have taken too long, oldest first
+    LocalTime next = at_once;     ///< no call before then
+    std::size_t failures = 0;     ///< in a row
     LocalTime trying_since{};
+    bool doubts_connections = false;  ///< the next call is Call::fresh
 
-    bool awaits(CallId id) const { return open && call.id == id; }
     LocalTime due() const { return open ? LocalTime::never() : next; }
+    LocalTime timeout() const { return open ? overdue : LocalTime::never(); }
 };
 
-/// Chooses the server and the timeout of each call, and the time of each retry. All lines stay with
-/// one server until a call fails there.
+/// Chooses the server, the connection and the timeout of each call, and the time of each retry. All
+/// lines stay with one server until a call fails there.
 class Failover {
 public:
-    explicit Failover(Terms terms);
+    explicit Failover(Terms terms) : terms_(std::move(terms)), servers_(terms_) {}
 
     const Terms& terms() const { return terms_; }
-    std::size_t server() const { return server_; }
+    std::size_t server() const { return servers_.current(); }
+    std::vector<std::string> members() const { return servers_.members(); }
+    void hear_of(const std::vector<std::string>& members) { servers_.hear_of(members); }
     CallId last_call() const { return last_call_; }
     /// True once any server has answered.
     bool has_reached() const { return has_reached_; }
-    bool has_tried_all(const Line& line) const { return line.failures >= terms_.servers; }
+    bool has_tried_all(const Line& line) const { return line.failures >= servers_.count(); }
+    /// How many calls have failed so far, on all lines.
+    std::uint64_t failures() const { return failures_; }
+    /// Short enough to try each address while the locks last, or at least six of them.
+    Duration renewal_patience() const;
+    /// Before this time, only calls that keep the session should start. Hundreds of new connections
+    /// at once would delay a renewal, at both ends.
+    LocalTime room_at() const;
 
-    /// Shortens the call's wait to the servers' limit. Sets its patience, unless it has one.
+    /// Shortens the call's wait to the servers' limit. If the call has a patience, the next attempt
+    /// begins after that.
     void send(Line& line, Call call, LocalTime now, Effects& effects);
-    void return_to(std::size_t server) { server_ = server; }
-    static void hang_up(Line& line, Effects& effects);
+    void return_to(std::size_t server) { servers_.use(server); }
+    /// Ends all attempts.
+    void hang_up(Line& line, Effects& effects);
+    /// If it returns true, the open call has taken too long. Then give take() an empty answer.
+    bool times_out(Line& line, LocalTime now, Effects& effects);
+    /// If it returns true, the answer is for this line's open call. Then give it to take(). A slow
+    /// attempt that decides becomes the open call again.
+    bool claims(Line& line, CallId id, const Answer& answer, Effects& effects);
     /// Closes the line's call. Returns a setback if no retry can help.
     std::optional<Setback> take(Line& line, const Answer& answer, LocalTime now, Effects& effects);
 
 private:
+    void on_decision(Line& line, const Answer& answer, LocalTime now, Effects& effects);
+    bool is_certificate_hopeless(const Answer& answer, LocalTime now);
+
     Terms terms_;
-    std::size_t server_ = 0;
+    Servers servers_;
     CallId last_call_;
+    /// The latest calls that room_at() counts, and when they were sent.
+    std::deque<std::pair<CallId, LocalTime>> started_;
+    std::size_t slow_calls_ = 0;  ///< on all lines
+    Duration answer_time_;        ///< of the last call without a wait
+    std::uint64_t failures_ = 0;
     std::size_t bad_certificates_ = 0;  ///< in a row
+    LocalTime bad_certificates_since_;
     bool has_reached_ = false;
     bool has_warned_ = false;  ///< about the current outage
 };

@@ -24,6 +24,7 @@ void Holder::tick(LocalTime now, Effects& effects) {
     if (phase_ == Phase::Keeping && now >= keep_until_) close(terms().timeout, false, now, effects);
     if (!stands_still()) session_.tick(now, effects);
     follow(now, effects);
+    follow_failures(now, effects);
 }
 
 LocalTime Holder::wake_at() const {
@@ -35,9 +36,14 @@ void Holder::on_answer(CallId id, const Answer& answer, LocalTime now, Effects& 
     if (stands_still()) return;
     session_.on_answer(id, answer, now, effects);
     follow(now, effects);
+    follow_failures(now, effects);
+}
+
+void Holder::follow_failures(LocalTime now, Effects& effects) {
+    const bool has_failed = std::exchange(failures_, session_.failures()) < session_.failures();
     // A wrong address should fail soon. A waiter outlasts an outage.
     const bool waits = session_.has_reached() && (!wish_.wait || now < began_ + *wish_.wait);
-    if (phase_ == Phase::Asking && !answer.decides() && session_.is_failing() && !waits &&
+    if (phase_ == Phase::Asking && has_failed && session_.is_failing() && !waits &&
         now >= began_ + terms().timeout)
         give_up(Setback::Unavailable, now, effects);
     // Printing could block, and the final message tells the same.

@@ -48,6 +48,7 @@ private:
     bool stands_still() const { return phase_ == Phase::Stopping || phase_ == Phase::Keeping; }
     bool servers_keep_time() const { return wish_.at_least.ns > 0 && terms().longer_lease.ns == 0; }
     void follow(LocalTime now, Effects& effects);
+    void follow_failures(LocalTime now, Effects& effects);
     void on(const News& news, LocalTime now, Effects& effects);
     void ask_older_servers(LocalTime now, Effects& effects);
     void give_up(Setback setback, LocalTime now, Effects& effects);
@@ -60,6 +61,7 @@ private:
     Setback setback_ = Setback::None;
     FencingToken token_;
     Schedule schedule_{};
+    std::uint64_t failures_ = 0;  ///< of the session, after the last step
     LocalTime kill_at_;
     LocalTime keep_until_;
 };

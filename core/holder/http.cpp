@@ -57,6 +57,8 @@ Answer success_in(const Json& body, Verb verb) {
                   .value = string_in(grant, "value")};
     for (const Json& lock : member_of(body, "locks"))
         answer.locks.emplace(string_in(lock, "resourceKey"), number_in(lock, "fencingToken"));
+    for (const Json& member : member_of(body, "members"))
+        if (member.is_string()) answer.members.push_back(member.get<std::string>());
     const bool has_lease = verb != Verb::CloseSession && verb < Verb::Release;
     const bool is_complete = (!has_lease || valid_ms > 0) &&
                              (verb != Verb::OpenSession || !answer.session.empty()) &&
@@ -105,6 +107,7 @@ CallText text_of(const Call& call, const std::string& client_id) {
     const bool ends = call.verb == Verb::CloseSession || call.verb == Verb::Release;
     CallText text{ends ? "DELETE" : "POST"};
     Json body = {{"clientId", client_id}};
+    if (call.wants_members && call.keeps_session() && !ends) body["members"] = true;
     switch (call.verb) {
         case Verb::OpenSession:
             text.target = "/sessions";
@@ -136,6 +139,7 @@ CallText text_of(const Call& call, const std::string& client_id) {
             text.method = "GET";
             text.target = fmt::format("{}/watch?fencingToken={}&waitMs={}", lock, call.token.value,
                                       whole_ms(call.wait));
+            if (call.wants_members) text.target += "&members=true";
             return text;
     }
     text.body = body.dump(-1, ' ', false, Json::error_handler_t::replace);

@@ -42,7 +42,7 @@ void Session::close(Duration limit, bool after_at_least, LocalTime now, Effects&
 }
 
 void Session::hang_up_all(Effects& effects) {
-    Failover::hang_up(line_, effects);
+    failover_.hang_up(line_, effects);
     for (auto& [lock, slot] : slots_) hang_up(slot, effects);
 }
 
@@ -70,35 +70,49 @@ bool Session::any_is(State state) const {
 // Steps
 
 void Session::tick(LocalTime now, Effects& effects) {
-    for (auto& [lock, slot] : slots_) follow_time(slot, now, effects);
+    if (failover_.times_out(line_, now, effects)) on_own_answer({}, now, effects);
+    for (auto& [lock, slot] : slots_) {
+        if (failover_.times_out(slot.line, now, effects)) on_slot_answer(slot, {}, now, effects);
+        follow_time(slot, now, effects);
+    }
     std::erase_if(slots_, [](const auto& item) {
         return item.second.state == State::Free && item.second.requests.empty();
     });
     if (is_usable() && !has_requests() && (has_doubts_ || now >= own_call_due()))
         begin_closing(now, effects);
-    std::size_t giving_back = calls_giving_back();
-    for (auto& [lock, slot] : slots_) {
-        if (!may_call(slot, giving_back) || now < slot.line.due()) continue;
-        call_for(lock, slot, now, effects);
-        giving_back += slot.gives_back() ? 1 : 0;
-    }
+    make_slot_calls(now, effects);
     if (now >= own_call_due()) make_own_call(now, effects);
 }
 
+/// If many calls are due, those whose callers wait without a limit come last.
+void Session::make_slot_calls(LocalTime now, Effects& effects) {
+    std::size_t giving_back = calls_giving_back();
+    for (const bool is_urgent : {true, false})
+        for (auto& [lock, slot] : slots_) {
+            if (now < failover_.room_at()) return;
+            if (!may_call(slot, giving_back) || now < slot.line.due()) continue;
+            if (is_urgent && !slot.gives_back() && !slot.requests.front().wish.wait) continue;
+            call_for(lock, slot, now, effects);
+            giving_back += slot.gives_back() ? 1 : 0;
+        }
+}
+
 LocalTime Session::wake_at() const {
-    LocalTime first = own_call_due();
+    LocalTime first = std::min(own_call_due(), line_.timeout());
     const std::size_t giving_back = calls_giving_back();
     for (const auto& [lock, slot] : slots_) {
-        first = std::min(first, time_due(slot));
-        if (may_call(slot, giving_back)) first = std::min(first, slot.line.due());
+        first = std::min({first, time_due(slot), slot.line.timeout()});
+        if (may_call(slot, giving_back))
+            first = std::min(first, std::max(slot.line.due(), failover_.room_at()));
     }
     return first;
 }
 
 void Session::on_answer(CallId id, const Answer& answer, LocalTime now, Effects& effects) {
-    if (line_.awaits(id)) on_own_answer(answer, now, effects);
+    if (failover_.claims(line_, id, answer, effects)) on_own_answer(answer, now, effects);
     for (auto& [lock, slot] : slots_)
-        if (slot.line.awaits(id)) on_slot_answer(slot, answer, now, effects);
+        if (failover_.claims(slot.line, id, answer, effects))
+            on_slot_answer(slot, answer, now, effects);
     tick(now, effects);
 }
 
@@ -135,7 +149,7 @@ void Session::make_own_call(LocalTime now, Effects& effects) {
     } else if (any_is(State::Held)) {
         const auto& [lock, slot] = *slots_.begin();
         if (terms().one_lock) call = {.verb = Call::Verb::Renew, .lock = lock, .token = slot.token};
-        call.patience = terms().renewal_patience();
+        call.patience = failover_.renewal_patience();
     } else if (failover_.has_tried_all(line_)) {
         // The session must outlast one more server that hangs.
         call.patience = std::max(terms().renewal_patience(), terms().probe_interval());
@@ -146,7 +160,7 @@ void Session::make_own_call(LocalTime now, Effects& effects) {
 void Session::on_own_answer(const Answer& answer, LocalTime now, Effects& effects) {
     const std::optional<Setback> setback = failover_.take(line_, answer, now, effects);
     if (setback) refuse_all(*setback, effects);
-    if (closing_) return on_closing(answer, now);
+    if (closing_) return on_closing(answer, now, effects);
     if (!id_.empty()) return on_renewal(answer, now, effects);
     if (answer.kind == Answer::Kind::No) refuse_all(Setback::Rejected, effects);
     if (answer.kind != Answer::Kind::Yes) return;
@@ -200,13 +214,14 @@ void Session::begin_closing(LocalTime now, Effects& effects) {
     }
 }
 
-void Session::on_closing(const Answer& answer, LocalTime now) {
+void Session::on_closing(const Answer& answer, LocalTime now, Effects& effects) {
     // An empty session harms nobody, and ends by itself.
     const bool gives_up =
         close_until_ && (!may_leave_lock_ || (is_failing() && now >= *close_until_));
     // 409 is the answer to a repeat, too.
     if (!answer.decides() && !gives_up) return;
     may_leave_lock_ = may_leave_lock_ && !answer.decides();
+    failover_.hang_up(line_, effects);
     id_.clear();
     closing_ = has_doubts_ = false;
     for (auto& [lock, slot] : slots_) slot = {.requests = std::move(slot.requests)};

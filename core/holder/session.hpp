@@ -15,9 +15,6 @@
 
 namespace lockstep::holder {
 
-/// Stands for one request, and then for its grant.
-using Ticket = Strong<struct TicketTag, std::uint64_t>;
-
 struct News {
     enum class Kind : std::uint8_t {
         Granted,   ///< with token and schedule
@@ -62,6 +59,10 @@ public:
 
     const Terms& terms() const { return failover_.terms(); }
     bool has_reached() const { return failover_.has_reached(); }
+    /// How many calls have failed so far.
+    std::uint64_t failures() const { return failover_.failures(); }
+    std::vector<std::string> members() const { return failover_.members(); }
+    void hear_of(const std::vector<std::string>& members) { failover_.hear_of(members); }
     /// True if some call has failed at every server, and has not succeeded since.
     bool is_failing() const;
     /// True until the servers have confirmed the end of a released wait or grant.
@@ -115,12 +116,13 @@ private:
     bool is_usable() const { return !id_.empty() && !closing_; }
     bool has_requests() const;
     bool any_is(State state) const;
+    void make_slot_calls(LocalTime now, Effects& effects);
     LocalTime own_call_due() const;
     void make_own_call(LocalTime now, Effects& effects);
     void on_own_answer(const Answer& answer, LocalTime now, Effects& effects);
     void on_renewal(const Answer& answer, LocalTime now, Effects& effects);
     void on_failed_renewal(const Answer& answer, LocalTime now, Effects& effects);
-    void on_closing(const Answer& answer, LocalTime now);
+    void on_closing(const Answer& answer, LocalTime now, Effects& effects);
     void begin_closing(LocalTime now, Effects& effects);
     void refuse_all(Setback setback, Effects& effects);
 

@@ -18,7 +18,7 @@ void Session::enter(Slot& slot, State state, Effects& effects) {
 void Session::hang_up(Slot& slot, Effects& effects) {
     if (slot.line.open && slot.line.call.verb == Call::Verb::Acquire)
         slot.in_doubt = has_doubts_ = true;
-    Failover::hang_up(slot.line, effects);
+    failover_.hang_up(slot.line, effects);
 }
 
 /// Removes the first request, and gives back whatever it may have got.
@@ -110,6 +110,8 @@ void Session::call_for(const std::string& lock, Slot& slot, LocalTime now, Effec
     Call call = slot.acquire;
     if (slot.state == State::Asking && !slot.token)
         call.wait = std::min(slot.requests.front().wait_end, now + terms().longest_wait) - now;
+    // A dead connection would look like a held lock, and this wait cannot be repeated in its place.
+    call.fresh = call.wait.ns > 0 && !call.keeps_place;
     failover_.send(slot.line, std::move(call), now, effects);
 }
 
@@ -149,7 +151,7 @@ void Session::on_grant(Slot& slot, const Answer& answer, LocalTime now, Effects&
         return;
     }
     enter(slot, State::Held, effects);
-    if (terms().one_lock) Failover::hang_up(line_, effects);
+    if (terms().one_lock) failover_.hang_up(line_, effects);
     news_.push_back(
         {News::Kind::Granted, slot.requests.front().ticket, {}, slot.token, slot.schedule});
 }
@@ -185,12 +187,18 @@ void Session::check_wait(Slot& slot, FencingToken listed, LocalTime now, Effects
     // The answer may be lost, and our renewals would then keep the lock for nobody.
     slot.token = listed;
     // So may the call. Each repeat costs a log entry, so the pauses double.
-    const bool is_old = now - line.sent > std::max(terms().lease, line.sent - slot.since);
+    // An old connection may have been dead before the call, so the first repeat comes soon.
+    const Duration pause = line.call.fresh ? std::max(terms().lease, line.sent - slot.since)
+                                           : terms().probe_interval() / 2;
+    const bool is_old = now - line.sent > pause;
     const LocalTime end = line.sent + line.call.wait;
     const bool ends_too_soon =
         end < slot.requests.front().wait_end && end < now + terms().probe_interval() * 2;
     if (now - line.sent > terms().answer_patience()) line.failures = 0;
-    if (listed || (line.call.keeps_place && (is_old || ends_too_soon))) hang_up(slot, effects);
+    if (listed || (line.call.keeps_place && (is_old || ends_too_soon))) {
+        hang_up(slot, effects);
+        line.doubts_connections = true;
+    }
     if (!listed && !std::exchange(slot.announced, true)) effects.notices.push_back(Notice::Queued);
 }
 

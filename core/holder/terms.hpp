@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace lockstep::holder {
 
@@ -25,6 +26,8 @@ struct Terms {
     bool one_lock = false;
     Duration longer_lease{};          ///< stands in for Wish::at_least at servers before 0.4.0
     Duration first_try = seconds(2);  ///< no server gets longer before the others have had a turn
+    /// HOST:PORT of each given server. Unless this is empty, the client learns the members.
+    std::vector<std::string> addresses{};
 
     /// What the servers are asked for.
     Duration session_lease() const { return std::max(lease, longer_lease); }

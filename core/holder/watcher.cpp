@@ -6,44 +6,65 @@
 
 namespace lockstep::holder {
 
-void Watcher::watch(std::string lock, FencingToken seen, LocalTime until) {
-    watching_ = true;
-    lock_ = std::move(lock);
-    seen_ = seen;
-    until_ = until;
+void Watcher::watch(std::string lock, FencingToken seen, LocalTime until, Ticket ticket) {
+    Watch& watch = watches_[ticket];
+    watch.goes_on = true;
+    watch.lock = std::move(lock);
+    watch.seen = seen;
+    watch.until = until;
 }
 
-void Watcher::cancel(bool overdue, LocalTime now, Effects& effects) {
-    const bool was_open = line_.open;
-    Failover::hang_up(line_, effects);
-    if (was_open && overdue) failover_.take(line_, {}, now, effects);
-    watching_ = false;
-    setback_ = Setback::Interrupted;
+void Watcher::cancel(bool overdue, LocalTime now, Effects& effects, Ticket ticket) {
+    Watch& watch = watches_.at(ticket);
+    const bool was_open = watch.line.open;
+    failover_.hang_up(watch.line, effects);
+    if (was_open && overdue) failover_.take(watch.line, {}, now, effects);
+    watch.goes_on = false;
+    watch.setback = Setback::Interrupted;
 }
 
 void Watcher::tick(LocalTime now, Effects& effects) {
-    if (now < wake_at()) return;
-    // After a failure, the first question is whether the next server works.
-    const Duration poll = line_.failures > 0 ? Duration() : failover_.terms().probe_interval();
-    failover_.send(line_,
-                   {.verb = Call::Verb::Watch,
-                    .lock = lock_,
-                    .wait = std::clamp(until_, now, now + poll) - now,
-                    .token = seen_},
-                   now, effects);
+    for (auto& [ticket, watch] : watches_) {
+        Line& line = watch.line;
+        if (failover_.times_out(line, now, effects)) take(watch, {}, now, effects);
+        if (!watch.goes_on || now < std::max(line.due(), failover_.room_at())) continue;
+        // After a failure, the first question is whether the next server works.
+        const Duration poll = line.failures > 0 ? Duration() : failover_.terms().probe_interval();
+        failover_.send(line,
+                       {.verb = Call::Verb::Watch,
+                        .lock = watch.lock,
+                        .wait = std::clamp(watch.until, now, now + poll) - now,
+                        .token = watch.seen},
+                       now, effects);
+    }
+}
+
+LocalTime Watcher::wake_at() const {
+    LocalTime first = LocalTime::never();
+    for (const auto& [ticket, watch] : watches_)
+        if (watch.goes_on)
+            first = std::min(
+                {first, watch.line.timeout(), std::max(watch.line.due(), failover_.room_at())});
+    return first;
 }
 
 void Watcher::on_answer(CallId id, const Answer& answer, LocalTime now, Effects& effects) {
-    if (!line_.awaits(id)) return;
-    const std::optional<Setback> setback = failover_.take(line_, answer, now, effects);
-    if (setback || (answer.kind == Answer::Kind::Yes && (answer.token != seen_ || now >= until_))) {
-        watching_ = false;
-        setback_ = setback.value_or(Setback::None);
-        result_ = answer;
-    } else if (answer.decides()) {
-        line_.next = std::min(line_.sent + between_rounds, until_);
-    }
+    for (auto& [ticket, watch] : watches_)
+        if (failover_.claims(watch.line, id, answer, effects)) take(watch, answer, now, effects);
     tick(now, effects);
+}
+
+void Watcher::take(Watch& watch, const Answer& answer, LocalTime now, Effects& effects) {
+    const std::optional<Setback> setback = failover_.take(watch.line, answer, now, effects);
+    const bool has_news = answer.token != watch.seen || now >= watch.until;
+    if (setback || (answer.kind == Answer::Kind::Yes && has_news)) {
+        failover_.hang_up(watch.line, effects);
+        watch.goes_on = false;
+        watch.setback = setback.value_or(Setback::None);
+        watch.result = answer;
+    } else if (answer.decides()) {
+        watch.line.next = std::min(watch.line.sent + between_rounds, watch.until);
+    }
 }
 
 }  // namespace lockstep::holder

@@ -1,16 +1,15 @@
 #include "serve/client/client.hpp"
 
-#include "core/holder/watcher.hpp"
-#include "serve/client/bell.hpp"
 #include "serve/client/courier.hpp"
 #include "serve/client/shared_session.hpp"
-#include "serve/common/time.hpp"
+#include "serve/client/shared_watcher.hpp"
 #include "support/text/text.hpp"
 
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <mutex>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -64,90 +63,83 @@ std::string checked_name(std::string_view name) {
 }  // namespace
 
 struct Client::Parts {
-    /// Watches on its caller's thread, with its own connections. So it never delays a renewal.
-    struct Observer {
-        Observer(const holder::Terms& terms, serve::Courier own)
-            : watcher(terms), courier(std::move(own)) {}
-
-        void run(LocalTime give_up_at, const std::stop_token& cancel,
-                 const ClientOptions& options) {
-            const std::stop_callback on_cancel(cancel, [this] { bell.ring(); });
-            holder::Effects effects;
-            while (watcher.is_watching()) {
-                if (const LocalTime now = serve::boot_time();
-                    now >= give_up_at || cancel.stop_requested())
-                    watcher.cancel(now >= give_up_at, now, effects);
-                else if (!courier.step(watcher, effects))
-                    courier.wait(std::min(watcher.wake_at(), give_up_at), bell.descriptor());
-                bell.silence();
-                if (!std::exchange(effects.notices, {}).empty())
-                    options.warn(courier.trouble.text() + "; still trying");
-            }
-            courier.send(effects);
-        }
-
-        holder::Watcher watcher;
-        serve::Courier courier;
-        serve::Bell bell;
-    };
-
     explicit Parts(ClientOptions given) : options(completed(std::move(given))) {}
 
+    holder::Terms terms() const {
+        holder::Terms made = holder::library_terms(servers.size(), Duration{options.lease.count()},
+                                                   overtime, serve::random_key());
+        made.addresses = serve::addresses_to_follow(servers, options.fixed_servers);
+        return made;
+    }
     serve::Courier new_courier() const {
         serve::HttpClient http = or_throw(serve::HttpClient::open(tls));
-        http.prepare(servers, terms.timeout);
+        http.prepare(servers, seconds(5));
         return {std::move(http), servers, options.name};
     }
-    std::unique_ptr<Observer> take_observer() {
+    void check_process() const {
+        if (!session->owner.is_this_process())
+            throw ClientError(
+                "this client belongs to the parent process; make a new lockstep::Client after "
+                "fork()");
+    }
+    serve::SharedWatcher* watcher_if_any() {
         const std::scoped_lock guard(mutex);
-        if (idle.empty()) return std::make_unique<Observer>(terms, new_courier());
-        std::unique_ptr<Observer> observer = std::move(idle.back());
-        idle.pop_back();
-        return observer;
+        return watcher ? &*watcher : nullptr;
+    }
+    serve::SharedWatcher& started_watcher() {
+        const std::scoped_lock guard(mutex);
+        if (watcher) return *watcher;
+        return watcher.emplace(terms(), std::move(watchers_courier),
+                               [this](const std::string& text) { session->warn_later(text); });
     }
 
     const ClientOptions options;
+    const Duration overtime{options.overtime.count()};
     const serve::TlsFiles tls{options.tls_cert, options.tls_key, options.tls_ca};
     const std::vector<std::string> servers = or_throw(serve::parse_servers(options.servers, tls));
-    const holder::Terms terms =
-        holder::library_terms(servers.size(), Duration{options.lease.count()},
-                              Duration{options.overtime.count()}, serve::random_key());
+    /// It is made now, because the certificate may be half replaced at the first watch.
+    serve::Courier watchers_courier = new_courier();
     const std::shared_ptr<serve::SharedSession> session =
-        std::make_shared<serve::SharedSession>(terms, new_courier(), options);
+        std::make_shared<serve::SharedSession>(terms(), new_courier(), options);
     std::mutex mutex;
-    std::vector<std::unique_ptr<Observer>> idle;  ///< each remembers a server that works
+    std::optional<serve::SharedWatcher> watcher;
 };
 
 Client::Client(ClientOptions options) : parts_(std::make_unique<Parts>(std::move(options))) {}
 
 Client::~Client() {
+    if (!parts_->session->owner.is_this_process()) {
+        std::ignore = parts_.release();  // its threads and connections are the parent's
+        return;
+    }
+    parts_->watcher.reset();
     parts_->session->close();
+}
+
+Client::Attempt Client::attempt(std::string_view name, WaitTime wait, const std::stop_token& cancel,
+                                std::string_view value) {
+    parts_->check_process();
+    // A session without locks makes no calls, so an observer may know newer members.
+    if (serve::SharedWatcher* watcher = parts_->watcher_if_any())
+        parts_->session->hear_of(watcher->members());
+    return parts_->session->acquire({checked_name(name), limit_of(wait.time), std::string(value)},
+                                    cancel);
 }
 
 std::optional<Lock> Client::ask(std::string_view name, std::string_view value,
                                 std::chrono::nanoseconds wait, const std::stop_token& cancel) {
-    return parts_->session->acquire({checked_name(name), limit_of(wait), std::string(value)},
-                                    cancel);
+    return attempt(name, wait, cancel, value).lock;
 }
 
 std::optional<Leader> Client::watch(std::string_view name, Token seen,
                                     std::chrono::nanoseconds wait, const std::stop_token& cancel) {
-    const std::optional<Duration> limit = limit_of(wait);
-    const LocalTime until = limit ? serve::boot_time() + *limit : LocalTime::never();
-    std::unique_ptr<Parts::Observer> observer = parts_->take_observer();
-    holder::Watcher& watcher = observer->watcher;
-    watcher.watch(checked_name(name), FencingToken(seen), until);
-    observer->run(limit ? until + Duration{parts_->options.overtime.count()} : until, cancel,
-                  parts_->options);
-
-    std::optional<Leader> leader;
-    if (watcher.setback() == holder::Setback::None)
-        leader = {watcher.result().token.value, watcher.result().holder, watcher.result().value};
-    else if (watcher.setback() != holder::Setback::Interrupted)
-        throw serve::client_error(observer->courier.trouble.text());
-    const std::scoped_lock guard(parts_->mutex);
-    parts_->idle.push_back(std::move(observer));
-    return leader;
+    parts_->check_process();
+    std::string lock = checked_name(name);
+    if (cancel.stop_requested()) return std::nullopt;
+    serve::SharedWatcher& watcher = parts_->started_watcher();
+    watcher.hear_of(parts_->session->members());
+    return watcher.watch(std::move(lock), FencingToken(seen), limit_of(wait), parts_->overtime,
+                         cancel);
 }
 
 }  // namespace lockstep

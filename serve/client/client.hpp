@@ -3,6 +3,7 @@
 #include "support/locks/locks.hpp"
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -30,12 +31,16 @@ struct ClientOptions {
     /// Hears of outages, and of why a lock was lost. Any thread may call it, and it must not throw.
     /// Default: a line on standard error.
     std::function<void(const std::string&)> warn{};
+    /// Calls only `servers`, and learns no members of the cluster. Set it behind a proxy. The
+    /// variable LOCKSTEP_FIXED_SERVERS=1 does the same.
+    bool fixed_servers = false;
 };
 
 /// Holds any number of locks in one session, which it renews in the background. Several threads may
-/// use it, also for the same lock. The child of a fork() must make a client of its own.
+/// use it, also for the same lock. In the child of a fork(), no inherited Lock is held, and
+/// none is released. The child must make a client of its own.
 ///
-/// The constructor, acquire(), campaign() and observe() can throw a ClientError.
+/// The constructor, acquire(), campaign(), attempt() and observe() can throw a ClientError.
 class Client final : public Locks {
 public:
     /// Does not wait for a server.
@@ -45,6 +50,21 @@ public:
     ~Client() override;
     Client(const Client&) = delete;
     Client& operator=(const Client&) = delete;
+
+    enum class Outcome : std::uint8_t {
+        Granted,
+        Busy,      ///< the lock was still held at the end of the wait
+        NoAnswer,  ///< the servers have given no grant that lasts, and the lock may be free
+        Cancelled,
+    };
+    struct Attempt {
+        Outcome outcome;
+        std::optional<Lock> lock;  ///< empty unless it is granted
+    };
+    /// Like acquire(), or like campaign() if there is a value, but it also tells why there is no
+    /// lock.
+    [[nodiscard]] Attempt attempt(std::string_view name, WaitTime wait = no_limit,
+                                  const std::stop_token& cancel = {}, std::string_view value = {});
 
 private:
     std::optional<Lock> ask(std::string_view name, std::string_view value,

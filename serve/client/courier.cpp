@@ -9,6 +9,8 @@
 #include <array>
 #include <cerrno>
 #include <cstdint>
+#include <cstdlib>
+#include <string_view>
 #include <sys/random.h>
 #include <system_error>
 #include <unistd.h>
@@ -21,8 +23,18 @@ holder::Reading read(const HttpAnswer& http, const holder::Call& call) {
     using Problem = HttpAnswer::Problem;
     if (http.status != 0) return holder::read_answer(call, http.status, http.body);
     if (http.problem == Problem::Credentials || http.body == server_without_tls)
-        return {{Kind::BadCertificate}, http.body};
+        return {{.kind = Kind::BadCertificate, .has_changed_files = http.has_changed_files},
+                http.body};
     return {{http.problem == Problem::NotSent ? Kind::NotSent : Kind::Silence}, http.body};
+}
+
+/// Spells the addresses as parse_servers() does, and drops those that it refuses.
+void keep_valid(std::vector<std::string>& members) {
+    for (std::string& member : members) {
+        const auto urls = parse_servers("http://" + member, {});
+        member = urls && urls.value().size() == 1 ? address_in(urls.value().front()) : "";
+    }
+    std::erase(members, "");
 }
 
 }  // namespace
@@ -41,6 +53,35 @@ std::string random_key() {
     return fmt::format("{:016x}{:016x}", bits[0], bits[1]);
 }
 
+std::vector<std::string> addresses_to_follow(const std::vector<std::string>& servers, bool fixed) {
+    const char* const variable = secure_getenv("LOCKSTEP_FIXED_SERVERS");
+    const std::string_view value = variable == nullptr ? "" : variable;
+    std::vector<std::string> addresses;
+    if (!fixed && (value.empty() || value == "0" || value == "false"))
+        for (const std::string& server : servers) addresses.push_back(address_in(server));
+    return addresses;
+}
+
+/// A member is called with the scheme of the given servers, so its certificate is checked as
+/// theirs.
+std::string Courier::url_of(const holder::Call& call) const {
+    if (call.address.empty()) return servers_.at(call.server);
+    return servers_.front().substr(0, servers_.front().find("://") + 3) + call.address;
+}
+
+bool Courier::note_timeout(holder::Effects& effects) {
+    const auto found = open_.find(std::exchange(effects.timed_out, {}));
+    if (found == open_.end()) return false;
+    const std::string reason = "the call timed out";
+    trouble = {url_of(found->second), {HttpAnswer::Problem::Unknown, 0, reason}, reason};
+    return true;
+}
+
+void Courier::close() {
+    client_.close();
+    open_.clear();
+}
+
 void Courier::send(holder::Effects& effects) {
     for (const holder::CallId id : std::exchange(effects.hang_ups, {})) {
         client_.hang_up(id.value);
@@ -48,8 +89,9 @@ void Courier::send(holder::Effects& effects) {
     }
     for (const holder::Call& call : std::exchange(effects.calls, {})) {
         const holder::CallText text = holder::text_of(call, client_id_);
-        client_.start(call.id.value, servers_.at(call.server),
-                      {text.method, text.target, text.body, call.key, call.patience});
+        client_.start(call.id.value, url_of(call),
+                      {text.method, text.target, text.body, call.key, call.patience, call.fresh,
+                       call.keeps_session()});
         open_.emplace(call.id, call);
     }
 }
@@ -60,8 +102,8 @@ std::optional<std::pair<holder::CallId, holder::Answer>> Courier::next_answer() 
     const auto& [id, http] = *ended;
     const holder::Call call = std::move(open_.extract(holder::CallId(id)).mapped());
     auto [answer, reason] = read(http, call);
-    if (answer.kind != holder::Answer::Kind::Yes)
-        trouble = {servers_[call.server], http, std::move(reason)};
+    if (answer.kind != holder::Answer::Kind::Yes) trouble = {url_of(call), http, std::move(reason)};
+    keep_valid(answer.members);
     return std::pair(call.id, std::move(answer));
 }
 
@@ -73,6 +115,7 @@ bool Courier::step(holder::Machine& machine, holder::Effects& effects) {
         machine.tick(now, effects);
     else
         return false;
+    note_timeout(effects);
     return true;
 }
 

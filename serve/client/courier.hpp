@@ -16,6 +16,9 @@ std::string default_client_id();
 /// For holder::Terms::key.
 std::string random_key();
 
+/// For holder::Terms::addresses. Returns none if `fixed`, or if LOCKSTEP_FIXED_SERVERS says so.
+std::vector<std::string> addresses_to_follow(const std::vector<std::string>& servers, bool fixed);
+
 /// Carries the calls of a holder::Machine to the servers, and their answers back. It decides
 /// nothing.
 class Courier {
@@ -42,11 +45,17 @@ public:
     bool step(holder::Machine& machine, holder::Effects& effects);
     /// Returns when there may be an answer, when `other` is readable, or at `until`.
     void wait(LocalTime until, int other = -1) { client_.wait(until, other); }
+    /// Takes Effects::timed_out for `trouble`. Returns false if no call has timed out.
+    bool note_timeout(holder::Effects& effects);
+    /// Closes all connections. Open calls get no answer.
+    void close();
     bool has_open_calls() const { return !open_.empty(); }
 
     Trouble trouble;  ///< the last answer that was no success
 
 private:
+    std::string url_of(const holder::Call& call) const;
+
     HttpClient client_;
     std::vector<std::string> servers_;
     std::string client_id_;

@@ -1,10 +1,12 @@
 #include "serve/client/shared_session.hpp"
 
 #include "core/base/format.hpp"
+#include "serve/client/wait_place.hpp"
 #include "serve/common/time.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -25,12 +27,17 @@ public:
     OwnGrant(std::shared_ptr<SharedSession> session, holder::Ticket ticket, std::stop_source stop)
         : session_(std::move(session)), ticket_(ticket), stop_(std::move(stop)) {}
     ~OwnGrant() override {
+        if (!session_->owner.is_this_process()) {
+            // The lock and the session are the parent's.
+            std::ignore = std::make_unique<std::shared_ptr<SharedSession>>(session_).release();
+            return;
+        }
         const bool was_held = session_->is_held(ticket_);
         stop_.request_stop();
         Guard guard(session_->mutex_);
         session_->release(ticket_, guard, was_held);
     }
-    bool held() override { return session_->is_held(ticket_); }
+    bool held() override { return session_->owner.is_this_process() && session_->is_held(ticket_); }
     std::stop_token stop_token() override { return stop_.get_token(); }
 
 private:
@@ -41,35 +48,68 @@ private:
 
 SharedSession::SharedSession(holder::Terms terms, Courier courier, ClientOptions options)
     : options_(std::move(options)),
-      courier_(std::move(courier)),
       session_(std::move(terms)),
-      talker_([this] { talk(); }) {}
+      talker_(session_, mutex_, std::move(courier)) {
+    talker_.start([this](const Courier::Trouble& last, bool has_failed) {
+        return after_step(last, has_failed);
+    });
+}
 
 // On the threads of the application
 
-std::optional<Lock> SharedSession::acquire(const holder::Wish& wish,
-                                           const std::stop_token& cancel) {
-    if (cancel.stop_requested()) return std::nullopt;
+Client::Attempt SharedSession::acquire(const holder::Wish& wish, const std::stop_token& cancel) {
+    using Outcome = Client::Outcome;
+    if (cancel.stop_requested()) return {Outcome::Cancelled, {}};
     Guard guard(mutex_);
+    bool has_company = false;
+    for (const auto& [other, request] : requests_) {
+        if (request.lock != wish.lock) continue;
+        has_company = has_company || !request.decided;
+        if (request.thread == std::this_thread::get_id() && boot_time() < request.held_until &&
+            wish.wait != Duration())
+            warn_later(fmt::format(
+                "a thread waits for {}, which it has acquired itself; locks are not re-entrant",
+                wish.lock));
+    }
+    // Threads that want the same lock share a connection.
+    std::optional<WaitPlace> place;
+    if (!has_company) place.emplace();
+
     const holder::Ticket ticket = session_.acquire(wish, boot_time());
-    const Request& request = requests_[ticket] = {wish.lock};
-    bell_.ring();
+    Request& request = requests_[ticket];
+    request.lock = wish.lock;
+    request.thread = std::this_thread::get_id();
+    talker_.ring();
     const auto is_decided = [&request] { return request.decided; };
     if (wish.wait)
-        changed_.wait_for(guard, cancel,
-                          std::chrono::nanoseconds(wish.wait->ns) + options_.overtime, is_decided);
+        request.changed.wait_for(
+            guard, cancel, std::chrono::nanoseconds(wish.wait->ns) + options_.overtime, is_decided);
     else
-        changed_.wait(guard, cancel, is_decided);
-    if (boot_time() < request.held_until && !cancel.stop_requested())
-        return Lock(request.token.value,
-                    std::make_unique<OwnGrant>(shared_from_this(), ticket, request.stop));
+        request.changed.wait(guard, cancel, is_decided);
+    const bool cancelled = cancel.stop_requested();
+    if (boot_time() < request.held_until && !cancelled)
+        return {Outcome::Granted,
+                Lock(request.token.value,
+                     std::make_unique<OwnGrant>(shared_from_this(), ticket, request.stop))};
     const std::string error = request.error;
-    if (!request.decided && !cancel.stop_requested())
+    const bool busy = request.setback == holder::Setback::Busy;
+    if (!request.decided && !cancelled)
         warn_later(fmt::format("gave up on {}, because no server has taken the request in time{}",
                                wish.lock, trouble_));
-    release(ticket, guard, cancel.stop_requested());
+    release(ticket, guard, cancelled);
     if (!error.empty()) throw client_error(error);
-    return std::nullopt;
+    if (cancelled) return {Outcome::Cancelled, {}};
+    return {busy ? Outcome::Busy : Outcome::NoAnswer, {}};
+}
+
+std::vector<std::string> SharedSession::members() {
+    const Guard guard(mutex_);
+    return session_.members();
+}
+
+void SharedSession::hear_of(const std::vector<std::string>& members) {
+    const Guard guard(mutex_);
+    session_.hear_of(members);
 }
 
 /// Like the session, this reads the clock under the mutex. So no renewal undoes a false answer.
@@ -77,16 +117,16 @@ bool SharedSession::is_held(holder::Ticket ticket) {
     const Guard guard(mutex_);
     const auto found = requests_.find(ticket);
     if (found != requests_.end() && boot_time() < found->second.held_until) return true;
-    bell_.ring();  // after a suspension of the machine, the talker's timer is late
+    talker_.ring();  // after a suspension of the machine, the talker's timer is late
     return false;
 }
 
 void SharedSession::release(holder::Ticket ticket, Guard& guard, bool patiently) {
     const std::string lock = requests_.extract(ticket).mapped().lock;
-    session_.release(lock, ticket, effects_);
-    bell_.ring();
+    session_.release(lock, ticket, talker_.effects);
+    talker_.ring();
     if (patiently && !Callbacks::is_running())
-        changed_.wait_for(guard, options_.overtime,
+        stepped_.wait_for(guard, options_.overtime,
                           [&] { return !session_.is_giving_back(lock) || session_.is_failing(); });
 }
 
@@ -95,6 +135,7 @@ void SharedSession::close() {
     Guard guard(mutex_);
     for (auto& [ticket, request] : requests_) {
         request.decided = true;
+        request.changed.notify_one();
         request.held_until = holder::at_once;
         stops.push_back(request.stop);
     }
@@ -102,9 +143,9 @@ void SharedSession::close() {
     guard.unlock();
     for (; !stops.empty(); stops.pop_back()) stops.back().request_stop();
     guard.lock();
-    session_.close(Duration{options_.overtime.count()}, false, boot_time(), effects_);
+    session_.close(Duration{options_.overtime.count()}, false, boot_time(), talker_.effects);
     guard.unlock();
-    bell_.ring();
+    talker_.ring();
     talker_.join();
     stops_.finish();
     warnings_.finish();
@@ -112,45 +153,28 @@ void SharedSession::close() {
 
 // On the thread that talks to the servers
 
-void SharedSession::talk() {
-    block_signals();
-    std::optional<std::pair<holder::CallId, holder::Answer>> answer;
-    while (true) {
-        Guard guard(mutex_);
-        if (answer && !answer->second.decides()) trouble_ = "; " + courier_.trouble.text();
-        if (answer)
-            session_.on_answer(answer->first, answer->second, boot_time(), effects_);
-        else
-            session_.tick(boot_time(), effects_);
-        for (const holder::News& news : session_.take_news())
-            if (!closing_) on(news);
-        changed_.notify_all();
-        holder::Effects effects = std::exchange(effects_, {});
-        if (std::ranges::count(effects.notices, holder::Notice::StillTrying) > 0)
-            warn_later(courier_.trouble.text() + "; still trying");
-        if (session_.is_closed()) return;
-        const LocalTime wake_at = session_.wake_at();
-        guard.unlock();
-
-        courier_.send(effects);
-        answer = courier_.next_answer();
-        if (answer) continue;
-        courier_.wait(wake_at, bell_.descriptor());
-        bell_.silence();
-        answer = courier_.next_answer();
-    }
+bool SharedSession::after_step(const Courier::Trouble& last, bool has_failed) {
+    if (has_failed) trouble_ = "; " + last.text();
+    for (const holder::News& news : session_.take_news())
+        if (!closing_) on(news, last);
+    stepped_.notify_all();
+    if (std::ranges::count(talker_.effects.notices, holder::Notice::StillTrying) > 0)
+        warn_later(last.text() + "; still trying");
+    return !session_.is_closed();
 }
 
-void SharedSession::on(const holder::News& news) {
+void SharedSession::on(const holder::News& news, const Courier::Trouble& last) {
     using holder::Setback;
     Request& request = requests_.at(news.ticket);
     if (news.kind == holder::News::Kind::Granted || news.setback == Setback::RenewalRefused)
         trouble_.clear();
     request.decided = true;
+    request.setback = news.setback;
+    request.changed.notify_one();
     request.token = news.token;
     request.held_until = news.token ? news.schedule.terminate : holder::at_once;
     if (news.setback == Setback::Rejected || news.setback == Setback::Unsupported)
-        request.error = courier_.trouble.text();
+        request.error = last.text();
     if (news.setback == Setback::TooSlow)
         warn_later(fmt::format(
             "gave up on {}, because the servers answer too slowly; choose a longer lease",

@@ -1,10 +1,11 @@
 #pragma once
 
 #include "core/holder/session.hpp"
-#include "serve/client/bell.hpp"
 #include "serve/client/callbacks.hpp"
 #include "serve/client/client.hpp"
 #include "serve/client/courier.hpp"
+#include "serve/client/talker.hpp"
+#include "serve/common/process_life.hpp"
 
 #include <condition_variable>
 #include <map>
@@ -14,6 +15,7 @@
 #include <stop_token>
 #include <string>
 #include <thread>
+#include <vector>
 
 namespace lockstep::serve {
 
@@ -26,16 +28,24 @@ class SharedSession : public std::enable_shared_from_this<SharedSession> {
 public:
     SharedSession(holder::Terms terms, Courier courier, ClientOptions options);
 
-    std::optional<Lock> acquire(const holder::Wish& wish, const std::stop_token& cancel);
+    Client::Attempt acquire(const holder::Wish& wish, const std::stop_token& cancel);
     /// Call this once, before the last owner lets go. It ends the grants and the threads.
     void close();
+    void warn_later(const std::string& text);
+    std::vector<std::string> members();
+    void hear_of(const std::vector<std::string>& members);
+
+    const Owner owner;
 
 private:
     class OwnGrant;
     using Guard = std::unique_lock<std::mutex>;
     struct Request {
         std::string lock;
+        std::thread::id thread;  ///< that has asked
         std::stop_source stop{};
+        std::condition_variable_any changed{};
+        holder::Setback setback = holder::Setback::None;
         bool decided = false;
         FencingToken token{};
         LocalTime held_until = holder::at_once;
@@ -44,25 +54,21 @@ private:
 
     bool is_held(holder::Ticket ticket);
     void release(holder::Ticket ticket, Guard& guard, bool patiently);
-    void talk();
-    void on(const holder::News& news);
-    void warn_later(const std::string& text);
+    bool after_step(const Courier::Trouble& last, bool has_failed);
+    void on(const holder::News& news, const Courier::Trouble& last);
 
     const ClientOptions options_;
-    const Bell bell_;
-    Courier courier_;  ///< only for `talker_`
 
     std::mutex mutex_;
-    std::condition_variable_any changed_;
+    std::condition_variable_any stepped_;  ///< for releases
     holder::Session session_;
-    holder::Effects effects_;
     std::map<holder::Ticket, Request> requests_;
     std::string trouble_;  ///< the last failure since a grant; it continues a warning
     bool closing_ = false;
 
     Callbacks stops_;
     Callbacks warnings_;  ///< apart, because a warning may block on a full pipe
-    std::jthread talker_;
+    Talker talker_;
 };
 
 }  // namespace lockstep::serve

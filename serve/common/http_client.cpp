@@ -2,8 +2,10 @@
 
 #include "core/base/format.hpp"
 #include "core/holder/http.hpp"
+#include "serve/common/connections.hpp"
 #include "serve/common/failure.hpp"
 #include "serve/common/name_cache.hpp"
+#include "serve/common/process_life.hpp"
 #include "serve/common/time.hpp"
 #include "serve/common/trust.hpp"
 #include "support/text/text.hpp"
@@ -23,6 +25,17 @@ namespace {
 
 constexpr std::size_t max_answer = 64 << 20;
 constexpr Duration max_connecting = seconds(3);
+constexpr long most_idle_connections = 16;
+
+/// With another library, CURLOPT_SSL_CTX_FUNCTION fails or passes another type. If libcurl has
+/// several, those that it does not use are in brackets.
+bool has_openssl() {
+    const char* const names = curl_version_info(CURLVERSION_NOW)->ssl_version;
+    const std::string padded = fmt::format(" {}", names == nullptr ? "" : names);
+    return std::ranges::any_of(
+        std::array{" OpenSSL", " quictls", " LibreSSL"},
+        [&](const char* name) { return padded.find(name) != std::string::npos; });
+}
 
 std::size_t collect(char* data, std::size_t, std::size_t size, void* into) {
     auto& body = *static_cast<std::string*>(into);
@@ -64,12 +77,15 @@ std::string host_of(std::string_view server) {
 /// One call. It belongs to the multi handle from its start, and for as long as it lives.
 class Transfer {
 public:
-    Transfer(CURLM* connections, std::string server, HttpCall call)
+    Transfer(CURLM* connections, Pool pool, std::string server, HttpCall call)
         : connections_(connections),
+          pool_(std::move(pool)),
           server_(std::move(server)),
           call_(std::move(call)),
           end_(boot_time() + call_.timeout) {}
     ~Transfer() {
+        const TlsUse use;
+        if (!use) return;
         if (easy_ != nullptr) curl_multi_remove_handle(connections_, easy_);
         curl_easy_cleanup(easy_);
         curl_slist_free_all(headers_);
@@ -105,8 +121,11 @@ public:
         if (code == CURLE_OK && curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status) == 0)
             answer_ = {HttpAnswer::Problem::None, static_cast<int>(status), std::move(body_)};
         else
-            answer_ = {problem(code), 0, description(code)};
+            answer_ = {problem(code), 0, description(code),
+                       code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE};
     }
+
+    bool has_answer() const { return answer_.has_value(); }
 
     /// Empty until the call has ended.
     std::optional<HttpAnswer> answer() const {
@@ -114,18 +133,19 @@ public:
         return HttpAnswer{HttpAnswer::Problem::Unknown, 0, "the call timed out"};
     }
 
-private:
     void not_sent(std::string reason) {
         answer_ = {HttpAnswer::Problem::NotSent, 0, std::move(reason)};
     }
 
+private:
     bool start(const std::string& server, const HttpCall& call, const TlsFiles& tls) {
         return easy_ != nullptr && header("Content-Type: application/json") && header("Expect:") &&
                (call.idempotency_key.empty() ||
                 header("Idempotency-Key: " + call.idempotency_key)) &&
                set(CURLOPT_URL, (server + call.target).c_str()) && set(CURLOPT_PATH_AS_IS, 1L) &&
-               set(CURLOPT_PROXY, "") && set(CURLOPT_NOSIGNAL, 1L) &&
-               set(CURLOPT_TCP_KEEPALIVE, 1L) && abandon_lookups() &&
+               set(CURLOPT_PROXY, "") && set(CURLOPT_NOSIGNAL, 1L) && keep_alive() &&
+               abandon_lookups() && use_own_sockets(easy_) && pool_ &&
+               set(CURLOPT_SHARE, pool_.get()) &&
                set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1}) &&
                set(CURLOPT_HTTPHEADER, headers_) && set(CURLOPT_ERRORBUFFER, reason_.data()) &&
                (call.method == "GET" || set(CURLOPT_POSTFIELDS, call.body.c_str())) &&
@@ -147,6 +167,13 @@ private:
         curl_slist* const longer = curl_slist_append(headers_, line.c_str());
         if (longer != nullptr) headers_ = longer;
         return longer != nullptr;
+    }
+
+    /// Keeps a firewall from forgetting a connection that waits, and ends one that it has
+    /// forgotten.
+    bool keep_alive() {
+        return set(CURLOPT_TCP_KEEPALIVE, 1L) && set(CURLOPT_TCP_KEEPIDLE, 15L) &&
+               set(CURLOPT_TCP_KEEPINTVL, 5L);
     }
 
     /// Otherwise a call that times out would still wait for a slow name server.
@@ -206,6 +233,7 @@ private:
     }
 
     CURLM* connections_;
+    const Pool pool_;
     const std::string server_;
     const HttpCall call_;
     const LocalTime end_;
@@ -269,6 +297,10 @@ Result<std::vector<std::string>> parse_servers(std::string_view list, const TlsF
     return servers;
 }
 
+std::string address_in(std::string_view server) {
+    return std::string(host_and_port(server));
+}
+
 std::string percent_encoded(std::string_view text) {
     return holder::percent_encoded(text);
 }
@@ -278,24 +310,53 @@ struct HttpClient::State {
     CURLM* connections = nullptr;
     NameCache names;
     Duration lookup_patience = seconds(15);  ///< glibc gives each of three name servers 5 s
+    std::array<Pool, 2> pools;               ///< by HttpCall::apart
     std::map<std::uint64_t, Transfer> transfers;
+
+    void add(std::uint64_t id, const std::string& server, const HttpCall& call) {
+        Pool& pool = pools.at(call.apart ? 1 : 0);
+        if (call.fresh || !pool) pool = new_pool();
+        transfers.try_emplace(id, connections, pool, server, call);
+    }
+
+    void perform() {
+        const TlsUse use;
+        for (auto& [id, transfer] : transfers)
+            use ? transfer.start_if_ready(names, tls) : transfer.not_sent("the process is exiting");
+        if (!use) return;
+        // libcurl counts the connections that are in use, too. Its default keeps four for each
+        // call.
+        curl_multi_setopt(connections, CURLMOPT_MAXCONNECTS,
+                          static_cast<long>(transfers.size()) + most_idle_connections);
+        int count = 0;
+        // If this fails, the calls time out.
+        static_cast<void>(curl_multi_perform(connections, &count));
+        while (const CURLMsg* const message = curl_multi_info_read(connections, &count))
+            for (auto& [id, transfer] : transfers) transfer.take(*message);
+    }
 };
 
 void HttpClient::Free::operator()(State* state) const {
     state->transfers.clear();
-    curl_multi_cleanup(state->connections);
+    if (const TlsUse use; use) curl_multi_cleanup(state->connections);
     delete state;
 }
 
 Result<HttpClient> HttpClient::open(const TlsFiles& tls) {
+    prepare_tls_for_exit();
+    const TlsUse use;
+    if (!use) return failure("cannot make a client, because the process is exiting");
     if (tls.any()) {  // finds faults in the files now, and names them better than libcurl
         if (const auto context = TlsContext::for_connecting(tls); !context) return context.error();
     }
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) return failure("cannot set up libcurl");
+    if (tls.any() && !has_openssl())
+        return failure(
+            "TLS needs a libcurl that uses OpenSSL; on Debian, link with libcurl4-openssl-dev");
     HttpClient client;
     client.state_.reset(new State);
     client.state_->tls = tls;
-    if (curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK)
-        client.state_->connections = curl_multi_init();
+    client.state_->connections = new_multi_handle();
     if (client.state_->connections == nullptr) return failure("cannot set up libcurl");
     return client;
 }
@@ -314,7 +375,7 @@ HttpAnswer HttpClient::call(const std::string& server, const HttpCall& call) {
         for (names.want(host); !names.find(host).ready && boot_time() < end;) wait(end);
         if (!names.find(host).ready) timed.timeout = {};
     }
-    state_->transfers.try_emplace(0, state_->connections, server, timed);
+    state_->add(0, server, timed);
     while (true) {
         if (auto ended = next_answer()) return std::move(ended->second);
         wait(LocalTime::never());
@@ -323,21 +384,22 @@ HttpAnswer HttpClient::call(const std::string& server, const HttpCall& call) {
 
 void HttpClient::start(std::uint64_t id, const std::string& server, const HttpCall& call) {
     if (NameCache::needs_lookup(host_of(server))) state_->names.want(host_of(server));
-    state_->transfers.try_emplace(id, state_->connections, server, call);
+    state_->add(id, server, call);
 }
 
 void HttpClient::hang_up(std::uint64_t id) {
     state_->transfers.erase(id);
 }
 
+void HttpClient::close() {
+    state_->transfers.clear();
+    state_->pools = {};
+}
+
 std::optional<std::pair<std::uint64_t, HttpAnswer>> HttpClient::next_answer() {
     auto& transfers = state_->transfers;
-    for (auto& [id, transfer] : transfers) transfer.start_if_ready(state_->names, state_->tls);
-    int count = 0;
-    // If this fails, the calls time out.
-    static_cast<void>(curl_multi_perform(state_->connections, &count));
-    while (const CURLMsg* const message = curl_multi_info_read(state_->connections, &count))
-        for (auto& [id, transfer] : transfers) transfer.take(*message);
+    const auto has_ended = [](const auto& item) { return item.second.has_answer(); };
+    if (std::ranges::none_of(transfers, has_ended)) state_->perform();
     for (const auto& [id, transfer] : transfers) {
         std::optional<HttpAnswer> answer = transfer.answer();
         if (!answer) continue;

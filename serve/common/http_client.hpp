@@ -20,6 +20,8 @@ struct HttpCall {
     std::string body{};
     std::string idempotency_key{};
     Duration timeout = seconds(10);  ///< for the whole call, with connecting
+    bool fresh = false;  ///< closes the idle connections of its kind, and makes a new one
+    bool apart = false;  ///< shares its connections only with other such calls
 };
 
 struct HttpAnswer {
@@ -30,8 +32,9 @@ struct HttpAnswer {
         Unknown,      ///< the server may have acted
     };
     Problem problem = Problem::None;
-    int status = 0;    ///< 0 if there is a problem
-    std::string body;  ///< if there is a problem: its description
+    int status = 0;                  ///< 0 if there is a problem
+    std::string body;                ///< if there is a problem: its description
+    bool has_changed_files = false;  ///< with Credentials: the client's own files are unusable now
 };
 
 /// The description of a problem that no retry can cure, although no certificate was refused.
@@ -41,6 +44,9 @@ inline constexpr std::string_view server_without_tls =
 /// Splits "URL[,URL...]" into URLs of the form scheme://host:port. HOST:PORT alone means https with
 /// TLS files, and http without. The default port is 7400. Refuses http together with TLS files.
 Result<std::vector<std::string>> parse_servers(std::string_view list, const TlsFiles& tls);
+
+/// Returns HOST:PORT of a URL from parse_servers().
+std::string address_in(std::string_view server);
 
 /// Encodes a path segment or the value of a query parameter.
 std::string percent_encoded(std::string_view text);
@@ -68,6 +74,8 @@ public:
     std::optional<std::pair<std::uint64_t, HttpAnswer>> next_answer();
     /// Returns when next_answer() may have work, when `other` is readable, or at `until`.
     void wait(LocalTime until, int other = -1);
+    /// Closes all connections. Open calls get no answer.
+    void close();
 
 private:
     struct State;

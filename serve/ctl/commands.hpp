@@ -17,6 +17,7 @@ struct Options {
     std::string servers = "127.0.0.1:7400";
     serve::TlsFiles tls;
     std::string timeout = "10s";
+    bool fixed_servers = false;
     bool json = false;
 
     std::string name;  ///< of a lock

@@ -58,6 +58,8 @@ void add_access_options(CLI::App& app, Options& options) {
     add("--tls-key", options.tls.key, "FILE", "Its key")->envname("LOCKSTEP_TLS_KEY");
     add("--tls-ca", options.tls.ca, "FILE", "The authority of the servers' certificates")
         ->envname("LOCKSTEP_TLS_CA");
+    app.add_flag("--fixed-servers", options.fixed_servers,
+                 "Never call other members, as behind a proxy (LOCKSTEP_FIXED_SERVERS=1)");
     add("--timeout", options.timeout, "TIME", "How long to retry during an outage (default 10s)");
 }
 

@@ -34,7 +34,10 @@ void watch_lock(const Options& options) {
     if (options.name.empty()) throw Failure(Exit::Usage, "NAME is empty; expected a lock's name");
     const Access access = access_in(options);
     serve::Courier courier(client_for(access), access.servers, "");
-    holder::Watcher watcher({.servers = access.servers.size(), .timeout = access.timeout});
+    holder::Watcher watcher(
+        {.servers = access.servers.size(),
+         .timeout = access.timeout,
+         .addresses = serve::addresses_to_follow(access.servers, options.fixed_servers)});
     holder::Effects effects;
     watcher.watch(options.name, {}, serve::boot_time());
     while (true) {

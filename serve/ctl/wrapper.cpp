@@ -287,6 +287,12 @@ int run_under_lock(const Options& options) {
     const Access access = access_in(options);
     terms.servers = access.servers.size();
     terms.timeout = access.timeout;
+    terms.addresses = serve::addresses_to_follow(access.servers, options.fixed_servers);
+    if (const char* const outer = secure_getenv("LOCKSTEP_LOCK");
+        outer != nullptr && outer == wish.lock && wish.wait != Duration())
+        note(
+            "this process runs in a job under the same lock; locks are not re-entrant, so it may "
+            "wait for itself");
     return Wrapper(options, access, terms, wish, job_in(options, terms)).run();
 }
 

@@ -1,12 +1,12 @@
 // lockstep::Client against real servers. client_test.py starts them, and runs one case at a time.
 #include "serve/client/client.hpp"
+#include "tests/serve/client_support.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/testing/contract.hpp"
 
 #include <atomic>
 #include <chrono>
 #include <future>
-#include <iostream>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -19,25 +19,6 @@ namespace lockstep::test::real_client {
 namespace {
 
 using namespace std::chrono_literals;
-
-/// Lets client_test.py do something to the servers, and waits until it is done.
-void have(const std::string& deed) {
-    std::cout << "please " << deed << '\n' << std::flush;
-    std::string done;
-    REQUIRE(std::getline(std::cin, done));
-}
-
-template <class T>
-T got(std::optional<T> result) {
-    if (!result) throw ClientError("the call has returned nothing");
-    return *std::move(result);
-}
-
-std::future<std::optional<Lock>> waiting(Client& client, const std::stop_token& cancel = {}) {
-    return std::async(std::launch::async, [&client, cancel] {
-        return client.acquire("a", std::chrono::seconds::max(), cancel);
-    });
-}
 
 void await_stop(const Lock& lock) {
     std::promise<void> told;

@@ -15,8 +15,8 @@ from ctl_support import DEAD_URL, ENVIRONMENT, ctl
 PROGRAMS = Path(os.environ.get("LOCKSTEP_CLIENTS", BUILD / "tests"))
 
 
-def start(cluster, *command):
-    environment = ENVIRONMENT | {"LOCKSTEP_SERVER": cluster.urls()}
+def start(cluster, *command, **variables):
+    environment = ENVIRONMENT | {"LOCKSTEP_SERVER": cluster.urls()} | variables
     if cluster.authority:
         files = cluster.authority.options("client")[1::2]
         environment |= dict(zip(("LOCKSTEP_TLS_CERT", "LOCKSTEP_TLS_KEY", "LOCKSTEP_TLS_CA"), files))

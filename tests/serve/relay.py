@@ -1,8 +1,9 @@
-"""A TCP relay in front of a server of the test. It can hang, or lose an answer."""
+"""A TCP relay in front of a server of the test. It can hang, lose or delay answers, and forget connections."""
 
 import contextlib
 import socket
 import threading
+import time
 
 
 class Relay:
@@ -13,6 +14,8 @@ class Relay:
         self.hang_at = None  # a request with these bytes clears `flowing`, once
         self.flowing = threading.Event()  # while it is clear, no byte passes
         self.flowing.set()
+        self.delay = 0  # of each answer, in seconds
+        self._forgotten = set()
         self._port = port
         self._listener = socket.create_server(("127.0.0.1", 0))
         self._sockets = [self._listener]
@@ -28,6 +31,10 @@ class Relay:
         for each in self._sockets:
             each.close()
 
+    def forget_connections(self):
+        """Like a firewall: those that are open fall silent, and new ones work."""
+        self._forgotten = set(self._sockets)
+
     def _accept(self):
         with contextlib.suppress(OSError):
             while True:
@@ -42,6 +49,8 @@ class Relay:
     def _copy(self, source, target, is_request, sent):
         with contextlib.suppress(OSError):
             while data := source.recv(65536):
+                if source in self._forgotten:
+                    continue
                 if is_request:
                     if self.hang_at and self.hang_at in data:
                         self.hang_at = None
@@ -51,8 +60,12 @@ class Relay:
                 elif self.answers_to_lose > 0 and self.only_to in sent:
                     self.answers_to_lose -= 1
                     break
+                else:
+                    time.sleep(self.delay)
                 self.flowing.wait()
                 target.sendall(data)
+        if source in self._forgotten:
+            return
         self.flowing.wait()
         self._hang_up(source, target)
 

@@ -4,6 +4,7 @@
 #include "core/holder/session.hpp"
 #include "core/holder/watcher.hpp"
 #include "scenarios/services/adversary/cluster.hpp"
+#include "scenarios/services/adversary/http_callers.hpp"
 
 #include <algorithm>
 #include <map>
@@ -62,9 +63,16 @@ namespace {
 /// The default of lockstep::ClientOptions.
 constexpr Duration overtime = seconds(2);
 
+holder::Terms with_addresses(holder::Terms terms, const Stage& stage, const Process& process) {
+    for (const NodeId server : given_servers(stage, process))
+        terms.addresses.push_back(HttpCallers::address_of(server));
+    return terms;
+}
+
 holder::Terms library_terms(const Stage& stage, const Process& process) {
-    return holder::library_terms(founders_of(stage.settings), process.lease, overtime,
-                                 fmt::format("p{}", process.number));
+    return with_addresses(holder::library_terms(founders_of(stage.settings), process.lease,
+                                                overtime, fmt::format("p{}", process.number)),
+                          stage, process);
 }
 
 class LibraryUser final : public Application {
@@ -170,10 +178,11 @@ public:
     Job(Stage& run, ClientJudge& its_judge, std::size_t caller, Choices& choices)
         : Application(run, its_judge, caller),
           claim_(request(with_minimum_time(draw_claim(choices), choices))),
-          holder_({.servers = founders_of(run.settings),
-                   .lease = process.lease,
-                   .grace = holder::margin_of(process.lease),
-                   .key = fmt::format("p{}", process.number)},
+          holder_(with_addresses({.servers = founders_of(run.settings),
+                                  .lease = process.lease,
+                                  .grace = holder::margin_of(process.lease),
+                                  .key = fmt::format("p{}", process.number)},
+                                 run, process),
                   claim_.wish, now()) {}
 
     holder::Machine& machine() override { return holder_; }

@@ -38,7 +38,7 @@ HttpCall meaning_of(const holder::Call& call, const Process& process, const Stag
             .keeps_place = call.keeps_place,
             .partial = true,
             .after_at_least = call.after_at_least,
-            .wants_members = call.wants_members,
+            .wants_members = (text.target + text.body).find("members") != std::string::npos,
             .method = text.method,
             .target = std::move(text.target),
             .body = std::move(text.body),
@@ -231,8 +231,9 @@ void Clients::connect(Seat& seat, const holder::Call& call) {
     Connection& connection = connections_.emplace_back(Connection{
         &seat, call, server, stage.caller_id(process.caller), application.now() + call.patience});
     seat.open.push_back(place);
+    if (call.fresh) seat.idle.clear();
     const auto idle = std::ranges::find(seat.idle, server, &std::pair<NodeId, bool>::first);
-    if (!call.fresh && idle != seat.idle.end()) {
+    if (idle != seat.idle.end()) {
         connection.dead = idle->second;
         seat.idle.erase(idle);
     }

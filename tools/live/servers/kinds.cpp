@@ -270,7 +270,8 @@ std::string Node::write(const std::string& file, const std::string& text) const 
 
 const std::vector<ServerKind>& server_kinds() {
     static const std::vector<std::string> login{"PGUSER=postgres", "PGDATABASE=postgres"};
-    static const std::vector<std::string> no_variables;
+    // A client that learned the members' own addresses would go around the proxies.
+    static const std::vector<std::string> fixed_servers{"LOCKSTEP_FIXED_SERVERS=1"};
     constexpr const char* get_redis = "apt-get install redis-server";
     constexpr const char* get_etcd = "apt-get install etcd-server";
     constexpr const char* get_zookeeper = "apt-get install zookeeper";
@@ -291,10 +292,10 @@ const std::vector<ServerKind>& server_kinds() {
         {"zookeeper-cluster", "ZooKeeper", zookeeper_jar, get_zookeeper, Expiry::Lease, seconds(15),
          zookeeper_steps, 3, Teamwork::Consensus, Probe{"srvr", "Mode: leader"}},
         {"lockstepd", "lockstepd", "lockstepd", get_lockstepd, Expiry::Lease, seconds(10),
-         lockstepd_steps},
+         lockstepd_steps, 1, Teamwork::Alone, Probe{}, fixed_servers},
         {"lockstepd-cluster", "lockstepd", "lockstepd", get_lockstepd, Expiry::Lease, seconds(15),
          lockstepd_cluster_steps, 3, Teamwork::Consensus,
-         Probe{http_get("/metrics"), "\nlockstep_is_leader{shard=\"0\"} 1"}, no_variables, true},
+         Probe{http_get("/metrics"), "\nlockstep_is_leader{shard=\"0\"} 1"}, fixed_servers, true},
         // A session of 15 s lasts twice as long, and a lock delay of 15 s follows.
         {"consul", "Consul", "consul", "micromamba install -c conda-forge consul", Expiry::Lease,
          seconds(45), consul_steps},

@@ -1,0 +1,111 @@
+#include "core/holder/servers.hpp"
+
+#include "core/base/assert.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace lockstep::holder {
+namespace {
+
+/// A server that lags can list old members, so the last few that have left are still tried.
+constexpr std::ptrdiff_t former_members_kept = 4;
+/// A cluster has fewer members. Whatever else answers must not fill the memory.
+constexpr std::size_t most_learned = 128;
+
+}  // namespace
+
+Servers::Servers(const Terms& terms)
+    : entries_(terms.servers), given_(terms.servers), learns_(!terms.addresses.empty()) {
+    LOCKSTEP_ASSERT(given_ > 0 && (!learns_ || terms.addresses.size() == given_),
+                    "servers={} addresses={}", given_, terms.addresses.size());
+    for (std::size_t server = 0; server < given_; ++server)
+        entries_[server] = {learns_ ? terms.addresses[server] : "", true};
+}
+
+std::string Servers::learned_address(std::size_t server) const {
+    return server < given_ ? "" : entries_[server].address;
+}
+
+Servers::Rank Servers::rank_of(std::size_t server) const {
+    const Entry& entry = entries_[server];
+    if (server >= given_ && entry.address.empty()) return Rank::Unused;
+    if (entry.left != 0) return Rank::Former;
+    return entry.is_trusted ? Rank::Trusted : Rank::Untried;
+}
+
+std::size_t Servers::count() const {
+    std::size_t count = 0;
+    for (std::size_t server = 0; server < entries_.size(); ++server)
+        count += rank_of(server) < Rank::Former ? 1 : 0;
+    return std::max<std::size_t>(count, 1);
+}
+
+std::vector<std::string> Servers::members() const {
+    std::vector<std::string> listed;
+    for (const Entry& entry : entries_)
+        if (entry.is_listed) listed.push_back(entry.address);
+    return listed;
+}
+
+void Servers::on_answer(std::size_t server) {
+    entries_[server].is_trusted = true;
+    failures_ = 0;
+    for (Entry& entry : entries_) entry.has_failed = false;
+}
+
+void Servers::on_failure(std::size_t server) {
+    if (server != current_) return;
+    std::size_t trusted = 0;
+    for (std::size_t other = 0; other < entries_.size(); ++other)
+        trusted += rank_of(other) == Rank::Trusted ? 1 : 0;
+    // A single address may be a balancer, whose next connection goes to another server.
+    if (++failures_ == 1 && trusted == 1 && rank_of(server) == Rank::Trusted) return;
+    entries_[server].has_failed = true;
+    const auto best = [this] {
+        std::pair found(Rank::Unused, current_);
+        for (std::size_t step = 1; step <= entries_.size(); ++step) {
+            const std::size_t next = (current_ + step) % entries_.size();
+            if (!entries_[next].has_failed && rank_of(next) < found.first)
+                found = {rank_of(next), next};
+        }
+        return found;
+    };
+    if (best().first == Rank::Unused)
+        for (Entry& entry : entries_) entry.has_failed = false;
+    current_ = best().second;
+}
+
+void Servers::hear_of(const std::vector<std::string>& members) {
+    for (const std::string& address : members) {
+        if (!learns_ || address.empty() ||
+            std::ranges::count(entries_, address, &Entry::address) > 0)
+            continue;
+        const auto free = std::ranges::find(entries_, "", &Entry::address);
+        if (free != entries_.end())
+            *free = {.address = address, .is_listed = true};
+        else if (entries_.size() < given_ + most_learned)
+            entries_.push_back({.address = address, .is_listed = true});
+    }
+}
+
+void Servers::learn(const std::vector<std::string>& members) {
+    if (!learns_ || members.empty()) return;
+    hear_of(members);
+    ++listings_;
+    for (Entry& entry : entries_) {
+        const bool listed =
+            !entry.address.empty() && std::ranges::count(members, entry.address) > 0;
+        if (listed) entry.left = 0;
+        if (std::exchange(entry.is_listed, listed) && !listed) entry.left = listings_;
+    }
+    for (std::size_t server = given_; server < entries_.size(); ++server) {
+        const std::uint64_t left = entries_[server].left;
+        const auto left_later = [left](const Entry& other) { return other.left > left; };
+        if (left != 0 && server != current_ &&
+            std::ranges::count_if(entries_, left_later) >= former_members_kept)
+            entries_[server] = {};
+    }
+}
+
+}  // namespace lockstep::holder

@@ -1,0 +1,101 @@
+// Which address a client calls next, and what it does with attempts that take too long. The
+// scenario adversary-client runs all of this against servers.
+#include "core/holder/failover.hpp"
+
+#include "tests/support/catch.hpp"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+namespace lockstep::test::holder_failover {
+namespace {
+
+using Kind = holder::Answer::Kind;
+using Names = std::vector<std::string>;
+
+struct Caller {
+    explicit Caller(const Names& addresses)
+        : given(addresses), failover({.servers = addresses.size(), .addresses = addresses}) {}
+
+    /// Makes a call, and returns its address.
+    std::string call(const holder::Answer& answer) {
+        failover.send(line, {}, now, effects);
+        setback = failover.take(line, answer, now, effects);
+        return line.call.address.empty() ? given.at(line.call.server) : line.call.address;
+    }
+    Names fail(int times, Kind kind = Kind::Silence) {
+        Names called;
+        while (std::ssize(called) < times) called.push_back(call({kind}));
+        return called;
+    }
+    void hear(const Names& members) { call({.kind = Kind::Yes, .members = members}); }
+
+    Names given;
+    holder::Failover failover;
+    holder::Line line;
+    holder::Effects effects;
+    LocalTime now;
+    std::optional<holder::Setback> setback;
+};
+
+}  // namespace
+
+TEST_CASE("holder: members that may be out of reach do not delay the given addresses") {
+    Caller three({"a", "b", "c"});
+    three.hear({"x", "y"});
+    CHECK(three.fail(6) == Names{"a", "b", "c", "x", "y", "a"});
+    Caller balancer({"a"});
+    balancer.hear({"x", "y"});
+    CHECK(balancer.fail(5) == Names{"a", "a", "x", "y", "a"});
+}
+
+TEST_CASE("holder: a given server that has left the cluster is tried last, but for ever") {
+    Caller caller({"a", "b", "c"});
+    caller.hear({"a", "b", "c"});
+    caller.hear({"a", "c", "x"});
+    CHECK(caller.fail(4) == Names{"a", "c", "x", "b"});
+    for (int member = 0; member < 20; ++member) caller.hear({std::to_string(member)});
+    const Names called = caller.fail(20);
+    CHECK(std::ranges::count(called, "b") > 0);
+    CHECK(std::ranges::count(called, "3") == 0);
+}
+
+TEST_CASE("holder: only an address that is known to be a server can reject a call") {
+    Caller caller({"a", "b"});
+    caller.hear({"x"});
+    caller.fail(2);
+    CHECK(caller.call({Kind::Rejected}) == "x");
+    CHECK(!caller.setback);
+    CHECK(caller.call({Kind::Rejected}) == "a");
+    CHECK(caller.setback == holder::Setback::Rejected);
+}
+
+TEST_CASE("holder: a certificate that has worked gets a minute to be replaced") {
+    Caller caller({"a"});
+    const bool has_worked = GENERATE(false, true);
+    if (has_worked) caller.hear({});
+    caller.fail(3, Kind::BadCertificate);
+    CHECK(caller.setback.has_value() != has_worked);
+    caller.now = caller.now + seconds(61);
+    caller.fail(1, Kind::BadCertificate);
+    CHECK(caller.setback == holder::Setback::Rejected);
+}
+
+TEST_CASE("holder: the first of many slow attempts still counts, from its own sending") {
+    Caller caller({"a", "b"});
+    auto& [given, failover, line, effects, now, setback] = caller;
+    for (int attempt = 0; attempt < 10; ++attempt) {
+        failover.send(line, {}, now, effects);
+        CHECK(line.call.fresh == (attempt > 0));
+        now = line.timeout();
+        REQUIRE(failover.times_out(line, now, effects));
+        failover.take(line, {}, now, effects);
+    }
+    CHECK(effects.calls.size() <= 4);  // the others are hung up
+    REQUIRE(failover.claims(line, effects.calls.front().id, {Kind::Yes}, effects));
+    CHECK(line.sent == LocalTime());
+    CHECK(effects.calls.size() == 1);
+}
+
+}  // namespace lockstep::test::holder_failover
