@@ -13,7 +13,8 @@ env = os.environ
 wait = float(env.get("LOCK_WAIT_MS", "inf")) / 1000
 grant = None
 
-with Client(env["LOCK_SERVERS"].split(","), lease=int(env["LOCK_TTL_MS"]) / 1000) as client:
+# The addresses are those of proxies, which inject the faults. The client must not go around them.
+with Client(env["LOCK_SERVERS"].split(","), lease=int(env["LOCK_TTL_MS"]) / 1000, fixed_servers=True) as client:
     print("lockstep: ready", flush=True)
     for verb in map(str.strip, sys.stdin):
         answer = "no"

@@ -6,7 +6,7 @@
                 while grant.held():
                     write_next_part(grant.token)
 
-All times are in seconds. Long outages are reported through `logging`.
+All times are in seconds. Long outages, and threads that wait for their own lock, are reported through `logging`.
 """
 
 from __future__ import annotations
@@ -16,23 +16,33 @@ import json
 import logging
 import math
 import os
+import queue
+import re
+import resource
 import socket
 import ssl
 import threading
 import time
-from collections.abc import Callable, Sequence
-from concurrent import futures
-from contextlib import closing, suppress
+import weakref
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing, contextmanager, suppress
 from typing import Any, NamedTuple
-from urllib.parse import SplitResult, quote, urlencode, urlsplit
+from urllib.parse import quote, urlencode, urlsplit
 
 DRIFT = 0.01  # how much the rates of our clock and a server's clock may differ
 ANSWER_TIME = 5.0  # a server gives up on its leader after 4 s
 RELEASE_TIME = 2.0  # a release that takes longer goes on in the background
 PROBE = 3.0  # how often a waiter or observer makes sure that its server still works
 PAUSE = 0.2  # between rounds of attempts
-TICK = 0.1  # how often a waiting thread looks whether it is cancelled
+CERTIFICATE_TIME = 60.0  # how long the replacement of a certificate may take
+MAX_ATTEMPTS = 6  # open at once, for each call
+MAX_CONNECTING = 4  # new connections at once; more TLS handshakes would delay the renewals
 log = logging.getLogger(__name__)
+
+# All clients of a process share these. They have no mutex, because a fork could copy it while it is locked.
+_callers: set[int] = set()  # the threads in acquire(), campaign() or observe()
+_connections: set[_Attempt] = set()  # each has one file descriptor
+_grants: weakref.WeakValueDictionary[object, Grant] = weakref.WeakValueDictionary()  # by thread, servers and name
 
 
 def now() -> float:
@@ -70,13 +80,16 @@ class Grant:
 
     def held(self) -> bool:
         """False is final. True can be out of date at once, because this process may pause. So fence, too."""
+        if self._client._is_inherited():
+            return False
         with self._client._changed:
             if now() >= self._expiry - self._client._margin:
                 self.ended.set()
             return not self.ended.is_set()
 
     def release(self) -> None:
-        self._client._end(self).join(RELEASE_TIME)
+        if not self._client._is_inherited():
+            self._client._end(self).join(RELEASE_TIME)
 
     resign = release
 
@@ -90,18 +103,24 @@ class Grant:
 class Client:
     """Holds any number of locks in one session, which it renews in the background.
 
-    `servers` are URLs or HOST:PORT. Several threads may use a client, also for the same lock. Locks are not
-    re-entrant. The child of a fork needs a client of its own.
+    `servers` are URLs or HOST[:PORT], with 7400 as the default port. The client also learns the addresses of the
+    cluster's members. Behind a proxy, turn that off with `fixed_servers`, or with LOCKSTEP_FIXED_SERVERS=1.
+
+    Several threads may use a client, also for the same lock. Locks are not re-entrant. A process may have half as
+    many calls at once as it may have open files (`ulimit -n`). Further calls raise LockError.
+
+    The child of a fork holds none of its parent's locks, and releases none. It needs a client of its own.
     """
 
     def __init__(self, servers: Sequence[str], client_id: str | None = None, lease: float = 10,
-                 tls: ssl.SSLContext | None = None) -> None:
+                 tls: ssl.SSLContext | None = None, fixed_servers: bool | None = None) -> None:
+        self._pid = os.getpid()
         self._lease = lease
         self._margin = min(lease / 5, 10)  # a holder has so long to stop before its lease expires
-        self._patience = min(max(lease / 6, 0.25), ANSWER_TIME)  # a renewal gets past two servers that hang
-        label = f"{socket.gethostname()}:{os.getpid()}" if client_id is None else client_id
-        self._servers = _Servers(servers, label, tls, min(self._patience, 2))
-        self._overtime = max(len(servers) * self._servers.patience, ANSWER_TIME)  # beyond a caller's wait
+        label = f"{socket.gethostname()}:{self._pid}" if client_id is None else client_id
+        if fixed_servers is None:
+            fixed_servers = os.environ.get("LOCKSTEP_FIXED_SERVERS", "") not in ("", "0", "false")
+        self._servers = _Servers(servers, label, tls, lease, fixed_servers)
         self._opening = threading.Lock()
         self._changed: threading.Condition = threading.Condition()  # guards the following, and all sessions and grants
         self._sessions: list[_Session] = []  # all but the last are being closed
@@ -109,17 +128,82 @@ class Client:
         self._closed_at = math.inf
 
     def acquire(self, name: str, wait: float = math.inf, cancel: threading.Event | None = None) -> Grant | None:
-        """Returns None if the lock is still held after `wait`, `cancel` is set, or the client is closed."""
+        """Returns None if the lock is still held after `wait`, `cancel` is set, or the client is closed.
+
+        Raises Unavailable if no server has answered a few seconds after `wait`.
+        """
         return self.campaign(name, "", wait, cancel)
 
     def campaign(self, name: str, value: str, wait: float = math.inf,
                  cancel: threading.Event | None = None) -> Grant | None:
         """Like acquire(), but the grant carries a value for observers, such as the leader's address."""
-        grant, end = Grant(self, name), now() + wait
+        end = now() + wait
         stop = self._stop_for(end, cancel)
+        key = (threading.current_thread(), self._servers.given, name)
+        if wait > 0 and (own := _grants.get(key)) and own.held():
+            log.warning("this thread waits for the lock %r, which it holds itself; release the lock first", name)
+        with _counted_call():
+            if grant := self._take(Grant(self, name), value, end, stop):
+                _grants[key] = grant
+            return grant
+
+    def observe(self, name: str, seen: int = 0, wait: float = math.inf,
+                cancel: threading.Event | None = None) -> Leader | None:
+        """Returns the holder once its token is not `seen`, or after `wait`. It can skip holders, but never goes back.
+
+        Returns None if `cancel` is set, or the client is closed.
+        """
+        call = _Call("GET", _path(name) + "/watch", {"fencingToken": seen}, asks_for_members=True)
+        end = now() + wait
+        stop = self._stop_for(end, cancel)
+        with _counted_call():
+            # The polls are short, because a server that hangs looks like a holder that stays.
+            while answer := self._servers.call(call, stop, until=min(end, now() + min(self._lease / 3, PROBE))):
+                holder = answer.body.get("holder", {})
+                if answer.body["changed"] or now() >= end:
+                    return Leader(holder.get("fencingToken", 0), holder.get("clientId", ""), holder.get("value", ""))
+                _sleep_until(min(answer.sent + PAUSE, end))
+        return None
+
+    def close(self) -> None:
+        """Ends all waits, and releases all locks. If no server answers, the lease expires by itself."""
+        if self._is_inherited():
+            return
+        with self._changed:
+            self._closed_at = min(self._closed_at, now())
+            for session in self._sessions:
+                session.end()
+                session.grants.clear()
+            self._changed.notify_all()
+            self._changed.wait_for(lambda: not self._sessions, self._servers.overtime())
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def _is_inherited(self) -> bool:
+        """Ask this before you take a mutex. In the child of a fork, the thread that has locked it is gone."""
+        return os.getpid() != self._pid
+
+    # Getting a lock, on the caller's thread
+
+    def _stop_for(self, end: float, cancel: threading.Event | None) -> Callable[[], bool]:
+        if self._is_inherited():
+            raise LockError(f"this client belongs to process {self._pid}; after a fork, make a new client")
+
+        def stop() -> bool:
+            cancelled = self._closed_at < math.inf or (cancel is not None and cancel.is_set())
+            if not cancelled and now() >= end + self._servers.overtime():
+                raise Unavailable(self._servers.trouble or "no server has answered in time")
+            return cancelled
+        return stop
+
+    def _take(self, grant: Grant, value: str, end: float, stop: Callable[[], bool]) -> Grant | None:
         try:
             with self._changed:
-                turns = self._turns.setdefault(name, [])
+                turns = self._turns.setdefault(grant.name, [])
                 turns.append(grant)
                 # Even without a wait, we outlast a release that is on its way.
                 self._wait_for(lambda: turns[0] is grant or (now() >= end and not turns[0]._releaser) or stop())
@@ -134,62 +218,20 @@ class Client:
         grant.release()
         return None
 
-    def observe(self, name: str, seen: int = 0, wait: float = math.inf,
-                cancel: threading.Event | None = None) -> Leader | None:
-        """Returns the holder once its token is not `seen`, or after `wait`. It can skip holders, but never goes back.
-
-        Returns None if `cancel` is set, or the client is closed.
-        """
-        call, end = _Call("GET", _path(name) + "/watch", {"fencingToken": seen}), now() + wait
-        stop = self._stop_for(end, cancel)
-        # The polls are short, because a server that hangs looks like a holder that stays.
-        while answer := self._servers.call(call, stop, until=min(end, now() + min(self._lease / 3, PROBE))):
-            holder = answer.body.get("holder", {})
-            if answer.body["changed"] or now() >= end:
-                return Leader(holder.get("fencingToken", 0), holder.get("clientId", ""), holder.get("value", ""))
-            _sleep_until(min(answer.sent + PAUSE, end))
-        return None
-
-    def close(self) -> None:
-        """Ends all waits, and releases all locks. If no server answers, the lease expires by itself."""
-        with self._changed:
-            self._closed_at = min(self._closed_at, now())
-            for session in self._sessions:
-                session.end()
-                session.grants.clear()
-            self._changed.notify_all()
-            self._changed.wait_for(lambda: not self._sessions, self._overtime)
-
-    def __enter__(self) -> Client:
-        return self
-
-    def __exit__(self, *exception: object) -> None:
-        self.close()
-
-    # Getting a lock, on the caller's thread
-
-    def _stop_for(self, end: float, cancel: threading.Event | None) -> Callable[[], bool]:
-        def stop() -> bool:
-            cancelled = self._closed_at < math.inf or (cancel is not None and cancel.is_set())
-            if not cancelled and now() >= end + self._overtime:
-                raise Unavailable(self._servers.trouble or "no server has answered in time")
-            return cancelled
-        return stop
-
     def _wait_for(self, condition: Callable[[], bool]) -> None:
         while not condition():
-            self._changed.wait(TICK)
+            self._changed.wait(_tick())
 
     def _join_session(self, grant: Grant, stop: Callable[[], bool]) -> _Session | None:
         while not stop():
-            if not self._opening.acquire(timeout=TICK):
+            if not self._opening.acquire(timeout=_tick()):
                 continue
             try:
                 with self._changed:
                     if self._sessions and not self._sessions[-1].over:
                         return self._sessions[-1].add(grant)
                 # This call has no key, because a late copy would then renew the session.
-                call = _Call("POST", "/sessions", {"leaseDurationMs": round(self._lease * 1000)})
+                call = _Call("POST", "/sessions", {"leaseDurationMs": round(self._lease * 1000)}, asks_for_members=True)
                 answer = self._servers.call(call, stop)
                 with self._changed:
                     if answer and answer.ok and not stop():
@@ -205,13 +247,12 @@ class Client:
         def stop() -> bool:
             return session.over or cancelled()
 
-        def is_stuck(server: int, sent: float) -> bool:
+        def is_stuck(server: _Server, sent: float) -> bool:
             """A waiting call is silent. Only a later renewal shows that its server hangs, or its answer is lost.
             The call itself may be lost, too. Each repeat costs a log entry, so those pauses double."""
             age = session.renewal.sent - sent
             return age > self._servers.patience and (
-                server != session.renewal.server or grant.name in session.listed
-                or age > max(self._lease, sent - began))
+                server is not session.renewal.server or grant.name in session.listed or age > sent - began)
 
         began, late_grants = now(), 0
         body = {"sessionId": session.id, "keepPlace": True, **({"value": value} if value else {})}
@@ -287,10 +328,10 @@ class Client:
     # Keeping it, on two threads for each session
 
     def _keep_session(self, session: _Session) -> None:
-        renewal = _Call("POST", f"/sessions/{session.id}/renew", {"partial": True})
+        renewal = _Call("POST", f"/sessions/{session.id}/renew", {"partial": True}, asks_for_members=True)
         while self._wait_for_renewal(session):
             try:
-                if answer := self._servers.call(renewal, session.is_over, patience=self._patience):
+                if answer := self._servers.call(renewal, session.is_over, is_renewal=True):
                     self._on_renewal(session, answer)
             except LockError:
                 # The grants stay until their deadlines. Then the waiters get this error from a new session.
@@ -303,7 +344,7 @@ class Client:
             self._changed.wait_for(lambda: not session.holders())
         with suppress(LockError):  # closing also defeats the acquires that a hung server still has
             self._servers.call(_Call("DELETE", f"/sessions/{session.id}", {}),
-                               lambda: now() >= self._closed_at + self._overtime)
+                               lambda: now() >= self._closed_at + self._servers.overtime())
         with self._changed:
             self._sessions.remove(session)
             self._changed.notify_all()
@@ -362,9 +403,9 @@ class Lock:
     """One lock with a client of its own. `with Lock(...) as lock:` acquires it, or raises LockError."""
 
     def __init__(self, servers: Sequence[str], name: str, client_id: str, lease: float = 10,
-                 wait: float = 60, tls: ssl.SSLContext | None = None) -> None:
+                 wait: float = 60, tls: ssl.SSLContext | None = None, fixed_servers: bool | None = None) -> None:
         self.token = 0
-        self._options = (list(servers), client_id, lease, tls)
+        self._options = (list(servers), client_id, lease, tls, fixed_servers)
         self._name, self._wait = name, wait
         self._grant: Grant | None = None
 
@@ -420,108 +461,287 @@ class _Call(NamedTuple):
     path: str
     body: dict[str, Any]
     key: str = ""  # the Idempotency-Key
+    asks_for_members: bool = False
 
 
 class _Answer(NamedTuple):
     ok: bool  # status 200, and not 409
     body: dict[str, Any]
     sent: float
-    server: int
+    server: _Server
+
+
+class _Server:
+    def __init__(self, url: str, is_given: bool) -> None:
+        self.url = url
+        self.is_given = is_given
+        self.is_known = is_given  # or it has answered; a member's address may lead elsewhere from our network
+        self.was_listed = False
+        self.has_left = False  # it was listed as a member, and no longer is
 
 
 class _Servers:
-    """HTTP with failover. All threads stay with one server until a call fails there."""
+    """HTTP with failover. All threads stay with one server until another answers in its place."""
 
-    def __init__(self, servers: Sequence[str], client_id: str, tls: ssl.SSLContext | None, patience: float) -> None:
-        scheme = "https" if tls else "http"
-        self._urls = [urlsplit(server if "://" in server else f"{scheme}://{server}") for server in servers]
-        if isinstance(servers, str) or {url.scheme for url in self._urls} != {scheme}:
+    def __init__(self, servers: Sequence[str], client_id: str, tls: ssl.SSLContext | None, lease: float,
+                 is_fixed: bool) -> None:
+        self._scheme = "https" if tls else "http"
+        self.given = tuple(_url(server, self._scheme) for server in servers)
+        if isinstance(servers, str) or {urlsplit(url).scheme for url in self.given} != {self._scheme}:
             raise LockError(f"the servers are {servers!r}; expected a list of URLs, with https only if tls is given")
-        self._client_id, self._tls = client_id, tls
-        self._current = 0
-        self._longest_wait = 3600.0  # shrinks to fit the servers' --wait-max
-        self.patience = patience
+        self.client_id, self.tls, self.is_fixed, self._lease = client_id, tls, is_fixed, lease
+        self._all = {url: _Server(url, is_given=True) for url in self.given}  # replaced, but never changed
+        self._learning = threading.Lock()
+        self._current = self._all[self.given[0]]
+        self._has_answered = False
+        self._bad_certificates_since = math.inf
+        self._renewal: _Attempt | None = None  # the newest
+        # Releases and other short calls do not queue behind hundreds of waits.
+        self._wait_gate, self._short_gate = threading.Semaphore(MAX_CONNECTING), threading.Semaphore(MAX_CONNECTING)
+        self.longest_wait = 3600.0  # shrinks to fit the servers' --wait-max
+        self.patience = min(max(lease / 6, 0.25), 2)  # then the next attempt starts
         self.trouble = ""  # why the last attempt has failed
 
-    def call(self, call: _Call, stop: Callable[[], bool], until: float = 0, patience: float = 0,
-             is_stuck: Callable[[int, float], bool] | None = None) -> _Answer | None:
-        """Retries until a server decides, or returns None once `stop()`. The server may wait up to `until`."""
-        count, failures, bad_certificates = len(self._urls), 0, 0
-        while not stop():
-            server, sent = self._current, now()
-            wait = min(max(until - sent, 0), self._longest_wait)
-            # The first round looks for a server that answers quickly. Later rounds allow for slow ones.
-            limit = sent + wait + (patience or min(self.patience * (1 + failures // count), ANSWER_TIME))
+    def overtime(self) -> float:
+        """How long a call may take beyond its wait."""
+        return max(len(self._route()) * self.patience, ANSWER_TIME)
 
-            def hang_up() -> bool:
-                if now() >= limit:
-                    raise TimeoutError("timed out")
-                if not (is_stuck and wait):
-                    return stop()
-                # If the server ended a wait that is shorter than ours, we would lose our place.
-                return stop() or is_stuck(server, sent) or (wait < until - sent and now() > sent + wait / 2)
+    def call(self, call: _Call, stop: Callable[[], bool], until: float = 0, is_renewal: bool = False,
+             is_stuck: Callable[[_Server, float], bool] | None = None) -> _Answer | None:
+        """Retries until a server decides, or returns None once `stop()`. The server may wait up to `until`.
 
-            try:
-                if not (reply := self._attempt(self._urls[server], call, wait, limit, hang_up)):
+        A slow attempt stays open beside the next one, and the first answer counts.
+        """
+        attempts: list[_Attempt] = []
+        finished: queue.SimpleQueue[_Attempt] = queue.SimpleQueue()
+        bad_certificates: set[_Server] = set()
+        first, route, rounds = self._current, self._route(), 0
+        last: _Attempt | None = None  # the newest attempt, while it is open
+        resume = 0.0  # without `last`, the next attempt starts then
+        gate = None if is_renewal else self._wait_gate if until > now() else self._short_gate
+        try:
+            while not stop():
+                if last and last.must_repeat(is_stuck):
+                    attempts.pop().hang_up()
+                    first, route, last = self._current, self._route(), None
+                due = last.sent + last.wait + self._patience_in(rounds, is_renewal) if last else resume
+                if now() >= due and finished.empty():
+                    if last:
+                        self.trouble = f"{last.server.url}: timed out"
+                    if not route and (rounds := rounds + 1) == 10:
+                        _start(log.warning, "%s; still trying", self.trouble)  # a handler may block
+                    if not route or first is not self._current:
+                        first, route = self._current, self._route()
+                    if len(attempts) == MAX_ATTEMPTS or (attempts and gate and _is_crowded()):
+                        attempts.pop(0).hang_up()
+                        last = last if attempts else None
+                    if not gate:
+                        attempts.append(last := _Attempt(self, route.pop(0), call, until, finished))
+                        self._renewal = last
+                    elif gate.acquire(timeout=_tick()):
+                        try:
+                            if self._must_give_way():
+                                time.sleep(0.05)
+                            else:
+                                attempts.append(last := _Attempt(self, route.pop(0), call, until, finished))
+                                last.has_connected.wait(PAUSE)
+                        finally:
+                            gate.release()
                     continue
-                (status, body), bad_certificates = reply, 0
-                if status in (200, 409):
-                    self.trouble = ""
-                    return _Answer(status == 200, body, sent, server)
-                reason = str(body.get("error", status))
-            except (OSError, ValueError, http.client.HTTPException) as error:
-                status, reason = 0, str(error)
-                is_refused = isinstance(error, ssl.SSLCertVerificationError) or "_ALERT_" in reason
-                bad_certificates = bad_certificates + 1 if is_refused else 0
-            if status == 400 and reason.startswith("waitMs") and wait:
-                self._longest_wait = wait / 2 if wait > PAUSE else 0
-                continue
-            if status == 404 and call.path.endswith(("/campaign", "/watch")):
-                reason = "values and watches need release 0.4.0 or later; upgrade all members first"
-            trouble = self.trouble = f"{self._urls[server].geturl()}: {reason}"
-            if self._current == server:
-                self._current = (server + 1) % count
-            if status == 501 or (0 < status < 500 and status not in (408, 429)) or bad_certificates >= count:
-                raise LockError(trouble)
-            if (failures := failures + 1) == count * 10:
-                _start(log.warning, "%s; still trying", trouble)  # a handler that blocks must not delay a renewal
-            if failures % count == 0:
-                _sleep_until(sent + min(PAUSE, self.patience / 4))
+                try:
+                    attempt = finished.get(timeout=min(max(due - now(), 0), _tick()))
+                except queue.Empty:
+                    continue
+                if attempt not in attempts:
+                    continue
+                attempts.remove(attempt)
+                if attempt.status == 400 and attempt.wait and str(attempt.body.get("error")).startswith("waitMs"):
+                    self.longest_wait = attempt.wait / 2 if attempt.wait > PAUSE else 0
+                    route.insert(0, attempt.server)
+                elif answer := self._judge(call, attempt, bad_certificates):
+                    if self._current is first:
+                        self._current = answer.server
+                    return answer
+                if attempt is last:
+                    last, resume = None, 0 if route else attempt.sent + min(PAUSE, self.patience / 4)
+            return None
+        finally:
+            for attempt in attempts:
+                attempt.hang_up()
+
+    def _must_give_way(self) -> bool:
+        """A steady stream of handshakes can keep a busy server from answering a renewal."""
+        renewal = self._renewal
+        is_renewing = renewal is not None and renewal in _connections and now() < renewal.sent + 1
+        return _is_crowded() or (is_renewing and len(_callers) > MAX_CONNECTING)
+
+    def _patience_in(self, rounds: int, is_renewal: bool) -> float:
+        if is_renewal:  # it reaches up to six servers in half a lease
+            return min(max(self._lease / 2 / min(max(len(self._route()), 3), 6), 0.25), ANSWER_TIME)
+        return min(self.patience * (1 + rounds), ANSWER_TIME)
+
+    def _route(self) -> list[_Server]:
+        """One round of attempts, with the most promising servers first."""
+        current, servers = self._current, list(self._all.values())
+        place = servers.index(current) if current in servers else -1
+        others = servers[place + 1:] + servers[:max(place, 0)]
+        others.sort(key=lambda server: (server.has_left, not server.is_known))
+        # Perhaps only a connection has died, and we cannot reach the other members at all.
+        is_single = not any(server.is_known and not server.has_left for server in others)
+        return [current] * (2 if is_single and others and not current.has_left else 1) + others
+
+    def _judge(self, call: _Call, attempt: _Attempt, bad_certificates: set[_Server]) -> _Answer | None:
+        """Returns None if a retry can help, and raises LockError if it cannot."""
+        server, status = attempt.server, attempt.status
+        reason = str(attempt.body.get("error", status))
+        is_rejected = status == 501 or (0 < status < 500 and status not in (200, 408, 409, 429))
+        if status and not is_rejected:
+            server.is_known = self._has_answered = True
+            self._bad_certificates_since = math.inf
+            bad_certificates.discard(server)
+        if status in (200, 409):
+            if call.asks_for_members and not self.is_fixed and isinstance(attempt.body.get("members"), list):
+                self._learn(attempt.body["members"])
+            self.trouble = ""
+            return _Answer(status == 200, attempt.body, attempt.sent, server)
+        if status == 404 and call.path.endswith(("/campaign", "/watch")):
+            reason = "values and watches need release 0.4.0 or later; upgrade all members first"
+        trouble = self.trouble = f"{server.url}: {reason}"
+        if attempt.has_bad_certificate and server.is_known:
+            bad_certificates.add(server)
+            since = self._bad_certificates_since = min(self._bad_certificates_since, now())
+            is_rejected = (not self._has_answered or now() >= since + CERTIFICATE_TIME) and all(
+                each in bad_certificates for each in self._all.values() if each.is_known and not each.has_left)
+        if is_rejected and server.is_known:
+            raise LockError(trouble)
         return None
 
-    def _attempt(self, url: SplitResult, call: _Call, wait: float, limit: float,
-                 hang_up: Callable[[], bool]) -> tuple[int, dict[str, Any]] | None:
-        """The IO has its own thread, because a socket's timeout covers neither a name lookup nor a whole answer."""
-        line: futures.Future[socket.socket] = futures.Future()
-        reply: futures.Future[tuple[int, dict[str, Any]]] = futures.Future()
-        members = {"clientId": self._client_id, "waitMs": math.ceil(wait * 1000), **call.body}
-        headers = {"Content-Type": "application/json", **({"Idempotency-Key": call.key} if call.key else {})}
-        query, body = ("?" + urlencode(members), None) if call.method == "GET" else ("", json.dumps(members).encode())
+    def _learn(self, members: list[object]) -> None:
+        urls = [_url(each, self._scheme) for each in members
+                if isinstance(each, str) and re.fullmatch(r"([\w.-]+|\[[\w:.%]+\]):\d+", each, re.ASCII)]
+        if not urls:
+            return
+        with self._learning:
+            servers = dict(self._all)
+            for url in urls:
+                servers.setdefault(url, _Server(url, is_given=False)).was_listed = True
+            for url, server in servers.items():
+                server.has_left = server.was_listed and url not in urls
+            # A few former members stay, because the list may come from a server that is behind.
+            for url in [url for url, server in servers.items() if server.has_left and not server.is_given][:-3]:
+                del servers[url]
+            self._all = servers
 
-        def exchange() -> None:
-            try:
-                with closing(http.client.HTTPSConnection(url.netloc, timeout=ANSWER_TIME, context=self._tls)
-                             if self._tls else http.client.HTTPConnection(url.netloc, timeout=ANSWER_TIME)) as link:
-                    link.connect()
-                    _check_role(link.sock)
-                    line.set_result(socket.fromfd(link.sock.fileno(), link.sock.family, link.sock.type))
-                    link.sock.settimeout(None)
-                    link.request(call.method, url.path.rstrip("/") + call.path + query, body, headers)
-                    with link.getresponse() as response:
-                        if not isinstance(answer := json.load(response), dict):
-                            raise ValueError("the answer is not from lockstepd")
-                        reply.set_result((response.status, answer))
-            except Exception as error:
-                reply.set_exception(error)
 
+class _Attempt:
+    """One request on a new connection.
+
+    It has its own thread, because a socket's timeout covers neither a name lookup nor a whole answer.
+    """
+
+    def __init__(self, servers: _Servers, server: _Server, call: _Call, until: float,
+                 finished: queue.SimpleQueue[_Attempt]) -> None:
+        self.server, self.sent = server, now()
+        self.wait = min(max(until - self.sent, 0), servers.longest_wait)
+        self._is_cut_short = self.wait < until - self.sent
+        self.status = 0  # without an answer, it stays 0, and the body has the error
+        self.body: dict[str, Any] = {}
+        self.has_bad_certificate = False
+        self.has_connected = threading.Event()  # or has failed to
+        self._servers, self._call = servers, call
+        self._mutex = threading.Lock()  # guards the following
+        self._socket: socket.socket | None = None
+        self._has_hung_up = False
+        _start(self._run, finished)
+
+    def must_repeat(self, is_stuck: Callable[[_Server, float], bool] | None) -> bool:
+        if not (is_stuck and self.wait and now() < self.sent + self.wait):
+            return False
+        # If the server ended a wait that is shorter than ours, we would lose our place.
+        return is_stuck(self.server, self.sent) or (self._is_cut_short and now() > self.sent + self.wait / 2)
+
+    def hang_up(self) -> None:
+        """Closing is not enough, because the child of a fork has the socket, too."""
+        with self._mutex, suppress(OSError):
+            connection, self._socket, self._has_hung_up = self._socket, None, True
+            if connection:  # SSLSocket.shutdown() would let the other thread go on without TLS
+                socket.socket.shutdown(connection, socket.SHUT_RDWR)
+
+    def _run(self, finished: queue.SimpleQueue[_Attempt]) -> None:
+        _connections.add(self)
         try:
-            _start(exchange)
-            while not futures.wait([reply], min(limit - now(), TICK)).done:
-                if hang_up():
-                    return None
-            return reply.result()
+            url, tls = urlsplit(self.server.url), self._servers.tls
+            with closing(http.client.HTTPSConnection(url.netloc, timeout=ANSWER_TIME, context=tls)
+                         if tls else http.client.HTTPConnection(url.netloc, timeout=ANSWER_TIME)) as link:
+                link.connect()
+                self.has_connected.set()
+                _check_role(link.sock)
+                # This file keeps the descriptor open. Otherwise hang_up() could hit its next owner.
+                with link.sock.makefile("rb", 0):
+                    try:
+                        self._exchange(link, url.path)
+                    finally:
+                        self.hang_up()
+        except Exception as error:
+            self.body = {"error": str(error)}
+            self.has_bad_certificate = isinstance(error, ssl.SSLCertVerificationError) or "_ALERT_" in str(error)
         finally:
-            line.add_done_callback(_shut_down)  # at once, or before a late connection can send anything
+            _connections.discard(self)
+            finished.put(self)
+            self.has_connected.set()
+
+    def _exchange(self, link: http.client.HTTPConnection, prefix: str) -> None:
+        with self._mutex:
+            if self._has_hung_up:
+                return
+            self._socket = link.sock
+        call = self._call
+        fields = {"clientId": self._servers.client_id, "waitMs": math.ceil(self.wait * 1000), **call.body}
+        if call.asks_for_members and not self._servers.is_fixed:
+            fields["members"] = "true" if call.method == "GET" else True
+        headers = {"Content-Type": "application/json", **({"Idempotency-Key": call.key} if call.key else {})}
+        query, body = ("?" + urlencode(fields), None) if call.method == "GET" else ("", json.dumps(fields).encode())
+        link.sock.settimeout(None)
+        link.request(call.method, prefix + call.path + query, body, headers)
+        with link.getresponse() as response:
+            if not isinstance(answer := json.load(response), dict):
+                raise ValueError("the answer is not from lockstepd")
+            self.status, self.body = response.status, answer
+
+
+@contextmanager
+def _counted_call() -> Iterator[None]:
+    limit = resource.getrlimit(resource.RLIMIT_NOFILE)[0] // 2
+    thread = threading.get_ident()
+    try:
+        _callers.add(thread)
+        if len(_callers) > limit:
+            raise LockError(f"too many calls wait at once in this process; the limit is {limit}, which is half of "
+                            "its limit on open files; wait for fewer locks, or raise `ulimit -n`")
+        yield
+    finally:
+        _callers.discard(thread)
+
+
+def _tick() -> float:
+    """How often a waiting thread checks for a cancellation. Hundreds of busy threads would starve the renewals."""
+    return max(len(_callers) / 400, 0.1)
+
+
+def _is_crowded() -> bool:
+    """A quarter of the file descriptors stays free, for renewals and for the application."""
+    return len(_connections) >= resource.getrlimit(resource.RLIMIT_NOFILE)[0] * 3 // 4
+
+
+def _after_fork() -> None:
+    _callers.clear()
+    _connections.clear()
+    for grant in _grants.values():
+        threading.Event.__init__(grant.ended)  # replaces its mutex, which a thread of the parent may have locked
+        grant.ended.set()
+
+
+os.register_at_fork(after_in_child=_after_fork)
 
 
 def _check_role(connection: socket.socket) -> None:
@@ -532,9 +752,10 @@ def _check_role(connection: socket.socket) -> None:
             raise ssl.SSLCertVerificationError(ssl.SSL_ERROR_SSL, "expected a verified certificate with OU=server")
 
 
-def _shut_down(line: futures.Future[socket.socket]) -> None:
-    with line.result() as connection, suppress(OSError):
-        connection.shutdown(socket.SHUT_RDWR)
+def _url(server: str, scheme: str) -> str:
+    url = urlsplit(server if "://" in server else f"{scheme}://{server}")
+    port = "" if "://" in server or ":" in url.netloc.rpartition("]")[2] else ":7400"
+    return f"{url.scheme}://{url.netloc}{port}{url.path.rstrip('/')}"
 
 
 def _path(name: str) -> str:

@@ -1,5 +1,6 @@
 """examples/fencing, with real servers and a real SIGSTOP."""
 
+import os
 import re
 import signal
 import socket
@@ -25,6 +26,8 @@ from lock_client import Client, Leader, Lock, LockError, Unavailable, now  # noq
 def setUpModule():
     global SERVER
     SERVER = server_for_module()
+    # Otherwise a client would go around a relay that hangs.
+    unittest.enterModuleContext(mock.patch.dict(os.environ, LOCKSTEP_FIXED_SERVERS="1"))
 
 
 class Demo(unittest.TestCase):
@@ -269,7 +272,7 @@ class Election(WithClients):
         client = self.client()
         self.assertRaisesRegex(LockError, "value is invalid", client.campaign, self.name, "x" * 2000)
         self.assertTrue(client.acquire(self.name, wait=0))
-        self.assertRaisesRegex(LockError, "leaseDurationMs", self.client(lease=0.01).acquire, self.name)
+        self.assertRaisesRegex(LockError, "leaseDurationMs", self.client(lease=0.01).acquire, "short")
         for servers in ([], SERVER.address, ["https://" + SERVER.address]):
             self.assertRaisesRegex(LockError, "expected a list", Client, servers)
 
@@ -279,7 +282,7 @@ class Tls(WithClients):
         cluster = Cluster(self, tls=True)
         self.assertTrue(self.client(cluster[0], tls=cluster.authority.context("client")).acquire(self.name))
         stranger = self.client(cluster[0], tls=Authority(cluster.folder / "other").context("client"))
-        self.assertRaisesRegex(LockError, "verify failed", stranger.acquire, self.name)
+        self.assertRaisesRegex(LockError, "verify failed", stranger.acquire, "other")
 
     def test_it_refuses_a_server_with_the_certificate_of_a_client(self):
         authority = Cluster(self, 0, tls=True).authority
