@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
-#include <mutex>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -82,27 +81,16 @@ struct Client::Parts {
                 "this client belongs to the parent process; make a new lockstep::Client after "
                 "fork()");
     }
-    serve::SharedWatcher* watcher_if_any() {
-        const std::scoped_lock guard(mutex);
-        return watcher ? &*watcher : nullptr;
-    }
-    serve::SharedWatcher& started_watcher() {
-        const std::scoped_lock guard(mutex);
-        if (watcher) return *watcher;
-        return watcher.emplace(terms(), std::move(watchers_courier),
-                               [this](const std::string& text) { session->warn_later(text); });
-    }
 
     const ClientOptions options;
     const Duration overtime{options.overtime.count()};
     const serve::TlsFiles tls{options.tls_cert, options.tls_key, options.tls_ca};
     const std::vector<std::string> servers = or_throw(serve::parse_servers(options.servers, tls));
-    /// It is made now, because the certificate may be half replaced at the first watch.
-    serve::Courier watchers_courier = new_courier();
+    std::optional<serve::SharedWatcher> watcher{
+        std::in_place, terms(), new_courier(),
+        [this](const std::string& text) { session->warn_later(text); }};
     const std::shared_ptr<serve::SharedSession> session =
         std::make_shared<serve::SharedSession>(terms(), new_courier(), options);
-    std::mutex mutex;
-    std::optional<serve::SharedWatcher> watcher;
 };
 
 Client::Client(ClientOptions options) : parts_(std::make_unique<Parts>(std::move(options))) {}
@@ -120,8 +108,7 @@ Client::Attempt Client::attempt(std::string_view name, WaitTime wait, const std:
                                 std::string_view value) {
     parts_->check_process();
     // A session without locks makes no calls, so an observer may know newer members.
-    if (serve::SharedWatcher* watcher = parts_->watcher_if_any())
-        parts_->session->hear_of(watcher->members());
+    parts_->session->hear_of(parts_->watcher->members());
     return parts_->session->acquire({checked_name(name), limit_of(wait.time), std::string(value)},
                                     cancel);
 }
@@ -136,7 +123,7 @@ std::optional<Leader> Client::watch(std::string_view name, Token seen,
     parts_->check_process();
     std::string lock = checked_name(name);
     if (cancel.stop_requested()) return std::nullopt;
-    serve::SharedWatcher& watcher = parts_->started_watcher();
+    serve::SharedWatcher& watcher = *parts_->watcher;
     watcher.hear_of(parts_->session->members());
     return watcher.watch(std::move(lock), FencingToken(seen), limit_of(wait), parts_->overtime,
                          cancel);

@@ -14,10 +14,7 @@ SharedWatcher::SharedWatcher(holder::Terms terms, Courier courier,
                              std::function<void(std::string)> warn)
     : warn_(std::move(warn)),
       watcher_(std::move(terms)),
-      talker_(watcher_, mutex_, std::move(courier)) {
-    talker_.start(
-        [this](const Courier::Trouble& last, bool /*has_failed*/) { return after_step(last); });
-}
+      talker_(watcher_, mutex_, std::move(courier)) {}
 
 SharedWatcher::~SharedWatcher() {
     std::unique_lock guard(mutex_);
@@ -32,6 +29,9 @@ std::optional<Leader> SharedWatcher::watch(std::string lock, FencingToken seen,
                                            const std::stop_token& cancel) {
     const WaitPlace place;
     std::unique_lock guard(mutex_);
+    if (!last_ticket_)
+        talker_.start(
+            [this](const Courier::Trouble& last, bool /*has_failed*/) { return after_step(last); });
     const holder::Ticket ticket = last_ticket_ = last_ticket_.next();
     Caller& caller = callers_[ticket];
     watcher_.watch(std::move(lock), seen, wait ? boot_time() + *wait : LocalTime::never(), ticket);

@@ -15,8 +15,8 @@
 
 namespace lockstep::serve {
 
-/// A holder::Watcher for many threads. It has its own thread and connections, so it never delays a
-/// renewal.
+/// A holder::Watcher for many threads. From its first watch on, it has its own thread and
+/// connections, so it never delays a renewal.
 class SharedWatcher {
 public:
     /// `warn` must not block.

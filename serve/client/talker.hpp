@@ -23,7 +23,9 @@ public:
 
     void start(AfterStep after_step);
     void ring() const { bell_.ring(); }
-    void join() { thread_.join(); }
+    void join() {
+        if (thread_.joinable()) thread_.join();
+    }
 
     holder::Effects effects;
 
