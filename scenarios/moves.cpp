@@ -40,8 +40,8 @@ std::uint64_t draw_weight(Move::Kind kind, Layer layer, Prng& prng) {
     using enum Move::Kind;
     // These two take many steps, and end all faults.
     if (kind == Calm && layer == Layer::Client) return 1U << prng.below(3);
-    if (kind == Calm) return layer == Layer::Node ? prng.below(2) : 0;
-    if (kind == Lag) return prng.below(3) / 2;
+    if (kind == Calm) return layer == Layer::Node ? prng.below(4) : 0;
+    if (kind == Lag) return prng.below(2) * (layer == Layer::Raft ? 2 : 1);
     if (kind == Propose || kind == Acquire) return 8U << prng.below(3);
     if (kind == Tick || kind == Release) return 4U << prng.below(3);
     if (kind == Heal || kind == Elect || kind == Open) return 1U << prng.below(3);
@@ -82,6 +82,8 @@ void draw_after_lag(std::uint32_t follower, Prng& prng, std::vector<Move>& moves
         Move& move = moves.emplace_back(faults.at(prng.below(faults.size())));
         if (prng.below(4) == 0) move.steps = static_cast<std::uint32_t>(prng.below(6));
         move.variant = static_cast<std::uint32_t>(prng.below(move_variants));
+        // A leader must miss its majority for two timeouts before it gives up its term.
+        if (move.kind == Elect && move.server == 0) moves.insert(moves.end(), 2, Move(move));
     }
     moves.push_back({Calm, 0, 0, static_cast<std::uint32_t>(prng.below(move_variants))});
 }

@@ -88,7 +88,8 @@ TEST_CASE("adversary: each call of the parser's table succeeds with each of its 
 TEST_CASE("adversary: a transfer stops half-way, and a majority must recover before the rest") {
     const program::Folder folder;
     folder.write("lag.toml",
-                 "service = \"adversary\"\n[raft]\nsnapshot_piece = 64\n[service_settings]\n"
+                 "service = \"adversary\"\n[raft]\nsnapshot_piece = 64\ntail_entries = "
+                 "0\n[service_settings]\n"
                  "moves = \"elect n2 all 0; lag n1 0 0; kill n1 0 0\"\n");
     const std::string out = folder.lockstep_says("run lag.toml --verbose --seed 2").out;
     INFO(out);

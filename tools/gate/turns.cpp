@@ -6,7 +6,7 @@ namespace {
 constexpr std::int64_t random_weight = 60;
 /// The adversary's part of `random_weight`. Most runs of lockstepd and its clients are its own, but
 /// only the swarms have the connections between servers, failing disks and real timing.
-constexpr std::int64_t adversary_weight = 24;
+constexpr std::int64_t adversary_weight = 30;
 constexpr std::int64_t needed_weight = 40;
 /// Further seeds of a scenario with listed faults seldom show anything new.
 constexpr std::int64_t optional_weight = 6;

@@ -149,36 +149,55 @@ void Cluster::work(Choices& choices) {
     if (layer.in(stage.settings) < scenario::Layer::Node) return;
     constexpr std::array calls{Acquire, Acquire, Acquire, Acquire, Release, Release, Open,
                                Renew,   Watch,   Cancel,  Close,   Read,    Forget};
-    const Duration span = stage.settings.ttl / std::int64_t(1U << choices.below(4));
-    for (std::uint64_t left = 1 + choices.below(12); left > 0; --left) {
-        run_for(span * std::int64_t(1 + choices.below(8)) / 8, [] { return false; });
+    const auto call = [&](Move::Kind kind, Duration then) {
         Host& host = hosts_[choices.below(hosts_.size())];
-        act(calls.at(choices.below(calls.size())), host, choices);
+        act(kind, host, choices);
+        run_for(then, [] { return false; });
+    };
+    // A burst gives one session several locks, and the silence at the end shows how long each
+    // lasts.
+    if (choices.rarely(2)) {
+        call(Open, {});
+        for (std::uint64_t left = 2 + choices.below(5); left > 0; --left) call(Acquire, {});
+        if (choices.rarely(2)) call(Release, {});
     }
+    if (choices.rarely(4)) return run_for(stage.settings.ttl * 2, [] { return false; });
+    const Duration span = stage.settings.ttl / std::int64_t(1U << choices.below(5));
+    for (std::uint64_t left = 1 + choices.below(12); left > 0; --left) {
+        const Move::Kind kind = calls.at(choices.below(calls.size()));
+        call(kind, span * std::int64_t(1 + choices.below(8)) / 8);
+    }
+    if (choices.rarely(2)) run_for(stage.settings.ttl * 3 / 2, [] { return false; });
 }
 
 /// Leaves the server behind the leader's snapshot, and stops in the middle of its transfer.
 void Cluster::lag(Host& host, Choices& choices) {
+    using enum Move::Kind;
     Host* const leader = a_leader(choices);
     if (leader == nullptr || leader == &host || !host.up) return;
     stage.tell(host.id, "FAULT: gets no messages while the log grows; all other faults end");
     heal();
+    Choices plain(0);
+    for (int left = 2; left > 0; --left) act(Watch, host, choices);
+    wake(*leader, stage.settings.heartbeat, 0);
+    flow(Move::all, plain);
     deaf_[host.id.value] = ~Servers{0};
     loses_ = true;
-    Choices plain(0);
     const auto is_behind = [&] {
-        return replica(*leader, 0).first_index() > replica(host, 0).last_index().next();
+        // A leader keeps the entries just before its snapshot, and each keeps a few more or less.
+        const std::uint64_t tail = std::min<std::uint64_t>(stage.settings.tail_entries, 8) + 3;
+        return replica(*leader, 0).first_index().value > replica(host, 0).last_index().value + tail;
     };
-    for (int left = 8; left > 0 && !is_behind(); --left)
+    for (int left = 16; left > 0 && !is_behind(); --left)
         // Each layer ignores the moves of the others.
-        for (const Move::Kind kind : {Move::Kind::Propose, Move::Kind::Open, Move::Kind::Compact}) {
-            act(kind, *leader, plain);
+        for (const Move::Kind kind : {Propose, Open, Acquire, Release, Compact}) {
+            act(kind, *leader, choices);
             flow(Move::all, plain);
         }
     stage.tell(host.id, "gets messages again");
     heal();
     const std::uint64_t enough = pieces_ + 1 + choices.below(2);
-    for (int left = 4; left > 0 && is_behind() && pieces_ < enough; --left) {
+    for (int left = 16; left > 0 && is_behind() && pieces_ < enough; --left) {
         wake(*leader, stage.settings.heartbeat, 0);
         for (int steps = 200; steps > 0 && pieces_ < enough && take_step(true, plain);) --steps;
     }

@@ -96,7 +96,8 @@ std::optional<HttpCall> HttpCallers::draw(Kind kind, Choices& choices) {
     for (const node::Route& route : node::routes)
         if (move_for(route.verb) == kind && can_draw(route.verb)) candidates.push_back(&route);
     if (candidates.empty()) return std::nullopt;
-    // Of the reads, the first two say most.
+    // A campaign can do all that an acquire does. Of the reads, the first two say most.
+    if (kind == Kind::Acquire) candidates.resize(4, candidates.back());
     const std::uint64_t reach = kind == Kind::Read && !choices.rarely(2) ? 2 : candidates.size();
     const node::Route& route = *candidates[choices.below(reach)];
     HttpCall call{.verb = route.verb};
@@ -149,6 +150,8 @@ void HttpCallers::draw_subject(HttpCall& call, Choices& choices) {
         if (!choices.rarely(10)) subject.caller = known.caller;
         if (!choices.rarely(20)) subject.lock = known.lock;
     }
+    if (verb == Verb::Watch && choices.rarely(2))
+        subject.token = judge_.model(subject.lock).now().token;
     // A second draw makes free locks more likely.
     if (acquires && judge_.model(subject.lock).now().taken)
         subject.lock = choices.below(stage_.settings.locks.size());
