@@ -19,7 +19,7 @@ public:
     TimeShifts(const scenario::Scenario& scenario, Prng& draws)
         : draws_(draws),
           widest_(std::min(scenario.raft.election_max.max, scenario.lease.ttl.min / 8)),
-          reach_(widest_ / (std::int64_t{1} << draws.below(7))),
+          reach_(draws.below(4) == 0 ? widest_ / 16 : widest_),
           common_(draws.below(2) == 0 ? up_to(reach_ * 2) - reach_ : Duration()) {}
 
     void shift(sim::Fault& fault) {
@@ -47,7 +47,7 @@ private:
 
     Prng& draws_;
     Duration widest_;
-    Duration reach_;
+    Duration reach_;  ///< wide shifts find most failures; narrow ones keep the races between faults
     Duration common_;  ///< moves everything together, which keeps its order
 };
 

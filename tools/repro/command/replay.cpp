@@ -157,6 +157,11 @@ void print_repair(const ReplayArguments& arguments, const Repro& tried, const Re
     if (before.outcome.end == harness::End::OutOfTime) return;
     if (before.result != FailsAgain)
         return fmt::print("  it does not occur without {} either\n", sets);
+    if (!is_own_run(original.value(), before) && replay.other_seeds == 0)
+        return fmt::print(
+            "  this very run does not fail without {} either, but a nearby one does; `{} accept` "
+            "the repro, and try again\n",
+            sets, harness::program_name());
     fmt::print(
         "  {0} prevents it under these faults; without that, it fails again\n"
         "  try more seeds: {1} confirm {2} {0}\n",
