@@ -48,7 +48,7 @@ void NodeProperties::report(std::vector<properties::Report>& reports) const {
     const std::vector<properties::Report> servers = of_servers_.reports();
     const std::vector<properties::Report> callers = of_callers_.reports();
     for (std::size_t i = 0; i < reports.size(); ++i) {
-        const properties::AtNode source = properties::traits_of(reports[i].id).at_node;
+        const properties::AtNode source = properties::traits_of(servers[i].id).at_node;
         if (source == Servers || source == ServersAndCallers) reports[i] = servers[i];
         if (source == Callers) reports[i] = callers[i];
         if (source == ServersAndCallers) add_report(reports[i], callers[i]);
