@@ -14,15 +14,15 @@ namespace {
 
 using Result = harness::Replay::Result;
 
-/// The only server sleeps, so its client waits about as long.
+/// The only server sleeps from the second acquire on, so the client waits about as long.
 scenario::Scenario sleeping_server(const std::string& pause) {
     return scenario_from(R"(
 cluster = { servers = 1, clients = 1 }
 lease.ttl = "8s"
 raft = { election_timeout_min = "400ms", election_timeout_max = "800ms" }
-workload = { think = "1ms", hold = "1ms", served_within = "3s" }
-run = { faults_for = "7s", budget = "unlimited" }
-fault = [{ kind = "pause", aim = "n1", at = "2s", for = ")" +
+workload = { think = "1s", hold = "1ms", served_within = "3s" }
+run = { faults_for = "9s", budget = "unlimited" }
+fault = [{ kind = "pause", aim = "n1", when = { event = "acquire-called", nth = 2 }, for = ")" +
                          pause + "\" }]");
 }
 
