@@ -138,34 +138,49 @@ void print_digest(const Repro& repro, const Replay& replay, const Paint& paint) 
                                                         : "another build wrote it");
 }
 
-/// Says what --set achieved. That depends on whether the repro fails without it.
-void print_repair(const ReplayArguments& arguments, const Repro& tried, const Replay& replay) {
-    using enum Replay::Result;
+/// The repro has held with `arguments.sets`. Says whether it fails without them. Returns false if
+/// only a run fails that was not tried with them.
+bool print_control(const ReplayArguments& arguments, const Repro& original, const Replay& replay) {
     const std::string sets = sets_text(arguments.sets);
-    const auto original = harness::load_repro(arguments.file);
-    if (!original) return;
-    if (original.value().scenario == tried.scenario)
-        return fmt::print("  {} changes nothing: the repro already has these values\n", sets);
-    if (replay.result == FailsAgain) return fmt::print("  {} does not prevent it\n", sets);
-    if (replay.result == FailsOtherwise)
-        return fmt::print("  with {}, the run has this other failure\n", sets);
-    if (replay.result == NoLongerExercises)
-        return fmt::print("  so this run does not show whether {} is a repair\n", sets);
     harness::RunOptions options;
     options.stop = harness::StopSignals::caught;
-    const Replay before = harness::replay_any_seed(original.value(), options);
-    if (before.outcome.end == harness::End::OutOfTime) return;
-    if (before.result != FailsAgain)
-        return fmt::print("  it does not occur without {} either\n", sets);
-    if (!is_own_run(original.value(), before) && replay.other_seeds == 0)
-        return fmt::print(
+    const Replay before = harness::replay_any_seed(original, options);
+    if (before.outcome.end == harness::End::OutOfTime) return true;
+    if (before.result != Replay::Result::FailsAgain) {
+        fmt::print("  it does not occur without {} either\n", sets);
+        return true;
+    }
+    if (!is_own_run(original, before) && replay.other_seeds == 0) {
+        fmt::print(
             "  this very run does not fail without {} either, but a nearby one does; `{} accept` "
             "the repro, and try again\n",
             sets, harness::program_name());
+        return false;
+    }
     fmt::print(
         "  {0} prevents it under these faults; without that, it fails again\n"
         "  try more seeds: {1} confirm {2} {0}\n",
         sets, harness::program_word(harness::program_name()), harness::shell_path(arguments.file));
+    return true;
+}
+
+/// Says what --set achieved. Returns false if the run proves nothing about that.
+bool print_repair(const ReplayArguments& arguments, const Repro& tried, const Replay& replay) {
+    using enum Replay::Result;
+    const std::string sets = sets_text(arguments.sets);
+    const auto original = harness::load_repro(arguments.file);
+    if (!original) return true;
+    if (original.value().scenario == tried.scenario)
+        fmt::print("  {} changes nothing: the repro already has these values\n", sets);
+    else if (replay.result == FailsAgain)
+        fmt::print("  {} does not prevent it\n", sets);
+    else if (replay.result == FailsOtherwise)
+        fmt::print("  with {}, the run has this other failure\n", sets);
+    else if (replay.result == NoLongerExercises)
+        fmt::print("  so this run does not show whether {} is a repair\n", sets);
+    else
+        return print_control(arguments, original.value(), replay);
+    return true;
 }
 
 /// Prints where the events first differ from those of another run. Returns an error if the other
@@ -230,7 +245,7 @@ ExitCode replay(const ReplayArguments& arguments) {
     if (replay.outcome.end == harness::End::Crashed)
         print_story(scenario_of(repro, replay), replay.outcome, paint);
     print_result(repro, replay, paint);
-    if (!arguments.sets.empty()) print_repair(arguments, repro, replay);
+    const bool is_decided = arguments.sets.empty() || print_repair(arguments, repro, replay);
     print_seeds(repro, replay, !arguments.sets.empty());
     if (wants_events && !is_own_run(repro, replay))
         fmt::print("  the events are those of the repro's own seed, {}\n", repro.seed);
@@ -239,6 +254,7 @@ ExitCode replay(const ReplayArguments& arguments) {
     if (const auto compared = compare(arguments, repro, own); !compared)
         return bad_input(compared.error());
     if (replay.untrustworthy) return ExitCode::Inconclusive;
+    if (!is_decided) return ExitCode::Undecided;
     if (replay.result == Replay::Result::Held) return ExitCode::AsExpected;
     return replay.result == Replay::Result::NoLongerExercises ? ExitCode::Undecided
                                                               : ExitCode::Violated;
