@@ -52,6 +52,7 @@ paths:
                   type: boolean
                   default: false
                   description: Stay in the queue if the connection closes. Needs an Idempotency-Key.
+                members: {$ref: "#/components/schemas/WantsMembers"}
                 value: {$ref: "#/components/schemas/Value", description: Only a campaign reads it.}
                 atLeastMs:
                   type: integer
@@ -72,6 +73,8 @@ paths:
                   fencingToken: {$ref: "#/components/schemas/Token"}
                   expiresAt: {$ref: "#/components/schemas/Expiry"}
                   validForMs: {$ref: "#/components/schemas/ValidFor"}
+                  members: {$ref: "#/components/schemas/Members"}
+                  cluster: {$ref: "#/components/schemas/ClusterId"}
                   warning: {$ref: "#/components/schemas/Warning"}
         "409":
           description: The lock is held, even if by this clientId; or the session has ended.
@@ -149,6 +152,7 @@ paths:
                   newExpiresAt: {$ref: "#/components/schemas/Expiry"}
                   validForMs: {$ref: "#/components/schemas/ValidFor"}
                   members: {$ref: "#/components/schemas/Members"}
+                  cluster: {$ref: "#/components/schemas/ClusterId"}
         "409":
           description: The caller does not hold the lock with this token, and must stop at once.
           content:
@@ -230,7 +234,13 @@ paths:
           description: The lock is free, or belongs to the first waiter.
           content:
             application/json:
-              schema: {type: object, required: [released], properties: {released: {const: true}}}
+              schema:
+                type: object
+                required: [released]
+                properties:
+                  released: {const: true}
+                  members: {$ref: "#/components/schemas/Members"}
+                  cluster: {$ref: "#/components/schemas/ClusterId"}
         "409":
           description: The caller does not hold the lock with this token. After a retry, this is harmless.
           content:
@@ -313,6 +323,7 @@ paths:
                   expiresAt: {$ref: "#/components/schemas/Expiry"}
                   validForMs: {$ref: "#/components/schemas/ValidFor"}
                   members: {$ref: "#/components/schemas/Members"}
+                  cluster: {$ref: "#/components/schemas/ClusterId"}
         "409":
           description: The session ended before the call could be answered. Open another one.
           content:
@@ -358,6 +369,7 @@ paths:
                   newExpiresAt: {$ref: "#/components/schemas/Expiry"}
                   validForMs: {$ref: "#/components/schemas/ValidFor"}
                   members: {$ref: "#/components/schemas/Members"}
+                  cluster: {$ref: "#/components/schemas/ClusterId"}
                   locks:
                     type: array
                     items:
@@ -389,13 +401,20 @@ paths:
           in: query
           description: Each grant with atLeastMs stays until that time is over.
           schema: {type: boolean, default: false}
+        - {name: members, in: query, schema: {$ref: "#/components/schemas/WantsMembers"}}
       requestBody: {$ref: "#/components/requestBodies/Owner"}
       responses:
         "200":
           description: The session has ended.
           content:
             application/json:
-              schema: {type: object, required: [closed], properties: {closed: {const: true}}}
+              schema:
+                type: object
+                required: [closed]
+                properties:
+                  closed: {const: true}
+                  members: {$ref: "#/components/schemas/Members"}
+                  cluster: {$ref: "#/components/schemas/ClusterId"}
         "409":
           description: The session had already ended, or belongs to another clientId.
           content:
@@ -686,7 +705,7 @@ components:
       description: |
         The lease lasts at least this many milliseconds from when the caller sent the call.
         Subtract 1% for clock drift.
-    WantsMembers: {type: boolean, default: false, description: Asks for the addresses of the members.}
+    WantsMembers: {type: boolean, default: false, description: "Asks for the cluster's id, and in a success also for the addresses of the members."}
     Members:
       type: array
       description: HOST:PORT of each member that this server knows. Releases up to 0.4.0 leave it out.
@@ -700,7 +719,7 @@ components:
       type: object
       required: [clientId, fencingToken]
       properties:
-        members: {$ref: "#/components/schemas/WantsMembers", description: Only a renewal reads it.}
+        members: {$ref: "#/components/schemas/WantsMembers"}
         clientId: {$ref: "#/components/schemas/ClientId"}
         fencingToken: {$ref: "#/components/schemas/Token"}
     Lock:
@@ -708,6 +727,7 @@ components:
       required: [resourceKey, held, waiterCount]
       properties:
         members: {$ref: "#/components/schemas/Members"}
+        cluster: {$ref: "#/components/schemas/ClusterId"}
         resourceKey: {$ref: "#/components/schemas/ResourceKey"}
         held: {type: boolean}
         changed: {type: boolean, description: Only in the answer to a watch.}
@@ -769,6 +789,7 @@ components:
       properties:
         error: {type: string, minLength: 1, description: A sentence for people.}
         warning: {$ref: "#/components/schemas/Warning"}
+        cluster: {$ref: "#/components/schemas/ClusterId"}
         acquired: {const: false}
         renewed: {const: false}
         released: {const: false}

@@ -45,6 +45,8 @@ struct Call {
     bool keeps_place = false;     ///< Acquire
     /// HOST:PORT of a member that the client has learned of. If it is empty, `server` counts.
     std::string address{};
+    std::string
+        cluster{};  ///< with an address: a decision counts only if its answer names this one
     /// The driver must close its idle connections, and make a new one for this call.
     bool fresh = false;
     bool wants_members = false;  ///< see Answer::members
@@ -76,10 +78,18 @@ struct Answer {
     std::string holder{};                         ///< Watch, like the next
     std::string value{};
     std::vector<std::string> members{};  ///< HOST:PORT of each; older servers name none
+    std::string cluster{};               ///< with the members
     /// With BadCertificate: the client's own files were usable at its start, and are not now.
     bool has_changed_files = false;
 
     bool decides() const { return kind == Kind::Yes || kind == Kind::No; }
+};
+
+/// What one machine of a client can tell another.
+struct Knowledge {
+    bool has_reached = false;
+    std::string cluster{};
+    std::vector<std::string> members{};
 };
 
 /// Why a request has failed, or a lock is lost.

@@ -32,6 +32,12 @@ Duration Failover::renewal_patience() const {
     return std::max(terms_.renewal_patience() * 3 / attempts, milliseconds(250));
 }
 
+void Failover::hear_of(const Knowledge& other) {
+    has_reached_ = has_reached_ || other.has_reached;
+    if (cluster_.empty()) cluster_ = other.cluster;
+    if (cluster_ == other.cluster) servers_.hear_of(other.members);
+}
+
 LocalTime Failover::room_at() const {
     return started_.size() < burst ? at_once : started_.front().second + burst_time;
 }
@@ -42,6 +48,7 @@ void Failover::send(Line& line, Call call, LocalTime now, Effects& effects) {
     call.id = last_call_ = last_call_.next();
     call.server = servers_.current();
     call.address = servers_.learned_address(call.server);
+    call.cluster = cluster_;
     call.wants_members = servers_.learns();
     call.fresh = std::exchange(line.doubts_connections, false) || call.fresh;
     call.wait = std::clamp(call.wait, Duration(), terms_.longest_wait);
@@ -109,6 +116,8 @@ void Failover::on_decision(Line& line, const Answer& answer, LocalTime now, Effe
     if (line.call.wait.ns == 0) answer_time_ = now - line.sent;
     std::erase_if(started_, [&](const auto& call) { return call.first == line.call.id; });
     servers_.on_answer(line.call.server);
+    if (answer.cluster.empty()) return;
+    cluster_ = answer.cluster;
     servers_.learn(answer.members);
 }
 
@@ -142,12 +151,13 @@ std::optional<Setback> Failover::take(Line& line, const Answer& answer, LocalTim
     servers_.on_failure(line.call.server);
     if (line.failures == 0) line.trying_since = std::min(line.sent + wait, now);
     if (++line.failures % servers_.count() == 0) line.next = line.sent + between_rounds;
+    // From where the client is, a member's address may lead to something else.
+    const bool is_server = servers_.is_trusted(line.call.server);
     // Another server may know more about the members.
     if (answer.kind == Kind::Unsupported)
-        return has_tried_all(line) ? std::optional(Setback::Unsupported) : std::nullopt;
-    // From where the client is, a member's address may lead to something else.
-    if ((answer.kind >= Kind::WaitTooLong && servers_.is_trusted(line.call.server)) ||
-        bad_certificate)
+        return is_server && has_tried_all(line) ? std::optional(Setback::Unsupported)
+                                                : std::nullopt;
+    if ((answer.kind >= Kind::WaitTooLong && is_server) || (bad_certificate && has_tried_all(line)))
         return Setback::Rejected;
     if (has_tried_all(line) && now >= line.trying_since + terms_.timeout &&
         !std::exchange(has_warned_, true))

@@ -47,8 +47,8 @@ public:
 
     const Terms& terms() const { return terms_; }
     std::size_t server() const { return servers_.current(); }
-    std::vector<std::string> members() const { return servers_.members(); }
-    void hear_of(const std::vector<std::string>& members) { servers_.hear_of(members); }
+    Knowledge knowledge() const { return {has_reached_, cluster_, servers_.members()}; }
+    void hear_of(const Knowledge& other);
     CallId last_call() const { return last_call_; }
     /// True once any server has answered.
     bool has_reached() const { return has_reached_; }
@@ -81,6 +81,7 @@ private:
 
     Terms terms_;
     Servers servers_;
+    std::string cluster_;  ///< whose members the servers have listed
     CallId last_call_;
     /// The latest calls that room_at() counts, and when they were sent.
     std::deque<std::pair<CallId, LocalTime>> started_;

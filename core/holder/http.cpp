@@ -59,6 +59,7 @@ Answer success_in(const Json& body, Verb verb) {
         answer.locks.emplace(string_in(lock, "resourceKey"), number_in(lock, "fencingToken"));
     for (const Json& member : member_of(body, "members"))
         if (member.is_string()) answer.members.push_back(member.get<std::string>());
+    answer.cluster = string_in(body, "cluster");
     const bool has_lease = verb != Verb::CloseSession && verb < Verb::Release;
     const bool is_complete = (!has_lease || valid_ms > 0) &&
                              (verb != Verb::OpenSession || !answer.session.empty()) &&
@@ -107,7 +108,7 @@ CallText text_of(const Call& call, const std::string& client_id) {
     const bool ends = call.verb == Verb::CloseSession || call.verb == Verb::Release;
     CallText text{ends ? "DELETE" : "POST"};
     Json body = {{"clientId", client_id}};
-    if (call.wants_members && call.keeps_session() && !ends) body["members"] = true;
+    if (call.wants_members) body["members"] = true;
     switch (call.verb) {
         case Verb::OpenSession:
             text.target = "/sessions";
@@ -149,6 +150,9 @@ CallText text_of(const Call& call, const std::string& client_id) {
 Reading read_answer(const Call& call, int status, std::string_view body) {
     const Json json = Json::parse(body, nullptr, false);
     Answer answer = answer_in(status, json, call);
+    // Another cluster would grant the locks that ours has granted, too.
+    if (answer.decides() && !call.address.empty() && string_in(json, "cluster") != call.cluster)
+        return {{Kind::NotSent}, "this address of a member leads to another cluster"};
     std::string reason = reason_in(status, json, answer.kind);
     return {std::move(answer), std::move(reason)};
 }

@@ -12,6 +12,7 @@ namespace {
 constexpr std::ptrdiff_t former_members_kept = 4;
 /// A cluster has fewer members. Whatever else answers must not fill the memory.
 constexpr std::size_t most_learned = 128;
+constexpr std::size_t longest_detour = 2;
 
 }  // namespace
 
@@ -50,7 +51,7 @@ std::vector<std::string> Servers::members() const {
 
 void Servers::on_answer(std::size_t server) {
     entries_[server].is_trusted = true;
-    failures_ = 0;
+    failures_ = detour_ = 0;
     for (Entry& entry : entries_) entry.has_failed = false;
 }
 
@@ -62,6 +63,10 @@ void Servers::on_failure(std::size_t server) {
     // A single address may be a balancer, whose next connection goes to another server.
     if (++failures_ == 1 && trusted == 1 && rank_of(server) == Rank::Trusted) return;
     entries_[server].has_failed = true;
+    // Each address that is out of reach costs a timeout, in which a trusted one may have recovered.
+    detour_ = rank_of(server) == Rank::Trusted ? 0 : detour_ + 1;
+    for (std::size_t other = 0; other < entries_.size() && detour_ >= longest_detour; ++other)
+        if (rank_of(other) == Rank::Trusted) entries_[other].has_failed = false;
     const auto best = [this] {
         std::pair found(Rank::Unused, current_);
         for (std::size_t step = 1; step <= entries_.size(); ++step) {

@@ -53,6 +53,7 @@ private:
     bool learns_;
     std::size_t current_ = 0;
     std::size_t failures_ = 0;  ///< since the last answer
+    std::size_t detour_ = 0;    ///< failures in a row at addresses that are not trusted members
     std::uint64_t listings_ = 0;
 };
 

@@ -61,8 +61,8 @@ public:
     bool has_reached() const { return failover_.has_reached(); }
     /// How many calls have failed so far.
     std::uint64_t failures() const { return failover_.failures(); }
-    std::vector<std::string> members() const { return failover_.members(); }
-    void hear_of(const std::vector<std::string>& members) { failover_.hear_of(members); }
+    Knowledge knowledge() const { return failover_.knowledge(); }
+    void hear_of(const Knowledge& other) { failover_.hear_of(other); }
     /// True if some call has failed at every server, and has not succeeded since.
     bool is_failing() const;
     /// True until the servers have confirmed the end of a released wait or grant.

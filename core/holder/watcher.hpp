@@ -36,8 +36,8 @@ public:
     /// After the watch: the answer that names the holder, unless there was a setback.
     const Answer& result(Ticket ticket = {}) const { return watches_.at(ticket).result; }
     Setback setback(Ticket ticket = {}) const { return watches_.at(ticket).setback; }
-    std::vector<std::string> members() const { return failover_.members(); }
-    void hear_of(const std::vector<std::string>& members) { failover_.hear_of(members); }
+    Knowledge knowledge() const { return failover_.knowledge(); }
+    void hear_of(const Knowledge& other) { failover_.hear_of(other); }
 
 private:
     struct Watch {

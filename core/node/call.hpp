@@ -60,7 +60,7 @@ struct Intent {
     bool closes_later = false;  ///< see lock::Order::Kind::CloseLater
     Blob value{};
     Duration at_least{};
-    bool wants_members = false;   ///< a success lists their addresses
+    bool wants_members = false;   ///< the answer names the cluster, and a success its members
     bool ignores_extras = false;  ///< an acquire has a value or a minimum time
 
     /// See lock::Order::is_extended.
@@ -99,7 +99,8 @@ std::variant<Intent, Response> parse(const Request& request, const Config& confi
 
 Response render(const Intent& intent, const Ending& ending, const Config& config, Now now);
 /// Adds what the request has asked for beside its call: the members, or a warning.
-void add_notes(const Intent& intent, const raft::Membership& members, Response& response);
+void add_notes(const Intent& intent, const Config& config, const raft::Membership& members,
+               Response& response);
 /// Like error_response, but with the call's name and with `"acquired":false` or the like.
 Response refusal(Verb verb, int status, std::string_view message);
 Response render_health(std::string_view trouble);

@@ -171,7 +171,7 @@ void Node::Parts::pass_on(Now now, Effects& effects) {
             continue;
         }
         effects.answers.push_back({id, render(intent, ending, config, now)});
-        add_notes(intent, groups[0].get().server.replica().members(),
+        add_notes(intent, config, groups[0].get().server.replica().members(),
                   effects.answers.back().response);
     }
     gateway.finished.clear();

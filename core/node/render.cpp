@@ -384,11 +384,13 @@ Response render(const Intent& intent, const Ending& ending, const Config& config
                                message));
 }
 
-void add_notes(const Intent& intent, const raft::Membership& members, Response& response) {
+void add_notes(const Intent& intent, const Config& config, const raft::Membership& members,
+               Response& response) {
     std::string notes;
     if (intent.ignores_extras)
         notes = R"(,"warning":"acquire ignores value and atLeastMs; send them to )"
                 R"(POST /locks/KEY/campaign")";
+    if (intent.wants_members) notes += fmt::format(R"(,"cluster":"{}")", cluster_name(config));
     if (intent.wants_members && response.status == 200) {
         notes += R"(,"members":[)";
         for (const raft::Member& member : members.members) {

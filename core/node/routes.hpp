@@ -16,7 +16,7 @@ struct Route {
     Verb verb;
     Role role;
     /// The members of the body or query. The parser asserts that it reads no others.
-    std::array<std::string_view, 7> members{};
+    std::array<std::string_view, 8> members{};
     /// Members that mean something only in a campaign. The answer warns of them.
     std::array<std::string_view, 2> ignored{};
 
@@ -29,7 +29,7 @@ inline constexpr std::array routes{
           {"locks", "*", "acquire"},
           Verb::Acquire,
           Role::Client,
-          {"clientId", "sessionId", "leaseDurationMs", "waitMs", "keepPlace"},
+          {"clientId", "sessionId", "leaseDurationMs", "waitMs", "keepPlace", "members"},
           {"value", "atLeastMs"}},
     Route{"POST",
           {"locks", "*", "renew"},
@@ -41,7 +41,11 @@ inline constexpr std::array routes{
           Verb::Revoke,
           Role::Admin,
           {"fencingToken", "immediately"}},
-    Route{"DELETE", {"locks", "*"}, Verb::Release, Role::Client, {"clientId", "fencingToken"}},
+    Route{"DELETE",
+          {"locks", "*"},
+          Verb::Release,
+          Role::Client,
+          {"clientId", "fencingToken", "members"}},
     Route{"GET", {"locks", "*"}, Verb::Show, Role::Client},
     Route{"GET", {"locks"}, Verb::List, Role::Client, {"prefix", "after", "limit"}},
     Route{"POST",
@@ -58,14 +62,14 @@ inline constexpr std::array routes{
           {"sessions", "*"},
           Verb::CloseSession,
           Role::Client,
-          {"clientId", "afterAtLeast"}},
+          {"clientId", "afterAtLeast", "members"}},
     // Releases before 0.4.0 would ignore a value in an acquire, but they refuse this route.
-    Route{
-        "POST",
-        {"locks", "*", "campaign"},
-        Verb::Acquire,
-        Role::Client,
-        {"clientId", "sessionId", "leaseDurationMs", "waitMs", "keepPlace", "value", "atLeastMs"}},
+    Route{"POST",
+          {"locks", "*", "campaign"},
+          Verb::Acquire,
+          Role::Client,
+          {"clientId", "sessionId", "leaseDurationMs", "waitMs", "keepPlace", "value", "atLeastMs",
+           "members"}},
     Route{"GET",
           {"locks", "*", "watch"},
           Verb::Watch,

@@ -153,7 +153,7 @@ class Client:
 
         Returns None if `cancel` is set, or the client is closed.
         """
-        call = _Call("GET", _path(name) + "/watch", {"fencingToken": seen}, asks_for_members=True)
+        call = _Call("GET", _path(name) + "/watch", {"fencingToken": seen})
         end = now() + wait
         stop = self._stop_for(end, cancel)
         with _counted_call():
@@ -231,7 +231,7 @@ class Client:
                     if self._sessions and not self._sessions[-1].over:
                         return self._sessions[-1].add(grant)
                 # This call has no key, because a late copy would then renew the session.
-                call = _Call("POST", "/sessions", {"leaseDurationMs": round(self._lease * 1000)}, asks_for_members=True)
+                call = _Call("POST", "/sessions", {"leaseDurationMs": round(self._lease * 1000)})
                 answer = self._servers.call(call, stop)
                 with self._changed:
                     if answer and answer.ok and not stop():
@@ -328,7 +328,7 @@ class Client:
     # Keeping it, on two threads for each session
 
     def _keep_session(self, session: _Session) -> None:
-        renewal = _Call("POST", f"/sessions/{session.id}/renew", {"partial": True}, asks_for_members=True)
+        renewal = _Call("POST", f"/sessions/{session.id}/renew", {"partial": True})
         while self._wait_for_renewal(session):
             try:
                 if answer := self._servers.call(renewal, session.is_over, is_renewal=True):
@@ -461,7 +461,6 @@ class _Call(NamedTuple):
     path: str
     body: dict[str, Any]
     key: str = ""  # the Idempotency-Key
-    asks_for_members: bool = False
 
 
 class _Answer(NamedTuple):
@@ -494,6 +493,7 @@ class _Servers:
         self._learning = threading.Lock()
         self._current = self._all[self.given[0]]
         self._has_answered = False
+        self._cluster: object = None  # whose members we have learned
         self._bad_certificates_since = math.inf
         self._renewal: _Attempt | None = None  # the newest
         # Releases and other short calls do not queue behind hundreds of waits.
@@ -588,19 +588,28 @@ class _Servers:
         others.sort(key=lambda server: (server.has_left, not server.is_known))
         # Perhaps only a connection has died, and we cannot reach the other members at all.
         is_single = not any(server.is_known and not server.has_left for server in others)
-        return [current] * (2 if is_single and others and not current.has_left else 1) + others
+        route = [current] * (2 if is_single and others and not current.has_left else 1)
+        for place, server in enumerate(others):
+            # Each address that is out of reach costs a timeout, in which ours may have recovered.
+            if is_single and place and place % 2 == 0:
+                route.append(current)
+            route.append(server)
+        return route
 
     def _judge(self, call: _Call, attempt: _Attempt, bad_certificates: set[_Server]) -> _Answer | None:
         """Returns None if a retry can help, and raises LockError if it cannot."""
         server, status = attempt.server, attempt.status
         reason = str(attempt.body.get("error", status))
+        if status in (200, 409) and not server.is_given and attempt.body.get("cluster") != self._cluster:
+            status, reason = 0, "this address of a member leads to another cluster"
         is_rejected = status == 501 or (0 < status < 500 and status not in (200, 408, 409, 429))
         if status and not is_rejected:
             server.is_known = self._has_answered = True
             self._bad_certificates_since = math.inf
             bad_certificates.discard(server)
         if status in (200, 409):
-            if call.asks_for_members and not self.is_fixed and isinstance(attempt.body.get("members"), list):
+            if not self.is_fixed and isinstance(attempt.body.get("members"), list):
+                self._cluster = attempt.body.get("cluster")
                 self._learn(attempt.body["members"])
             self.trouble = ""
             return _Answer(status == 200, attempt.body, attempt.sent, server)
@@ -697,7 +706,7 @@ class _Attempt:
             self._socket = link.sock
         call = self._call
         fields = {"clientId": self._servers.client_id, "waitMs": math.ceil(self.wait * 1000), **call.body}
-        if call.asks_for_members and not self._servers.is_fixed:
+        if not self._servers.is_fixed:
             fields["members"] = "true" if call.method == "GET" else True
         headers = {"Content-Type": "application/json", **({"Idempotency-Key": call.key} if call.key else {})}
         query, body = ("?" + urlencode(fields), None) if call.method == "GET" else ("", json.dumps(fields).encode())

@@ -86,9 +86,8 @@ struct Client::Parts {
     const Duration overtime{options.overtime.count()};
     const serve::TlsFiles tls{options.tls_cert, options.tls_key, options.tls_ca};
     const std::vector<std::string> servers = or_throw(serve::parse_servers(options.servers, tls));
-    std::optional<serve::SharedWatcher> watcher{
-        std::in_place, terms(), new_courier(),
-        [this](const std::string& text) { session->warn_later(text); }};
+    serve::SharedWatcher watcher{terms(), new_courier(),
+                                 [this](const std::string& text) { session->warn_later(text); }};
     const std::shared_ptr<serve::SharedSession> session =
         std::make_shared<serve::SharedSession>(terms(), new_courier(), options);
 };
@@ -100,7 +99,6 @@ Client::~Client() {
         std::ignore = parts_.release();  // its threads and connections are the parent's
         return;
     }
-    parts_->watcher.reset();
     parts_->session->close();
 }
 
@@ -108,7 +106,7 @@ Client::Attempt Client::attempt(std::string_view name, WaitTime wait, const std:
                                 std::string_view value) {
     parts_->check_process();
     // A session without locks makes no calls, so an observer may know newer members.
-    parts_->session->hear_of(parts_->watcher->members());
+    parts_->session->hear_of(parts_->watcher.knowledge());
     return parts_->session->acquire({checked_name(name), limit_of(wait.time), std::string(value)},
                                     cancel);
 }
@@ -123,8 +121,8 @@ std::optional<Leader> Client::watch(std::string_view name, Token seen,
     parts_->check_process();
     std::string lock = checked_name(name);
     if (cancel.stop_requested()) return std::nullopt;
-    serve::SharedWatcher& watcher = *parts_->watcher;
-    watcher.hear_of(parts_->session->members());
+    serve::SharedWatcher& watcher = parts_->watcher;
+    watcher.hear_of(parts_->session->knowledge());
     return watcher.watch(std::move(lock), FencingToken(seen), limit_of(wait), parts_->overtime,
                          cancel);
 }

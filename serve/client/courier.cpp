@@ -91,7 +91,7 @@ void Courier::send(holder::Effects& effects) {
         const holder::CallText text = holder::text_of(call, client_id_);
         client_.start(call.id.value, url_of(call),
                       {text.method, text.target, text.body, call.key, call.patience, call.fresh,
-                       call.keeps_session()});
+                       call.keeps_session(), call.wait.ns > 0});
         open_.emplace(call.id, call);
     }
 }

@@ -1,7 +1,6 @@
 #include "serve/client/shared_session.hpp"
 
 #include "core/base/format.hpp"
-#include "serve/client/wait_place.hpp"
 #include "serve/common/time.hpp"
 
 #include <algorithm>
@@ -61,23 +60,22 @@ Client::Attempt SharedSession::acquire(const holder::Wish& wish, const std::stop
     using Outcome = Client::Outcome;
     if (cancel.stop_requested()) return {Outcome::Cancelled, {}};
     Guard guard(mutex_);
-    bool has_company = false;
+    std::shared_ptr<WaitPlace> place;
     for (const auto& [other, request] : requests_) {
         if (request.lock != wish.lock) continue;
-        has_company = has_company || !request.decided;
+        if (request.place) place = request.place;
         if (request.thread == std::this_thread::get_id() && boot_time() < request.held_until &&
             wish.wait != Duration())
             warn_later(fmt::format(
                 "a thread waits for {}, which it has acquired itself; locks are not re-entrant",
                 wish.lock));
     }
-    // Threads that want the same lock share a connection.
-    std::optional<WaitPlace> place;
-    if (!has_company) place.emplace();
+    if (!place) place = std::make_shared<WaitPlace>();
 
     const holder::Ticket ticket = session_.acquire(wish, boot_time());
     Request& request = requests_[ticket];
     request.lock = wish.lock;
+    request.place = std::move(place);
     request.thread = std::this_thread::get_id();
     talker_.ring();
     const auto is_decided = [&request] { return request.decided; };
@@ -102,14 +100,14 @@ Client::Attempt SharedSession::acquire(const holder::Wish& wish, const std::stop
     return {busy ? Outcome::Busy : Outcome::NoAnswer, {}};
 }
 
-std::vector<std::string> SharedSession::members() {
+holder::Knowledge SharedSession::knowledge() {
     const Guard guard(mutex_);
-    return session_.members();
+    return session_.knowledge();
 }
 
-void SharedSession::hear_of(const std::vector<std::string>& members) {
+void SharedSession::hear_of(const holder::Knowledge& other) {
     const Guard guard(mutex_);
-    session_.hear_of(members);
+    session_.hear_of(other);
 }
 
 /// Like the session, this reads the clock under the mutex. So no renewal undoes a false answer.
@@ -169,6 +167,7 @@ void SharedSession::on(const holder::News& news, const Courier::Trouble& last) {
     if (news.kind == holder::News::Kind::Granted || news.setback == Setback::RenewalRefused)
         trouble_.clear();
     request.decided = true;
+    request.place.reset();
     request.setback = news.setback;
     request.changed.notify_one();
     request.token = news.token;

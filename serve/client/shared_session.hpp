@@ -5,6 +5,7 @@
 #include "serve/client/client.hpp"
 #include "serve/client/courier.hpp"
 #include "serve/client/talker.hpp"
+#include "serve/client/wait_place.hpp"
 #include "serve/common/process_life.hpp"
 
 #include <condition_variable>
@@ -15,7 +16,6 @@
 #include <stop_token>
 #include <string>
 #include <thread>
-#include <vector>
 
 namespace lockstep::serve {
 
@@ -32,8 +32,8 @@ public:
     /// Call this once, before the last owner lets go. It ends the grants and the threads.
     void close();
     void warn_later(const std::string& text);
-    std::vector<std::string> members();
-    void hear_of(const std::vector<std::string>& members);
+    holder::Knowledge knowledge();
+    void hear_of(const holder::Knowledge& other);
 
     const Owner owner;
 
@@ -42,7 +42,8 @@ private:
     using Guard = std::unique_lock<std::mutex>;
     struct Request {
         std::string lock;
-        std::thread::id thread;  ///< that has asked
+        std::thread::id thread;              ///< that has asked
+        std::shared_ptr<WaitPlace> place{};  ///< until it is decided; one for all threads at a lock
         std::stop_source stop{};
         std::condition_variable_any changed{};
         holder::Setback setback = holder::Setback::None;

@@ -67,14 +67,14 @@ bool SharedWatcher::after_step(const Courier::Trouble& trouble) {
     return !closing_;
 }
 
-std::vector<std::string> SharedWatcher::members() {
+holder::Knowledge SharedWatcher::knowledge() {
     const std::scoped_lock guard(mutex_);
-    return watcher_.members();
+    return watcher_.knowledge();
 }
 
-void SharedWatcher::hear_of(const std::vector<std::string>& members) {
+void SharedWatcher::hear_of(const holder::Knowledge& other) {
     const std::scoped_lock guard(mutex_);
-    watcher_.hear_of(members);
+    watcher_.hear_of(other);
 }
 
 }  // namespace lockstep::serve

@@ -11,7 +11,6 @@
 #include <optional>
 #include <stop_token>
 #include <string>
-#include <vector>
 
 namespace lockstep::serve {
 
@@ -29,8 +28,8 @@ public:
     /// Without an answer, it gives up `overtime` after `wait`.
     std::optional<Leader> watch(std::string lock, FencingToken seen, std::optional<Duration> wait,
                                 Duration overtime, const std::stop_token& cancel);
-    std::vector<std::string> members();
-    void hear_of(const std::vector<std::string>& members);
+    holder::Knowledge knowledge();
+    void hear_of(const holder::Knowledge& other);
 
 private:
     struct Caller {

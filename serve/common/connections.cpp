@@ -62,9 +62,9 @@ bool use_own_sockets(CURL* transfer) {
            curl_easy_setopt(transfer, CURLOPT_CLOSESOCKETFUNCTION, close_socket) == CURLE_OK;
 }
 
-Pool new_pool() {
-    Pool pool(curl_share_init(), [](CURLSH* share) {
-        if (const TlsUse use; use) curl_share_cleanup(share);
+Pool new_pool(bool has_tls) {
+    Pool pool(curl_share_init(), [has_tls](CURLSH* share) {
+        if (const TlsUse use(has_tls); use) curl_share_cleanup(share);
     });
     if (pool &&
         curl_share_setopt(pool.get(), CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT) != CURLSHE_OK)

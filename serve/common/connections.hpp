@@ -15,6 +15,6 @@ bool use_own_sockets(CURL* transfer);
 
 /// Connections for later calls. They are closed when the pool's last user ends. Null on failure.
 using Pool = std::shared_ptr<CURLSH>;
-Pool new_pool();
+Pool new_pool(bool has_tls);
 
 }  // namespace lockstep::serve

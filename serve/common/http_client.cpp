@@ -25,7 +25,7 @@ namespace {
 
 constexpr std::size_t max_answer = 64 << 20;
 constexpr Duration max_connecting = seconds(3);
-constexpr long most_idle_connections = 16;
+constexpr std::size_t most_idle_connections = 16;
 
 /// With another library, CURLOPT_SSL_CTX_FUNCTION fails or passes another type. If libcurl has
 /// several, those that it does not use are in brackets.
@@ -84,7 +84,7 @@ public:
           call_(std::move(call)),
           end_(boot_time() + call_.timeout) {}
     ~Transfer() {
-        const TlsUse use;
+        const TlsUse use(has_tls());
         if (!use) return;
         if (easy_ != nullptr) curl_multi_remove_handle(connections_, easy_);
         curl_easy_cleanup(easy_);
@@ -121,8 +121,7 @@ public:
         if (code == CURLE_OK && curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status) == 0)
             answer_ = {HttpAnswer::Problem::None, static_cast<int>(status), std::move(body_)};
         else
-            answer_ = {problem(code), 0, description(code),
-                       code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE};
+            answer_ = {problem(code), 0, description(code), has_bad_files(code)};
     }
 
     bool has_answer() const { return answer_.has_value(); }
@@ -138,6 +137,14 @@ public:
     }
 
 private:
+    bool has_tls() const { return server_.starts_with("https:"); }
+
+    /// From 8.16 on, libcurl has the last of these for a key that does not fit its certificate.
+    bool has_bad_files(CURLcode code) const {
+        return code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE ||
+               (code == CURLE_BAD_FUNCTION_ARGUMENT && has_tls());
+    }
+
     bool start(const std::string& server, const HttpCall& call, const TlsFiles& tls) {
         return easy_ != nullptr && header("Content-Type: application/json") && header("Expect:") &&
                (call.idempotency_key.empty() ||
@@ -224,8 +231,8 @@ private:
     HttpAnswer::Problem problem(CURLcode code) const {
         // In TLS 1.3, the server's alert about our certificate arrives after the handshake.
         const std::string_view reason = reason_.data();
-        if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CERTPROBLEM ||
-            code == CURLE_SSL_CACERT_BADFILE || reason.find(" alert ") != std::string_view::npos)
+        if (code == CURLE_PEER_FAILED_VERIFICATION || has_bad_files(code) ||
+            reason.find(" alert ") != std::string_view::npos)
             return HttpAnswer::Problem::Credentials;
         long sent = 1;
         const bool known = curl_easy_getinfo(easy_, CURLINFO_REQUEST_SIZE, &sent) == CURLE_OK;
@@ -312,22 +319,31 @@ struct HttpClient::State {
     Duration lookup_patience = seconds(15);  ///< glibc gives each of three name servers 5 s
     std::array<Pool, 2> pools;               ///< by HttpCall::apart
     std::map<std::uint64_t, Transfer> transfers;
+    std::size_t most_transfers = 0;  ///< since idle connections were last closed for their number
 
     void add(std::uint64_t id, const std::string& server, const HttpCall& call) {
         Pool& pool = pools.at(call.apart ? 1 : 0);
-        if (call.fresh || !pool) pool = new_pool();
+        if (call.fresh || !pool) pool = new_pool(tls.any());
         transfers.try_emplace(id, connections, pool, server, call);
+        // A pool lives as long as its calls, with the idle connections that others leave in it.
+        if (call.fresh && call.waits) pool.reset();
+        most_transfers = std::max(most_transfers, transfers.size());
     }
 
     void perform() {
-        const TlsUse use;
+        // libcurl closes only one idle connection at the end of each call.
+        if (most_transfers > (transfers.size() + most_idle_connections) * 2) {
+            pools.front().reset();
+            most_transfers = transfers.size();
+        }
+        const TlsUse use(tls.any());
         for (auto& [id, transfer] : transfers)
             use ? transfer.start_if_ready(names, tls) : transfer.not_sent("the process is exiting");
         if (!use) return;
         // libcurl counts the connections that are in use, too. Its default keeps four for each
         // call.
         curl_multi_setopt(connections, CURLMOPT_MAXCONNECTS,
-                          static_cast<long>(transfers.size()) + most_idle_connections);
+                          static_cast<long>(transfers.size() + most_idle_connections));
         int count = 0;
         // If this fails, the calls time out.
         static_cast<void>(curl_multi_perform(connections, &count));
@@ -338,13 +354,13 @@ struct HttpClient::State {
 
 void HttpClient::Free::operator()(State* state) const {
     state->transfers.clear();
-    if (const TlsUse use; use) curl_multi_cleanup(state->connections);
+    if (const TlsUse use(state->tls.any()); use) curl_multi_cleanup(state->connections);
     delete state;
 }
 
 Result<HttpClient> HttpClient::open(const TlsFiles& tls) {
     prepare_tls_for_exit();
-    const TlsUse use;
+    const TlsUse use(true);
     if (!use) return failure("cannot make a client, because the process is exiting");
     if (tls.any()) {  // finds faults in the files now, and names them better than libcurl
         if (const auto context = TlsContext::for_connecting(tls); !context) return context.error();

@@ -22,6 +22,7 @@ struct HttpCall {
     Duration timeout = seconds(10);  ///< for the whole call, with connecting
     bool fresh = false;  ///< closes the idle connections of its kind, and makes a new one
     bool apart = false;  ///< shares its connections only with other such calls
+    bool waits = false;  ///< it may stay open for long
 };
 
 struct HttpAnswer {

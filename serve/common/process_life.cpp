@@ -39,7 +39,8 @@ bool Owner::is_this_process() const {
     return forks_ == life().forks && pid_ == getpid();
 }
 
-TlsUse::TlsUse() : lock_(life().in_tls), works_(!life().tls_has_ended) {}
+TlsUse::TlsUse(bool is_needed)
+    : lock_(life().in_tls), works_(!is_needed || !life().tls_has_ended) {}
 
 void prepare_tls_for_exit() {
     static std::once_flag once;

@@ -23,7 +23,8 @@ private:
 /// for it, so that the child finds OpenSSL's own mutexes free. So does the end of OpenSSL.
 class TlsUse {
 public:
-    TlsUse();
+    /// Without `is_needed`, as for plain HTTP, it is always true.
+    explicit TlsUse(bool is_needed);
     /// False once OpenSSL has cleaned up at the exit. Then nothing of it may be used, or even
     /// freed.
     explicit operator bool() const { return works_; }

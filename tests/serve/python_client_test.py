@@ -286,7 +286,16 @@ class Members(Case):
         for proxy in proxies:
             proxy.swallows = lambda path, proxy=proxy: order.append(proxy)
         self.assertTrue(client.observe(self.name, wait=0))
-        self.assertEqual(order, [given, given, stranger, new, former])
+        self.assertEqual(order, [given, given, stranger, new, given, former])
+
+    def test_another_cluster_at_a_learned_address_grants_nothing(self):
+        given, stranger = Proxy(self), Cluster(self)[0]
+        given.members = [stranger]
+        client = self.client(given)
+        SERVER.acquire(self.name)
+        client.observe(self.name, wait=0)
+        given.status = 503
+        self.assertRaises(Unavailable, client.acquire, self.name, 0)
 
     def test_fixed_servers_learns_nothing(self):
         for variable, fixed, learns in (("", None, True), ("0", None, True), ("false", None, True),

@@ -2,9 +2,11 @@
 // scenario adversary-client runs all of this against servers.
 #include "core/holder/failover.hpp"
 
+#include "core/holder/http.hpp"
 #include "tests/support/catch.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,7 +31,9 @@ struct Caller {
         while (std::ssize(called) < times) called.push_back(call({kind}));
         return called;
     }
-    void hear(const Names& members) { call({.kind = Kind::Yes, .members = members}); }
+    void hear(const Names& members) {
+        call({.kind = Kind::Yes, .members = members, .cluster = "ours"});
+    }
 
     Names given;
     holder::Failover failover;
@@ -48,6 +52,9 @@ TEST_CASE("holder: members that may be out of reach do not delay the given addre
     Caller balancer({"a"});
     balancer.hear({"x", "y"});
     CHECK(balancer.fail(5) == Names{"a", "a", "x", "y", "a"});
+    Caller many({"a"});
+    many.hear({"v", "w", "x", "y"});
+    CHECK(many.fail(8) == Names{"a", "a", "v", "w", "a", "x", "y", "a"});
 }
 
 TEST_CASE("holder: a given server that has left the cluster is tried last, but for ever") {
@@ -56,7 +63,7 @@ TEST_CASE("holder: a given server that has left the cluster is tried last, but f
     caller.hear({"a", "c", "x"});
     CHECK(caller.fail(4) == Names{"a", "c", "x", "b"});
     for (int member = 0; member < 20; ++member) caller.hear({std::to_string(member)});
-    const Names called = caller.fail(20);
+    const Names called = caller.fail(30);
     CHECK(std::ranges::count(called, "b") > 0);
     CHECK(std::ranges::count(called, "3") == 0);
 }
@@ -69,6 +76,20 @@ TEST_CASE("holder: only an address that is known to be a server can reject a cal
     CHECK(!caller.setback);
     CHECK(caller.call({Kind::Rejected}) == "a");
     CHECK(caller.setback == holder::Setback::Rejected);
+}
+
+TEST_CASE("holder: a learned address must name the cluster in which it was learned") {
+    Caller caller({"a", "b"});
+    caller.hear({"x"});
+    caller.fail(3);
+    const holder::Call& call = caller.line.call;
+    REQUIRE(call.address == "x");
+    const auto kind_of = [&](const std::string& rest) {
+        return holder::read_answer(call, 409, R"({"opened":false)" + rest).answer.kind;
+    };
+    CHECK(kind_of(R"(,"cluster":"ours"})") == Kind::No);
+    CHECK(kind_of(R"(,"cluster":"theirs"})") == Kind::NotSent);
+    CHECK(kind_of("}") == Kind::NotSent);
 }
 
 TEST_CASE("holder: a certificate that has worked gets a minute to be replaced") {
