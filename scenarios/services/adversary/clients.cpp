@@ -38,7 +38,7 @@ HttpCall meaning_of(const holder::Call& call, const Process& process, const Stag
             .keeps_place = call.keeps_place,
             .partial = true,
             .after_at_least = call.after_at_least,
-            .wants_members = (text.target + text.body).find("members") != std::string::npos,
+            .wants_members = call.wants_members,
             .method = text.method,
             .target = std::move(text.target),
             .body = std::move(text.body),

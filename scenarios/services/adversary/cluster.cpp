@@ -200,7 +200,8 @@ void Cluster::flow(std::uint32_t steps, Choices& choices) {
         flying_.erase(flying_.begin(), flying_.begin() + too_many);
         end_calm();
     }
-    const bool in_order = choices.below(2) == 0;
+    // A message that overtakes another is a fault, which a calm cluster does not have.
+    const bool in_order = choices.below(2) == 0 || stage.calm_since != sim::SimTime::never();
     for (std::uint32_t taken = 0; taken < steps; ++taken)
         if (!take_step(in_order, choices)) return;
 }

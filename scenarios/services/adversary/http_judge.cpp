@@ -83,15 +83,20 @@ bool HttpJudge::has_ended(const HttpCall& call, bool expired) const {
     return false;
 }
 
+/// A repeated opening gets a new session only where the first has ended, so ids can overlap.
 bool HttpJudge::is_over(const HttpCall& call) const {
     for (std::uint32_t group = 0; group < grants_.size(); ++group) {
-        const Lease* lease = grants_[group].find(call.session_in(group));
-        if (lease == nullptr || lease->ended || lease->label != label_of(call)) return true;
+        const SessionId session = call.session_in(group);
+        const Lease* lease = grants_[group].find(session);
+        const auto closes = [&](const HttpCall& other) {
+            return &other != &call && other.verb == Verb::CloseSession && other.may_act() &&
+                   other.caller == call.caller && other.session_in(group) == session;
+        };
+        if (lease == nullptr || lease->ended || lease->label != label_of(call) ||
+            std::ranges::any_of(calls_, closes))
+            return true;
     }
-    return std::ranges::any_of(calls_, [&](const HttpCall& other) {
-        return &other != &call && other.verb == Verb::CloseSession &&
-               other.session == call.session && other.caller == call.caller && other.may_act();
-    });
+    return false;
 }
 
 std::optional<HttpAnswer> HttpJudge::on_answer(std::size_t number, const node::Response& response) {

@@ -66,7 +66,8 @@ void HttpJudge::on_taken(const HttpCall& call) {
     };
     const auto is_rival = [&](const HttpCall& other) {
         return other.verb == Verb::Acquire && other.lock == call.lock &&
-               other.session == call.session && other.fate.log_key != call.fate.log_key;
+               other.session_in(group_of(call.lock)) == session &&
+               other.fate.log_key != call.fate.log_key;
     };
     if (session && std::ranges::any_of(states, has_session) &&
         std::ranges::any_of(calls_, is_rival))
@@ -94,9 +95,12 @@ void HttpJudge::on_failure(const HttpCall& call) {
     };
     const bool may_overload =
         std::cmp_less_equal(limits.pending, std::ranges::count_if(calls_, overlaps));
-    // A session can end, or meet a limit, in one shard only.
-    const bool may_be_partial = grants_.size() > 1 && call.fate.status == 504 &&
-                                call.verb >= Verb::OpenSession && call.verb <= Verb::CloseSession;
+    // A session can end, or meet a limit, in one shard only. It can also end just when a repeated
+    // opening has found it.
+    const bool has_steps = grants_.size() > 1
+                               ? call.verb >= Verb::OpenSession && call.verb <= Verb::CloseSession
+                               : call.verb == Verb::OpenSession && !call.key.empty();
+    const bool may_be_partial = has_steps && call.fate.status == 504;
     LOCKSTEP_PROMISE(stage_, Live2, "healthy-cluster-serves",
                      !stage_.serves_calmly(call.fate.server, call.fate.sent.time) ||
                          call.fate.hung_up || may_overload || may_be_partial,

@@ -122,7 +122,8 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
         if (call.lock == lock && fate.revoked == grant->token)
             revoked = std::min(revoked, std::max(end, stage_.calm_since) + lease);
     }
-    // A minimum time counts from when the leader's own table showed the grant, in this life.
+    // A minimum time counts from when the leader's own table showed the grant, in this life. If it
+    // ends early, a leader need not remember how much of the lease it had promised.
     for (std::size_t other = 0; other < models_.size(); ++other) {
         if (group_of(other) != group_of(lock)) continue;
         const Shown& shown = hosts_[leader.value].locks[other];
@@ -130,7 +131,7 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
             const Duration at_least = models_[other].call_for(own).at_least;
             if (own.session != grant->session || at_least.ns == 0) continue;
             const Duration age = shown.token == own.token ? clock - shown.since : Duration();
-            due = std::max(due, own.ended ? own.ended->time : now + (at_least - age));
+            due = std::max(due, own.ended ? own.ended->time + lease : now + (at_least - age));
         }
     }
     due = std::min(due, revoked);
