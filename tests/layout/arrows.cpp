@@ -167,6 +167,7 @@ const std::vector<Guest>& guests() {
         {"simdjson.h",
          {"tools/history/read/json_members.cpp", "scenarios/services/lockstepd/answers.cpp"}},
         {"xxhash.h", {"core/base/blob.cpp"}},
+        {"openssl/", {"tests/serve/"}},
         {"curl/", {"tools/live/own/http"}},
         {"hiredis/", {"tools/live/own/redis"}},
         {"zookeeper/", {"tools/live/own/zookeeper"}},

@@ -122,6 +122,14 @@ void Cluster::recover(Choices& choices) {
     heal();
     for (Host& host : hosts_)
         if (host.up && is_stopping(host)) restart(host);
+    // Which servers are a majority depends on each log. No message moves while they are read.
+    std::ranges::fill(muted_, ~Servers{0});
+    loses_ = false;
+    Choices plain(0);
+    const auto all_up = [this] { return std::ranges::all_of(hosts_, &Host::up); };
+    while (!all_up() && take_step(true, plain)) {
+    }
+    heal();
     Servers down = 0;
     std::vector<std::string> names;
     for (std::uint64_t tries = choices.below(hosts_.size() + 1); tries > 0; --tries) {

@@ -55,7 +55,11 @@ TEST_CASE("holder: without renewals, the job is stopped at the documented times"
     bench.grant();
     bench.wake();
     CHECK(bench.last().verb == Verb::Renew);
-    CHECK(bench.wake() == 7'900);
+    const auto wake_until = [&](const auto& done) {
+        while (!done()) bench.wake();
+        return bench.now.ns / million;
+    };
+    CHECK(wake_until([&] { return bench.holder.phase() != Phase::Holding; }) == 7'900);
     CHECK(bench.holder.setback() == Setback::RenewalTimedOut);
     CHECK(!bench.noticed(Notice::KillJob));
     CHECK(bench.wake() == 8'900);

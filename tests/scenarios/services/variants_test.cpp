@@ -50,7 +50,8 @@ TEST_CASE("variants: each scenario of raft runs with lockstepd, unless lockstepd
             CHECK(error_of(variant, {}).find(why) != std::string::npos);
         }
     }
-    CHECK(without == std::vector<std::string>{"no-pre-vote-chaos", "one-shard-stops"});
+    CHECK(without ==
+          std::vector<std::string>{"holds-without-margin", "no-pre-vote-chaos", "one-shard-stops"});
     CHECK(error_of("etcd-trouble-on-lockstepd", {}).starts_with("no scenario is called"));
     CHECK(error_of("calm-on-lockstep", {}).ends_with("did you mean calm-on-lockstepd?"));
 }
