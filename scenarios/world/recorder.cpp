@@ -4,17 +4,29 @@
 #include "scenarios/world/blame.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 
+#include <algorithm>
+#include <array>
+#include <type_traits>
+
 namespace lockstep::world {
 namespace {
 
 // Event kinds of the simulator come after those of the core, so the two never share a number.
 constexpr std::uint64_t world_kinds_from = 0x100;
 
-template <class Variant>
-[[gnu::always_inline]] inline std::uint64_t fold_fields(std::uint64_t kind, sim::ProcessId process,
-                                                        const Variant& event) {
+template <class Kind, class... Kinds>
+constexpr std::uint64_t place_of() {
+    constexpr std::array is_it{std::is_same_v<Kind, Kinds>...};
+    return static_cast<std::uint64_t>(std::ranges::find(is_it, true) - is_it.begin());
+}
+
+template <std::uint64_t FirstKind, class... Kinds>
+[[gnu::always_inline]] inline std::uint64_t fold_fields(sim::ProcessId process,
+                                                        const std::variant<Kinds...>& event) {
     return std::visit(
-        [kind, process](const auto& e) {
+        [process]<class Kind>(const Kind& e) {
+            // As a constant, the kind saves a part of the first step.
+            constexpr std::uint64_t kind = FirstKind + place_of<Kind, Kinds...>();
             std::uint64_t hash = lockstep::fold(kind, process.value);
             e.visit([&hash](const char*, const auto& field) {
                 hash = lockstep::fold(hash, events::word_of(field));
@@ -46,9 +58,11 @@ void Recorder::emit(sim::ProcessId process, const events::Event& event, std::uin
     LOCKSTEP_ASSERT(world_ != nullptr,
                     "process {} reported an event before Recorder::attach was called",
                     process.value);
-    world_->fold(fold_fields(event.index(), process, event));
+    world_->fold(fold_fields<0>(process, event));
     const Stamp at{world_->now(), process, ++ordinal_, group};
-    count(at.at);
+    // A loop makes a million events, so a sample of them is enough.
+    if (ordinal_ % 256 == 0) [[unlikely]]
+        count(at.at);
     for (Observer* observer : by_kind_[event.index()]) observer->on_event(at, event);
 }
 
@@ -70,7 +84,7 @@ void Recorder::on_world_event(sim::SimTime at, sim::ProcessId process,
     LOCKSTEP_ASSERT(world_ != nullptr,
                     "process {} reported an event before Recorder::attach was called",
                     process.value);
-    world_->fold(fold_fields(world_kinds_from + event.index(), process, event));
+    world_->fold(fold_fields<world_kinds_from>(process, event));
     const Stamp stamped = stamp(at, process);
     for (Observer* observer : observers_) observer->on_world_event(stamped, event);
 }
