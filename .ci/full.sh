@@ -173,7 +173,8 @@ stage_threads() {
     ninja -C build/threads client_cases deposit election
     # This sanitizer needs fixed addresses on newer kernels.
     PYTHONPATH=tests/serve LOCKSTEP_CLIENTS=$PWD/build/threads/tests TSAN_OPTIONS=halt_on_error=1 setarch -R \
-        /usr/bin/python3 -B -m unittest client_test.Cases client_test.Examples client_trouble_test.Library ||
+        /usr/bin/python3 -B -m unittest client_test.Cases client_test.Examples client_trouble_test.Library \
+        client_crowd_test.Crowd ||
         fail "the client under ThreadSanitizer"
 }
 

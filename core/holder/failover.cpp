@@ -12,7 +12,9 @@ using Kind = Answer::Kind;
 
 /// So many calls may start within `burst_time`. One that is decided makes room at once.
 constexpr std::size_t burst = 16;
-constexpr Duration burst_time = milliseconds(50);
+constexpr Duration burst_time = milliseconds(100);
+/// While calls fail, the servers may need their processors for an election.
+constexpr Duration burst_time_in_trouble = milliseconds(500);
 /// Each slow attempt keeps a descriptor. The session's own calls always have room.
 constexpr std::size_t most_slow_on_line = 3;
 constexpr std::size_t most_slow = 32;
@@ -39,7 +41,8 @@ void Failover::hear_of(const Knowledge& other) {
 }
 
 LocalTime Failover::room_at() const {
-    return started_.size() < burst ? at_once : started_.front().second + burst_time;
+    if (started_.size() < burst) return at_once;
+    return started_.front().second + (servers_.are_failing() ? burst_time_in_trouble : burst_time);
 }
 
 /// The first round looks for a server that answers quickly. Later rounds allow for slow ones.

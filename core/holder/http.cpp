@@ -72,6 +72,7 @@ Answer answer_in(int status, const Json& body, const Call& call) {
     if (status == 200 && says(body, call.verb, true)) return success_in(body, call.verb);
     if (status == 409 && says(body, call.verb, false)) return {Kind::No};
     if (status == 408 || status == 429 || status == 503) return {Kind::NotNow};
+    if (status == 401) return {Kind::BadCertificate};
     if (is_newer(call) && (status == 404 || status == 501)) return {Kind::Unsupported};
     if (status >= 500) return {Kind::Unknown};
     const bool too_long = status == 400 && string_in(body, "error").starts_with("waitMs");

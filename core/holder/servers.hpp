@@ -23,6 +23,8 @@ public:
     bool is_trusted(std::size_t server) const { return entries_[server].is_trusted; }
     /// How many addresses may still belong to members. At least one.
     std::size_t count() const;
+    /// True if the current server has failed, and none has answered since.
+    bool are_failing() const { return failures_ > 0; }
     bool learns() const { return learns_; }
     /// The addresses that the last listing has named.
     std::vector<std::string> members() const;

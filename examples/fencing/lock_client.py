@@ -616,7 +616,7 @@ class _Servers:
         if status == 404 and call.path.endswith(("/campaign", "/watch")):
             reason = "values and watches need release 0.4.0 or later; upgrade all members first"
         trouble = self.trouble = f"{server.url}: {reason}"
-        if attempt.has_bad_certificate and server.is_known:
+        if (attempt.has_bad_certificate or status == 401) and server.is_known:
             bad_certificates.add(server)
             since = self._bad_certificates_since = min(self._bad_certificates_since, now())
             is_rejected = (not self._has_answered or now() >= since + CERTIFICATE_TIME) and all(

@@ -72,8 +72,8 @@ std::string Courier::url_of(const holder::Call& call) const {
 bool Courier::note_timeout(holder::Effects& effects) {
     const auto found = open_.find(std::exchange(effects.timed_out, {}));
     if (found == open_.end()) return false;
-    const std::string reason = "the call timed out";
-    trouble = {url_of(found->second), {HttpAnswer::Problem::Unknown, 0, reason}, reason};
+    const HttpAnswer answer = client_.timeout_of(found->first.value);
+    trouble = {url_of(found->second), answer, answer.body};
     return true;
 }
 

@@ -105,8 +105,7 @@ public:
             const NameCache::Known known = names.find(host());
             if (!known.ready && boot_time() < end_) return;
             if (known.addresses.empty())
-                return not_sent(known.ready ? "Could not resolve host: " + host()
-                                            : "the name servers did not answer in time");
+                return not_sent(known.ready ? "Could not resolve host: " + host() : timeout().body);
             const std::string line = fmt::format("{}:{}", host_and_port(server_), known.addresses);
             addresses_ = curl_slist_append(nullptr, line.c_str());
         }
@@ -129,7 +128,12 @@ public:
     /// Empty until the call has ended.
     std::optional<HttpAnswer> answer() const {
         if (answer_ || easy_ == nullptr || boot_time() < limit()) return answer_;
-        return HttpAnswer{HttpAnswer::Problem::Unknown, 0, "the call timed out"};
+        return timeout();
+    }
+
+    HttpAnswer timeout() const {
+        if (easy_ != nullptr) return {HttpAnswer::Problem::Unknown, 0, "the call timed out"};
+        return {HttpAnswer::Problem::NotSent, 0, "the name servers did not answer in time"};
     }
 
     void not_sent(std::string reason) {
@@ -401,6 +405,10 @@ HttpAnswer HttpClient::call(const std::string& server, const HttpCall& call) {
 void HttpClient::start(std::uint64_t id, const std::string& server, const HttpCall& call) {
     if (NameCache::needs_lookup(host_of(server))) state_->names.want(host_of(server));
     state_->add(id, server, call);
+}
+
+HttpAnswer HttpClient::timeout_of(std::uint64_t id) const {
+    return state_->transfers.at(id).timeout();
 }
 
 void HttpClient::hang_up(std::uint64_t id) {

@@ -69,6 +69,8 @@ public:
 
     /// Does not block. The call's timeout includes a lookup, which goes on after that time.
     void start(std::uint64_t id, const std::string& server, const HttpCall& call);
+    /// What the open call would end with if its time were over now.
+    HttpAnswer timeout_of(std::uint64_t id) const;
     /// Closes the call's connection. It gets no answer.
     void hang_up(std::uint64_t id);
     /// Does what can be done without waiting. Returns a call that has ended, if any.

@@ -10,11 +10,13 @@ from cluster import LOCKSTEPCTL, PATIENCE, Cluster, must_run
 from ctl_support import ctl
 from relay import Relay
 
+LEARN = {"LOCKSTEP_FIXED_SERVERS": "0"}
+
 
 class Case(unittest.TestCase):
     def behind_relays(self, cluster):
         self.relays = [self.enterContext(Relay(server.port)) for server in cluster.servers]
-        return {"LOCKSTEP_SERVER": ",".join(relay.url for relay in self.relays), "LOCKSTEP_FIXED_SERVERS": "1"}
+        return {"LOCKSTEP_SERVER": ",".join(relay.url for relay in self.relays)}
 
     def replace_servers(self, cluster):
         for old in list(cluster.servers):
@@ -23,8 +25,6 @@ class Case(unittest.TestCase):
             must_run(LOCKSTEPCTL, "--server", cluster.urls(), "member", "remove", old.id)
             old.stop()
 
-
-class Library(Case):
     def oblige(self, cluster, verb, what, *rest):
         if verb == "see":
             waiters_are(cluster[-1], list(rest))
@@ -47,7 +47,7 @@ class Library(Case):
 
     def check(self, case, relays=False, **shape):
         cluster = Cluster(self, **shape)
-        process = start(cluster, PROGRAMS / "client_cases", case, **(self.behind_relays(cluster) if relays else {}))
+        process = start(cluster, PROGRAMS / "client_cases", case, **(self.behind_relays(cluster) if relays else LEARN))
         output = ""
         for line in process.stdout:
             output += line
@@ -58,6 +58,8 @@ class Library(Case):
         self.assertIn("All tests passed", output)
         return cluster
 
+
+class Library(Case):
     def test_a_child_holds_and_releases_nothing(self):
         self.check("a child holds nothing\\, and releases nothing", tls=True)
 
@@ -90,9 +92,6 @@ class Library(Case):
     def test_a_wait_for_the_own_lock_gets_a_warning(self):
         self.check("a thread that waits for its own lock is warned")
 
-    def test_a_thousand_locks_stay_beside_waits_and_observers(self):
-        self.check("a crowd", size=3, tls=True, options=())
-
     def test_renewals_need_no_new_descriptor(self):
         self.check("the application takes all descriptors")
 
@@ -119,8 +118,8 @@ class Control(Case):
 
     def test_a_job_and_a_watch_follow_the_members(self):
         cluster = Cluster(self)
-        job = self.job(cluster, "4s")
-        watch = start(cluster, LOCKSTEPCTL, "watch", "a")
+        job = self.job(cluster, "4s", **LEARN)
+        watch = start(cluster, LOCKSTEPCTL, "watch", "a", **LEARN)
         self.assertIn("held by", watch.stdout.readline())
         cluster.promote(cluster.join().start())
         time.sleep(4)

@@ -14,6 +14,8 @@ DEAD_URL = f"http://127.0.0.1:{_RESERVED.getsockname()[1]}"
 ENVIRONMENT = {name: value for name, value in os.environ.items()
                if not name.startswith("LOCKSTEP_") and name.lower() != "no_proxy"}
 ENVIRONMENT |= dict.fromkeys(("http_proxy", "https_proxy", "ALL_PROXY"), DEAD_URL)
+# Otherwise a client would go around the relays that cut it off.
+ENVIRONMENT["LOCKSTEP_FIXED_SERVERS"] = "1"
 
 
 def ctl(servers, *arguments, **options):
