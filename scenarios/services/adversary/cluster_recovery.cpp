@@ -75,9 +75,16 @@ std::string Cluster::unsettled(std::uint32_t group, std::uint64_t since, Servers
             return member.id.value <= hosts_.size() && (down & only(member.id)) == 0 &&
                    !judge(group).keeps(member.id, own.last_index(), own.log().last_term());
         };
+        // Its next answer would end this term.
+        const auto is_ahead = [&](const raft::Member& member) {
+            if (member.id.value > hosts_.size() || (down & only(member.id)) != 0) return false;
+            return !host_of(member.id).up || replica(host_of(member.id), group).term() > own.term();
+        };
         const auto behind = std::ranges::find_if(own.members().members, lags);
         if (behind != own.members().members.end())
             lack = fmt::format("has not brought n{} up to date", behind->id.value);
+        else if (std::ranges::any_of(own.members().members, is_ahead))
+            lack = "has a member whose term is above the leader's";
         else if (own.commit_index() < own.last_index())
             lack = fmt::format("has not committed entry {}", own.last_index().value);
         else
