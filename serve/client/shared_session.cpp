@@ -28,6 +28,7 @@ public:
     ~OwnGrant() override {
         if (!session_->owner.is_this_process()) {
             // The lock and the session are the parent's.
+            // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
             std::ignore = std::make_unique<std::shared_ptr<SharedSession>>(session_).release();
             return;
         }

@@ -53,6 +53,7 @@ Claim& Application::request(Claim drawn) {
 std::vector<NodeId> given_servers(const Stage& stage, const Process& process) {
     const std::size_t founders = founders_of(stage.settings);
     std::vector<NodeId> servers;
+    servers.reserve(founders);
     for (std::size_t place = 0; place < founders; ++place)
         servers.emplace_back(static_cast<std::uint32_t>(1 + (place + process.number) % founders));
     return servers;
@@ -111,7 +112,7 @@ public:
             judge.on_refusal(*own.claim, Setback::None);
             end(ticket);
         }
-        if (has_left() && session_.may_leave_lock() && stage.calm_since > *closing_)
+        if (has_left() && session_.may_leave_lock() && stage.calm_since > closing_)
             process.answers_for_grants = false;
     }
 

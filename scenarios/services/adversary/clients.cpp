@@ -351,7 +351,7 @@ void Clients::on_time() {
 
 /// Once the network works, TCP reports each connection whose call or answer was lost.
 void Clients::on_calm() {
-    for (Seat& seat : seats_)
+    for (const Seat& seat : seats_)
         for (const std::size_t place : std::vector(seat.open)) {
             const Connection& connection = connections_[place];
             const bool lives =

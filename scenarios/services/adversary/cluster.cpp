@@ -12,6 +12,8 @@ namespace {
 
 constexpr std::size_t most_flying = 80;  ///< beyond these, the oldest messages are lost
 constexpr std::size_t most_past = 256;
+/// Far more than it takes to send the longest log entry by entry.
+constexpr std::uint32_t most_steps_at_once = 20'000;
 /// The last grants can wait for each other, and each can have a minimum time of some leases.
 constexpr std::int64_t leases_to_end = 12;
 
@@ -204,6 +206,12 @@ void Cluster::flow(std::uint32_t steps, Choices& choices) {
     const bool in_order = choices.below(2) == 0 || stage.calm_since != sim::SimTime::never();
     for (std::uint32_t taken = 0; taken < steps; ++taken)
         if (!take_step(in_order, choices)) return;
+    if (steps < Move::all) return;
+    for (std::uint32_t taken = 0; taken < most_steps_at_once; ++taken)
+        if (!take_step(true, choices)) return;
+    LOCKSTEP_PROMISE(stage, Cost4, "never-quiet", false,
+                     "the messages have not ended after {} steps in which no time has passed",
+                     Move::all + most_steps_at_once);
 }
 
 void Cluster::pass(Duration span, Servers frozen) {

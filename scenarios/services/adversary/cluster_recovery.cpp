@@ -177,7 +177,7 @@ void Cluster::work(Choices& choices) {
         if (choices.rarely(2)) call(Release, {});
     }
     if (choices.rarely(4)) return run_for(stage.settings.ttl * 2, [] { return false; });
-    const Duration span = stage.settings.ttl / std::int64_t(1U << choices.below(5));
+    const Duration span = stage.settings.ttl / (std::int64_t{1} << choices.below(5));
     for (std::uint64_t left = 1 + choices.below(12); left > 0; --left) {
         const Move::Kind kind = calls.at(choices.below(calls.size()));
         call(kind, span * std::int64_t(1 + choices.below(8)) / 8);
