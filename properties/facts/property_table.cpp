@@ -296,7 +296,7 @@ constexpr std::array rows{
     Row{promise(Cost4, "COST-4", "IdleIsQuiet",
                 "while no client requests a lock, only heartbeats and renewals are sent"),
         {Concern::Cost, Topic::Effort, Requires::Healing, Offer::Internals, AtNode::Servers,
-         InHistory::NoServers, Adversary | None}},
+         InHistory::NoServers, Adversary}},
     Row{promise(Cost5, "COST-5", "PatientClients",
                 "clients pause between attempts to reach the service", client_rates,
                 client_clocks_run),
