@@ -105,15 +105,16 @@ std::optional<Outcome> in_fresh_process(const std::function<Outcome()>& job) {
 }
 
 /// Tested code never runs in this process. It could damage the memory that all workers inherit.
-GateRegression replay_regression(const RegressionFile& file) {
+GateRegression replay_regression(const RegressionFile& file, bool searches) {
     GateRegression one = regression_of(file);
     const auto first = in_fresh_process([&] {
-        const Replay replayed = replay_any_seed(file.repro);
+        const Replay replayed = searches ? replay_any_seed(file.repro) : replay(file.repro);
         GateRegression findings = one;
         record_replay(file.repro, replayed, findings);
         Outcome outcome;
         outcome.digest = replayed.outcome.digest;
-        outcome.measured = {replayed.outcome.seed == file.repro.seed && !replayed.retimed ? 0 : 1};
+        outcome.measured = {replayed.outcome.seed == file.repro.seed && !replayed.retimed ? 0 : 1,
+                            replayed.same_digest ? 1 : 0};
         outcome.end_detail = encode_findings(findings);
         return outcome;
     });
@@ -126,6 +127,12 @@ GateRegression replay_regression(const RegressionFile& file) {
     }
     if (first) decode_findings(first->end_detail, one);
     if (failed(one)) return one;
+    if (first && !searches && first->measured.back() == 0 &&
+        one.result != GateRegression::Result::Untrustworthy) {
+        one = regression_of(file);
+        one.lacks_search = true;
+        return one;
+    }
     const auto second = !first ? std::nullopt : in_fresh_process([&] {
         const HeapNoise noise(file.repro.seed);
         // Search a second time only if the first result came from another seed or timing.
@@ -162,10 +169,15 @@ Result<std::vector<RegressionFile>> load_regressions(const std::string& director
 }
 
 std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files) {
+    return replay_regressions(files, true);
+}
+
+std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files,
+                                               bool searches) {
     std::vector<GateRegression> all;
     all.reserve(files.size());
     const StopSignals signals;
-    for (const auto& file : files) all.push_back(replay_regression(file));
+    for (const auto& file : files) all.push_back(replay_regression(file, searches));
     return all;
 }
 

@@ -21,6 +21,9 @@ struct RegressionFile {
 Result<std::vector<RegressionFile>> load_regressions(const std::string& directory);
 /// Replays the repros. Each one runs in a process of its own, so that a crash affects no other run.
 std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files);
+/// Without `searches`, it tries no other seeds and timings.
+std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files,
+                                               bool searches);
 
 struct ReproOptions {
     std::string directory;

@@ -85,6 +85,8 @@ struct GateRegression {
     Standing standing = Standing::Blocks;
     std::string known;
     std::string again;
+    /// The code has changed its run, and no other seed or timing was tried. So `Held` says little.
+    bool lacks_search = false;
 };
 std::string_view to_string(GateRegression::Result result);
 bool failed(const GateRegression& regression);

@@ -47,7 +47,8 @@ Json regression_json(const GateRegression& one) {
             {"missed", one.missed},
             {"evidence", one.evidence},
             {"blocks", failed(one) && blocks(one.standing)},
-            {"again", one.again}};
+            {"again", one.again},
+            {"lacks_search", one.lacks_search}};
 }
 
 Json minimum_json(const Minimum& one) {

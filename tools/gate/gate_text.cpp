@@ -39,12 +39,20 @@ std::string summary_line(std::string_view label, const std::string& text, std::s
 }
 
 std::string stage_lines(const GateReport& report, std::size_t width) {
+    const auto lacking = std::ranges::count_if(report.regressions, &GateRegression::lacks_search);
+    const std::string unsearched =
+        lacking == 0
+            ? ""
+            : fmt::format(
+                  "; for {}, no other seeds were tried, because the gate has failed already",
+                  lacking);
     const auto held = std::ranges::count(report.regressions, GateRegression::Result::Held,
                                          &GateRegression::result);
     std::string out = summary_line(
         "regressions",
-        report.regressions.empty() ? report.regressions_note
-                                   : fmt::format("{} of {} held", held, report.regressions.size()),
+        report.regressions.empty()
+            ? report.regressions_note
+            : fmt::format("{} of {} held{}", held, report.regressions.size(), unsearched),
         width);
     for (const StageCount& stage : stage_counts(report)) {
         std::string text =

@@ -289,9 +289,6 @@ ExitCode gate(const GateArguments& arguments) {
     const harness::StopSignals signals;
     fmt::print(stderr, "gate: base '{}', fresh seeds from {}\n", harness::printable(in.plan.base),
                harness::seed_of(in.plan.base));
-    if (!in.regressions.empty())
-        fmt::print(stderr, "gate: replaying the regressions ({})\n", in.regressions.size());
-    auto regressions = harness::replay_regressions(in.regressions);
 
     Progress progress("gate");
     const auto show = [&](const std::string& stage, const harness::ExploreProgress& p) {
@@ -304,7 +301,6 @@ ExitCode gate(const GateArguments& arguments) {
     progress.finish();
     if (!ran) return bad_input(ran.error());
     harness::GateReport& report = ran.value();
-    report.regressions = std::move(regressions);
     report.regressions_note = in.regressions_note;
     report.interrupted = report.interrupted || harness::StopSignals::caught();
     // Remove expired entries. Otherwise an expired failure could be hidden behind a known one in
@@ -315,6 +311,14 @@ ExitCode gate(const GateArguments& arguments) {
     harness::find_reasons(in.plan, known_still, report, show);
     progress.finish();
     ask_baseline(arguments, in.plan, begin, report);
+    harness::set_standings(report, in.known, today());
+    // A bug can make the search around each regression take minutes. So it comes last, and only if
+    // it can still change the verdict.
+    if (!in.regressions.empty())
+        fmt::print(stderr, "gate: replaying the regressions ({})\n", in.regressions.size());
+    report.regressions = harness::replay_regressions(
+        in.regressions, harness::exit_code(report) != ExitCode::Violated);
+    report.interrupted = report.interrupted || harness::StopSignals::caught();
     harness::set_standings(report, in.known, today());
     report.minimums = harness::minimums(report.all, in.rates);
     write_repros(arguments, in, begin, report);
