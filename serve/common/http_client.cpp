@@ -98,9 +98,21 @@ public:
     /// libcurl's own limit does not count the time in which the machine is suspended.
     LocalTime limit() const { return easy_ == nullptr ? end_ : end_ + milliseconds(100); }
 
-    /// Starts the call as soon as its server's addresses are known.
-    void start_if_ready(const NameCache& names, const TlsFiles& tls) {
+    bool is_held_back() const { return is_held_back_ && !answer_; }
+    /// A server that is out of reach counts only for a moment.
+    bool is_connecting(LocalTime now) const {
+        curl_off_t sent_after = 0;
+        return easy_ != nullptr && !answer_ && now < started_ + milliseconds(500) &&
+               curl_easy_getinfo(easy_, CURLINFO_PRETRANSFER_TIME_T, &sent_after) == CURLE_OK &&
+               sent_after == 0;
+    }
+
+    /// Starts the call as soon as its server's addresses are known, and few others are
+    /// `connecting`. Handshakes take both ends' processors, and many at once would delay a renewal.
+    void start_if_ready(const NameCache& names, const TlsFiles& tls, std::size_t& connecting) {
         if (easy_ != nullptr || answer_) return;
+        is_held_back_ = tls.any() && !call_.apart && connecting >= (call_.waits ? 4U : 8U);
+        if (is_held_back_) return boot_time() < end_ ? void() : not_sent(timeout().body);
         if (NameCache::needs_lookup(host())) {
             const NameCache::Known known = names.find(host());
             if (!known.ready && boot_time() < end_) return;
@@ -110,6 +122,8 @@ public:
             addresses_ = curl_slist_append(nullptr, line.c_str());
         }
         easy_ = curl_easy_init();
+        started_ = boot_time();
+        ++connecting;
         if (!start(server_, call_, tls)) not_sent("libcurl refused an option");
     }
 
@@ -133,7 +147,9 @@ public:
 
     HttpAnswer timeout() const {
         if (easy_ != nullptr) return {HttpAnswer::Problem::Unknown, 0, "the call timed out"};
-        return {HttpAnswer::Problem::NotSent, 0, "the name servers did not answer in time"};
+        return {HttpAnswer::Problem::NotSent, 0,
+                is_held_back_ ? "too many calls are connecting"
+                              : "the name servers did not answer in time"};
     }
 
     void not_sent(std::string reason) {
@@ -248,6 +264,8 @@ private:
     const std::string server_;
     const HttpCall call_;
     const LocalTime end_;
+    LocalTime started_;
+    bool is_held_back_ = false;
     CURL* easy_ = nullptr;  ///< until the start
     curl_slist* addresses_ = nullptr;
     std::optional<HttpAnswer> answer_;
@@ -341,8 +359,13 @@ struct HttpClient::State {
             most_transfers = transfers.size();
         }
         const TlsUse use(tls.any());
+        const LocalTime now = boot_time();
+        std::size_t connecting = 0;
+        for (const auto& [id, transfer] : transfers)
+            connecting += use && transfer.is_connecting(now) ? 1 : 0;
         for (auto& [id, transfer] : transfers)
-            use ? transfer.start_if_ready(names, tls) : transfer.not_sent("the process is exiting");
+            use ? transfer.start_if_ready(names, tls, connecting)
+                : transfer.not_sent("the process is exiting");
         if (!use) return;
         // libcurl counts the connections that are in use, too. Its default keeps four for each
         // call.
@@ -440,7 +463,9 @@ void HttpClient::wait(LocalTime until, int other) {
     // The timeout of poll() does not count a suspension either, so it is kept short.
     const LocalTime now = boot_time();
     until = std::min(until, now + seconds(1));
-    for (const auto& [id, transfer] : state_->transfers) until = std::min(until, transfer.limit());
+    for (const auto& [id, transfer] : state_->transfers)
+        until =
+            std::min(until, transfer.is_held_back() ? now + milliseconds(10) : transfer.limit());
     const auto timeout = static_cast<int>((std::max(until, now) - now).ns / million + 1);
     std::array<curl_waitfd, 2> sources{
         {{state_->names.descriptor(), CURL_WAIT_POLLIN, 0}, {other, CURL_WAIT_POLLIN, 0}}};
