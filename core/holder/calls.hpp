@@ -47,7 +47,7 @@ struct Call {
     std::string address{};
     std::string
         cluster{};  ///< with an address: a decision counts only if its answer names this one
-    /// The driver must close its idle connections, and make a new one for this call.
+    /// The driver must make a new connection for this call, and close idle ones that may be dead.
     bool fresh = false;
     bool wants_members = false;  ///< see Answer::members
 

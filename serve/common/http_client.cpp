@@ -98,6 +98,7 @@ public:
     /// libcurl's own limit does not count the time in which the machine is suspended.
     LocalTime limit() const { return easy_ == nullptr ? end_ : end_ + milliseconds(100); }
 
+    bool is_apart() const { return call_.apart; }
     bool is_held_back() const { return is_held_back_ && !answer_; }
     /// A server that is out of reach counts only for a moment.
     bool is_connecting(LocalTime now) const {
@@ -173,6 +174,7 @@ private:
                set(CURLOPT_PROXY, "") && set(CURLOPT_NOSIGNAL, 1L) && keep_alive() &&
                abandon_lookups() && use_own_sockets(easy_) && pool_ &&
                set(CURLOPT_SHARE, pool_.get()) &&
+               set(CURLOPT_FRESH_CONNECT, call.fresh ? 1L : 0L) &&
                set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1}) &&
                set(CURLOPT_HTTPHEADER, headers_) && set(CURLOPT_ERRORBUFFER, reason_.data()) &&
                (call.method == "GET" || set(CURLOPT_POSTFIELDS, call.body.c_str())) &&
@@ -340,15 +342,19 @@ struct HttpClient::State {
     NameCache names;
     Duration lookup_patience = seconds(15);  ///< glibc gives each of three name servers 5 s
     std::array<Pool, 2> pools;               ///< by HttpCall::apart
+    std::array<LocalTime, 2> answered;       ///< when a call of each pool last got an answer
     std::map<std::uint64_t, Transfer> transfers;
     std::size_t most_transfers = 0;  ///< since idle connections were last closed for their number
 
     void add(std::uint64_t id, const std::string& server, const HttpCall& call) {
         Pool& pool = pools.at(call.apart ? 1 : 0);
-        if (call.fresh || !pool) pool = new_pool(tls.any());
+        // If a retry closed connections that work, each slow handshake would cause further ones.
+        const bool is_silent = boot_time() - answered.at(call.apart ? 1 : 0) > milliseconds(500);
+        const bool is_new = !pool || (call.fresh && is_silent);
+        if (is_new) pool = new_pool(tls.any());
         transfers.try_emplace(id, connections, pool, server, call);
         // A pool lives as long as its calls, with the idle connections that others leave in it.
-        if (call.fresh && call.waits) pool.reset();
+        if (is_new && call.fresh && call.waits) pool.reset();
         most_transfers = std::max(most_transfers, transfers.size());
     }
 
@@ -452,6 +458,7 @@ std::optional<std::pair<std::uint64_t, HttpAnswer>> HttpClient::next_answer() {
         if (!answer) continue;
         if (answer->status == 0 && NameCache::needs_lookup(transfer.host()))
             state_->names.doubt(transfer.host());
+        if (answer->status != 0) state_->answered.at(transfer.is_apart() ? 1 : 0) = boot_time();
         std::pair ended(id, std::move(*answer));
         transfers.erase(ended.first);
         return ended;

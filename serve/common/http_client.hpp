@@ -20,7 +20,7 @@ struct HttpCall {
     std::string body{};
     std::string idempotency_key{};
     Duration timeout = seconds(10);  ///< for the whole call, with connecting
-    bool fresh = false;  ///< closes the idle connections of its kind, and makes a new one
+    bool fresh = false;  ///< makes a new connection, and closes the idle ones unless they answer
     bool apart = false;  ///< shares its connections only with other such calls
     bool waits = false;  ///< it may stay open for long
 };
