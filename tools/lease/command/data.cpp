@@ -319,7 +319,9 @@ bool any_reader_uses(std::string_view formats, std::string_view option) {
     return has("pattern") || (option == "--dates" && has("ping"));
 }
 
-ExitCode data(const DataArguments& arguments) {
+namespace {
+
+ExitCode summarise_files(const DataArguments& arguments) {
     data::ReadOptions options;
     options.format = arguments.format;
     options.column = arguments.column;
@@ -352,6 +354,17 @@ ExitCode data(const DataArguments& arguments) {
         first = false;
     }
     return exit_code_of(summaries.value());
+}
+
+}  // namespace
+
+ExitCode data(const DataArguments& arguments) {
+    try {
+        return summarise_files(arguments);
+    } catch (const std::bad_alloc&) {
+        std::fputs("data: out of memory. Give fewer or shorter files.\n", stderr);
+        return ExitCode::Undecided;
+    }
 }
 
 }  // namespace lockstep::cli

@@ -179,15 +179,10 @@ Result<LeaseSource> read_files(const std::string& option, Said& said, data::Meas
                 option +
                     ": every ping was answered, so there are no outages; give this file to --rtt",
                 said.files.front(), 0, 0};
-        // The measure of a histogram is only a guess from its name.
-        if (format != "prometheus")
-            return Error{fmt::format("{}: expected '{}'; this file ({}) contains '{}'", option,
-                                     data::to_string(measure), format,
-                                     data::to_string(read.value().front().measure)),
-                         said.files.front(), 0, 0};
-        said.options.as = measure;
-        read = data::read_series(said.files, said.options);
-        if (!read) return read.error();
+        return Error{fmt::format("{}: expected '{}'; this file ({}) contains '{}'", option,
+                                 data::to_string(measure), format,
+                                 data::to_string(read.value().front().measure)),
+                     said.files.front(), 0, 0};
     }
     if (std::ranges::count_if(read.value(), wanted) != 1)
         return Error{

@@ -54,12 +54,19 @@ void MixedLog::take(const LogLine& line) {
     election_.offer(line);
     pass_over(process, line);
     if (foreign_++ == 0) first_foreign_ = line.number;
-    if (server_ == nullptr && readings_.empty() && foreign_ <= most_lines_to_server) {
-        server_ = warning_format_of_server(line.text);
-        if (server_ != nullptr) server_line_ = {line, std::string(line.text)};
-        server_process_ = process;
-    }
+    if (readings_.empty() && foreign_ <= most_lines_to_server) look_for_server(process, line);
     keep(process, line);
+}
+
+/// ZooKeeper can warn of syncs and of pauses. Its calm log stands for the one that is expected.
+void MixedLog::look_for_server(const std::string& process, const LogLine& line) {
+    const Measure expected = options_.expected.value_or(Measure::Pause);
+    if (server_ != nullptr && server_->note.measure == expected) return;
+    const FormatEntry* server = warning_format_of_server(line.text);
+    if (server == nullptr || (server_ != nullptr && server->note.measure != expected)) return;
+    server_ = server;
+    server_line_ = {line, std::string(line.text)};
+    server_process_ = process;
 }
 
 /// Warnings come first, because the readers of collectors accept many lines by their shape alone.

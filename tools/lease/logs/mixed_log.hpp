@@ -43,6 +43,7 @@ private:
     void pass_over(const std::string& process, const LogLine& line);
     LogTimes& times_of(const std::string& process);
     void begin(const FormatEntry& entry, const std::string& process, const LogLine& line);
+    void look_for_server(const std::string& process, const LogLine& line);
     void keep(const std::string& process, const LogLine& line);
 
     const FormatEntry* only_;

@@ -1,10 +1,12 @@
 // One scrape of Prometheus histograms in the text format of /metrics.
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/series/format.hpp"
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace lockstep::data {
 namespace {
@@ -15,13 +17,16 @@ struct Metric {
 };
 /// The known metrics. If a file has several of the same measure, the first of them in this list is
 /// used.
-constexpr std::array<Metric, 6> metrics{{
+constexpr std::array<Metric, 9> metrics{{
     {"etcd_disk_wal_fsync_duration_seconds", Measure::DiskSync},
     {"etcd_disk_backend_commit_duration_seconds", Measure::DiskSync},
     {"etcd_request_duration_seconds", Measure::RoundTrip},
     {"apiserver_request_duration_seconds", Measure::RoundTrip},
     {"rest_client_request_duration_seconds", Measure::RoundTrip},
     {"grpc_server_handling_seconds", Measure::RoundTrip},
+    {"go_sched_pauses_total_gc_seconds", Measure::Pause},
+    {"go_gc_pauses_seconds", Measure::Pause},
+    {"jvm_gc_pause_seconds", Measure::Pause},
 }};
 
 /// For each upper bound, how many values do not exceed it, summed over all label sets.
@@ -45,8 +50,11 @@ public:
         if (text.empty() || text.starts_with('#')) return Line::Ours;
         const std::size_t open = text.find('{');
         std::string_view name = text.substr(0, std::min(open, text.find(' ')));
+        if (name.empty() ||
+            (text.find(' ') == std::string_view::npos && !name.ends_with("_bucket")))
+            return Line::Foreign;
+        see_metric(name);
         if (!name.ends_with("_bucket") || open == std::string_view::npos) {
-            if (name.empty() || text.find(' ') == std::string_view::npos) return Line::Foreign;
             sink.skip("values that are not buckets of a histogram");
             return Line::Ours;
         }
@@ -57,8 +65,9 @@ public:
             return Line::Ours;
         }
         const auto labels = text.substr(open + 1, close - open - 1);
+        if (histograms_.size() < most_named) histograms_.insert(harness::printable(name));
         if (!wanted(name)) {
-            sink.skip("buckets of other histograms (--column selects one)");
+            sink.skip(other_histograms);
         } else if (labels.find("verb=\"WATCH\"") != std::string_view::npos ||
                    labels.find("verb=\"CONNECT\"") != std::string_view::npos) {
             sink.skip("buckets of WATCH and CONNECT requests, which are long by design");
@@ -71,6 +80,10 @@ public:
     void finish(Sink& sink) override {
         for (const auto& [name, cumulated] : found_) {
             const Measure measure = measure_of(name);
+            if (!is_meant(name)) {
+                sink.skip(other_histograms, cumulated.up_to.size());
+                continue;
+            }
             if (!is_preferred(name, measure)) {
                 sink.skip(
                     fmt::format("buckets of {}, because a more suitable histogram is in the file",
@@ -78,6 +91,8 @@ public:
                     cumulated.up_to.size());
                 continue;
             }
+            sink.note(fmt::format("the metric {} is read as '{}'", harness::printable(name),
+                                  to_string(measure)));
             Duration above;
             std::uint64_t before = 0;
             for (const auto& [bound, count] : cumulated.up_to) {
@@ -91,6 +106,15 @@ public:
                 before = count;
             }
         }
+        if (sink.empty() && !histograms_.empty())
+            sink.explain_empty(fmt::format(
+                "{}; choose one with --column: {}",
+                !options_.column.empty()
+                    ? "there is no histogram " + harness::printable(options_.column)
+                : asked()
+                    ? fmt::format("no histogram is known to measure '{}'", to_string(*asked()))
+                    : "there is no histogram that Lockstep knows",
+                joined(histograms_)));
         if (!sink.empty())
             sink.note(
                 "a bucket shows only between which bounds a length lies, and the last bucket has "
@@ -99,21 +123,45 @@ public:
     }
 
 private:
+    static constexpr std::size_t most_named = 8;
+    static constexpr std::string_view other_histograms =
+        "buckets of other histograms (--column selects one)";
+
+    static std::optional<Measure> known_measure(std::string_view name) {
+        const auto it = std::ranges::find(metrics, name, &Metric::name);
+        return it == metrics.end() ? std::nullopt : std::optional(it->measure);
+    }
+    std::optional<Measure> asked() const { return options_.as ? options_.as : options_.expected; }
+
+    void see_metric(std::string_view name) {
+        for (const std::string_view part : {"_bucket", "_sum", "_count", "_created"})
+            if (name.ends_with(part)) {
+                name.remove_suffix(part.size());
+                break;
+            }
+        if (first_metric_.empty()) first_metric_ = name;
+        has_one_metric_ = has_one_metric_ && name == first_metric_;
+    }
+
     bool wanted(std::string_view name) const {
         if (!options_.column.empty()) return name == options_.column;
-        return std::ranges::find(metrics, name, &Metric::name) != metrics.end();
+        return is_meant(name) && (asked() || known_measure(name));
+    }
+    /// A scrape has hundreds of histograms. One stands for something that it is not known to
+    /// measure only if the user has named it, or has cut out nothing else.
+    bool is_meant(std::string_view name) const {
+        return !options_.column.empty() || has_one_metric_ ||
+               (known_measure(name) && (!asked() || known_measure(name) == asked()));
     }
     Measure measure_of(std::string_view name) const {
-        if (options_.as) return *options_.as;
-        const auto it = std::ranges::find(metrics, name, &Metric::name);
-        return it == metrics.end() ? Measure::RoundTrip : it->measure;
+        return asked().value_or(known_measure(name).value_or(Measure::RoundTrip));
     }
     bool is_preferred(std::string_view name, Measure measure) const {
         if (!options_.column.empty()) return true;
         for (const Metric& metric : metrics) {
             if (metric.name == name) return true;
-            const bool same = options_.as || metric.measure == measure;
-            if (same && found_.contains(std::string(metric.name))) return false;
+            if (metric.measure == measure && found_.contains(std::string(metric.name)))
+                return false;
         }
         return true;
     }
@@ -124,6 +172,8 @@ private:
         if (!rest) return sink.refuse("this bucket has no bound; expected the label 'le'");
         std::int64_t bound = INT64_MAX;
         const std::string_view le = rest->substr(0, rest->find('"'));
+        // Go's histograms may begin with an empty bucket for negative lengths.
+        if (le.starts_with('-') && value == "0") return;
         if (le != "+Inf") {
             std::string_view digits = le;
             const auto number = take_decimal(digits, false);
@@ -158,6 +208,9 @@ private:
     const ReadOptions& options_;
     std::map<std::string, Child> children_;
     std::map<std::string, Cumulated> found_;
+    std::set<std::string> histograms_;  ///< the first few, for a message
+    std::string first_metric_;
+    bool has_one_metric_ = true;
 };
 
 bool is_prometheus_line(std::string_view line) {
@@ -169,7 +222,7 @@ bool is_prometheus_line(std::string_view line) {
 }  // namespace
 
 const FormatEntry prometheus_format{
-    {"prometheus", "histograms of etcd and the API server, one scrape", Measure::RoundTrip},
+    {"prometheus", "histograms of etcd, the API server and GCs, one scrape", Measure::RoundTrip},
     is_prometheus_line,
     nullptr,
     [](const ReadOptions& options, Measure) -> std::unique_ptr<Format> {

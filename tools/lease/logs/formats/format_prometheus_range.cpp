@@ -90,6 +90,7 @@ private:
         if (names.size() > 1)
             return sink.refuse("found several metrics; choose one with --column: " + joined(names));
         const std::string name = names.begin()->empty() ? options_.column : *names.begin();
+        if (!name.empty()) sink.note("the metric " + name + " is read");
         if (table::is_state_metric(name)) return add_range_outages(all, sink);
         if (all.size() > 1)
             sink.note(fmt::format("the {} series count together, as if one process had them all",

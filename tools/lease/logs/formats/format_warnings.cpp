@@ -38,15 +38,19 @@ bool is_elasticsearch_line(std::string_view line) {
 }
 
 bool is_etcd_line(std::string_view line) {
-    return line.starts_with('{') &&
-           mentions_any(line, {R"("caller":"etcdserver/)", R"("caller":"mvcc/)"});
+    if (!line.starts_with('{')) return mentions_any(line, {" | etcdserver: ", " | mvcc: "});
+    return mentions_any(line, {R"("caller":"etcdserver/)", R"("caller":"mvcc/)"});
+}
+
+bool is_zookeeper_line(std::string_view line) {
+    return mentions_any(line, {"FileTxnSnapLog@", "FileTxnLog@", "ZooKeeperServer@"});
 }
 
 constexpr Monitor pause_monitor{pause_monitor_warning, seconds(1), seconds(10), is_monitor_start};
 constexpr Monitor gc_inspector{cassandra_warning, milliseconds(200), {}, is_cassandra_line};
 constexpr Monitor gc_monitor_service{
     elasticsearch_warning, milliseconds(250), {}, is_elasticsearch_line};
-constexpr Monitor zookeeper_syncs{zookeeper_warning, seconds(1)};
+constexpr Monitor zookeeper_syncs{zookeeper_warning, seconds(1), {}, is_zookeeper_line};
 constexpr Monitor etcd_syncs{etcd_warning, seconds(1), {}, is_etcd_line};
 
 class Warnings final : public Format {
@@ -57,17 +61,18 @@ public:
 
     Line line(std::string_view text, Sink& sink) override {
         const Warning warning = monitor_.parse(text);
-        is_quiet_ = warning.kind == Kind::Foreign && sink.skipped().empty() && all_.empty() &&
-                    (is_quiet_ || is_own_server(text));
         switch (warning.kind) {
             case Kind::Foreign:
+                has_ordinary_line_ = has_ordinary_line_ || is_own_server(text);
                 return Line::Foreign;
             case Kind::Detail:
+                may_lack_warnings_ = true;
                 if (warning.without_collection && !all_.empty())
                     all_.back().warning.without_collection = true;
                 sink.skip("details of the pause before");
                 break;
             case Kind::Damaged:
+                may_lack_warnings_ = true;
                 sink.unreadable("warnings without a readable length");
                 break;
             case Kind::Concurrent:
@@ -76,6 +81,7 @@ public:
                 break;
             case Kind::SlowRequest:
                 ++slow_requests_;
+                slowest_request_ = std::max(slowest_request_, warning.length);
                 sink.skip("slow requests, which are not disk syncs");
                 break;
             default:
@@ -96,13 +102,18 @@ public:
                 "have waited for something other than the disk",
                 harness::grouped(slow_requests_), slow_requests_ == 1 ? "" : "s"));
         if (!sink.empty()) describe(sink);
-        if (is_quiet_) {
+        if (is_quiet(sink)) {
             sink.saw_all(measure_);
             sink.none_below(measure_, monitor_.threshold);
             sink.note(fmt::format("the server has logged no {} above {}",
                                   measure_ == Measure::Pause ? "pause" : "sync",
                                   harness::span_text(monitor_.threshold)));
         }
+        if (!sink.empty() && slowest_request_ > monitor_.threshold)
+            sink.note(
+                fmt::format("the slowest request took {}; if a renewal can wait as long, give "
+                            "that to --outages",
+                            harness::span_text(slowest_request_)));
     }
 
 private:
@@ -118,6 +129,14 @@ private:
 
     bool is_own_server(std::string_view line) const {
         return monitor_.is_of_server != nullptr && monitor_.is_of_server(line);
+    }
+
+    /// A log with nothing but long requests is an extract, which may lack the slow syncs.
+    bool is_quiet(const Sink& sink) const {
+        const bool has_short_requests =
+            slowest_request_.ns > 0 && slowest_request_ <= monitor_.threshold;
+        return sink.empty() && all_.empty() && !may_lack_warnings_ &&
+               (has_ordinary_line_ || has_short_requests);
     }
 
     void keep(const Warning& warning, Sink& sink) {
@@ -216,7 +235,9 @@ private:
     Measure measure_;
     std::vector<Logged> all_;
     std::uint64_t slow_requests_ = 0;
-    bool is_quiet_ = false;  ///< the server has written lines, but no warning
+    Duration slowest_request_;
+    bool has_ordinary_line_ = false;  ///< of the server, and no warning
+    bool may_lack_warnings_ = false;  ///< a warning is damaged, or only its details are there
     std::optional<std::uint64_t> concurrent_check_;
 };
 
@@ -240,6 +261,7 @@ const FormatEntry* warning_format_of_server(std::string_view line) {
     if (is_cassandra_line(line)) return &cassandra_format;
     if (is_elasticsearch_line(line)) return &elasticsearch_format;
     if (is_etcd_line(line)) return &etcd_format;
+    if (is_zookeeper_line(line)) return &zookeeper_format;
     return is_monitor_start(line) ? &pause_monitor_format : nullptr;
 }
 

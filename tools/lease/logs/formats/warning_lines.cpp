@@ -151,8 +151,11 @@ Warning etcd_warning(std::string_view line) {
     }
     const auto slow = after(line, " took too long");
     if (slow && (mentions_any(line, {"etcdserver", "apply request took", "apply entries took"}) ||
-                 mentions(*slow, ") to execute")))
-        return {Warns::SlowRequest};
+                 mentions(*slow, ") to execute"))) {
+        const auto took = etcd_member(line, "\"took\"");
+        return {Warns::SlowRequest,
+                warned_length(took ? took : after(*slow, "("), "\")").value_or(Duration{})};
+    }
     return {};
 }
 
