@@ -127,6 +127,7 @@ tool_tests(gate quick gate gate)
 tool_tests(testing quick testing testing)
 target_link_libraries(tests_testing PRIVATE rapidcheck)
 tool_tests(lease quick lease input logs lease lease_known)
+target_link_libraries(tests_lease PRIVATE rapidcheck)
 # One test holds the advice of `lease` against the models of `compare`.
 tool_tests(compare quick compare compare lease)
 tool_tests(history quick "history|input" input history)

@@ -3,7 +3,8 @@
 For each world, it writes GC logs of several lengths, and runs the command with its default prices. The
 regret is the true cost of the advised setting, divided by that of the best lease. The truth comes
 from formulas that use nothing of Lockstep. Exits with 1 if a median misses its target, unless a
-fixed lease of 15 s does no better.
+fixed lease of 15 s does no better. `--now 60s --outages 0` measures the advice for a user who starts
+from a long lease.
 """
 
 import argparse
@@ -25,6 +26,8 @@ LOSS_COST_S = 600
 CRASHES_A_MONTH = 30 / 7
 # The name of each log, its length, and the highest median regret that is acceptable.
 LOGS = (("10 min", 600, 1.5), ("1 day", DAY, 1.5), ("7 days", 7 * DAY, 1.5), ("90 days", 90 * DAY, 1.25))
+# The highest median for each log if the user has a current setting, which may stay.
+TARGET_WITH_NOW = 1.6
 LEASES_S = [2 * 1.05**step for step in range(150)]
 PHASES = [(step + 0.5) / 20 for step in range(20)]
 
@@ -136,6 +139,8 @@ def measure(name: str, draw_world: Callable[[random.Random], World], arguments: 
                 log.write_text(gc_log(world, length_s, luck))
                 regrets.append(true_cost(world, *advice(arguments.program, log, options)) / least)
             limit = max(target, statistics.median(fixed)) if length_s <= 7 * DAY else target
+            if "--now" in options:
+                limit = TARGET_WITH_NOW
             is_met = statistics.median(regrets) <= limit
             missed += not is_met
             print(f"{name + ', log of ' + title:36}{summary(regrets)}  {'ok' if is_met else 'MISSED'}, "

@@ -48,22 +48,24 @@ TEST_CASE("lease-answer: a daily pause of 14 s needs more than 15 s, unless loss
         on_one_screen(folder, std::string(daily_pause) + "--lease 5s,15s,60s --json all.json");
     INFO(answer.out);
     CHECK(answer.out.starts_with(
-        "Use a lease of 60 s, a deadline of 59.9 s and a renewal every 20 s.\nExpect 0 losses"));
-    // Of 30 pauses, 15 s loses 24.0. To save them, 4.29 crashes wait 37.8 s longer each.
+        "Use a lease of 60 s, unless you must survive outages of more than 39.4 s.\n"
+        "With it, set a deadline of 59.9 s and a renewal every 20 s.\n"));
     for (const char* words :
-         {"60 s wins if a lost lease costs more than 6.73 s.", "15/14.95/5 s 24.0 0.10 12.7 s",
-          "outside your list: 22/",
-          "a loss costs 10 min (default of --loss-cost); 4.29 crashes a month; no --deploys",
-          "pauses 1/day x 14s"})
+         {"15/14.95/5 s 9.9 s 9.4 s 12.7 s 24.0", "outside your list: 28/",
+          "the holder crashes once a week (--crashes), and deploys do not count (--deploys)",
+          "a loss costs 10 min (--loss-cost)", "pauses 1/day x 14s"})
         CHECK(tells(answer, words));
     CHECK_FALSE(tells(answer, "lease: "));
     CHECK_FALSE(tells(answer, "double"));
     for (const auto& [cost, lease] :
-         {std::pair{"2h", "60"}, {"6.9s", "60"}, {"6.6s", "15"}, {"4s", "5"}, {"0s", "5"}})
+         {std::pair{"2h", "60"}, {"6.1s", "60"}, {"5.9s", "5"}, {"4s", "5"}, {"0s", "5"}})
         CHECK(folder.lockstep_says(std::string("lease --from all.json --loss-cost ") + cost)
                   .out.starts_with(std::string("Use a lease of ") + lease + " s"));
     const Answer verbose = folder.lockstep_says("lease --from all.json --verbose");
     CHECK(verbose.out.starts_with("Use a lease of 60 s"));
+    // 5 s loses 30 leases, and has 2.9 more for unseen stops. With 60 s, 4.29 crashes wait 46.3 s
+    // longer each.
+    CHECK(tells(verbose, "60/59.94/20 s wins if --loss-cost is more than 6.03 s."));
     CHECK(tells(verbose, "double"));
     CHECK(tells(verbose, "<- better, not listed"));
 }
@@ -91,22 +93,18 @@ TEST_CASE("lease-answer: a lease outside the list is named only if it is clearly
           "[long]") {
     const Folder folder;
     const std::string lease = daily_pause;
-    expect_words(folder, lease + "--lease 5s,10s", "Try --lease 22s");
-    expect_words(folder, lease + "--lease 120s", "Try --lease 22s");
+    expect_words(folder, lease + "--lease 5s,10s", "Try --lease 28s");
+    expect_words(folder, lease + "--lease 120s", "Try --lease 28s");
     expect_words(folder, lease + "--lease 5s,10s --want 'losses < 2/month'",
                  "Meets all targets, outside your list", 3);
-    CHECK_FALSE(tells(on_one_screen(folder, lease + "--lease 15s,24s"), "outside your list"));
+    CHECK_FALSE(tells(on_one_screen(folder, lease + "--lease 15s,30s"), "outside your list"));
     // Hardly an outage falls into the simulated time, but a short lease would not survive one.
     const Answer lucky = on_one_screen(folder, lease + "--lease 120s --outages '2/year x 60s'");
-    CHECK_FALSE(tells(lucky, "Try --lease 22s"));
+    CHECK_FALSE(tells(lucky, "Try --lease 28s"));
     CHECK(
         tells(on_one_screen(
                   folder, lease + "--lease 120s --outages '1/year x 60s' --want 'no holder < 1%'"),
               "so chance decides"));
-    // ZooKeeper grants at most 40 s.
-    CHECK_FALSE(tells(
-        on_one_screen(folder, "lease --pauses '1/day x 50s' --preset zookeeper --loss-cost 1h"),
-        "outside your list"));
 }
 
 TEST_CASE("lease-answer: a simulation that the budget ended at once recommends nothing") {
@@ -153,7 +151,7 @@ TEST_CASE("lease-answer: no option is ignored in silence", "[long]") {
              {"--lease 30s --emit etcd --deadline lease/2", "--deadline lease/2 is not simulated"},
              {"--lease 30s --emit kubernetes --lock-delay 5s", "--lock-delay 5s is not simulated"},
              {"--lease 10.5s --emit etcd", "it is 11 s"},
-             {"--lease 20s..90s --points 2 --preset zookeeper", "it is 20 s to 40 s"},
+             {"--lease 2s..40s --points 2 --preset zookeeper", "it is 4 s to 40 s"},
              {"--lease 20s..90s --points 2 --renew 10s", "--lease 20s..90s is not simulated"},
              {"--lease 30s --lock-delay 5s --now 9s/8s/3s", "does not apply to --now"},
              {"--lease 30s --failovers 3s", "--failovers has no rate"},
@@ -187,7 +185,7 @@ TEST_CASE(
                                                  "/released/d62095c/lease.json");
     INFO(answer.out);
     CHECK(answer.out.starts_with("Use a lease of 30 s"));
-    CHECK(tells(answer, "no --deploys"));
+    CHECK(tells(answer, "deploys do not count"));
 }
 
 }  // namespace lockstep::test::lease_answer

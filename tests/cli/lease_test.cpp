@@ -142,16 +142,16 @@ TEST_CASE("lease command: settings that the real system refuses, or that are uns
     for (const std::string how : {"--emit kubernetes", "--preset kubernetes", "--preset openshift"})
         refuses("lease --lease 15s --deadline 14s --renew 5s " + how, "works for 19 s");
     refuses("lease --preset kubernetes --lease 2s --renew 100ms", "start after 1.1 s");
-    refuses("lease --preset kubernetes --deadline 2200ms", "1.2 x retryPeriod");
+    refuses("lease --preset kubernetes --lease 15s --deadline 2200ms", "1.2 x retryPeriod");
     refuses("lease --preset kubernetes --lease 15.5s", "whole seconds");
     refuses("lease --preset consul --lease 5s", "at least 10 s");
     refuses("lease --preset consul --lease 2d", "at most");
     refuses("lease --preset consul --lock-delay 90s", "lock delay of");
-    refuses("lease --preset zookeeper --lease 20s,60s", "at most 40 s");
-    refuses("lease --preset zookeeper --now 60s/60s/20s", "at most 40 s");
+    refuses("lease --preset zookeeper --lease 2s,20s", "at least 4 s");
+    refuses("lease --preset zookeeper --now 3s/3s/1s", "at least 4 s");
     refuses("lease --preset etcd --lease 1s", "at least 2 s");
     refuses("lease --preset redisson --lock-delay 5s", "no lock delay");
-    refuses("lease --preset dynamodb --renew 11s", "up to 10 s");
+    refuses("lease --preset dynamodb --lease 20s --renew 11s", "up to 10 s");
 }
 
 TEST_CASE("lease command: the answer says what the system's client does not do") {

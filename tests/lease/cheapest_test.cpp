@@ -129,15 +129,35 @@ bool is_surely_worse(const Team& team, double lease_s, double other_s) {
            1.02 * other.waits_s + other.most_losses * team.loss_cost_s;
 }
 
+/// The choice counts each event as a quarter longer.
+Team with_margin(Team team) {
+    for (Events* events : {&team.pauses, &team.outages})
+        *events = {events->a_month, events->shortest_s * 1.25, events->longest_s * 1.25};
+    return team;
+}
+
+/// True if the lease may survive all events of a kind, but not with that margin.
+bool may_lack_margin(const Team& team, double lease_s) {
+    const auto is_narrow = [lease_s](const Team& one_kind) {
+        return expected_of(one_kind, lease_s).fewest_losses == 0 &&
+               expected_of(with_margin(one_kind), lease_s).most_losses > 0;
+    };
+    Team paused = team;
+    Team cut_off = team;
+    paused.outages = cut_off.pauses = {};
+    return is_narrow(paused) || is_narrow(cut_off);
+}
+
 bool is_beaten(const Team& team, double lease_s) {
-    return std::ranges::any_of(team.leases_s,
-                               [&](int other) { return is_surely_worse(team, lease_s, other); });
+    return std::ranges::any_of(team.leases_s, [&](int other) {
+        return !may_lack_margin(team, other) && is_surely_worse(with_margin(team), lease_s, other);
+    });
 }
 
 /// True if a lease that loses nothing costs less than half as much, and saves a minute.
 bool has_far_better_lease(const Team& team, double lease_s) {
     const double safe_s =
-        std::ceil(2 * std::max(team.pauses.longest_s, team.outages.longest_s)) + 2;
+        std::ceil(2.5 * std::max(team.pauses.longest_s, team.outages.longest_s)) + 2;
     const Expected chosen = expected_of(team, lease_s);
     const double losses = chosen.fewest_losses * simulated_months;
     const double least = chosen.waits_s + std::max(losses - 3.5 * std::sqrt(losses) - 1, 0.0) /
@@ -181,8 +201,8 @@ TEST_CASE("lease-cheapest: no listed lease is cheaper than the recommended one",
         CHECK(report.at("answer").get<std::string>().starts_with(
             fmt::format("Use a lease of {} s", chosen_s)));
         if (report.contains("better_unlisted")) {
-            CHECK_FALSE(
-                is_surely_worse(team, lease_at(report, "unlisted", "better_unlisted"), chosen_s));
+            CHECK_FALSE(is_surely_worse(with_margin(team),
+                                        lease_at(report, "unlisted", "better_unlisted"), chosen_s));
             ++better_leases_named;
         } else {
             CHECK_FALSE(has_far_better_lease(team, chosen_s));

@@ -6,27 +6,25 @@ namespace lockstep::test::lease_choice {
 using lease_program::Advice;
 using lease_program::Cases;
 
-TEST_CASE("lease-choice: ten minutes of log keep the setting, or give the usual one", "[long]") {
+TEST_CASE("lease-choice: ten minutes of log give the usual lease", "[long]") {
     const Cases cases;
     const std::string log = "--pauses gc-ten-minutes.log ";
-    for (const char* now : {"15s/10s/2s", "137s/107s/26s", "8s/5s/1s"}) {
-        const Advice advice = cases.lease(log + "--emit kubernetes --now " + now);
-        CHECK(advice.code == 0);
-        CHECK(advice.keeps());
+    for (const std::string now : {"15s/10s/2s", "137s/107s/26s", "8s/5s/1s"}) {
+        const Advice advice = cases.lease(fmt::format("{}--emit kubernetes --now {}", log, now));
+        CHECK(advice.lease_s() == 15);
+        CHECK(advice.keeps() == (now == "15s/10s/2s"));
         CHECK_FALSE(advice.is_supported());
-        CHECK(advice.says(
-            fmt::format("Too little data to {} the lease: a log covers only 10 min. A log of",
-                        advice.lease_s() < 10 ? "lengthen" : "shorten")));
-        CHECK_FALSE(advice.says("leaseDuration"));
-        CHECK_FALSE(advice.says("whatever"));
+        CHECK(advice.says("unless you must survive pauses or outages"));
+        CHECK(advice.says("Too little data to be sure: a log covers only 10 min. A log of"));
+        CHECK(advice.says("leaseDuration") == (now == "8s/5s/1s"));
     }
     CHECK(cases.lease(log + "--preset kubernetes --now 15s/10s/2s --deploys 2/day --loss-cost 10m")
-              .keeps());
-    CHECK(cases.lease(log).says(
-        "Use a lease of 15 s, a deadline of 14.9 s and a renewal every 3 s. Too little data"));
-    for (const char* more : {"", "--crashes 1/week", "--loss-cost 10h"})
-        for (const char* now : {"15s/10s/2s", "20s/6s/2s"})
-            CHECK(cases.lease(fmt::format("{}--now {} {}", log, now, more)).keeps());
+              .lease_s() >= 10);
+    CHECK(cases.lease(log).lease_s() == 15);
+    const Advice later = cases.lease(log + "--now 15s/10s/2s");
+    CHECK(
+        later.screen.starts_with("Change to a deadline of 14.9 s and a renewal every 2 s, unless"));
+    CHECK(later.says("This deadline is too long for Kubernetes"));
     CHECK(cases.lease(log + "--preset kubernetes").lease_s() == 15);
     CHECK(cases.lease(log + "--want 'crash p99 < 1m'").lease_s() == 15);
     CHECK(cases.lease(log + "--want 'losses < 1/month'").says("The closest is 15/"));
@@ -51,14 +49,14 @@ TEST_CASE("lease-choice: a log of less than a day may be one incident, and gives
     CHECK(kept.says("Keep a lease of 15 s"));
     CHECK(kept.says("add --want 'outage survived > 120s'"));
     CHECK(cases.lease("--outages two.csv --emit kubernetes --want 'outage survived > 120s'")
-              .says("leaseDuration: 170s"));
+              .says("leaseDuration: 180s"));
     cases.write("quarter.csv",
                 "time,duration_s\n2026-01-01 00:00:00,\n2026-03-01 10:00:00,90\n"
                 "2026-03-01 10:18:00,120\n2026-04-01 00:00:00,\n");
-    CHECK(cases.lease("--outages quarter.csv --emit kubernetes").says("leaseDuration: 190s"));
+    CHECK(cases.lease("--outages quarter.csv --emit kubernetes").says("leaseDuration: 155s"));
     CHECK_FALSE(cases.lease("--outages two.csv --pauses '1/day x 40s'").says("usual lease"));
-    // The replay joins the last outage to the first, but the log has no outage of 210 s.
-    CHECK(cases.lease("--outages two.csv --without-allowance").lease_s() == 190);
+    // The log has no outage of 210 s, which a replay would make of its last and its first.
+    CHECK(cases.lease("--outages two.csv --without-allowance").lease_s() == Approx(155).margin(5));
 
     cases.write("gc.log",
                 "[1.000s][info][gc] GC(1) Pause Young 9M->2M(9M) 20.000ms\n"
@@ -74,15 +72,11 @@ TEST_CASE("lease-choice: the first screen shows the costs that the choice rests 
     const Cases cases;
     const std::string outages = "--outages '1/month x 60s' --preset kubernetes --now 15s/10s/2s";
     const Advice advice = cases.lease(outages);
-    CHECK(advice.says("Lost time: 7.6 min a month, all in waits after crashes."));
-    CHECK(advice.says("7.6 min <- chosen"));
+    CHECK(advice.says("Lost time: 5.88 min a month, all in waits after crashes."));
+    CHECK(advice.says("5.88 min <- chosen"));
+    CHECK(advice.says("losses from your inputs count ten times"));
     CHECK(advice.screen.find("15/10/2 s") == advice.screen.rfind("15/10/2 s"));
     CHECK(cases.lease(outages + " --deploys 2/day").says("after crashes and deploys."));
-    const Advice close = cases.lease("--pauses gc-ten-minutes.log");
-    CHECK(close.says("close, with unseen"));
-    CHECK_FALSE(close.says("within chance"));
-    CHECK(cases.lease("--outages '2/month x 150s' --crashes 1/day")
-              .says("Without --loss-cost, a known loss counts ten times the default."));
     CHECK_FALSE(cases.lease("--outages up-rolling-restart.json").says("0 ns"));
 }
 
@@ -112,7 +106,7 @@ TEST_CASE("lease-choice: long calm logs, or frequent crashes and cheap losses, s
     cases.write_gc_log("calm.log", 90);
     const Advice calm = cases.lease("--pauses calm.log --now 15s/14s/5s");
     CHECK(calm.says("Change to a lease of 6 s"));
-    CHECK(calm.says("Before you shorten it, give --outages"));
+    CHECK(calm.says("unless you must survive outages of more than 3.4 s; yours survives 8.5 s."));
     CHECK_FALSE(calm.is_supported());
     const Advice cut = cases.lease("--pauses calm.log --now 137s/107s/26s --emit kubernetes");
     CHECK(cut.code == 3);
@@ -125,53 +119,58 @@ TEST_CASE("lease-choice: long calm logs, or frequent crashes and cheap losses, s
         const Advice advice = cases.lease(hasty + pauses);
         CHECK(advice.lease_s() == 6);
         CHECK(advice.advised().at("outage_borne_s") >= 3);
-        CHECK(advice.says("may not survive an election"));
     }
-    CHECK(cases.lease(hasty + "'1/day x 14s' --failovers 0").lease_s() == 2);
+    const std::string etcd = "--preset etcd --crashes 10/day --loss-cost 1s --pauses '1/day x 14s'";
+    CHECK(cases.lease(etcd).advised().at("outage_borne_s") > 2.5);
+    const Advice without_elections = cases.lease(etcd + " --failovers 0");
+    CHECK(without_elections.lease_s() == 2);
+    CHECK(without_elections.says("may not survive an election"));
 }
 
-TEST_CASE("lease-choice: defaults never buy more losses, but stated rates may") {
+TEST_CASE("lease-choice: defaults do not buy more losses, but stated rates may") {
     const Cases cases;
     const std::string openshift = "--outages '1/month x 60s' --emit kubernetes ";
-    const Advice kept = cases.lease(openshift + "--now 137s/107s/26s");
-    CHECK(kept.keeps());
-    CHECK_FALSE(kept.is_supported());
-    CHECK(kept.figure(15, "losses") == Approx(1));
-    for (const char* words :
-         {"Only defaults speak for", "60 deploys a month", "add --deploys 2/day --loss-cost 10m",
-          "--release-on-cancel", "92/61/12 s 0", "shortest, no loss"})
-        CHECK(kept.says(words));
-    CHECK(cases.lease(openshift).lease_s() == 92);
-    CHECK(cases.lease(openshift + "--now 137s/107s/26s --deploys 2/day --loss-cost 10m").lease_s() <
-          20);
-    // A stated cost does not make the default rate of crashes a fact.
-    const std::string cheap = "--pauses '1/day x 14s' --now 30s/29s/10s --loss-cost 1s ";
-    CHECK(cases.lease(cheap).keeps());
-    CHECK_FALSE(cases.lease(cheap + "--crashes 1/week").keeps());
+    for (const char* now : {"", "--now 15s/10s/2s", "--now 137s/107s/26s"}) {
+        const Advice advice = cases.lease(openshift + now);
+        CHECK(advice.says("leaseDuration: 80s renewDeadline: 77s retryPeriod: 2s"));
+        CHECK(advice.figure(15, "losses") == Approx(1));
+        CHECK(advice.figure(80, "losses") == 0);
+    }
+    const Advice deployed =
+        cases.lease(openshift + "--now 137s/107s/26s --deploys 2/day --loss-cost 10m");
+    CHECK(deployed.lease_s() < 20);
+    CHECK(deployed.says("It gives up on outages"));
+    CHECK(deployed.says("--release-on-cancel"));
+    const std::string rare = "--outages '2/year x 60s' --preset kubernetes";
+    CHECK(cases.lease(rare).lease_s() == 80);
+    CHECK(cases.lease(rare + " --loss-cost 10m").lease_s() == 15);
 }
 
 TEST_CASE("lease-choice: the search reaches as far as the inputs need") {
     const Cases cases;
     const std::string outages = "--outages '2/month x 120s..150s' --emit kubernetes ";
     const Advice costly = cases.lease(outages + "--now 15s/10s/2s --loss-cost 10h");
-    CHECK(costly.says("leaseDuration: 230s"));
+    CHECK(costly.says("leaseDuration: 194s"));
     CHECK_FALSE(costly.says("outside your list"));
     const Advice coarse = cases.lease(outages + "--now 15s/10s/2s --points 10");
-    CHECK(coarse.says("230 s wins if a lost lease costs"));
-    CHECK(coarse.report.at("break_even").at("from").at("loss_cost_s") == Approx(566).margin(10));
-    CHECK(cases.lease("--outages '2/month x 150s' --preset etcd").lease_s() == 230);
+    CHECK(coarse.lease_s() == 194);
+    // Two losses a month against 4.29 crashes that wait about 180 s longer.
+    CHECK(coarse.report.at("break_even").at("from").at("loss_cost_s") == Approx(385).margin(25));
+    CHECK(cases.lease("--outages '2/month x 150s' --preset etcd").lease_s() ==
+          Approx(290).margin(10));
+    CHECK(cases.lease("--pauses '1/day x 3h'").lease_s() > 3.75 * 3'600);
     const Advice listed = cases.lease(outages + "--lease 5s,15s --loss-cost 10h");
     CHECK(listed.code == 3);
-    CHECK(listed.says("outside your list: 230/"));
+    CHECK(listed.says("outside your list: 290/"));
     CHECK_FALSE(listed.says("leaseDuration"));
     CHECK(cases.lease(outages + "--lease 15s --loss-cost 10h").says("leaseDuration: 15s"));
 }
 
 TEST_CASE("lease-choice: an equal or hardly better setting is no reason for a change") {
     const Cases cases;
-    CHECK(cases.lease("--pauses '1/week x 31s' --preset zookeeper --now 40s/40s/13.333s").keeps());
+    CHECK(cases.lease("--pauses '1/week x 21s' --preset zookeeper --now 40s/40s/13.333s").keeps());
     const std::string known = "--pauses '1/day x 14s' --crashes 1/day --loss-cost 10m --now ";
-    CHECK(cases.lease(known + "23s/22s/7s").keeps());
+    CHECK(cases.lease(known + "22s/21.9s/4s").keeps());
     CHECK_FALSE(cases.lease(known + "30s/29s/10s").keeps());
 }
 
@@ -199,21 +198,21 @@ TEST_CASE("lease-choice: a target for outages gives the shortest setting with a 
     const Cases cases;
     const std::string outages = "--outages '1/month x 60s' --emit kubernetes ";
     const Advice advice = cases.lease(outages + "--want 'outage survived > 60s'");
-    CHECK(advice.says("leaseDuration: 84s renewDeadline: 67s retryPeriod: 2s"));
-    CHECK(advice.says("outage survived > 60s: yes, 66 s"));
+    CHECK(advice.says("leaseDuration: 80s renewDeadline: 77s retryPeriod: 2s"));
+    CHECK(advice.says("outage survived > 60s: yes, 76 s"));
     CHECK(cases.lease(outages + "--want 'outage survived > 60s' --lease 91s,92s").code == 3);
     CHECK(cases.lease(outages + "--want 'outage survived >= 60s' --lease 91s,92s").lease_s() == 92);
     CHECK(cases.lease(outages + "--want 'outage survived >= 5m'").advised().at("outage_borne_s") ==
-          Approx(335).margin(5));
-    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 60s'").lease_s() == 84);
+          Approx(380).margin(5));
+    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 60s'").lease_s() == 80);
     const std::string minute = " --want 'outage survived > 60s'";
     CHECK(cases.lease("--preset patroni" + minute)
-              .says("ttl: 150, retry_timeout: 70, loop_wait: 10"));
+              .says("ttl: 162, retry_timeout: 76, loop_wait: 10"));
     CHECK(cases.lease("--preset openshift --emit kubernetes" + minute)
               .says("leaseDuration: 137s renewDeadline: 107s retryPeriod: 26s"));
-    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 3s'").lease_s() == 10);
+    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 3s'").lease_s() == 15);
     // The target says nothing about pauses.
-    CHECK(cases.lease("--pauses '1/day x 30s' --want 'outage survived > 5s'").lease_s() > 40);
+    CHECK(cases.lease("--pauses '1/day x 30s' --want 'outage survived > 5s'").lease_s() >= 40);
     program::refuses("lease --want 'outage survived < 60s'", "'outage survived > 60s'");
     program::refuses("lease --want 'outage survived > long'", "'outage survived > 60s'");
 }
@@ -222,12 +221,12 @@ TEST_CASE("lease-choice: a Kubernetes leader that releases has quick deploys, an
     const Cases cases;
     const std::string leader = "--outages '1/month x 60s' --emit kubernetes --release-on-cancel ";
     const Advice advice = cases.lease(leader + "--deploys 2/day --loss-cost 1h");
-    CHECK(advice.says("leaseDuration: 150s renewDeadline: 64s retryPeriod: 20s"));
+    CHECK(advice.says("leaseDuration: 160s renewDeadline: 77s retryPeriod: 2s"));
     CHECK(advice.says("the preset's deadline is cut"));
     CHECK(advice.says("Turn ReleaseOnCancel on"));
     CHECK(advice.says("can free the next leader's lease"));
-    CHECK(advice.figure(150, "release takeover p50") < 30);
-    CHECK(advice.figure(150, "crash takeover p50") > 150);
+    CHECK(advice.figure(160, "release takeover p50") < 5);
+    CHECK(advice.figure(160, "crash takeover p50") > 160);
     CHECK(cases.lockstep_says("lease --from report.json --emit kubernetes")
               .out.find("Turn ReleaseOnCancel on") != std::string::npos);
     // A cut-off leader tries to release for another 10 s, and works beside the next leader.
@@ -260,7 +259,7 @@ TEST_CASE("lease-choice: Patroni's three settings have a preset") {
     const std::string defaults = "--outages '1/week x 10s..15s' --now 30s/10s/10s";
     program::refuses("lease " + defaults, "add --preset patroni");
     CHECK(cases.lease(defaults + " --preset patroni")
-              .says("ttl: 42, retry_timeout: 16, loop_wait: 10"));
+              .says("ttl: 50, retry_timeout: 20, loop_wait: 10"));
     program::refuses("lease --preset patroni --now 30s/15s/10s", "2 x retry_timeout <= ttl");
     program::refuses("lease --preset patroni --lease 15s", "at least 20 s");
 }

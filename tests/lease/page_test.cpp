@@ -31,7 +31,7 @@ SettingResult priced(std::int64_t lease_s, double losses, double p99) {
     result.setting.renew_every = seconds(lease_s) / 3;
     result.figures.losses = known(losses);
     result.figures.renewals = known(100);
-    result.figures.crash_p50 = known(p99 * 0.8);
+    result.figures.crash_mean = result.figures.crash_p50 = known(p99 * 0.8);
     result.figures.crash_p99 = known(p99);
     result.figures.crash_worst = {p99, {p99, endless}, {p99, endless}};
     result.simulated = seconds(86'400);
@@ -281,7 +281,7 @@ TEST_CASE("lease-page: wants are answered in words") {
     CHECK(shows(yes, "yes, 3.00 a month, at most 6.00 a month"));
     const std::string no =
         words(lease::sweep_page(sweep, told_about(sweep, {"crash takeover p99 < 2s"})));
-    CHECK(shows(no, "No setting meets all targets."));
+    CHECK(shows(no, "No setting meets all targets among those that were simulated."));
     CHECK(shows(no, "no, 5 s"));
 }
 

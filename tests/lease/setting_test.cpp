@@ -138,7 +138,8 @@ TEST_CASE("lease-settings: a range of leases stays within what the system grants
         return lease::settings_of(choices).value();
     };
     CHECK(swept("zookeeper").front().lease == seconds(4));
-    CHECK(swept("zookeeper-least").back().lease == seconds(40));
+    // The servers' maxSessionTimeout can be raised.
+    CHECK(swept("zookeeper-least").back().lease == seconds(120));
     CHECK(swept("consul").front().lease == seconds(10));
     CHECK(swept("consul").back().renew_every == seconds(60));
     CHECK(swept("consul").back().expires_late == seconds(120));

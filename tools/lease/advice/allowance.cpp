@@ -1,6 +1,7 @@
 #include "tools/lease/advice/allowance.hpp"
 
 #include "tools/lease/model/disk_stalls.hpp"
+#include "tools/lease/model/excerpts.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/tolerance.hpp"
 
@@ -12,10 +13,14 @@ namespace {
 /// Without a log, one stop a month is longer than this, and a tenth of them ten times as long.
 constexpr double monthly_stop_s = 1.2;
 /// A log of this length halves the rate of those stops.
-constexpr Duration halving_log = seconds(std::int64_t{15} * 86'400);
+constexpr Duration halving_log = seconds(std::int64_t{12} * 86'400);
 /// However short a log is, a new longest pause is expected at most once in this time. Outages are
-/// rarer, and so are the stops of an incident. For them, the time is telling_log.
-constexpr Duration fastest_record = seconds(std::int64_t{7} * 86'400);
+/// rarer. For them, the time is telling_log.
+constexpr Duration fastest_record = seconds(std::int64_t{10} * 86'400);
+/// Without a long log, nobody knows how often a machine stalls for a few seconds. So a shorter
+/// lease than this gets so many times the allowance.
+constexpr Duration shortest_usual_lease = seconds(10);
+constexpr double daring_factor = 10;
 
 /// The chance that a stop of at least `least_s` costs the lease. The share of stops that are x
 /// times as long is 1 / x^power.
@@ -32,30 +37,24 @@ double chance_of_longer(const Tolerance& tolerance, double least_s, int power) {
 
 }  // namespace
 
-bool may_be_one_incident(const Input& input) {
-    // The log of one day seldom has a line in its first and last minute.
-    constexpr Duration about_a_day = seconds(std::int64_t{23} * 3'600);
-    if (!input.measured || input.observed.ns <= 0 || input.observed >= about_a_day) return false;
-    if (input.name == "crashes" || input.name == "deploys") return input.count > 0;
-    return costs_leases(input) && input.name != "round trips" && input.longest > harmless_stop;
-}
-
-double unseen_losses(const Setting& setting, const Sweep& sweep, Duration at_least) {
+double unseen_losses(const Setting& setting, const Sweep& sweep) {
     const Tolerance of_pauses(setting, Harm::Kind::Pause, sweep.drift);
     const Tolerance of_outages(setting, Harm::Kind::Outage, sweep.drift);
     double losses = chance_of_longer(of_pauses, monthly_stop_s, 1) * in_months(halving_log) /
-                    in_months(std::max(sweep.observed, at_least) + halving_log);
+                    in_months(sweep.observed + halving_log);
     for (const Input& input : sweep.inputs) {
         if (!input.measured || !costs_leases(input) || input.name == "round trips") continue;
         const Duration observed = input.observed.ns > 0 ? input.observed : assumed_disk_log;
-        const bool recurs = input.name == "pauses" && !may_be_one_incident(input);
-        const Duration record = recurs ? fastest_record : telling_log;
-        const double a_month = 1 / in_months(std::max({observed, at_least, record})) +
-                               static_cast<double>(open_ended(input)) / in_months(observed);
+        const Duration record = input.name == "pauses" ? fastest_record : telling_log;
+        const double a_month =
+            1 / in_months(std::max(observed, record)) +
+            static_cast<double>(open_ended(input)) /
+                in_months(may_be_one_incident(input) ? excerpt_recurs : observed);
         losses += a_month * chance_of_longer(input.name == "pauses" ? of_pauses : of_outages,
                                              in_seconds(input.longest), 3);
     }
-    return losses;
+    const bool is_daring = sweep.observed < telling_log && setting.lease < shortest_usual_lease;
+    return is_daring ? losses * daring_factor : losses;
 }
 
 }  // namespace lockstep::lease

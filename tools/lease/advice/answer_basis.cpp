@@ -2,9 +2,10 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
-#include "tools/lease/advice/choice.hpp"
+#include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/plot_text.hpp"
 #include "tools/lease/model/account.hpp"
+#include "tools/lease/model/excerpts.hpp"
 #include "tools/lease/model/rate.hpp"
 #include "tools/lease/model/statistics.hpp"
 
@@ -36,32 +37,23 @@ AnswerLine reader_line(const AccountLine& said) {
             said.kind};
 }
 
-std::string prices_text(const Conclusions& conclusions) {
-    const Prices& prices = conclusions.answer.prices;
+std::string rates_text(const Prices& prices) {
     const auto rate = [](double a_month) { return std::round(a_month * 100) / 100; };
-    const std::string loss =
-        fmt::format("a loss costs {} ({}--loss-cost)", cost_text(prices.loss_cost_s),
-                    prices.loss_cost_stated ? "" : "default of ");
-    if (conclusions.wants.empty() && !prices.deploys_stated)
-        return fmt::format("{}; {:.6g} crashes a month; no --deploys", loss,
-                           rate(prices.crashes_a_month));
-    if (conclusions.wants.empty())
-        return fmt::format("{}; {:.6g} crashes and {:.6g} deploys a month", loss,
-                           rate(prices.crashes_a_month), rate(prices.deploys_a_month));
-    return fmt::format("{:.6g} crashes a month; with targets, {}", rate(prices.crashes_a_month),
-                       prices.loss_cost_s > 0 ? "deploys cost nothing; " + loss
-                                              : "deploys and losses (--loss-cost) cost nothing");
+    const std::string crashes =
+        prices.crashes_stated ? fmt::format("{:.6g} times a month", rate(prices.crashes_a_month))
+                              : "once a week (--crashes)";
+    return fmt::format("the holder crashes {}, and {}", crashes,
+                       prices.deploys_stated ? fmt::format("is deployed {:.6g} times a month",
+                                                           rate(prices.deploys_a_month))
+                                             : "deploys do not count (--deploys)");
 }
 
-/// Names the losses that weigh more in the choice than in the lost time.
-std::string weights_text(const Sweep& sweep, const Conclusions& conclusions) {
-    const Prices& prices = conclusions.answer.prices;
-    if (prices.loss_cost_s == 0) return "";
-    std::vector<std::string> parts;
-    if (!prices.loss_cost_stated) parts.emplace_back("each loss");
-    if (Chooser(sweep, conclusions.wants, prices).has_little_data())
-        parts.emplace_back("unseen stops if the lease is below 10 s");
-    return parts.empty() ? "" : "to be safe, these count ten times: " + joined(parts, "; ");
+std::string loss_cost_text(const Prices& prices) {
+    if (prices.loss_cost_stated) return "a loss costs " + cost_text(prices.loss_cost_s);
+    if (prices.loss_cost_s == 0) return "losses within your target cost nothing (--loss-cost)";
+    return fmt::format(
+        "a loss costs {} (--loss-cost); until you say, losses from your inputs count ten times",
+        cost_text(prices.loss_cost_s));
 }
 
 /// Lists the inputs that do not come from files. The line with the prices has the other two.
@@ -69,7 +61,8 @@ std::string assumed_inputs_text(const Sweep& sweep, bool priced) {
     std::vector<std::string> parts;
     for (const Input& input : sweep.inputs) {
         const bool has_price = input.name == "crashes" || input.name == "deploys";
-        if (!input.measured && input.name != "lost leases" && !(priced && has_price))
+        const bool counts = input.name != "deploys" || !sweep.deploys_by_default;
+        if (!input.measured && input.name != "lost leases" && !(priced && has_price) && counts)
             parts.push_back(input.name + " " + harness::printable(input.said));
     }
     if (sweep.drift.value != 0) parts.push_back(fmt::format("drift {}ppm", sweep.drift.value));
@@ -127,17 +120,32 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
     using Rank = AnswerLine::Rank;
     std::vector<AnswerLine> lines;
     if (priced) {
-        lines.push_back(basis_line("assumed", prices_text(conclusions), Rank::Essential));
-        lines.back().kind = AnswerLine::Kind::Prices;
+        const Prices& prices = conclusions.answer.prices;
+        for (std::string text : {rates_text(prices), loss_cost_text(prices)}) {
+            lines.push_back(basis_line("assumed", std::move(text), Rank::Comparison));
+            lines.back().kind = AnswerLine::Kind::Prices;
+        }
     }
     if (std::string text = assumed_inputs_text(sweep, priced); !text.empty())
         lines.push_back(basis_line("assumed", std::move(text), Rank::Basis));
-    if (priced && conclusions.answer.prices.allowance && conclusions.answer.prices.loss_cost_s > 0)
-        lines.push_back(basis_line(
-            "assumed", "unseen stops, fewer as the logs grow (--without-allowance leaves them out)",
-            Rank::Detail));
-    if (std::string text = priced ? weights_text(sweep, conclusions) : ""; !text.empty())
-        lines.push_back(basis_line("assumed", std::move(text), Rank::Detail));
+    if (priced && !is_only_described(sweep))
+        lines.push_back(
+            basis_line("assumed",
+                       fmt::format("each stop may last a quarter longer{}",
+                                   conclusions.answer.prices.allowance
+                                       ? ", and your inputs may lack some rare, long stops"
+                                       : ""),
+                       Rank::Detail));
+    // Reports up to release 0.4.0 took such a log for a rate.
+    const bool is_spread = std::ranges::any_of(
+        sweep.results, [](const SettingResult& one) { return one.expected.has_value(); });
+    for (const Input& input : sweep.inputs)
+        if (may_be_one_incident(input) && is_spread)
+            lines.push_back(basis_line(
+                "assumed",
+                fmt::format("{}: a log of {} gives no rate, so the figures count it once a month",
+                            input.name, rough_span(input.observed)),
+                Rank::Comparison));
     for (const Input& input : sweep.inputs)
         if (input.measured)
             lines.push_back(basis_line("read", fmt::format("{}: {}", input.name, input.about),
@@ -161,7 +169,7 @@ std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>&
             !why.empty() && rests_on_counts(sweep, wants))
             lines.push_back(warning_line(std::move(why)));
     }
-    if (!knows_outages(sweep) && outage_to_survive(wants).ns == 0)
+    if (!knows_outages(sweep, wants))
         lines.push_back(warning_line(
             "No outages are given. They cost leases, too: add --outages or --partitions."));
     return lines;

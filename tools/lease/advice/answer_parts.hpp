@@ -13,8 +13,8 @@ namespace lockstep::lease {
 std::string cost_text(double seconds);
 /// "21.7 losses a month"
 std::string monthly_losses_text(const Figures& figures);
-/// "Expect 0 losses a month (at most 0.75, from 120 days of data), and allow 0.02 more for ..."
-std::string expected_losses_text(const SettingResult& result, const Sweep& sweep, double unseen);
+/// Formats the longest stop that is survived. Rounds down.
+std::string survived_text(double seconds);
 /// "a lease of 15 s, a deadline of 14.9 s and a renewal every 5 s". Rounds computed times down.
 std::string setting_words(const Setting& setting);
 /// "10 min", "25.8 h", "90 days"
@@ -24,21 +24,27 @@ std::string setting_label(const Setting& setting, const Sweep& sweep);
 
 AnswerLine warning_line(std::string text, AnswerLine::Rank rank = AnswerLine::Rank::Warning);
 
+/// Says what to set, what that survives, and how long a takeover takes. Of the prices, only
+/// Prices::loss_cost_stated matters.
+std::vector<AnswerLine> head_lines(const SettingResult& of, const Sweep& sweep,
+                                   const Conclusions& conclusions);
+
 /// The answer for a log that may be one incident: what to use until more is known.
 std::vector<AnswerLine> incident_lines(const Input& input, const Sweep& sweep);
 /// Says why the inputs do not fully support the advice.
-std::vector<AnswerLine> support_lines(const Support& support, const Sweep& sweep,
-                                      const Conclusions& conclusions);
+std::vector<AnswerLine> support_lines(const Support& support, const Sweep& sweep);
 /// Says what keeps the lease from being shorter, or the deploys from being quicker.
-std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Support& support,
-                                     const Sweep& sweep, const Conclusions& conclusions);
+std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Sweep& sweep,
+                                     const Conclusions& conclusions);
 
 /// Names a lease outside the user's list, if one is clearly better.
 std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& conclusions);
-/// Returns a table of the recommended setting, its alternatives and today's setting.
-/// A sentence follows that says at which cost of a lost lease another setting would win.
-std::vector<AnswerLine> comparison_lines(const SettingResult& recommended, const Support& support,
-                                         const Sweep& sweep, const Conclusions& conclusions);
+/// Returns a table of the recommended setting and two others, one of them today's.
+std::vector<AnswerLine> comparison_lines(const SettingResult& recommended, const Sweep& sweep,
+                                         const Conclusions& conclusions);
+/// For --verbose: the allowance, and the costs of a lost lease at which another setting wins.
+std::vector<AnswerLine> weighing_lines(const SettingResult& recommended, const Sweep& sweep,
+                                       const Conclusions& conclusions);
 /// Says how much time the setting loses in a month, and by what.
 std::string lost_time_text(const SettingResult& result, const Prices& prices);
 /// Says what was assumed, what was read, and what was not read. `priced`: costs chose a setting.

@@ -1,12 +1,10 @@
 // The part of the answer that says how firm the advice is, and what would change it.
 #include "core/base/format.hpp"
-#include "core/base/joined.hpp"
 #include "tools/lease/advice/allowance.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
-#include "tools/lease/advice/choice.hpp"
 #include "tools/lease/advice/costs.hpp"
-#include "tools/lease/advice/plot_text.hpp"
 #include "tools/lease/advice/support.hpp"
+#include "tools/lease/model/excerpts.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/system_rules.hpp"
 
@@ -25,53 +23,10 @@ std::string open_ended_text(const Input& input) {
         seconds_text(in_seconds(input.longest)));
 }
 
-/// Names the step for which the data is too little.
-std::string_view step_in_doubt(const Sweep& sweep, const Conclusions& conclusions) {
-    if (!conclusions.answer.keep_now || !sweep.now) return "be sure";
-    return Chooser(sweep, conclusions.wants, conclusions.answer.prices)
-                   .leans_above(sweep.now->setting.lease)
-               ? "lengthen the lease"
-               : "shorten the lease";
-}
-
-std::string little_data_text(const Support& support, const Sweep& sweep,
-                             const Conclusions& conclusions) {
-    std::string text = "No log is given, so the allowance for unseen stops decides.";
-    if (support.short_log)
-        text = fmt::format("Too little data to {}: a log covers only {}.",
-                           step_in_doubt(sweep, conclusions), rough_span(sweep.observed));
-    else if (sweep.observed.ns > 0)
-        text = fmt::format("With {} of log, the allowance for unseen stops decides.",
-                           rough_span(sweep.observed));
-    if (support.log_needed.ns == 0) return text;
-    return text + fmt::format(" A log of {} without a longer stop would settle it.",
-                              rough_span(support.log_needed));
-}
-
-std::string defaults_text(const FavouredByDefaults& favoured, const Prices& prices) {
-    std::vector<std::string> defaults;
-    std::vector<std::string> options;
-    if (favoured.deploys) {
-        defaults.push_back(fmt::format("{:.3g} deploys a month", prices.deploys_a_month));
-        options.push_back(fmt::format("--deploys {:.3g}/day", prices.deploys_a_month / 30));
-    }
-    if (favoured.crashes) {
-        defaults.push_back(fmt::format("{:.3g} crashes a month", prices.crashes_a_month));
-        options.push_back(fmt::format("--crashes {:.3g}/week", prices.crashes_a_month * 7 / 30));
-    }
-    if (favoured.loss_cost) {
-        defaults.push_back(cost_text(prices.loss_cost_s) + " for a loss");
-        options.push_back(fmt::format("--loss-cost {:.3g}m", prices.loss_cost_s / 60));
-    }
-    return fmt::format(
-        "Only defaults speak for a lease of {} s, which has {}: {}. If that is true for you, add "
-        "{}.",
-        length_text(favoured.result->setting.lease), monthly_losses_text(favoured.result->figures),
-        joined(defaults, " and "), joined(options, " "));
-}
-
 /// Says what to use until a log gives a rate. Empty if other inputs may need a longer lease.
 std::string meanwhile_text(const Sweep& sweep) {
+    // A lease of 15 s survives a stop of this length, even with Kubernetes' deadline of 10 s.
+    constexpr Duration harmless_stop = seconds(8);
     const Duration survived = sweep.now ? sweep.now->figures.outage_borne : harmless_stop;
     if (!why_now_is_unsafe(sweep).empty() ||
         std::ranges::any_of(sweep.inputs, [survived](const Input& input) {
@@ -81,32 +36,6 @@ std::string meanwhile_text(const Sweep& sweep) {
         return "";
     return sweep.now ? fmt::format(" Keep {}.", setting_words(sweep.now->setting))
                      : " Start from the usual lease of 10 to 15 s.";
-}
-
-/// Says so if the rule about elections has ruled out a cheaper lease, or could not be kept.
-std::vector<AnswerLine> election_lines(const SettingResult& recommended, const Sweep& sweep,
-                                       const Conclusions& conclusions) {
-    const std::string election = seconds_text(in_seconds(election_outage));
-    const Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
-    if (recommended.figures.outage_borne <= election_outage)
-        return {warning_line(fmt::format(
-            "This setting may not survive an election of the service, an outage of about {}.",
-            election))};
-    const double cost = chooser.cost(chooser.candidate(recommended));
-    const bool decides =
-        std::ranges::any_of(contenders(sweep, conclusions.wants), [&](const SettingResult* other) {
-            const bool is_now = sweep.now && other == &*sweep.now;
-            return !chooser.allows(*other) &&
-                   (is_now || chooser.cost(chooser.candidate(*other)) < cost);
-        });
-    if (!decides) return {};
-    return {{AnswerLine::Kind::Plain,
-             fmt::format("A shorter lease may not survive an election of the service ({}). To "
-                         "weigh that, give --failovers.",
-                         election),
-             {},
-             false,
-             AnswerLine::Rank::Comparison}};
 }
 
 }  // namespace
@@ -136,46 +65,35 @@ std::vector<AnswerLine> incident_lines(const Input& input, const Sweep& sweep) {
     return lines;
 }
 
-std::vector<AnswerLine> support_lines(const Support& support, const Sweep& sweep,
-                                      const Conclusions& conclusions) {
-    std::vector<AnswerLine> lines;
-    const auto add = [&lines](AnswerLine::Kind kind, std::string text) {
-        lines.push_back({kind, std::move(text), harness::Tone::Warn});
-    };
+std::vector<AnswerLine> support_lines(const Support& support, const Sweep& sweep) {
     if (support.open_ended != nullptr)
-        add(AnswerLine::Kind::Doubt, open_ended_text(*support.open_ended));
-    else if (support.short_log || support.allowance_decides)
-        add(support.short_log ? AnswerLine::Kind::Doubt : AnswerLine::Kind::Plain,
-            little_data_text(support, sweep, conclusions));
-    if (support.without_rate != nullptr)
-        add(AnswerLine::Kind::Plain,
-            "Its long pauses may be one incident. The figures assume that they go on at this "
-            "rate.");
-    if (support.ignores_outages && sweep.now)
-        add(AnswerLine::Kind::Plain,
-            fmt::format(
-                "Your lease survives outages of {} today, and no input says whether it has to. "
-                "Before you shorten it, give --outages, or --outages 0.",
-                seconds_text(in_seconds(sweep.now->figures.outage_borne))));
-    if (support.defaults)
-        add(AnswerLine::Kind::Plain, defaults_text(*support.defaults, conclusions.answer.prices));
-    return lines;
+        return {
+            {AnswerLine::Kind::Doubt, open_ended_text(*support.open_ended), harness::Tone::Warn}};
+    if (!support.short_log) return {};
+    return {{AnswerLine::Kind::Doubt,
+             fmt::format("Too little data to be sure: a log covers only {}. A log of {} would "
+                         "settle it.",
+                         rough_span(sweep.observed), rough_span(telling_log)),
+             harness::Tone::Warn}};
 }
 
-std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Support& support,
-                                     const Sweep& sweep, const Conclusions& conclusions) {
-    std::vector<AnswerLine> lines = election_lines(recommended, sweep, conclusions);
-    const Prices& prices = conclusions.answer.prices;
-    const double deploys_s = prices.deploys_a_month * deploy_wait(recommended);
-    if (releases_at_exit(recommended.setting) || 2 * deploys_s <= lost_time(recommended, prices))
-        return lines;
-    const bool matters = prices.deploys_stated || (support.defaults && support.defaults->deploys);
-    lines.push_back(
-        {AnswerLine::Kind::Plain,
-         "A leader that releases makes deploys quick with a long lease: try --release-on-cancel.",
-         {},
-         false,
-         matters ? AnswerLine::Rank::Essential : AnswerLine::Rank::Detail});
+std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Sweep& sweep,
+                                     const Conclusions& conclusions) {
+    std::vector<AnswerLine> lines;
+    if (recommended.figures.outage_borne <= election_outage)
+        lines.push_back(warning_line(
+            fmt::format(
+                "This setting may not survive an election of the service, an outage of about {}.",
+                seconds_text(in_seconds(election_outage))),
+            AnswerLine::Rank::Essential));
+    if (releases_at_exit(recommended.setting) || sweep.deploys_a_month == 0) return lines;
+    lines.push_back({AnswerLine::Kind::Plain,
+                     "A deploy takes as long as a crash, unless the leader releases: try "
+                     "--release-on-cancel.",
+                     {},
+                     false,
+                     conclusions.answer.prices.deploys_stated ? AnswerLine::Rank::Essential
+                                                              : AnswerLine::Rank::Basis});
     return lines;
 }
 

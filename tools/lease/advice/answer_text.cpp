@@ -136,17 +136,6 @@ private:
             std::isinf(most) ? "no upper limit is known" : "at most " + number_text(most),
             from_data());
     }
-    static std::string borne_text(const Figures& f) {
-        return seconds_text(static_cast<double>(f.outage_borne.ns) / 1e9);
-    }
-    /// "; the longest in the data took 24.1 s"
-    std::string longest_outage() const {
-        for (const Input& input : sweep_.inputs)
-            if (input.name == "outages" && input.count > 0)
-                return fmt::format("; the longest in the data took {}",
-                                   seconds_text(static_cast<double>(input.longest.ns) / 1e9));
-        return "";
-    }
 
     std::string observed_text() const {
         const Checked& checked = *conclusions_.checked;
@@ -202,40 +191,21 @@ private:
                  Kind::Item);
     }
 
-    std::string headline(const SettingResult& of) const {
-        const char* verb = conclusions_.answer.keep_now ? "Keep "
-                           : sweep_.now                 ? "Change to "
-                                                        : "Use ";
-        // One setting without targets is described, not chosen.
-        if (is_only_described(sweep_) && conclusions_.wants.empty()) verb = "You asked about ";
-        return verb + setting_words(of.setting) + ".";
-    }
-
     void tell_recommended(const SettingResult& of) {
-        const Figures& f = of.figures;
-        const Prices& prices = conclusions_.answer.prices;
         const Support support = support_of(of, sweep_, conclusions_);
-        const double unseen = Chooser(sweep_, conclusions_.wants, prices).candidate(of).unseen;
-        line(headline(of), Kind::Headline, support.is_full() ? Tone::Good : Tone::Warn);
-        add(support_lines(support, sweep_, conclusions_));
-        line(expected_losses_text(of, sweep_, unseen));
+        add(head_lines(of, sweep_, conclusions_));
         if (conclusions_.wants.empty() && support.open_ended == nullptr)
-            line(lost_time_text(of, counted_prices(prices)));
+            line(lost_time_text(of, conclusions_.answer.prices));
+        add(support_lines(support, sweep_));
         add(unlisted_lines(sweep_, conclusions_));
         for (const Want& want : conclusions_.wants)
-            line(verdict(want, judge(want, f, sweep_.observed)), Kind::Want);
-        ranked(
-            Rank::Detail,
-            fmt::format(
-                "Takeover (p99): {} after a crash, {} after a release. Survives outages of {}{}.",
-                seconds_text(f.crash_p99), seconds_text(f.release_p99), borne_text(f),
-                longest_outage()));
-        if (auto comparison = comparison_lines(of, support, sweep_, conclusions_);
-            !comparison.empty()) {
+            line(verdict(want, judge(want, of.figures, sweep_.observed)), Kind::Want);
+        if (auto comparison = comparison_lines(of, sweep_, conclusions_); !comparison.empty()) {
             space();
             add(std::move(comparison));
         }
-        add(remedy_lines(of, support, sweep_, conclusions_));
+        add(weighing_lines(of, sweep_, conclusions_));
+        add(remedy_lines(of, sweep_, conclusions_));
         if (conclusions_.answer.binds && !conclusions_.answer.keep_now)
             tell_what_binds();
         else
@@ -253,7 +223,7 @@ private:
             fmt::format("The deciding target is {}: the next cheaper setting, {}, {} it{}.",
                         want.text, label(result(i)), judged.met == Met::No ? "misses" : "may miss",
                         why.empty() ? "" : " because of " + why));
-        ranked(Rank::Detail, verdict(want, judged), Kind::Item);
+        ranked(Rank::Verbose, verdict(want, judged), Kind::Item);
         if (want.metric->rare) tell_harms(result(i), "would cost the lease");
     }
 
@@ -284,7 +254,12 @@ private:
 
     void tell_none() {
         const std::size_t i = conclusions_.answer.nearest;
-        line("No setting meets all targets.", Kind::Headline, Tone::Bad);
+        const bool tried_all =
+            sweep_.searched &&
+            std::ranges::equal(sweep_.searched_for, conclusions_.wants, {}, {}, &Want::text);
+        line(tried_all ? "No setting meets all targets."
+                       : "No setting meets all targets among those that were simulated.",
+             Kind::Headline, Tone::Bad);
         add(unlisted_lines(sweep_, conclusions_));
         line(fmt::format("The closest is {}:", label(result(i))));
         for (std::size_t w = 0; w < conclusions_.wants.size(); ++w)

@@ -2,6 +2,7 @@
 
 #include "tools/lease/advice/choice.hpp"
 #include "tools/lease/model/account.hpp"
+#include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/system_rules.hpp"
 
 #include <algorithm>
@@ -15,29 +16,16 @@ constexpr double most_loss_cost_s = 1e7;
 
 }  // namespace
 
-Prices prices_for(const Sweep& sweep, const std::vector<Want>& wants,
-                  std::optional<double> loss_cost_s) {
-    return {sweep.crashes_a_month,
-            loss_cost_s.value_or(0),
-            wants.empty() ? sweep.deploys_a_month : 0,
-            loss_cost_s.has_value(),
-            !sweep.crashes_by_default,
-            !sweep.deploys_by_default};
-}
-
-Prices counted_prices(Prices prices) {
-    if (!prices.deploys_stated) prices.deploys_a_month = 0;
-    return prices;
-}
-
-double deploy_wait(const SettingResult& result) {
-    // Without a release, a deploy is like a crash, and the simulation measures far more crashes.
-    return releases_at_exit(result.setting) ? result.figures.release_p50.value
-                                            : result.figures.crash_mean.value;
+Prices prices_for(const Sweep& sweep, std::optional<double> loss_cost_s) {
+    return {sweep.crashes_a_month,   loss_cost_s.value_or(0),   sweep.deploys_a_month,
+            loss_cost_s.has_value(), !sweep.crashes_by_default, !sweep.deploys_by_default};
 }
 
 double lost_time(const SettingResult& result, const Prices& prices) {
-    return cost_of(result.figures, prices) + prices.deploys_a_month * deploy_wait(result);
+    return std::min(prices.crashes_a_month * crash_wait(result) +
+                        prices.deploys_a_month * deploy_wait(result) +
+                        result.figures.losses.value * prices.loss_cost_s,
+                    whole_month_s);
 }
 
 bool qualifies(const SettingResult& result, const Sweep& sweep, const std::vector<Want>& wants) {
@@ -54,21 +42,19 @@ std::string why_now_is_unsafe(const Sweep& sweep) {
                : "";
 }
 
-std::vector<const SettingResult*> contenders(const Sweep& sweep, const std::vector<Want>& wants) {
-    std::vector<const SettingResult*> all;
-    for (const SettingResult& result : sweep.results)
-        if (qualifies(result, sweep, wants)) all.push_back(&result);
-    if (sweep.now && why_now_is_unsafe(sweep).empty() && qualifies(*sweep.now, sweep, wants))
-        all.push_back(&*sweep.now);
-    return all;
-}
-
 bool is_only_described(const Sweep& sweep) {
     return sweep.results.size() == 1 && !sweep.now;
 }
 
 bool has_trouble(const Sweep& sweep, const std::vector<Want>& wants) {
-    return says_something(sweep) || outage_to_survive(wants).ns > 0;
+    if (says_something(sweep) || outage_to_survive(wants).ns > 0) return true;
+    // Without any stop, each setting would meet a target for losses or their effects.
+    const auto is_about_losses = [](const Want& want) {
+        return want.metric->rare || want.metric->figure == &Figures::double_belief;
+    };
+    if (std::ranges::any_of(wants, is_about_losses)) return false;
+    return !wants.empty() ||
+           (sweep.now && (!sweep.crashes_by_default || !sweep.deploys_by_default));
 }
 
 bool advice_is_barred(const Sweep& sweep, const Conclusions& conclusions) {
@@ -126,23 +112,20 @@ const SettingResult* better_unlisted(const Sweep& sweep, const Conclusions& conc
         return nullptr;
     const Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
     const SettingResult* listed = recommended_setting(sweep, conclusions);
-    const auto beats_listed = [&](const Candidate& other) {
-        const Candidate own = chooser.candidate(*listed);
-        const double to_beat = chooser.cost(own);
-        const double cost = chooser.cost(other);
-        // A change from today's setting needs evidence, whatever the list has.
-        const bool is_change = conclusions.answer.keep_now;
-        return cost <= to_beat * largest_share && to_beat - cost >= least_saving_s &&
-               (!is_change || chooser.is_worth_change(own, other));
-    };
-    std::optional<Candidate> best;
-    for (const SettingResult& result : sweep.unlisted) {
-        if (was_cut_short(result, sweep) || !chooser.allows(result)) continue;
-        const Candidate other = chooser.candidate(result);
-        if (listed != nullptr && !beats_listed(other)) continue;
-        if (!best || chooser.cost(other) < chooser.cost(*best) - equal_within_s) best = other;
+    double to_beat = unbounded;
+    if (listed != nullptr) {
+        const double cost = chooser.cost(*listed);
+        to_beat = std::min(cost * largest_share, cost - least_saving_s);
     }
-    return best ? best->result : nullptr;
+    const SettingResult* best = nullptr;
+    for (const SettingResult& result : sweep.unlisted) {
+        if (was_cut_short(result, sweep) || !chooser.allows(result) ||
+            chooser.cost(result) >= to_beat)
+            continue;
+        best = &result;
+        to_beat = chooser.cost(result);
+    }
+    return best;
 }
 
 }  // namespace lockstep::lease

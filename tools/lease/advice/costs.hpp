@@ -11,18 +11,12 @@ namespace lockstep::lease {
 
 /// What a lost lease costs if the user does not say, and no target limits the losses.
 inline constexpr double default_loss_cost_s = 600;
-/// Costs that differ by less, in seconds a month, count as equal. Then the shorter lease wins.
-inline constexpr double equal_within_s = 0.1;
 
-/// Returns the prices for a choice. With targets, deploys do not count.
-Prices prices_for(const Sweep& sweep, const std::vector<Want>& wants,
-                  std::optional<double> loss_cost_s);
+/// Returns the rates of the sweep, and the user's cost of a loss.
+Prices prices_for(const Sweep& sweep, std::optional<double> loss_cost_s);
 
-/// Returns the prices without the deploys that are only a default. The choice ignores those.
-Prices counted_prices(Prices prices);
-
-/// Returns the seconds from a deploy until the next client holds the lock.
-double deploy_wait(const SettingResult& result);
+/// No setting loses more time in a month, however dear a loss is.
+inline constexpr double whole_month_s = 30 * 86'400.0;
 /// Returns the seconds that the setting loses in a month, by lost leases and by waits.
 double lost_time(const SettingResult& result, const Prices& prices);
 
@@ -30,12 +24,10 @@ double lost_time(const SettingResult& result, const Prices& prices);
 bool qualifies(const SettingResult& result, const Sweep& sweep, const std::vector<Want>& wants);
 /// Returns the reason why today's setting is never recommended, or an empty text.
 std::string why_now_is_unsafe(const Sweep& sweep);
-/// Returns the settings that may be recommended: those of the user's list, and then today's.
-std::vector<const SettingResult*> contenders(const Sweep& sweep, const std::vector<Want>& wants);
 
 /// True if the user has given one setting, so that there is nothing to choose.
 bool is_only_described(const Sweep& sweep);
-/// True if an input or a target names something that the lease has to survive.
+/// True if an input or a target says what the lease has to survive, or speaks against today's.
 bool has_trouble(const Sweep& sweep, const std::vector<Want>& wants);
 /// True if the data or the observed losses rule out any advice, whatever the costs are.
 bool advice_is_barred(const Sweep& sweep, const Conclusions& conclusions);

@@ -126,7 +126,8 @@ std::vector<Input> inputs_of(const Conditions& world) {
                                        {&world.failovers, "failovers"},
                                        {&world.crashes, "crashes"},
                                        {&world.deploys, "deploys"}}) {
-        if (!source->any() && !source->logged()) continue;
+        const bool never_pauses = source == &world.pauses && !source->said.empty();
+        if (!source->any() && !source->logged() && !never_pauses) continue;
         Input& input = inputs.emplace_back();
         input.name = name;
         input.said = source->said;

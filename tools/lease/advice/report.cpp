@@ -53,7 +53,10 @@ std::string_view to_string(Harm::Kind kind) {
 }
 
 bool says_something(const Sweep& sweep) {
-    return std::ranges::any_of(sweep.inputs, costs_leases);
+    // A calm log of the disk says that it does not stall.
+    return std::ranges::any_of(sweep.inputs, [](const Input& input) {
+        return costs_leases(input) || (input.name == "disk" && input.measured && input.count == 0);
+    });
 }
 
 std::string data_text(const Sweep& sweep, const Figure& figure) {

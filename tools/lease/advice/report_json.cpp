@@ -1,4 +1,6 @@
 #include "core/base/format.hpp"
+#include "tools/lease/advice/allowance.hpp"
+#include "tools/lease/advice/choice.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/report.hpp"
 #include "tools/lease/advice/support.hpp"
@@ -82,6 +84,12 @@ Json result_json(const SettingResult& result) {
     json["skew_ratio"] = result.figures.skew_ratio;
     json["skew_s"] = in_seconds(result.figures.skew);
     json["outage_borne_s"] = in_seconds(result.figures.outage_borne);
+    json["pause_borne_s"] = pause_survived(result);
+    if (const auto& expected = result.expected)
+        json["expected"] = {{"losses", expected->losses},
+                            {"losses_with_margin", expected->losses_with_margin},
+                            {"crash_wait_s", expected->crash_wait_s},
+                            {"deploy_wait_s", expected->deploy_wait_s}};
     json["harms"] = Json::array();
     for (const Harm& harm : result.harms) json["harms"].push_back(harm_json(harm));
     json["causes"] = Json::array();
@@ -148,6 +156,15 @@ void put_costs(Json& json, const Sweep& sweep, const Conclusions& conclusions) {
                       {"deploys_a_month", prices.deploys_a_month}};
     json["lost_s_a_month"] = conclusions.answer.costs;
     json["unseen_losses_a_month"] = conclusions.answer.unseen;
+    const Chooser chooser(sweep, conclusions.wants, prices);
+    for (const SettingResult& result : sweep.results) {
+        json["choice_cost_s"].push_back(chooser.cost(result));
+        json["allowed"].push_back(chooser.allows(result));
+    }
+    if (sweep.now) {
+        json["now_lost_s_a_month"] = lost_time(*sweep.now, prices);
+        json["now_choice_cost_s"] = chooser.cost(*sweep.now);
+    }
     if (const SettingResult* better = better_unlisted(sweep, conclusions))
         json["better_unlisted"] = better - sweep.unlisted.data();
     const SettingResult* winner = recommended_setting(sweep, conclusions);
@@ -155,7 +172,7 @@ void put_costs(Json& json, const Sweep& sweep, const Conclusions& conclusions) {
     json["keep_now"] = conclusions.answer.keep_now;
     const Support support = support_of(*winner, sweep, conclusions);
     json["supported"] = support.is_full();
-    if (support.log_needed.ns > 0) json["log_needed_s"] = in_seconds(support.log_needed);
+    if (support.short_log) json["log_needed_s"] = in_seconds(telling_log);
     const auto even_json = [](const std::optional<BreakEven>& even) {
         return even ? Json{{"loss_cost_s", even->loss_cost_s}, {"position", even->rival->position}}
                     : Json();
@@ -207,6 +224,8 @@ std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions) {
               {"deploys_a_month", sweep.deploys_a_month},
               {"crashes_by_default", sweep.crashes_by_default},
               {"deploys_by_default", sweep.deploys_by_default},
+              {"searched", sweep.searched},
+              {"searched_for", sweep.searched_for},
               {"drift_ppm", sweep.drift.value},
               {"unreadable", unreadable_lines(sweep)},
               {"skip_unreadable", sweep.skip_unreadable},

@@ -138,6 +138,10 @@ SettingResult result(const Json& json) {
     made.figures.skew_ratio = json.at("skew_ratio").get<double>();
     made.figures.skew = duration(json.at("skew_s"));
     made.figures.outage_borne = duration(json.at("outage_borne_s"));
+    if (const auto expected = json.find("expected"); expected != json.end())
+        made.expected = {amount(expected->at("losses")), amount(expected->at("losses_with_margin")),
+                         amount(expected->at("crash_wait_s")),
+                         amount(expected->at("deploy_wait_s")), amount(json.at("pause_borne_s"))};
     for (const Json& one : json.at("harms")) made.harms.push_back(harm(one));
     for (const Json& one : json.at("causes"))
         made.causes.push_back(
@@ -212,6 +216,8 @@ Sweep parsed(const Json& json, std::string& command) {
     };
     sweep.crashes_by_default = json.value("crashes_by_default", lacks(" --crashes "));
     sweep.deploys_by_default = json.value("deploys_by_default", lacks(" --deploys "));
+    sweep.searched = json.value("searched", false);
+    sweep.searched_for = json.value("searched_for", std::vector<std::string>{});
     sweep.drift = {json.value("drift_ppm", std::int64_t{0})};
     sweep.unlisted_total = json.value("unlisted_total", std::uint64_t{0});
     if (json.contains("unlisted"))
@@ -223,11 +229,14 @@ Sweep parsed(const Json& json, std::string& command) {
 }
 
 /// Parts of releases up to 0.3.0 have only counted losses. To be comparable, all settings then do.
+/// The same holds for the closed forms, which parts of releases up to 0.4.0 lack.
 void make_losses_comparable(Sweep& sweep) {
     std::vector<SettingResult*> all;
     for (auto* results : {&sweep.results, &sweep.marked, &sweep.unlisted})
         for (SettingResult& one : *results) all.push_back(&one);
     if (sweep.now) all.push_back(&*sweep.now);
+    if (std::ranges::any_of(all, [](const SettingResult* one) { return !one->expected; }))
+        for (SettingResult* one : all) one->expected.reset();
     const auto has_both = [](const SettingResult* one) { return one->counted_losses.has_value(); };
     if (std::ranges::all_of(all, has_both)) return;
     for (SettingResult* one : all) use_counted_losses(*one);

@@ -1,52 +1,41 @@
 #pragma once
 
+#include "tools/lease/advice/margins.hpp"
 #include "tools/lease/advice/report.hpp"
 
-#include <optional>
+#include <string>
 #include <vector>
 
 /// How well the inputs support the recommended setting, and what would change the answer.
 namespace lockstep::lease {
 
-/// A clearly quicker setting that would win if the user stated some of the defaults.
-struct FavouredByDefaults {
-    const SettingResult* result = nullptr;
-    bool deploys = false;
-    bool loss_cost = false;
-    bool crashes = false;
-};
-
 struct Support {
     bool short_log = false;
-    bool allowance_decides = false;  ///< see Chooser::allowance_decides()
-    /// Logs of this length without a longer stop would end both doubts. Zero: there is no such
-    /// doubt, or two years would not end it.
-    Duration log_needed;
     const Input* open_ended = nullptr;    ///< an input with values of unknown length
     const Input* without_rate = nullptr;  ///< see input_without_rate()
-    std::optional<FavouredByDefaults> defaults;
-    /// The advice shortens today's lease, which may be so long because of outages that no input
-    /// has.
-    bool ignores_outages = false;
+    /// The advice holds unless longer stops of this kind must be survived. Either the inputs say
+    /// too little about them, or it gives up on some at a price that the user did not name.
+    bool hangs_on_pauses = false;
+    bool hangs_on_outages = false;
 
     bool is_full() const {
-        return !short_log && !allowance_decides && open_ended == nullptr && !defaults &&
-               !ignores_outages;
+        return !short_log && open_ended == nullptr && !hangs_on_pauses && !hangs_on_outages;
     }
 };
 Support support_of(const SettingResult& recommended, const Sweep& sweep,
                    const Conclusions& conclusions);
 
+/// Returns the longest stated pause and the longest stated outage, if the setting may not survive
+/// them.
+std::vector<StatedStop> given_up_by(const SettingResult& result, const Sweep& sweep);
+
 /// Returns why no settings to paste may be printed for the recommended setting, or an empty text.
 std::string why_not_emitted(const SettingResult& recommended, const Sweep& sweep,
                             const Conclusions& conclusions);
 
-/// True if an input says when the holder cannot reach the service, for longer than an election.
-bool knows_outages(const Sweep& sweep);
+/// True if an input or a target says for how long the holder may not reach the service.
+bool knows_outages(const Sweep& sweep, const std::vector<Want>& wants);
 /// Returns an input that can cost leases and has values of unknown length, or null.
 const Input* open_ended_input(const Sweep& sweep);
-
-/// Returns the allowed setting with the shortest lease that survives all known events, or null.
-const SettingResult* shortest_surviving(const Sweep& sweep, const Conclusions& conclusions);
 
 }  // namespace lockstep::lease

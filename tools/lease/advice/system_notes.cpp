@@ -75,11 +75,15 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
             warning_line("If requests hang in an outage instead of failing, a shorter outage can "
                          "cost the lease.",
                          Rank::Basis));
-    if (system->longest_lease != Duration::max())
+    if (const std::string change = sweep.now ? server_change_for(sweep.now->setting) : "";
+        !change.empty())
+        notes.push_back(warning_line("Your current lease holds only with this: " + change));
+    if (const auto* usual = systems::find(system->name);
+        usual != nullptr && usual->longest_lease != Duration::max())
         notes.push_back(
             warning_line(fmt::format("By default, {} grants only leases from {} to {}.",
                                      system->title, harness::span_text(system->shortest_lease),
-                                     harness::span_text(system->longest_lease)),
+                                     harness::span_text(usual->longest_lease)),
                          Rank::Basis));
     if (any(has_own_deadline))
         notes.push_back(warning_line(

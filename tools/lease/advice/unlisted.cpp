@@ -1,12 +1,13 @@
 #include "tools/lease/advice/unlisted.hpp"
 
 #include "tools/lease/advice/allowance.hpp"
-#include "tools/lease/model/disk_stalls.hpp"
+#include "tools/lease/model/expectation.hpp"
 #include "tools/lease/model/fast_forward.hpp"
 #include "tools/lease/model/figures.hpp"
 #include "tools/lease/model/occurrences.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -59,7 +60,7 @@ Troubles troubles_of(const Conditions& world, Duration outage_wanted) {
     // log may be longer.
     const auto add = [&troubles](Duration length, bool logged) {
         length = std::min(length, seconds(longest_unlisted_s));
-        troubles.lengths.push_back(length);
+        troubles.lengths.push_back({std::llround(static_cast<double>(length.ns) * stop_margin)});
         troubles.reach = std::max(troubles.reach, logged ? length * 6 : length * 5 / 2);
     };
     for (const auto& [kind, source] : stop_sources(world))
@@ -69,9 +70,8 @@ Troubles troubles_of(const Conditions& world, Duration outage_wanted) {
     return troubles;
 }
 
-/// Returns the shortest lease that survives each trouble, and round leases from `from_s`.
-std::set<std::int64_t> leases_worth_trying_s(const Choices& choices, const Troubles& troubles,
-                                             std::int64_t from_s) {
+/// Returns the shortest lease that survives each trouble, and round leases.
+std::set<std::int64_t> leases_worth_trying_s(const Choices& choices, const Troubles& troubles) {
     // The allowance for unseen stops speaks for about 15 s, even if all known events are short.
     const Duration reach = std::max(troubles.reach, usual_lease);
     std::set<std::int64_t> leases;
@@ -82,7 +82,7 @@ std::set<std::int64_t> leases_worth_trying_s(const Choices& choices, const Troub
         for (const std::int64_t tenths : {20, 30, 40, 50, 70, 100, 150}) {
             const std::int64_t lease_s = decade * tenths / 10;
             if (lease_s > longest_unlisted_s) return leases;
-            if (lease_s >= from_s) leases.insert(lease_s);
+            leases.insert(lease_s);
             any_possible = any_possible || !settings_with_lease(choices, lease_s).empty();
             if (any_possible && seconds(lease_s) >= reach) return leases;
         }
@@ -90,15 +90,14 @@ std::set<std::int64_t> leases_worth_trying_s(const Choices& choices, const Troub
 }
 
 /// The time for a simulation grows with its renewals. A setting is quick if it takes a fraction of
-/// a second, or at most `times` as long as the slowest listed setting.
-bool is_quick_to_simulate(const Setting& setting, const SweepPlan& plan, const Conditions& world,
-                          std::int64_t times = 1) {
+/// a second, or at most as long as the slowest listed setting.
+bool is_quick_to_simulate(const Setting& setting, const SweepPlan& plan, const Conditions& world) {
     const bool computed = computes_renewals(plan) &&
                           FastForward(setting, world, plan.seed, seconds(3'600)).possible();
     const std::int64_t most_renewals = computed ? 12'000'000 : 1'000'000;
     const Duration most_often =
         std::ranges::min(plan.settings, {}, &Setting::renew_every).renew_every;
-    return setting.renew_every >= std::min(most_often / times, plan.span / most_renewals);
+    return setting.renew_every >= std::min(most_often, plan.span / most_renewals);
 }
 
 bool is_close_to_listed(Duration lease, const SweepPlan& plan) {
@@ -109,38 +108,6 @@ bool is_close_to_listed(Duration lease, const SweepPlan& plan) {
     });
 }
 
-/// Returns the outage that the search aims at. A stated length is seldom exact, so it adds a tenth.
-/// If that is less than the time between two attempts, it adds one attempt.
-Duration with_margin(Duration outage, const Setting& base) {
-    const bool has_fixed_attempts = base.deadline_grace.ns > 0;
-    return outage + std::max(outage / 10, has_fixed_attempts ? base.retry_every : Duration{});
-}
-
-/// Removes the settings that meet the target only barely, if another has a margin.
-void remove_narrow(std::vector<Setting>& all, const Setting& base, Duration outage_wanted) {
-    const auto has_margin = [&](const Setting& setting) {
-        return outage_borne(setting) >= with_margin(outage_wanted, base);
-    };
-    if (std::ranges::none_of(all, has_margin)) return;
-    std::erase_if(all, [&](const Setting& setting) {
-        return !has_margin(setting) && outage_borne(setting) >= outage_wanted;
-    });
-}
-
-/// After a short log, the usual lease is the likely answer. More frequent renewals let it survive
-/// longer unseen stops.
-void renew_usual_lease_often(std::vector<Setting>& all, const Choices& choices,
-                             const Conditions& world) {
-    const bool short_log = std::ranges::any_of(stop_sources(world), [](const auto& one) {
-        const Duration observed = one.second->series.observed;
-        return !one.second->rate_assumed && observed.ns > 0 && observed < telling_log;
-    });
-    if (!short_log || !choices.round_renew) return;
-    for (Setting& setting : all)
-        if (setting.system.empty() && setting.lease == usual_lease)
-            setting.renew_every = usual_lease / 5;
-}
-
 }  // namespace
 
 std::vector<Setting> unlisted_settings(const Choices& choices, const SweepPlan& plan,
@@ -148,45 +115,12 @@ std::vector<Setting> unlisted_settings(const Choices& choices, const SweepPlan& 
     std::vector<Setting> all;
     if (plan.settings.empty()) return all;
     const Choices few = with_ends_only(choices);
-    const Conditions world = with_disk_stalls(plan.world);
-    for (const std::int64_t lease_s :
-         leases_worth_trying_s(few, troubles_of(world, outage_wanted), 0))
+    const Conditions world = simulated_world(plan);
+    for (const std::int64_t lease_s : leases_worth_trying_s(few, troubles_of(world, outage_wanted)))
         for (const Setting& setting : settings_with_lease(few, lease_s))
             if (!is_close_to_listed(setting.lease, plan) &&
                 is_quick_to_simulate(setting, plan, world))
                 all.push_back(setting);
-    return all;
-}
-
-std::vector<Setting> searched_settings(const Choices& choices, const SweepPlan& plan,
-                                       Duration outage_wanted) {
-    const bool has_target = outage_wanted.ns > 0;
-    Choices shaped = choices;
-    shaped.keeps_renewal = has_target;
-    const Choices few = with_ends_only(shaped);
-    const Conditions world = with_disk_stalls(plan.world);
-    Troubles troubles = troubles_of(world, outage_wanted);
-    if (has_target) troubles.lengths.push_back(with_margin(outage_wanted, choices.base));
-    std::set<std::int64_t> leases = leases_worth_trying_s(few, troubles, round_leases_s.back());
-    const bool is_preset = choices.lease.kind == Choice::Kind::Unset;
-    if (is_preset) leases.insert(round_leases_s.begin(), round_leases_s.end());
-    std::vector<Setting> all = plan.settings;
-    if (has_target)
-        if (auto reshaped = settings_of(shaped)) all = std::move(reshaped).value();
-    // A long calm log speaks for a short lease, but it also makes the span long.
-    constexpr std::int64_t patience = 4;
-    for (const std::int64_t lease_s : leases)
-        for (const Setting& setting : settings_with_lease(few, lease_s))
-            if (std::ranges::count(plan.settings, setting.lease, &Setting::lease) == 0 &&
-                std::ranges::count(all, setting) == 0 &&
-                is_quick_to_simulate(setting, plan, world, patience))
-                all.push_back(setting);
-    if (!is_preset) std::ranges::stable_sort(all, {}, &Setting::lease);
-    // OpenShift's times stand for outages of its API server, which the inputs need not show.
-    if (is_preset && choices.base.accepts_slow_release)
-        std::erase_if(all, [&](const Setting& one) { return one.lease < choices.base.lease; });
-    if (has_target) remove_narrow(all, choices.base, outage_wanted);
-    renew_usual_lease_often(all, choices, world);
     return all;
 }
 

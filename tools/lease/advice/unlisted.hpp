@@ -8,19 +8,13 @@ namespace lockstep::lease {
 
 /// Returns settings to simulate beside the user's list (SweepPlan::unlisted). Their leases are:
 /// - round numbers, from 2 s to more than the longest pause or outage
-/// - for each kind of event, the shortest lease that survives it
+/// - for each kind of event, the shortest lease that survives it with a margin
 ///
 /// A lease that is close to a listed one is left out. Renewal and deadline follow `choices`.
 ///
 /// `outage_wanted` counts like an event. Otherwise the result depends neither on costs nor on
 /// targets, so a stored report answers other questions, too.
 std::vector<Setting> unlisted_settings(const Choices& choices, const SweepPlan& plan,
-                                       Duration outage_wanted);
-
-/// For a user who gave no leases: returns the settings of the plan together with such leases. The
-/// own settings of a preset stay in front. With `outage_wanted`, each setting that survives it has
-/// a margin.
-std::vector<Setting> searched_settings(const Choices& choices, const SweepPlan& plan,
                                        Duration outage_wanted);
 
 }  // namespace lockstep::lease

@@ -117,11 +117,12 @@ bool only_seems_cheap(const SettingResult& result, const Sweep& sweep, const Pri
            (result.simulated < seconds(86'400) || hidden > lost_time(result, prices));
 }
 
-/// Finds the next cheaper setting, and the target that rules it out.
+/// Finds the next cheaper setting that a target rules out, and that target.
 void find_deciding_target(const Sweep& sweep, std::size_t chosen, Answer& out) {
     std::optional<std::size_t>& cheaper = out.cheaper;
     for (std::size_t i = 0; i < out.costs.size(); ++i)
         if (works(sweep.results[i].figures) && out.costs[i] < out.costs[chosen] &&
+            std::ranges::count(out.judged[i], Met::Yes, &Judged::met) < std::ssize(out.judged[i]) &&
             (!cheaper || out.costs[i] > out.costs[*cheaper]))
             cheaper = i;
     if (!cheaper) return;
@@ -192,6 +193,13 @@ Duration outage_to_survive(const std::vector<Want>& wants) {
     double longest = 0;
     for (const Want& want : wants) longest = std::max(longest, want.at_least);
     return {std::llround(longest * 1e9)};
+}
+
+bool limits_losses(const std::vector<Want>& wants) {
+    return std::ranges::any_of(wants, [](const Want& want) {
+        return want.metric->figure == &Figures::losses ||
+               want.metric->figure == &Figures::stood_down;
+    });
 }
 
 Result<Want> parse_want(std::string_view text) {
@@ -280,8 +288,9 @@ Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& 
     Answer out;
     out.prices = prices;
     out.prices.loss_cost_stated = prices.loss_cost_stated || prices.loss_cost_s > 0;
-    if (!out.prices.loss_cost_stated && !targets_replace_price(sweep, wants))
+    if (!out.prices.loss_cost_stated && !limits_losses(wants))
         out.prices.loss_cost_s = default_loss_cost_s;
+    if (!prices.deploys_stated) out.prices.deploys_a_month = 0;
     const Chooser chooser(sweep, wants, out.prices);
     const SettingResult* best = chooser.best_listed();
     // If a short log proves no target, all settings miss it equally. Then the usual choice is
@@ -298,7 +307,7 @@ Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& 
         for (const Want& want : wants)
             judged.push_back(judge(want, result.figures, sweep.observed));
         if (&result == best) out.chosen = i;
-        const std::pair distance{missed_by(judged, wants), priced.cost(priced.candidate(result))};
+        const std::pair distance{missed_by(judged, wants), priced.cost(result)};
         if (works(result.figures) && distance < nearest) {
             nearest = distance;
             out.nearest = i;

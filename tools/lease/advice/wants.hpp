@@ -35,6 +35,8 @@ struct Want {
 };
 /// Returns the longest outage that a target wants to be survived, or zero.
 Duration outage_to_survive(const std::vector<Want>& wants);
+/// True if a target says how many losses are acceptable. It takes the place of their default price.
+bool limits_losses(const std::vector<Want>& wants);
 /// If the text is invalid, the error says what was found and what was expected.
 Result<Want> parse_want(std::string_view text);
 
@@ -71,8 +73,8 @@ struct Prices {
     /// If false, answer() replaces a cost of zero by its default, unless targets limit the losses.
     bool loss_cost_stated = false;
     bool crashes_stated = true;  ///< false: the rate is a default
-    bool deploys_stated = true;
-    bool allowance = true;  ///< for stops that the logs have not seen
+    bool deploys_stated = true;  ///< false: answer() does not count the deploys
+    bool allowance = true;       ///< for stops that the logs have not seen
 };
 /// Leaves out the waits after deploys, which depend on the system. Answer::costs has them.
 double cost_of(const Figures& figures, const Prices& prices);
@@ -87,7 +89,7 @@ struct Answer {
     std::size_t nearest = 0;
     /// By setting, and then by target.
     std::vector<std::vector<Judged>> judged;
-    std::vector<double> costs;  ///< by setting
+    std::vector<double> costs;  ///< by setting: the lost time, in seconds a month
     /// The next cheaper setting. `binds` is the target that it misses. Both are empty if no setting
     /// is cheaper.
     std::optional<std::size_t> cheaper;

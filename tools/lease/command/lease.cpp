@@ -25,6 +25,7 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <new>
 #include <string>
 #include <system_error>
 #include <unistd.h>
@@ -127,6 +128,9 @@ Result<lease::Sweep> swept(const LeaseArguments& arguments, const lease::SweepPl
     auto made = lease::sweep(shown);
     line.finish();
     interrupted = harness::StopSignals::caught();
+    if (made && plan.searched)
+        for (const lease::Want& want : conclusions.wants)
+            made.value().searched_for.push_back(want.text);
     return made;
 }
 
@@ -312,7 +316,7 @@ std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
                      "", 0, 0};
     if (conclusions.observed)
         conclusions.checked = lease::check_observed(*conclusions.observed, sweep.now->figures);
-    lease::Prices prices = lease::prices_for(sweep, conclusions.wants, asked.loss_cost_s);
+    lease::Prices prices = lease::prices_for(sweep, asked.loss_cost_s);
     prices.allowance = asked.allowance;
     conclusions.answer = lease::answer(sweep, conclusions.wants, prices);
     if (!lease::has_trouble(sweep, conclusions.wants) || lease::withholds_advice(sweep)) {
@@ -322,9 +326,7 @@ std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
     return std::nullopt;
 }
 
-}  // namespace
-
-ExitCode lease(const LeaseArguments& arguments) {
+ExitCode advise(const LeaseArguments& arguments) {
     if (arguments.compare && !(arguments.csv + arguments.json + arguments.html).empty())
         return bad_input({"--compare excludes --csv, --json and --html; use --plots", {}});
     auto read = asked_of(arguments);
@@ -333,7 +335,7 @@ ExitCode lease(const LeaseArguments& arguments) {
     lease::Conclusions& conclusions = asked.conclusions;
     lease::SweepPlan plan;
     if (arguments.from.empty()) {
-        auto made = lease_plan(arguments, lease::outage_to_survive(conclusions.wants));
+        auto made = lease_plan(arguments, conclusions.wants);
         if (!made) return bad_input(made.error());
         plan = std::move(made).value();
         if (conclusions.observed && !plan.now)
@@ -376,6 +378,20 @@ ExitCode lease(const LeaseArguments& arguments) {
     if (part) return ExitCode::AsExpected;
     if (lease::withholds_advice(sweep)) return ExitCode::Undecided;
     return settings.found ? code_of(conclusions) : ExitCode::Undecided;
+}
+
+}  // namespace
+
+ExitCode lease(const LeaseArguments& arguments) {
+    try {
+        return advise(arguments);
+    } catch (const std::bad_alloc&) {
+        std::fputs(
+            "lease: out of memory. It keeps each event of your logs, and each thread keeps the "
+            "losses of its simulation.\nGive shorter logs, a shorter --span, or --jobs 1.\n",
+            stderr);
+        return ExitCode::Undecided;
+    }
 }
 
 }  // namespace lockstep::cli

@@ -7,6 +7,7 @@
 #include "tools/lease/advice/plot_text.hpp"
 #include "tools/lease/advice/support.hpp"
 #include "tools/lease/model/emit.hpp"
+#include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/system_rules.hpp"
 
 #include <algorithm>
@@ -28,8 +29,15 @@ bool is_far_from_best(const lease::SettingResult& recommended, const lease::Swee
         better->figures.losses.value > recommended.figures.losses.value)
         return false;
     const lease::Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
-    return 2 * chooser.cost(chooser.candidate(*better)) <
-           chooser.cost(chooser.candidate(recommended));
+    return 2 * chooser.cost(*better) < chooser.cost(recommended);
+}
+
+/// Returns the options that describe this setting alone.
+std::string options_for(const lease::Setting& setting) {
+    const std::string lease = fmt::format("--lease {:.10g}s", lease::in_seconds(setting.lease));
+    if (setting.deadline.ns == 0) return lease;
+    return fmt::format("{} --deadline {:.10g}s --renew {:.10g}s", lease,
+                       lease::in_seconds(setting.deadline), lease::in_seconds(setting.renew_every));
 }
 
 /// The first form of the settings is essential. Other forms and the notes follow if there is room.
@@ -86,8 +94,8 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
     if (const std::string why = lease::why_not_emitted(*recommended, sweep, conclusions);
         !why.empty())
         return only_a_sentence(
-            fmt::format("No settings for {}, because {}. To insist, give --lease {}s{}.", system,
-                        why, lease::length_text(setting.lease), sweep.now ? " without --now" : ""),
+            fmt::format("No settings for {}, because {}. To insist, give {}{}.", system, why,
+                        options_for(setting), sweep.now ? " without --now" : ""),
             false);
     if (is_far_from_best(*recommended, sweep, conclusions))
         return only_a_sentence(
@@ -124,6 +132,12 @@ std::vector<AnswerLine> plain_settings(const lease::Sweep& sweep,
         !lease::why_not_emitted(*recommended, sweep, conclusions).empty())
         return {};
     const lease::Setting& s = recommended->setting;
+    // Such a deadline is typical of Kubernetes, where one close to the lease lets two leaders work.
+    if (s.system.empty() && sweep.now &&
+        sweep.now->setting.stops_working_after() < sweep.now->setting.lease / 10 * 9)
+        return {lease::warning_line(
+            "This deadline is too long for Kubernetes or Patroni. For their times, add --preset.",
+            AnswerLine::Rank::Comparison)};
     std::string text;
     if (s.system.empty())
         text = "for the settings of Kubernetes or etcd, add --emit";

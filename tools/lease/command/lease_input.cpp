@@ -6,6 +6,7 @@
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/lease/advice/report.hpp"
+#include "tools/lease/advice/search.hpp"
 #include "tools/lease/advice/unlisted.hpp"
 #include "tools/lease/logs/series/read.hpp"
 #include "tools/lease/model/failovers.hpp"
@@ -21,17 +22,46 @@
 namespace lockstep::cli {
 namespace {
 
-/// Parses "15s/10s/2s": lease, deadline, renewal. Other values come from `base`.
+/// Returns the renewal of `base`, in proportion to another lease.
+lease::Choice scaled_renewal(const lease::Setting& base) {
+    return base.system.empty() ? lease::parse_choice("--renew", "lease/3").value()
+                               : scaled(base.renew_every, base);
+}
+
+/// Returns `base` with this lease, and with its other times in proportion.
+Result<lease::Setting> scaled_setting(const lease::Setting& base, Duration lease) {
+    lease::Choices choices{base,
+                           {lease::Choice::Kind::Fixed, lease, lease, {}, {}},
+                           scaled_renewal(base),
+                           base.deadline.ns > 0 ? scaled(base.deadline, base) : lease::Choice{},
+                           {}};
+    choices.base.name.clear();
+    const auto settings = lease::settings_of(choices);
+    return settings ? Result<lease::Setting>(settings.value().front()) : settings.error();
+}
+
+/// Parses "15s/10s/2s": lease, deadline, renewal, or the lease alone. Other values come from
+/// `base`.
 Result<lease::Setting> parse_now(const std::string& text, const lease::Setting& base) {
-    const Error no{fmt::format("--now '{}': write lease/deadline/renewal, such as 15s/10s/2s",
-                               harness::printable(text)),
-                   "", 0, 0};
+    const Error no{
+        fmt::format(
+            "--now '{}': write a lease or lease/deadline/renewal, such as 15s or 15s/10s/2s",
+            harness::printable(text)),
+        "", 0, 0};
     std::vector<Duration> lengths;
     std::string rest = text + "/";
     for (std::size_t at; (at = rest.find('/')) != std::string::npos; rest.erase(0, at + 1)) {
         const auto length = lease::parse_length("--now", rest.substr(0, at));
         if (!length) return no;
         lengths.push_back(length.value());
+    }
+    if (lengths.size() == 1) {
+        auto setting = scaled_setting(base, lengths.front());
+        if (setting) return setting;
+        return Error{fmt::format("--now '{}': {}; write lease/deadline/renewal if your other times "
+                                 "are not those of the preset",
+                                 harness::printable(text), setting.error().message),
+                     "", 0, 0};
     }
     if (lengths.size() != 3) return no;
     lease::Setting setting = lease::with_times(base, lengths[0], lengths[1], lengths[2]);
@@ -136,15 +166,14 @@ void complete_choices(const LeaseArguments& arguments, lease::Choices& choices) 
     choices.round_lease = searches && choices.lease.is_range();
     if (choices.renew.kind == Kind::Unset) {
         // For a lease that differs from that of the preset, scale the other values in proportion.
-        choices.renew = base.system.empty() ? lease::parse_choice("--renew", "lease/3").value()
-                                            : scaled(base.renew_every, base);
+        choices.renew = scaled_renewal(base);
         choices.round_renew = searches;
     }
     if (choices.deadline.kind == Kind::Unset) {
         if (base.deadline.ns > 0) choices.deadline = scaled(base.deadline, base);
         choices.round_deadline = searches;
     }
-    if (choices.lease.kind != Kind::Unset) choices.base.name.clear();
+    if (choices.lease.kind != Kind::Unset && !searches) choices.base.name.clear();
     choices.points = arguments.points;
     choices.emit = arguments.emit;
 }
@@ -163,8 +192,6 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
         {&arguments.renew, &choices.renew},
         {&arguments.deadline, &choices.deadline},
         {&arguments.lock_delay, &choices.lock_delay}};
-    const std::string lease =
-        arguments.lease.empty() && arguments.preset.empty() ? "2s..120s" : arguments.lease;
     for (const auto& [text, choice] : parsed) {
         const char* option = text == &arguments.renew      ? "--renew"
                              : text == &arguments.deadline ? "--deadline"
@@ -174,6 +201,11 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
         *choice = read.value();
         if (choice->is_range()) plan.axes.emplace_back(option + 2);
     }
+    // Beside two other ranges, the lease of a preset stays as it is.
+    const bool has_own_lease =
+        !arguments.preset.empty() && (plan.axes.size() >= 2 || arguments.fidelity != "lease");
+    const std::string lease =
+        arguments.lease.empty() && !has_own_lease ? "2s..120s" : arguments.lease;
     auto read = lease::parse_choice("--lease", lease);
     if (!read) return read.error();
     choices.lease = read.value();
@@ -185,26 +217,40 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
                      "", 0, 0};
     if (choices.lease.is_range()) plan.axes.insert(plan.axes.begin(), "lease");
     complete_choices(arguments, choices);
-    auto settings = lease::settings_of(choices);
-    if (!settings) return settings.error();
-    plan.settings = std::move(settings).value();
+    plan.searched = searches_leases(arguments) && choices.lease.is_range() && plan.axes.size() <= 2;
     if (!arguments.without_defaults && arguments.fidelity == "lease")
         for (const lease::Preset& known : lease::presets())
             if (known.is_default) plan.marked.push_back(known.setting);
     return std::nullopt;
 }
 
-/// Adds the leases that the inputs and the targets call for. They may be chosen only if the user
-/// has given no leases.
-void add_more_leases(const LeaseArguments& arguments, const lease::Choices& choices,
-                     Duration outage_wanted, lease::SweepPlan& plan) {
-    const bool has_axis = choices.lease.is_range();
-    if (!searches_leases(arguments) || (!has_axis && plan.axes.size() == 2)) {
-        plan.unlisted = lease::unlisted_settings(choices, plan, outage_wanted);
-        return;
+/// Adds the settings that the user listed, and a few leases to hold against them.
+std::optional<Error> add_listed(const lease::Choices& choices,
+                                const std::vector<lease::Want>& wants, lease::SweepPlan& plan) {
+    auto settings = lease::settings_of(choices);
+    if (!settings) return settings.error();
+    plan.settings = std::move(settings).value();
+    if (plan.fidelity == lease::Fidelity::Lease)
+        plan.unlisted = lease::unlisted_settings(choices, plan, lease::outage_to_survive(wants));
+    return std::nullopt;
+}
+
+std::optional<Error> add_searched(lease::Choices choices, const std::vector<lease::Want>& wants,
+                                  lease::SweepPlan& plan) {
+    const lease::Preset* emitted = lease::preset(choices.emit);
+    if (emitted != nullptr && emitted->setting.system != choices.base.system) {
+        choices.base = emitted->setting;
+        if (choices.round_renew) choices.renew = scaled_renewal(choices.base);
+        if (choices.round_deadline) choices.deadline = {};
     }
-    plan.settings = lease::searched_settings(choices, plan, outage_wanted);
-    if (!has_axis) plan.axes.insert(plan.axes.begin(), "lease");
+    auto settings = lease::searched_settings(choices, plan, wants);
+    if (!settings) return settings.error();
+    plan.settings = std::move(settings).value();
+    if (!plan.settings.empty()) return std::nullopt;
+    // The preset's own lease shows best what is wrong with the other options.
+    if (!choices.base.system.empty()) choices.lease = {};
+    const auto plain = lease::settings_of(choices);
+    return plain ? std::nullopt : std::optional(plain.error());
 }
 
 bool states_crashes(const LeaseArguments& arguments) {
@@ -247,7 +293,8 @@ std::optional<Error> read_shard(const LeaseArguments& arguments, lease::SweepPla
 
 }  // namespace
 
-Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments, Duration outage_wanted) {
+Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
+                                    const std::vector<lease::Want>& wants) {
     lease::SweepPlan plan;
     if (const auto error = read_sources(arguments, plan.world)) return *error;
     lease::Choices choices;
@@ -269,8 +316,11 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments, Duration ou
     plan.seed = arguments.seed;
     plan.every_renewal = arguments.every_renewal;
     if (arguments.fidelity == "full") plan.fidelity = lease::Fidelity::Full;
-    if (plan.fidelity == lease::Fidelity::Lease)
-        add_more_leases(arguments, choices, outage_wanted, plan);
+    plan.spreads_excerpts = plan.fidelity == lease::Fidelity::Lease && !arguments.compare;
+    plan.may_shorten_span = arguments.span.empty();
+    if (const auto error =
+            plan.searched ? add_searched(choices, wants, plan) : add_listed(choices, wants, plan))
+        return *error;
     plan.crashes_by_default = !states_crashes(arguments);
     plan.deploys_by_default = arguments.deploys.empty();
     if (const auto error = remove_unsafe_with_drift(plan)) return *error;

@@ -12,8 +12,8 @@
 namespace lockstep::cli {
 
 /// Returns the plan for the sweep that the arguments describe. Reads the input files.
-/// `outage_wanted` is the outage that a target wants to be survived.
-Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments, Duration outage_wanted);
+Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
+                                    const std::vector<lease::Want>& wants);
 
 /// Returns the command that reproduces the sweep. Contains only options that affect the result.
 std::string lease_command(const LeaseArguments& arguments);

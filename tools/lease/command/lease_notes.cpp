@@ -61,7 +61,7 @@ public:
             notes_.push_back(
                 fmt::format("the figures are those of --emit {}, not those of --preset {}",
                             arguments_.emit, arguments_.preset));
-        bool has_range = arguments_.lease.empty() && arguments_.preset.empty();
+        bool has_range = plan.searched;
         const std::array<std::pair<std::string_view, const std::string*>, 4> axes{
             {{"lease", &arguments_.lease},
              {"renew", &arguments_.renew},

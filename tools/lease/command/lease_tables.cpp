@@ -159,9 +159,10 @@ std::string inputs_table(const lease::Sweep& sweep, const harness::Paint& paint)
         longest = std::max(longest, one.simulated);
     }
     table.row({{"simulated", Tone::Faint},
-               {sweep.whole ? harness::long_span_text(sweep.span)
-                            : fmt::format("{} to {}", harness::long_span_text(shortest),
-                                          harness::long_span_text(longest))},
+               {shortest == longest && sweep.whole
+                    ? harness::long_span_text(sweep.span)
+                    : fmt::format("{} to {}", harness::long_span_text(shortest),
+                                  harness::long_span_text(longest))},
                {fmt::format("of each setting, seed {}", sweep.seed)}});
     return table.text(paint);
 }

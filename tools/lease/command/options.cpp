@@ -166,8 +166,8 @@ private:
         list("--failovers", arguments_.failovers, "Changes of the service's leader: 1/week",
              "DATA");
         list("--crashes", arguments_.crashes, "Crashes of lock holders (default 1/week)", "RATE");
-        list("--deploys", arguments_.deploys, "Orderly restarts of the holder (default 2/day)",
-             "RATE");
+        list("--deploys", arguments_.deploys,
+             "Orderly restarts of the holder; they count only if given", "RATE");
         text("--drift", arguments_.drift, "How slow the holder's clock may run: 200ppm, 1%",
              "SHARE");
     }
@@ -185,8 +185,7 @@ private:
         group_ = "Settings to try (at most two ranges)";
         text("--lease", arguments_.lease, "Length of the lease: 15s, 15s,20s,26s or 2s..120s",
              "SPAN");
-        text("--renew", arguments_.renew, "Renewal interval: 5s, a range, or lease/3 (default)",
-             "SPAN");
+        text("--renew", arguments_.renew, "Renewal interval: 5s, a range, or lease/3", "SPAN");
         text("--deadline", arguments_.deadline, "When the holder stops working: 10s, lease-30s",
              "SPAN");
         text("--lock-delay", arguments_.lock_delay,
@@ -238,7 +237,8 @@ private:
         grouped(command_.add_flag("--without-allowance", arguments_.without_allowance,
                                   "Expects no stops beyond those of the inputs"));
         of_the_sweep_ = true;
-        text("--now", arguments_.now, "Your current lease/deadline/renewal: 15s/10s/2s", "SETTING");
+        text("--now", arguments_.now, "Your lease, or lease/deadline/renewal: 15s/10s/2s",
+             "SETTING");
         of_the_sweep_ = false;
         text("--emit", arguments_.emit, "Prints the recommendation as settings of that system",
              "kubernetes|etcd")
@@ -299,9 +299,9 @@ void add_lease(CommandLine& line) {
     command->footer(
         "Simulates months of one lock for each setting, with the same pauses and outages.\n"
         "Recommends the setting that loses the least time: lost leases, and waits after\n"
-        "crashes and deploys. It allows for stops that a short log lacks, and leaves --now\n"
-        "only with evidence. Each --want must be met. If a log does not say its column,\n"
-        "unit or length: 'stops.csv column pause unit ms in 7d'.\n"
+        "crashes and deploys. Without --lease, it searches lease, deadline and renewal.\n"
+        "It allows for longer stops than yours. Each --want must be met. If a log does\n"
+        "not say its column, unit or length: 'stops.csv column pause unit ms in 7d'.\n"
         "Exit codes: 0 done, 2 bad input, 3 no setting meets the targets, a value cannot\n"
         "be read, or --observed contradicts the model.\n"
         "\n"

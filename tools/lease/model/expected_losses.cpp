@@ -1,5 +1,6 @@
 #include "tools/lease/model/expected_losses.hpp"
 
+#include "tools/lease/model/expectation.hpp"
 #include "tools/lease/model/loss_effects.hpp"
 #include "tools/lease/model/occurrences.hpp"
 #include "tools/lease/model/statistics.hpp"
@@ -11,23 +12,6 @@
 
 namespace lockstep::lease {
 namespace {
-
-Duration usual_answer(const Conditions& world) {
-    const Source& trips = world.round_trip;
-    if (!trips.any()) return milliseconds(2);
-    double sum = 0;
-    double count = 0;
-    for (const data::Point& point : trips.series.points) {
-        sum += in_seconds(point.length);
-        count += 1;
-    }
-    for (const data::Bucket& bucket : trips.series.buckets) {
-        sum += in_seconds(bucket.above) * static_cast<double>(bucket.count);
-        count += static_cast<double>(bucket.count);
-    }
-    return count > 0 ? Duration{std::llround(sum / count * 1e9)}
-                     : (trips.shortest + trips.longest) / 2;
-}
 
 /// The losses of the events in one log.
 struct LoggedLosses {
@@ -114,9 +98,9 @@ Figure losses_by_stops(const Setting& setting, const Conditions& world, MonthlyE
         FatalStops fatal(setting, kind);
         if (series.observed.ns <= 0) {
             add_range(fatal, tolerance, in_seconds(source->shortest), in_seconds(source->longest),
-                      source->per_day * 30);
+                      assumed_stops_a_month(*source));
             effects.assumed.add(fatal.effects(world, answer), 1);
-            assumed += source->per_day * 30 *
+            assumed += assumed_stops_a_month(*source) *
                        tolerance.chance(in_seconds(source->shortest), in_seconds(source->longest));
             continue;
         }
@@ -218,6 +202,21 @@ void expect_losses(SettingResult& result, const RawResult& raw, const Conditions
     for (const Loss& loss : raw.losses)
         if (loss.kind == Harm::Kind::RoundTrip) effects.assumed.add(loss, 1 / months);
     replace_effects(result, effects);
+}
+
+void limit_to_possible(SettingResult& result) {
+    const auto limit = [](Figure& figure, double most) {
+        if (figure.value <= most) return;
+        for (double* part : {&figure.value, &figure.assumed, &figure.simulation.low,
+                             &figure.simulation.high, &figure.data.low, &figure.data.high})
+            *part = std::min(*part, most);
+    };
+    Figures& f = result.figures;
+    // Each loss comes after a whole deadline or lease without a renewal.
+    const double most_losses =
+        1 / in_months(std::min(result.setting.believes_for(), result.setting.lease));
+    for (Figure* figure : {&f.losses, &f.stood_down, &f.taken_over}) limit(*figure, most_losses);
+    limit(f.double_belief, 365 * 86'400.0);
 }
 
 void use_counted_losses(SettingResult& result) {

@@ -14,6 +14,9 @@ namespace lockstep::lease {
 /// when many short outages hit one attempt after the other.
 void expect_losses(SettingResult& result, const RawResult& raw, const Conditions& conditions);
 
+/// Expected numbers add up stops that overlap. Limits them to what fits into their time.
+void limit_to_possible(SettingResult& result);
+
 /// Replaces the expected number of losses by the number that the simulation counted. The figures
 /// for their effects stay as they are.
 void use_counted_losses(SettingResult& result);

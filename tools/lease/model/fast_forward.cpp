@@ -5,11 +5,34 @@
 #include "tools/lease/model/service.hpp"
 
 #include <algorithm>
+#include <cmath>
 
 namespace lockstep::lease {
 namespace {
 
 constexpr std::int64_t full_rate = 1'000'000;
+
+/// Returns the length that at most one event in a thousand exceeds.
+Duration seldom_exceeded(const Source& source) {
+    constexpr std::uint64_t one_in = 1'000;
+    const data::Series& series = source.series;
+    if (!series.points.empty()) {
+        std::vector<Duration> lengths;
+        lengths.reserve(series.points.size());
+        for (const data::Point& point : series.points) lengths.push_back(point.length);
+        const auto nth = lengths.end() - 1 - static_cast<std::ptrdiff_t>(lengths.size() / one_in);
+        std::ranges::nth_element(lengths, nth);
+        return *nth;
+    }
+    std::uint64_t all = 0;
+    for (const data::Bucket& bucket : series.buckets) all += bucket.count;
+    std::uint64_t longer = all;
+    for (const data::Bucket& bucket : series.buckets) {
+        longer -= bucket.count;
+        if (longer <= all / one_in) return std::min(bucket.up_to, longest_of(source));
+    }
+    return source.longest;
+}
 
 }  // namespace
 
@@ -32,7 +55,12 @@ FastForward::FastForward(const Setting& setting, const Conditions& conditions, s
     // One standstill may delay a renewal, and another its answer.
     const Duration lasts = std::min(simulated(setting.believes_for()), setting.lease);
     harmless_ = (lasts - longest_wait_ - slowest_answer_) / 2;
-    unnoticed_ = std::min(earliest(setting.retry_every), shortest_wait_) - slowest_answer_;
+    const Duration until_resent = std::min(earliest(setting.retry_every), shortest_wait_);
+    unnoticed_ = until_resent - slowest_answer_;
+    if (unnoticed_.ns > 0) return;
+    // A repeated renewal costs no lease here. If it is rare, it changes no figure, either.
+    unnoticed_ = until_resent - seldom_exceeded(conditions.disk) -
+                 (measured ? seldom_exceeded(conditions.round_trip) : sim::DelayModel{}.max * 2);
 }
 
 Duration FastForward::simulated(Duration on_clock) const {
@@ -80,6 +108,10 @@ FastForward::Leap FastForward::leap(sim::SimTime due, sim::SimTime until,
     };
     if (due < limit) pass_standstills();
     while (due < limit) {
+        if (strides_) {
+            due = stride(due, std::min(next->from, limit));
+            made.by = due - first;
+        }
         const bool delayed = next->from <= due;
         const sim::SimTime sent = delayed ? next->to : due;
         for (const auto* it = next + (delayed ? 1 : 0); it->from <= sent + slowest_answer_; ++it)
@@ -90,6 +122,24 @@ FastForward::Leap FastForward::leap(sim::SimTime due, sim::SimTime until,
         pass_standstills();
     }
     return made;
+}
+
+sim::SimTime FastForward::stride(sim::SimTime due, sim::SimTime end) {
+    constexpr std::int64_t fewest = 4;
+    const Duration spread = longest_wait_ - shortest_wait_;
+    while (due < end) {
+        const std::int64_t fit = (end - due - slowest_answer_).ns / longest_wait_.ns - 1;
+        if (fit < fewest) break;
+        const std::int64_t in_bin = (bin_.ns - due.ns % bin_.ns) / longest_wait_.ns + 1;
+        const std::int64_t count = std::min(fit, in_bin);
+        bin_at(due).counts.renewals += static_cast<std::uint64_t>(count);
+        // This has the mean and the variance of the sum of `count` waits.
+        const Duration noise =
+            spread * static_cast<std::int64_t>(std::sqrt(static_cast<double>(count)));
+        due = due + shortest_wait_ * count + (spread * count - noise) / 2 +
+              prng_.between(Duration{}, noise);
+    }
+    return due;
 }
 
 Bin& FastForward::bin_at(sim::SimTime at) {

@@ -20,8 +20,12 @@ public:
     FastForward(const Setting& setting, const Conditions& conditions, std::uint64_t seed,
                 Duration bin);
 
-    /// False if an answer can be so slow that the client repeats a renewal or loses its lease.
+    /// False if an answer can be so slow that the client loses its lease, or if more than about one
+    /// answer in a thousand makes it repeat a renewal.
     bool possible() const { return harmless_.ns > 0 && unnoticed_.ns > 0; }
+
+    /// From now on, computes all renewals between two pauses at once.
+    void leap_in_strides() { strides_ = true; }
 
     struct Leap {
         Duration by;             ///< how much later the next simulated renewal is due
@@ -46,6 +50,8 @@ private:
     };
     /// Fills standstills_. Returns the time before which a computed renewal must be due.
     sim::SimTime look_ahead(sim::SimTime until, const std::deque<Occurrence>& pauses);
+    /// Counts the renewals from `due` until shortly before `end`. Returns when the next is due.
+    sim::SimTime stride(sim::SimTime due, sim::SimTime end);
     Bin& bin_at(sim::SimTime at);
 
     Prng prng_;
@@ -55,6 +61,7 @@ private:
     Duration slowest_answer_;
     Duration harmless_;   ///< a shorter standstill cannot cost the lease
     Duration unnoticed_;  ///< a shorter standstill does not delay an answer past the next sending
+    bool strides_ = false;
     std::vector<Standstill> standstills_;
     std::vector<Bin> bins_;
 };

@@ -2,6 +2,7 @@
 
 #include "core/base/hash.hpp"
 #include "tools/lease/model/disk_stalls.hpp"
+#include "tools/lease/model/excerpts.hpp"
 
 #include <bit>
 
@@ -91,6 +92,8 @@ std::uint64_t identity_of(const SweepPlan& plan) {
     hash.add(plan.seed);
     // Releases up to 0.3.0 took a stall for the length of all syncs around it.
     if (const std::uint64_t stalls = count_stalls(world.disk.series)) hash.add(stalls);
+    // Releases up to 0.4.0 replayed the incident of an excerpt again and again.
+    if (plan.spreads_excerpts && Excerpts(with_disk_stalls(world)).any()) hash.add(excerpt_recurs);
     // Runs of the whole cluster may differ from release to release.
     if (plan.fidelity == Fidelity::Full) hash.add(std::string(LOCKSTEP_VERSION));
     return hash.value();

@@ -35,6 +35,10 @@ public:
 
     /// From now on, computes renewals that cannot fail instead of simulating them.
     void use_fast_forward();
+    /// Call it after use_fast_forward(). Makes the time for a simulation of `span` independent of
+    /// the number of renewals and polls, and pretends a fixed number of crashes. The figures change
+    /// only by chance.
+    void hurry(Duration span);
     /// Simulates one more bin.
     void run_bin();
     /// Returns the results so far, without takeovers that are still in progress, unless outages
@@ -162,8 +166,11 @@ private:
     std::deque<Occurrence> coming_pauses_;        ///< drawn, but not begun; the first is armed
     std::uint64_t armed_pause_ = 0;               ///< order of its event; older events are obsolete
     std::array<sim::SimTime, chains> next_at_{};  ///< by Chain, except for Pauses
+    Duration probe_gap_ = probe_every;
     sim::SimTime next_probe_ = sim::SimTime{} + probe_every;
     sim::SimTime settled_at_{};  ///< from then on, the holder sends nothing but renewals
+    /// How long after an event the holder may send other requests.
+    Duration aftermath_ = told_ttl(setting_) + setting_.believes_for();
 };
 
 /// Simulates one setting, for as many whole bins as fit into the span.

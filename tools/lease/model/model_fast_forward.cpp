@@ -10,10 +10,19 @@ void Model::use_fast_forward() {
         fast_forward_.reset();
 }
 
+void Model::hurry(Duration span) {
+    constexpr std::int64_t probes = 4'000;
+    // Fewer than 400 takeovers would leave their p99 without an upper bound.
+    probe_gap_ = std::max(span / probes, std::min(probe_every, span / (probes / 4)));
+    // A client that holds the lock again, and has renewed several times, has nothing else to send.
+    aftermath_ = std::min(aftermath_, std::max(setting_.renew_every, setting_.retry_every) * 8);
+    service_->skip_old_looks();
+    if (fast_forward_) fast_forward_->leap_in_strides();
+}
+
 /// Call it when something begins that may make the client send other requests than renewals.
 void Model::unsettle(Duration length) {
-    const Duration aftermath = told_ttl(setting_) + setting_.believes_for();
-    settled_at_ = std::max(settled_at_, world_.now() + length + aftermath);
+    settled_at_ = std::max(settled_at_, world_.now() + length + aftermath_);
 }
 
 void Model::on_idle(Duration wait) {

@@ -10,10 +10,10 @@ namespace lockstep::lease {
 
 void Model::probe() {
     const std::uint64_t luck = world_.luck(hash_name("probe"), shadow_count_, 0, 0);
-    const auto spread_over = static_cast<std::uint64_t>(probe_every.ns);
+    const auto spread_over = static_cast<std::uint64_t>(probe_gap_.ns);
     const Duration wait{static_cast<std::int64_t>(luck % spread_over)};
-    next_probe_ = world_.now() + wait + probe_every / 2;
-    later(wait + probe_every / 2, [this] { probe(); });
+    next_probe_ = world_.now() + wait + probe_gap_ / 2;
+    later(wait + probe_gap_ / 2, [this] { probe(); });
     if (!holds_ || !world_.up(holder_id_) || !service_->has_lock(held_by_)) return;
     const std::uint64_t number = ++shadow_count_;
     shadows_.emplace_back(number, Shadow{world_.now(), held_by_, service_->ends(held_by_)});

@@ -96,6 +96,11 @@ sim::SimTime Service::next_look(sim::SimTime free) {
     // The gaps between polls are random, from `every` to `every + jitter`. Each gap begins at the
     // poll before, so that polls have no fixed rhythm.
     const sim::SimTime now = process_->true_now();
+    if (const Duration lead{every * 8}; skips_old_looks_ && looks_.back() + lead * 2 < now) {
+        const std::uint64_t phase =
+            links_.luck_of_look(++look_count_) % static_cast<std::uint64_t>(every + jitter / 2);
+        looks_ = {now - lead + Duration{static_cast<std::int64_t>(phase)}};
+    }
     while (looks_.size() > 1 && looks_[1] <= now) looks_.pop_front();
     while (looks_.back() < free) {
         const std::uint64_t luck = links_.luck_of_look(++look_count_);

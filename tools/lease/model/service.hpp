@@ -48,6 +48,8 @@ public:
     void reconnect();
     /// Lets the session that has the lock expire later.
     void postpone(Duration by);
+    /// From now on, draws only the polls shortly before each moment that matters.
+    void skip_old_looks() { skips_old_looks_ = true; }
     bool down() const { return down_ > 0; }
     bool has_lock(SessionId session) const {
         return owner_ == Owner::Session && owning_ == session;
@@ -102,6 +104,7 @@ private:
     /// When waiters poll the lock, from their last poll on.
     std::deque<sim::SimTime> looks_{sim::SimTime{}};
     std::uint64_t look_count_ = 0;
+    bool skips_old_looks_ = false;
     LocalTime free_at_;  ///< if nobody has the lock: when the next waiter may get it
     SessionId waiting_;
     RequestSeq waiting_seq_;

@@ -3,18 +3,23 @@
 #include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/model/disk_stalls.hpp"
+#include "tools/lease/model/excerpts.hpp"
+#include "tools/lease/model/expectation.hpp"
 #include "tools/lease/model/expected_losses.hpp"
 #include "tools/lease/model/figures.hpp"
 #include "tools/lease/model/full.hpp"
 #include "tools/lease/model/identity.hpp"
 #include "tools/lease/model/model.hpp"
+#include "tools/lease/model/statistics.hpp"
 
 #include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <exception>
 #include <mutex>
+#include <new>
 #include <stdexcept>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -90,7 +95,6 @@ std::vector<Setting> all_settings(const SweepPlan& plan) {
 }
 
 std::string why_not(const SweepPlan& plan) {
-    if (plan.settings.empty()) return "no setting to try";
     for (const Setting& setting : all_settings(plan)) {
         const std::string why = why_not(setting);
         if (!why.empty()) return why;
@@ -157,6 +161,7 @@ public:
     Work(const SweepPlan& plan, Sweep& sweep)
         : plan_(plan),
           sweep_(sweep),
+          expectation_(plan.world, plan.settings.front().retry_every),
           bin_(plan.fidelity == Fidelity::Full ? seconds(3'600) : bin_of(plan.world)) {
         bins_ = static_cast<std::uint64_t>(plan.span.ns / bin_.ns);
         if (plan.budget.count() > 0) until_ = Clock::now() + plan.budget;
@@ -244,27 +249,48 @@ private:
         changed_.notify_all();
     }
 
-    RawResult raw_result(const Setting& setting) {
+    /// Returns the number of bins to simulate. A simulated renewal takes about a microsecond, and
+    /// all settings together get a few seconds.
+    std::uint64_t bins_for(const Setting& setting) const {
+        if (!plan_.may_shorten_span || !computes_renewals(plan_) ||
+            plan_.fidelity == Fidelity::Full ||
+            FastForward(setting, plan_.world, plan_.seed, bin_).possible())
+            return bins_;
+        constexpr std::uint64_t fewest = 40'000;
+        const std::uint64_t shared = 2'000'000 / (sweep_.total + sweep_.unlisted_total);
+        const auto renewals =
+            static_cast<double>(plan_.searched ? fewest : std::max(shared, fewest));
+        const double bins = renewals * in_seconds(setting.renew_every) / in_seconds(bin_);
+        return static_cast<std::uint64_t>(std::clamp(bins, 1.0, static_cast<double>(bins_)));
+    }
+
+    RawResult raw_result(const Setting& setting, std::uint64_t bins) {
         if (plan_.fidelity == Fidelity::Full)
             return simulate_full(setting, plan_.world, plan_.seed, plan_.span,
                                  [this] { return go_on(); });
         Model model(setting, plan_.world, plan_.seed, bin_);
         if (computes_renewals(plan_)) model.use_fast_forward();
-        for (std::uint64_t bin = 0; bin < bins_; ++bin) {
+        if (computes_renewals(plan_) && (plan_.searched || bins < bins_))
+            model.hurry(bin_ * static_cast<std::int64_t>(bins));
+        for (std::uint64_t bin = 0; bin < bins; ++bin) {
             model.run_bin();
             if (!go_on()) break;
         }
+        done_ += bins_ - bins;
         return model.take();
     }
 
     void simulate(SettingResult& result) {
-        const RawResult raw = raw_result(result.setting);
-        if (raw.bins.size() < bins_) {
+        const std::uint64_t bins = bins_for(result.setting);
+        const RawResult raw = raw_result(result.setting, bins);
+        if (raw.bins.size() < bins) {
             const std::lock_guard lock(mutex_);
             sweep_.whole = false;
         }
         fill_in(result, raw, plan_.world, plan_.seed);
-        if (plan_.fidelity == Fidelity::Lease) expect_losses(result, raw, plan_.world);
+        if (plan_.fidelity == Fidelity::Full) return;
+        expect_losses(result, raw, plan_.world);
+        result.expected = expectation_.of(result.setting);
     }
 
     /// Called after each bin. Returns false to end the simulation of the setting.
@@ -276,6 +302,7 @@ private:
 
     const SweepPlan& plan_;
     Sweep& sweep_;
+    const Expectation expectation_;
     std::vector<SettingResult> results_;
     const Duration bin_;
     std::uint64_t bins_ = 0;
@@ -302,7 +329,7 @@ std::array<std::pair<Harm::Kind, const Source*>, 5> stop_sources(const Condition
 }
 
 bool computes_renewals(const SweepPlan& plan) {
-    return !plan.every_renewal && plan.span > seconds(7 * 86'400);
+    return !plan.every_renewal && (plan.searched || plan.span > seconds(7 * 86'400));
 }
 
 bool was_cut_short(const SettingResult& result, const Sweep& sweep) {
@@ -321,19 +348,24 @@ Duration default_span(const Conditions& world) {
     return day * ((span.ns + day.ns - 1) / day.ns);
 }
 
-Result<Sweep> sweep(const SweepPlan& plan) {
+Conditions simulated_world(const SweepPlan& plan) {
+    Conditions world = with_disk_stalls(plan.world);
+    return plan.spreads_excerpts ? Excerpts(std::move(world)).world() : world;
+}
+
+Result<Sweep> sweep_without_results(const SweepPlan& plan) {
     const std::string why = why_not(plan);
     if (!why.empty()) return bad(why);
-    SweepPlan simulated = plan;
-    simulated.world = with_disk_stalls(std::move(simulated.world));
+    const Conditions world = simulated_world(plan);
     Sweep result;
     result.axes = plan.axes;
     result.inputs = inputs_of(plan.world);
-    result.observed = shortest_observed(simulated.world);
+    result.observed = shortest_observed(with_disk_stalls(plan.world));
     result.crashes_by_default = plan.crashes_by_default;
     result.deploys_by_default = plan.deploys_by_default;
-    result.crashes_a_month = a_month(plan.world.crashes);
-    result.deploys_a_month = a_month(plan.world.deploys);
+    result.crashes_a_month = a_month(world.crashes);
+    result.deploys_a_month = a_month(world.deploys);
+    result.searched = plan.searched;
     result.drift = plan.world.drift;
     result.span = plan.span;
     result.seed = plan.seed;
@@ -344,12 +376,32 @@ Result<Sweep> sweep(const SweepPlan& plan) {
     result.identity = identity_of(plan);
     result.fidelity = plan.fidelity;
     result.release = LOCKSTEP_VERSION;
+    return result;
+}
+
+Result<Sweep> sweep(const SweepPlan& plan) {
+    if (plan.settings.empty()) return bad("no setting to try");
+    auto made = sweep_without_results(plan);
+    if (!made) return made;
+    Sweep& result = made.value();
+    SweepPlan simulated = plan;
+    simulated.world = simulated_world(plan);
     try {
         Work(simulated, result).run();
+    } catch (const std::system_error&) {
+        throw std::bad_alloc();              // a thread got no stack
     } catch (const std::runtime_error& e) {  // from runs of the whole cluster
         return bad(e.what());
     }
-    return result;
+    const Excerpts excerpts(plan.spreads_excerpts ? with_disk_stalls(plan.world) : Conditions{});
+    const auto correct = [&excerpts](SettingResult& one) {
+        excerpts.correct(one.figures);
+        limit_to_possible(one);
+    };
+    for (auto* results : {&result.results, &result.marked, &result.unlisted})
+        std::ranges::for_each(*results, correct);
+    if (result.now) correct(*result.now);
+    return made;
 }
 
 }  // namespace lockstep::lease

@@ -91,9 +91,16 @@ struct SweepPlan {
     /// Settings that the user did not ask for. Reports name one if it is clearly better, but never
     /// recommend it. They come after all others, and do not change Sweep::total or the identity.
     std::vector<Setting> unlisted = {};
-    /// The user did not give these rates. The choice does not rely on them (choice.hpp).
+    /// The user did not give these rates. Such deploys do not count in the choice.
     bool crashes_by_default = false;
     bool deploys_by_default = false;
+    /// A search found the settings (search.hpp). They are many, so their simulation hurries
+    /// (Model::hurry()).
+    bool searched = false;
+    /// Lets the incident of a short log come once a month, not again and again (excerpts.hpp).
+    bool spreads_excerpts = false;
+    /// A setting whose renewals cannot be computed may be simulated for a part of the span.
+    bool may_shorten_span = false;
 };
 
 /// True if the plan allows computing the renewals that cannot fail.
@@ -198,6 +205,15 @@ struct Counts {
     bool operator==(const Counts&) const = default;
 };
 
+/// What the choice needs to know about a setting, in closed form (expectation.hpp).
+struct Expected {
+    double losses = 0;              ///< a month, by pauses and outages
+    double losses_with_margin = 0;  ///< the same, if each stop is stop_margin times as long
+    double crash_wait_s = 0;        ///< the mean time until the next holder
+    double deploy_wait_s = 0;
+    double pause_borne_s = 0;  ///< a pause up to this long costs no lease, whenever it comes
+};
+
 struct SettingResult {
     Setting setting;
     std::uint64_t position = 0;  ///< in the plan: first its settings, marked, now, unlisted
@@ -211,6 +227,8 @@ struct SettingResult {
     /// The losses as the simulation counted them, while Figures::losses has their expected number.
     /// Empty for the whole cluster and in reports up to release 0.3.0, which only count.
     std::optional<Figure> counted_losses = {};
+    /// Empty for the whole cluster and in reports up to release 0.4.0.
+    std::optional<Expected> expected = {};
 };
 
 /// The results of a plan, or of one shard.
@@ -242,6 +260,9 @@ struct Sweep {
     std::uint64_t unlisted_total = 0;          ///< in all shards
     bool crashes_by_default = false;
     bool deploys_by_default = false;
+    bool searched = false;
+    /// The targets for which the search ran, as the user wrote them.
+    std::vector<std::string> searched_for = {};
 };
 
 /// True if the budget ended the simulation of this setting early.
@@ -250,6 +271,12 @@ bool was_cut_short(const SettingResult& result, const Sweep& sweep);
 /// Returns 90 days, or more for long logs, up to 1,000 days. Each stop of a log should happen three
 /// times. A stop would have no weight if it never happened, or if it cost no lease by luck.
 Duration default_span(const Conditions& world);
+
+/// Returns the world as sweep() simulates it.
+Conditions simulated_world(const SweepPlan& plan);
+/// Returns what a sweep of the plan says about its inputs, without any results. Fails like sweep()
+/// if the inputs make no sense.
+Result<Sweep> sweep_without_results(const SweepPlan& plan);
 
 /// Simulates all settings. Fails if the plan makes no sense, for example if it has no setting, or
 /// if a series does not say how long it was observed.

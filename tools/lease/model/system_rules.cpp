@@ -5,6 +5,8 @@
 #include "tools/lease/model/statistics.hpp"
 
 #include <algorithm>
+#include <cstdint>
+#include <limits>
 
 namespace lockstep::lease {
 namespace {
@@ -50,7 +52,23 @@ std::string why_patroni_refuses(const Setting& setting) {
 }  // namespace
 
 const System* system_named(std::string_view name) {
+    static constexpr System configured_zookeeper = [] {
+        System system = systems::zookeeper;
+        system.longest_lease = milliseconds(std::numeric_limits<std::int32_t>::max());
+        return system;
+    }();
+    if (name == systems::zookeeper.name) return &configured_zookeeper;
     return name == patroni.name ? &patroni : systems::find(name);
+}
+
+std::string server_change_for(const Setting& setting) {
+    const System& system = systems::zookeeper;
+    if (setting.system != system.name || setting.lease <= system.longest_lease) return "";
+    return fmt::format(
+        "Raise maxSessionTimeout to {} or more on all servers. With {}, {} silently cuts a session "
+        "to {}.",
+        setting.lease.ns / milliseconds(1).ns, system.server_defaults, system.title,
+        span_text(system.longest_lease));
 }
 
 bool releases_at_exit(const Setting& setting) {

@@ -33,8 +33,11 @@ inline constexpr systems::System patroni{
         "figures are without failsafe_mode.",
 };
 
-/// Returns the system with this name, or null.
+/// Returns the system with this name, or null. ZooKeeper has the longest lease that its servers can
+/// be configured to grant: maxSessionTimeout in ZooKeeperServer.java, an int of milliseconds.
 const systems::System* system_named(std::string_view name);
+/// Returns what to change on the servers before they grant this lease, or an empty text.
+std::string server_change_for(const Setting& setting);
 /// False if the next holder has to wait for the lease after a deploy.
 bool releases_at_exit(const Setting& setting);
 /// True if the lease must also cover the time for which a cut-off leader tries to release.

@@ -60,6 +60,10 @@ double Tolerance::chance(double shortest, double longest) const {
     return (sum / steps * (to - from) + (longest - to)) / (longest - shortest);
 }
 
+double Tolerance::survived() const {
+    return std::max(limits_.front() - longest_gap_, 0.0);
+}
+
 std::vector<double> Tolerance::fatal_lengths() const {
     constexpr int phases = 8;
     constexpr double shortest = 1e-6;

@@ -20,6 +20,8 @@ public:
     double chance(double length) const;
     /// For a stop whose length is evenly spread over this range.
     double chance(double shortest, double longest) const;
+    /// Returns the longest stop that costs no lease at any phase.
+    double survived() const;
     /// Returns the lengths from which a stop costs the lease, at evenly spread phases.
     std::vector<double> fatal_lengths() const;
 

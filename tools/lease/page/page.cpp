@@ -142,7 +142,7 @@ private:
                 put_wants();
             else if (line.kind == Kind::Doubt)
                 paragraph(line.text, "doubt");
-            else if (line.kind == Kind::Unlisted || line.kind == Kind::BreakEven ||
+            else if (line.kind == Kind::Unlisted ||
                      (line.kind == Kind::Plain && line.rank == AnswerLine::Rank::Essential))
                 paragraph(line.text);
         }
@@ -150,7 +150,7 @@ private:
         if (recommended_ != nullptr)
             out_ +=
                 R"(<div class="as-repriced" aria-live="polite">
-<p id="new-headline" class="big"></p><p id="new-doubt" class="doubt"></p><p id="new-figures"></p><p id="new-unlisted"></p><p id="new-break-even"></p>
+<p id="new-headline" class="big"></p><div id="new-lines"></div><p id="new-lost-time"></p><p id="new-doubt" class="doubt"></p><p id="new-unlisted"></p>
 </div>
 )";
         if (recommended_ != nullptr)
@@ -191,9 +191,10 @@ private:
         for (const AnswerLine& line : lines_) {
             const bool detail =
                 line.kind == Kind::Plain && line.rank != AnswerLine::Rank::Essential;
-            if (line.kind == Kind::Prices)
+            if (line.kind == Kind::Prices || line.label == "assumed")
                 paragraph("Assumed: " + line.text + ".");
-            else if (detail || line.kind == Kind::Item || line.kind == Kind::Checked)
+            else if (detail || line.kind == Kind::Item || line.kind == Kind::Checked ||
+                     line.kind == Kind::BreakEven)
                 paragraph(line.text, line.indented ? "item" : "");
         }
         put_emitted();
@@ -290,10 +291,12 @@ private:
     }
 
     void put_tables() {
-        section("Main figures");
-        out_ += deciding_table(sweep_, conclusions_);
-        section("Other figures");
-        out_ += other_table(sweep_, conclusions_);
+        section("All settings");
+        for (const auto& [title, table] :
+             {std::pair{"Main figures", deciding_table(sweep_, conclusions_)},
+              {"Other figures", other_table(sweep_, conclusions_)}})
+            out_ += fmt::format("<details class=\"table\"><summary>{}</summary>\n{}</details>\n",
+                                title, table);
     }
 
     void put_inputs() {

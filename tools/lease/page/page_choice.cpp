@@ -36,37 +36,45 @@ std::string rate_field(std::string_view id, std::string_view label, double a_mon
         id, label, a_month);
 }
 
-bool repeats_now(Setting setting, const Sweep& sweep) {
-    if (!sweep.now) return false;
-    setting.name = sweep.now->setting.name;
-    return setting == sweep.now->setting;
+/// Returns the first lines of the answer for this setting, one in each row of the text. The first
+/// row is the class of their box.
+std::string head_text(const SettingResult& result, const Sweep& sweep, Conclusions conclusions,
+                      bool loss_cost_stated) {
+    conclusions.answer.prices.loss_cost_stated = loss_cost_stated;
+    std::string text = support_of(result, sweep, conclusions).is_full() ? "answer" : "answer open";
+    for (const AnswerLine& line : head_lines(result, sweep, conclusions))
+        text += "&#10;" + escaped(line.text);
+    for (const AnswerLine& line : remedy_lines(result, sweep, conclusions))
+        if (line.kind == AnswerLine::Kind::Warning) text += "&#10;" + escaped(line.text);
+    return text;
 }
 
-std::string lost_time_row(const SettingResult& result, std::string_view kind,
+std::string lost_time_row(const SettingResult& result, std::string_view kind, bool is_shown,
                           const Chooser& chooser, const Sweep& sweep,
                           const Conclusions& conclusions) {
     const bool is_now = kind == "now";
     const bool allowed = chooser.allows(result) && !(is_now && !why_now_is_unsafe(sweep).empty());
     const Candidate one = chooser.candidate(result);
     const std::string data = fmt::format(
-        R"(data-kind="{}" data-allowed="{}" data-lease="{}" data-losses="{}" data-logged="{}" )"
-        R"(data-unseen="{}" data-crash="{}" data-deploy="{}" data-words="{}" )"
-        R"(data-losses-text="{}" data-title="{}")",
-        kind, allowed, in_seconds(result.setting.lease), one.losses, one.logged, one.unseen,
-        one.crash_wait, one.deploy_wait, setting_words(result.setting),
-        escaped(expected_losses_text(result, sweep, one.unseen)), escaped(spot_title(result)));
-    const bool unlisted = kind == "unlisted";
-    std::string_view remark = is_now ? "now" : unlisted ? "not listed" : "";
+        R"(data-kind="{}" data-allowed="{}" data-lease="{}" data-losses="{}" data-weighed="{}" )"
+        R"(data-unseen="{}" data-crash="{}" data-deploy="{}" data-surcharge="{}" data-head="{}" )"
+        R"(data-priced-head="{}" data-title="{}")",
+        kind, allowed, in_seconds(result.setting.lease), result.figures.losses.value, one.losses,
+        one.unseen, one.crash_wait, one.deploy_wait, one.surcharge,
+        head_text(result, sweep, conclusions, false), head_text(result, sweep, conclusions, true),
+        escaped(spot_title(result)));
+    std::string_view remark = is_now ? "now" : kind == "unlisted" ? "not listed" : "";
     if (!allowed) remark = is_now ? "now, ruled out" : "ruled out";
     return fmt::format(
-        R"(<tr {}{}{}><th scope="row">{}</th><td class="cost">{}</td>)"
-        R"(<td class="bars"><span class="waits"></span><span class="lost"></span><span class="unseen"></span></td>)"
+        R"(<tr {}{}{}><th scope="row">{}</th><td>{}</td><td>{}</td><td>{}</td><td>{}</td>)"
+        R"(<td class="cost">{}</td><td class="bars"><span></span></td>)"
         R"(<td class="left remark">{}</td></tr>)"
         "\n",
         data, &result == recommended_setting(sweep, conclusions) ? R"( class="winner")" : "",
-        unlisted && &result != better_unlisted(sweep, conclusions) ? R"( hidden="")" : "",
-        escaped(setting_label(result.setting, sweep)),
-        cost_text(lost_time(result, counted_prices(conclusions.answer.prices))), remark);
+        is_shown ? "" : R"( hidden="")", escaped(setting_label(result.setting, sweep)),
+        survived_text(one.pause_survived), survived_text(one.outage_survived),
+        seconds_text(result.figures.crash_mean), number_text(result.figures.losses.value),
+        cost_text(lost_time(result, conclusions.answer.prices)), remark);
 }
 
 }  // namespace
@@ -79,16 +87,13 @@ std::string price_form(const Sweep& sweep, const Conclusions& conclusions) {
     for (const CostUnit& unit : cost_units)
         units += fmt::format(R"(<option value="{}"{}>{}</option>)", unit.seconds,
                              unit.name == shown.name ? R"( selected="")" : "", unit.name);
-    const bool targets = !conclusions.wants.empty();
     const std::string data = fmt::format(
         R"(data-crashes="{}" data-deploys="{}" data-crashes-stated="{}" data-deploys-stated="{}" )"
-        R"(data-loss-stated="{}" data-targets="{}" data-limits-losses="{}" data-little-data="{}" )"
-        R"(data-months="{}" data-open-ended="{}" data-knows-outages="{}")",
+        R"(data-loss-stated="{}" data-unpriced-weight="{}" data-least-saving="{}" )"
+        R"(data-says-lost-time="{}")",
         prices.crashes_a_month, prices.deploys_a_month, prices.crashes_stated,
-        prices.deploys_stated, prices.loss_cost_stated, targets, limits_losses(conclusions.wants),
-        Chooser(sweep, conclusions.wants, prices).has_little_data(), in_months(sweep.observed),
-        open_ended_input(sweep) != nullptr,
-        knows_outages(sweep) || outage_to_survive(conclusions.wants).ns > 0);
+        prices.deploys_stated, prices.loss_cost_stated, unpriced_loss_weight, least_saving,
+        conclusions.wants.empty() && open_ended_input(sweep) == nullptr);
     // The script shows the form, because the form does nothing without it.
     return fmt::format(
         R"(<form id="prices" hidden="" autocomplete="off" {}>
@@ -98,35 +103,33 @@ std::string price_form(const Sweep& sweep, const Conclusions& conclusions) {
 )",
         data, prices.loss_cost_s / shown.seconds, units,
         rate_field("crashes", "Crashes a month", prices.crashes_a_month),
-        targets ? "" : rate_field("deploys", "Deploys a month", prices.deploys_a_month));
+        rate_field("deploys", "Deploys a month", prices.deploys_a_month));
 }
 
 std::string lost_time_figure(const Sweep& sweep, const Conclusions& conclusions) {
     if (recommended_setting(sweep, conclusions) == nullptr) return "";
     std::vector<std::pair<const SettingResult*, std::string_view>> rows;
     rows.reserve(sweep.results.size() + 1 + sweep.unlisted.size());
-    const SettingResult* winner = recommended_setting(sweep, conclusions);
-    for (const SettingResult& result : sweep.results)
-        if (&result == winner || !repeats_now(result.setting, sweep))
-            rows.emplace_back(&result, "listed");
+    for (const SettingResult& result : sweep.results) rows.emplace_back(&result, "listed");
     if (sweep.now) rows.emplace_back(&*sweep.now, "now");
     for (const SettingResult& result : sweep.unlisted)
         if (!was_cut_short(result, sweep)) rows.emplace_back(&result, "unlisted");
     std::ranges::stable_sort(rows, {}, [](const auto& row) { return row.first->setting.lease; });
     const Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
     std::string body;
+    const SettingResult* better = better_unlisted(sweep, conclusions);
     for (const auto& [result, kind] : rows)
-        body += lost_time_row(*result, kind, chooser, sweep, conclusions);
+        body += lost_time_row(*result, kind, kind != "unlisted" || result == better, chooser, sweep,
+                              conclusions);
     return fmt::format(
-        R"(<figure id="lost-time">
+        R"(<figure id="lost-time" class="broad">
 <h2>Lost time a month</h2>
-<div class="scroll" tabindex="0"><table><tbody>
+<div class="scroll" tabindex="0"><table><thead><tr><th class="left">setting</th><th>pause<small>survived</small></th><th>outage<small>survived</small></th><th>takeover<small>mean</small></th><th>losses<small>a month</small></th><th>lost time<small>a month</small></th><th class="left">lost time<small>log scale</small></th><th></th></tr></thead><tbody>
 {}</tbody></table></div>
-<figcaption>The shortest bar need not win: a default never speaks for more losses, and a change needs evidence. The strong part of a bar is the waits after crashes{}. The pale part is the lost leases. The hatched part is the allowance for unseen stops, which the figure leaves out. Bars end at four times that of the chosen setting. A setting is ruled out if it may not survive an election of the service{}.</figcaption>
+<figcaption>The shortest bar need not win: the choice also allows for longer and unseen stops. A setting is ruled out if it survives your longest stop only just, or may not survive an election of the service{}.</figcaption>
 </figure>
 )",
-        body, conclusions.wants.empty() ? ", and after deploys if you give their rate" : "",
-        conclusions.wants.empty() ? "" : ", or may miss a target");
+        body, conclusions.wants.empty() ? "" : ", or may miss a target");
 }
 
 }  // namespace lockstep::lease

@@ -21,17 +21,15 @@ details .warnings { margin-top: 0; }
 .reasons p { max-width: none; }
 .reasons .item { margin: 2px 0 0 1.2em; }
 .reasons pre { margin-top: 10px; }
-#lost-time .scroll { max-height: 560px; overflow-y: auto; }
-#lost-time table { width: 100%; max-width: 560px; }
+details.table summary { cursor: pointer; padding: 6px 0; }
+#lost-time table { width: 100%; }
 #lost-time th, #lost-time td { padding-top: 2px; padding-bottom: 2px; }
 #lost-time tr[data-allowed="false"] { color: var(--soft); }
 #lost-time tr.winner, #lost-time tr.winner th { background: var(--raised); font-weight: 700; }
 #lost-time tr.winner th { box-shadow: inset 4px 0 0 var(--pick); }
 #lost-time tr.winner .remark::before { content: "chosen "; }
-.bars { width: 100%; min-width: 50px; text-align: left; }
-.bars span { display: inline-block; height: 10px; }
-.waits { background: var(--main); } .lost { background: var(--main-soft); }
-.unseen { background: repeating-linear-gradient(135deg, var(--excused) 0 1px, transparent 1px 4px); }
+.bars { width: 100%; min-width: 90px; text-align: left; }
+.bars span { display: inline-block; height: 10px; background: var(--main); }
 .doubt { font-weight: 600; }
 .moved .pick, .moved .pick-halo, .moved .pick-text, .moved .leader, .moved tr.chosen .role, .repriced tr.unlisted { display: none; }
 .moved tr.chosen, .moved tr.chosen th { background: var(--ground); box-shadow: none; font-weight: 400; }

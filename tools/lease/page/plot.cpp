@@ -16,9 +16,23 @@ bool worth_comparing(const Sweep& sweep) {
     return std::ranges::any_of(sweep.results, loses) || std::ranges::any_of(sweep.marked, loses);
 }
 
+/// A search reaches hours, for those who name a high price. Such leases would squeeze the plots.
+Sweep without_far_leases(Sweep sweep, const Conclusions& conclusions) {
+    const Answer& answer = conclusions.answer;
+    if (!sweep.searched || answer.nearest >= sweep.results.size()) return sweep;
+    const Duration longest =
+        std::max(seconds(round_leases_s.back()), sweep.results[answer.nearest].setting.lease * 2);
+    // They come last, so the positions in the answer stay valid.
+    while (sweep.results.back().setting.lease > longest &&
+           sweep.results.size() > answer.nearest + 1)
+        sweep.results.pop_back();
+    return sweep;
+}
+
 }  // namespace
 
-std::vector<Drawing> drawings(const Sweep& sweep, const Conclusions& conclusions) {
+std::vector<Drawing> drawings(const Sweep& whole, const Conclusions& conclusions) {
+    const Sweep sweep = without_far_leases(whole, conclusions);
     std::vector<Drawing> all;
     if (sweep.results.empty()) return all;
     if (sweep.axes.size() == 2) {

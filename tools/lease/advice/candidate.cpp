@@ -1,0 +1,55 @@
+#include "tools/lease/advice/candidate.hpp"
+
+#include "tools/lease/advice/allowance.hpp"
+#include "tools/lease/advice/grid.hpp"
+#include "tools/lease/model/expectation.hpp"
+#include "tools/lease/model/statistics.hpp"
+#include "tools/lease/model/system_rules.hpp"
+
+#include <algorithm>
+
+namespace lockstep::lease {
+
+Candidate candidate_of(const SettingResult& result, const Sweep& sweep, bool allowance) {
+    double losses = result.figures.losses.value;
+    // Only the simulation knows the losses by slow answers, so its surplus counts, too.
+    if (const auto& expected = result.expected)
+        losses = expected->losses_with_margin + std::max(losses - expected->losses, 0.0);
+    return {&result,
+            losses,
+            allowance ? unseen_losses(result.setting, sweep) : 0,
+            crash_wait(result),
+            deploy_wait(result),
+            pause_survived(result),
+            outage_survived(result),
+            sweep.searched ? surcharge_of(result.setting) : 1};
+}
+
+double choice_cost(const Candidate& one, const Prices& prices) {
+    const double weight = prices.loss_cost_stated ? 1 : unpriced_loss_weight;
+    return prices.crashes_a_month * one.crash_wait + prices.deploys_a_month * one.deploy_wait +
+           (weight * one.losses + one.unseen) * prices.loss_cost_s;
+}
+
+double crash_wait(const SettingResult& result) {
+    constexpr double beyond_chance = 0.95;
+    const Figure& simulated = result.figures.crash_mean;
+    if (!result.expected) return simulated.value;
+    return std::max(result.expected->crash_wait_s, beyond_chance * simulated.simulation.low);
+}
+
+double deploy_wait(const SettingResult& result) {
+    if (!releases_at_exit(result.setting)) return crash_wait(result);
+    return result.expected ? result.expected->deploy_wait_s : result.figures.release_p50.value;
+}
+
+double pause_survived(const SettingResult& result) {
+    return result.expected ? result.expected->pause_borne_s
+                           : pause_borne_s(result.setting, {}, usual_answer({}));
+}
+
+double outage_survived(const SettingResult& result) {
+    return std::min(in_seconds(result.figures.outage_borne), pause_survived(result));
+}
+
+}  // namespace lockstep::lease

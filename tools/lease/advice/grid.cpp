@@ -1,0 +1,111 @@
+#include "tools/lease/advice/grid.hpp"
+
+#include "tools/lease/model/system_rules.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace lockstep::lease {
+namespace {
+
+Duration down_to(Duration step, Duration length) {
+    return step * (length.ns / step.ns);
+}
+
+/// Rounds down to tenths of a second, or to whole seconds from `whole_from`.
+Duration typeable(Duration length, Duration whole_from) {
+    if (length < milliseconds(200)) return down_to(milliseconds(10), length);
+    return down_to(length < whole_from ? milliseconds(100) : seconds(1), length);
+}
+
+Duration step_after(Duration lease) {
+    if (lease < seconds(1)) return milliseconds(20);
+    if (lease < seconds(10)) return milliseconds(100);
+    if (lease < seconds(20)) return milliseconds(500);
+    if (lease < seconds(300)) return seconds(1);
+    if (lease < seconds(900)) return seconds(5);
+    if (lease < seconds(3'600)) return seconds(30);
+    Duration step = seconds(60);
+    while (step * 120 <= lease) step = step * 2;
+    return step;
+}
+
+const Setting* preset_of(const Setting& setting) {
+    const auto found = std::ranges::find_if(presets(), [&setting](const Preset& one) {
+        return one.setting.system == setting.system &&
+               one.setting.accepts_slow_release == setting.accepts_slow_release;
+    });
+    return found == presets().end() ? nullptr : &found->setting;
+}
+
+}  // namespace
+
+std::vector<Duration> grid_leases(Duration longest) {
+    std::vector<Duration> leases;
+    for (Duration lease = milliseconds(100); lease <= longest; lease += step_after(lease))
+        leases.push_back(lease);
+    return leases;
+}
+
+bool is_round(Duration lease) {
+    constexpr std::array<std::int64_t, 14> more_s{5,   7,   150,   180,   240,   300,   450,
+                                                  600, 900, 1'200, 1'800, 2'700, 3'600, 5'400};
+    const auto is_it = [lease](std::int64_t lease_s) { return seconds(lease_s) == lease; };
+    if (std::ranges::any_of(round_leases_s, is_it) || std::ranges::any_of(more_s, is_it))
+        return true;
+    // From 2 h on: 2, 3, 4, 6, 8, 12, 16, ... hours.
+    for (Duration hours = seconds(7'200); hours <= lease; hours = hours * 2)
+        if (lease == hours || lease == hours * 3 / 2) return true;
+    return false;
+}
+
+bool can_set_renewal(const Setting& base) {
+    const systems::System* system = system_named(base.system);
+    return system == nullptr || system->renewal_is_setting;
+}
+
+Duration usual_renewal(const Setting& base, Duration lease) {
+    const Setting* preset = preset_of(base);
+    Duration renewal = preset == nullptr ? seconds(2) : preset->renew_every;
+    for (const std::int64_t rarer_s : {5, 10, 30, 60, 600})
+        if (seconds(rarer_s) * 120 <= lease) renewal = std::max(renewal, seconds(rarer_s));
+    return renewal;
+}
+
+std::vector<Duration> rarer_renewals(Duration renewal, Duration lease) {
+    std::vector<Duration> all;
+    const auto add = [&](Duration interval) {
+        interval = typeable(interval, seconds(3));
+        if (interval > renewal && interval <= lease / 2 && std::ranges::count(all, interval) == 0)
+            all.push_back(interval);
+    };
+    // A client tries again in whole intervals, which matters if few of them fit into the lease.
+    if (lease <= renewal * 20)
+        for (std::int64_t twentieths = 21; twentieths <= 60; ++twentieths)
+            add(renewal * twentieths / 20);
+    // If a target limits the mean takeover, rare renewals survive some longer stops by luck.
+    for (const std::int64_t parts : {6, 4, 3, 2}) add(lease / parts);
+    return all;
+}
+
+std::optional<Duration> longest_deadline(const Setting& base, Duration lease, Duration renewal,
+                                         Ppm drift) {
+    const systems::System* system = system_named(base.system);
+    const Setting setting = with_times(base, lease, {}, renewal);
+    if (system == nullptr)
+        return typeable(shrink(setting.stops_working_after(), drift), seconds(100));
+    if (system->deadline != systems::Deadline::FromNextRenewal) return std::nullopt;
+    // These libraries leave the room for slow clocks to the user. Keep at least 1% of the lease.
+    const Duration room = lease - shrink(lease, {std::max<std::int64_t>(drift.value, 10'000)});
+    const Duration safe = longest_safe_deadline(setting) - room;
+    return typeable(system == &patroni ? std::min(safe, (lease - renewal) / 2) : safe, seconds(3));
+}
+
+double surcharge_of(const Setting& setting) {
+    const bool is_preset = !setting.name.empty();
+    const bool renews_as_usual =
+        !can_set_renewal(setting) || setting.renew_every == usual_renewal(setting, setting.lease);
+    return (is_preset || is_round(setting.lease) ? 1 : 1.03) * (renews_as_usual ? 1 : 1.015);
+}
+
+}  // namespace lockstep::lease

@@ -1,0 +1,87 @@
+#include "tools/lease/advice/margins.hpp"
+
+#include "tools/lease/model/expectation.hpp"
+#include "tools/lease/model/figures.hpp"
+#include "tools/lease/model/statistics.hpp"
+
+#include <algorithm>
+
+namespace lockstep::lease {
+namespace {
+
+bool knows_failovers(const Sweep& sweep) {
+    return std::ranges::any_of(sweep.inputs, [](const Input& input) {
+        return input.name == "failovers" &&
+               (input.measured || input.said.find('/') != std::string::npos);
+    });
+}
+
+/// Returns the outage that a setting has to survive, whatever the inputs show.
+Duration least_outage(const Sweep& sweep, const Setting& setting) {
+    // OpenShift's times stand for outages of its API server, which the inputs need not show.
+    if (setting.accepts_slow_release) return outage_borne(preset("openshift")->setting);
+    return knows_failovers(sweep) ? Duration{} : election_outage + milliseconds(1);
+}
+
+}  // namespace
+
+std::vector<StatedStop> stated_stops(const Sweep& sweep, const std::vector<Want>& wants) {
+    constexpr Duration longest_simulated_election = milliseconds(1'900);
+    std::vector<StatedStop> stops;
+    for (const Input& input : sweep.inputs) {
+        if (!costs_leases(input) || input.name == "round trips") continue;
+        Duration longest = longest_event(input);
+        if (input.name == "failovers" && !input.measured &&
+            input.said.find('x') == std::string::npos)
+            longest = std::min(longest, longest_simulated_election);
+        if (longest.ns > 0) stops.push_back({input.name == "pauses", in_seconds(longest)});
+    }
+    if (const Duration wanted = outage_to_survive(wants); wanted.ns > 0)
+        stops.push_back({false, in_seconds(wanted)});
+    return stops;
+}
+
+bool lacks_margin(const Candidate& one, const StatedStop& stop) {
+    const double survived = stop.survived_by(one);
+    return survived >= stop.length_s && survived < stop.length_s * stop_margin;
+}
+
+Margins::Margins(const Sweep& sweep, const std::vector<Want>& wants,
+                 std::vector<Candidate>& candidates)
+    : most_losses_(unbounded) {
+    if (candidates.empty()) return;
+    const auto remove_others = [&] {
+        std::erase_if(candidates, [this](const Candidate& one) { return !admit(one); });
+    };
+    const auto demand = [&](const StatedStop& stop, double enough_s) {
+        double most = 0;
+        for (const Candidate& one : candidates) most = std::max(most, stop.survived_by(one));
+        if (most < stop.length_s) {
+            demands_.push_back({stop, enough_s});
+            return;
+        }
+        full_ = full_ && most >= enough_s;
+        demands_.push_back({stop, std::min(enough_s, most)});
+        remove_others();
+    };
+    if (const Duration least = least_outage(sweep, candidates.front().result->setting);
+        least.ns > 0)
+        demand({}, in_seconds(least));
+    for (const StatedStop& stop : stated_stops(sweep, wants))
+        demand(stop, stop.length_s * stop_margin);
+    for (const Want& want : wants)
+        if (limits_losses({want})) most_losses_ = std::min(most_losses_, want.at_most);
+    const double fewest = std::ranges::min(candidates, {}, &Candidate::losses).losses;
+    full_ = full_ && fewest <= most_losses_;
+    most_losses_ = std::max(most_losses_, fewest);
+    remove_others();
+}
+
+bool Margins::admit(const Candidate& one) const {
+    return one.losses <= most_losses_ && std::ranges::none_of(demands_, [&](const Demand& demand) {
+               const double survived = demand.stop.survived_by(one);
+               return survived >= demand.stop.length_s && survived < demand.enough_s;
+           });
+}
+
+}  // namespace lockstep::lease

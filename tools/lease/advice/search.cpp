@@ -1,0 +1,333 @@
+#include "tools/lease/advice/search.hpp"
+
+#include "tools/lease/advice/grid.hpp"
+#include "tools/lease/advice/margins.hpp"
+#include "tools/lease/advice/target_limits.hpp"
+#include "tools/lease/model/expectation.hpp"
+#include "tools/lease/model/figures.hpp"
+#include "tools/lease/model/occurrences.hpp"
+#include "tools/lease/model/statistics.hpp"
+#include "tools/lease/model/system_rules.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <tuple>
+#include <utility>
+
+namespace lockstep::lease {
+namespace {
+
+Choice exactly(Duration length) {
+    return {Choice::Kind::Fixed, length, length, {}, {}};
+}
+
+/// Returns the candidates that are the cheapest at some price of a loss. They are the corners of
+/// the lower convex hull of their waits and their risks. `weight` is that of a known loss.
+std::vector<const Candidate*> cheapest_at_some_price(const std::vector<Candidate>& candidates,
+                                                     double weight, bool allowance) {
+    struct Point {
+        double wait;
+        double risk;
+        const Candidate* of;
+    };
+    std::vector<Point> points;
+    points.reserve(candidates.size());
+    for (const Candidate& one : candidates)
+        points.push_back({one.crash_wait * one.surcharge,
+                          (weight * one.losses + (allowance ? one.unseen : 0)) * one.surcharge,
+                          &one});
+    std::ranges::stable_sort(points, {}, [](const Point& p) { return std::pair{p.wait, p.risk}; });
+    const auto is_corner = [](const Point& a, const Point& b, const Point& c) {
+        return (b.risk - a.risk) * (c.wait - a.wait) < (c.risk - a.risk) * (b.wait - a.wait);
+    };
+    std::vector<Point> hull;
+    for (const Point& next : points) {
+        if (!hull.empty() && next.risk >= hull.back().risk) continue;
+        while (hull.size() > 1 && !is_corner(hull[hull.size() - 2], hull.back(), next))
+            hull.pop_back();
+        hull.push_back(next);
+    }
+    std::vector<const Candidate*> corners;
+    corners.reserve(hull.size());
+    for (const Point& point : hull) corners.push_back(point.of);
+    return corners;
+}
+
+/// Returns about the p99 of a takeover, to compare settings with different renewals.
+double slow_takeover_s(const SettingResult& one) {
+    return crash_wait(one) +
+           in_seconds(one.setting.renew_every / 2 + one.setting.poll_every * 3 / 2);
+}
+
+/// The settings of the grid that renew at most so often.
+struct Tier {
+    std::vector<SettingResult> allowed;  ///< they are expected to meet all targets
+    std::vector<SettingResult> all;
+    std::vector<Setting> at_limits;  ///< on both sides of each limit that a target sets
+    Duration longest_quick;          ///< the longest lease that meets the targets for waits
+};
+
+class Search {
+public:
+    Search(Choices choices, const SweepPlan& plan, const std::vector<Want>& wants, Sweep inputs)
+        : choices_(std::move(choices)),
+          wants_(wants),
+          inputs_(std::move(inputs)),
+          world_(simulated_world(plan)),
+          expectation_(world_, choices_.base.retry_every),
+          limits_(plan, wants),
+          leases_(grid_leases(longest_lease())),
+          plotted_(plotted_leases()),
+          renews_freely_(choices_.round_renew && can_set_renewal(choices_.base)) {}
+
+    std::vector<Setting> run() {
+        const Tier usual = tier_of(Duration::max());
+        for (const SettingResult& one : usual.all) {
+            // Just beyond the limit, a lease might meet it in one sweep, and miss it in the next.
+            const Duration beyond = one.setting.lease - usual.longest_quick;
+            const bool is_borderline = beyond.ns > 0 && beyond <= usual.longest_quick / 10;
+            if (is_plotted(one.setting) && !is_borderline) keep(one.setting);
+        }
+        const Tier tier = needed_tier(usual);
+        const Tier& plain = usual.all.empty() ? tier : usual;
+        keep_cheapest(tier.allowed.empty() ? plain.all : tier.allowed);
+        for (const Setting& setting : tier.at_limits) keep(setting);
+        std::ranges::stable_sort(found_, {}, [](const Setting& one) {
+            return std::tuple{one.lease, one.renew_every, one.deadline, one.lock_delay};
+        });
+        return std::move(found_);
+    }
+
+private:
+    /// Returns 2 h, or a round lease that is long enough for the longest stop.
+    Duration longest_lease() const {
+        double longest_s = 0;
+        for (const StatedStop& stop : stated_stops(inputs_, wants_))
+            longest_s = std::max(longest_s, stop.length_s);
+        Duration lease = seconds(7'200);
+        while (in_seconds(lease) < 4 * longest_s && lease < seconds(30 * 86'400)) lease = lease * 2;
+        return lease;
+    }
+
+    /// Returns Choices::points leases of the grid from 2 s to 120 s, round ones if those are
+    /// enough.
+    std::vector<Duration> plotted_leases() const {
+        std::vector<Duration> plotted;
+        const std::size_t steps = std::max<std::size_t>(choices_.points, 2) - 1;
+        if (choices_.points <= round_leases_s.size())
+            for (std::size_t i = 0; i <= steps; ++i)
+                plotted.push_back(
+                    seconds(round_leases_s.at(i * (round_leases_s.size() - 1) / steps)));
+        else
+            for (const Duration lease : choices_.lease.values({}, choices_.points))
+                plotted.push_back(*std::ranges::lower_bound(leases_, lease));
+        return plotted;
+    }
+
+    bool is_plotted(const Setting& setting) const {
+        return std::ranges::count(plotted_, setting.lease) > 0 &&
+               (!renews_freely_ ||
+                setting.renew_every == renewal_for(setting.lease, Duration::max()));
+    }
+
+    void keep(const Setting& setting) {
+        if (std::ranges::count(found_, setting) == 0) found_.push_back(setting);
+    }
+
+    /// Renewals cost the service, so they become more frequent only for a target, or for the
+    /// user's deadline. A margin may take two such steps.
+    Tier needed_tier(const Tier& usual) {
+        Tier tier = usual;
+        if (!renews_freely_) return tier;
+        int steps_for_margin = wants_.empty() ? 0 : 2;
+        for (const std::int64_t ms : {10'000, 5'000, 2'000, 1'000, 500, 200, 100, 50, 20}) {
+            if (milliseconds(ms) >= usual_renewal(choices_.base, {})) continue;
+            std::vector<Candidate> candidates = candidates_of(tier.allowed);
+            if (!candidates.empty() &&
+                (steps_for_margin <= 0 || Margins(inputs_, wants_, candidates).are_full()))
+                break;
+            --steps_for_margin;
+            Tier next = tier_of(milliseconds(ms));
+            if (next.all.empty()) continue;
+            // Of the tiers that fail, the first that is quick enough has the nearest misses.
+            if (!next.allowed.empty() || tier.longest_quick.ns == 0) tier = std::move(next);
+        }
+        return tier;
+    }
+
+    Duration renewal_for(Duration lease, Duration at_most) const {
+        Duration renewal = std::min(usual_renewal(choices_.base, lease), at_most);
+        for (const Want& want : wants_) {
+            if (want.metric->figure != &Figures::renewals) continue;
+            // The figure is for 1,000 sessions, and jitter only shortens an interval.
+            const double jitter = static_cast<double>(choices_.base.jitter_percent) / 200 + 0.01;
+            const double least_s = std::min(1'000 / want.at_most / (1 - jitter), 1e6);
+            const bool whole = least_s > 3 || choices_.base.system == patroni.name;
+            const Duration step = whole ? seconds(1) : milliseconds(100);
+            renewal = std::max(renewal, step * std::llround(std::ceil(least_s / in_seconds(step))));
+        }
+        return renewal;
+    }
+
+    /// Returns the choices with one value of each range that the user gave.
+    std::vector<Choices> shapes() const {
+        constexpr std::size_t points = 5;
+        std::vector<Choices> all{choices_};
+        for (Choice Choices::* axis : {&Choices::renew, &Choices::deadline, &Choices::lock_delay}) {
+            if (!(choices_.*axis).is_range()) continue;
+            std::vector<Choices> more;
+            for (const Choices& shape : all)
+                for (const Duration value : (choices_.*axis).values({}, points))
+                    more.emplace_back(shape).*axis = exactly(value);
+            all = std::move(more);
+        }
+        return all;
+    }
+
+    /// Adds the setting with this lease to `to`, unless it is impossible or unsafe.
+    void add(Choices shape, Duration lease, std::vector<SettingResult>& to) const {
+        const Setting& base = choices_.base;
+        const systems::System* system = system_named(base.system);
+        if (system != nullptr && system->granted(lease) != lease) return;
+        shape.lease = exactly(lease);
+        shape.round_lease = shape.round_renew = shape.round_deadline = false;
+        const Duration renewal = shape.renew.values(lease, 1).front();
+        if (renewal.ns <= 0 || renewal >= lease) return;
+        if (choices_.round_deadline)
+            if (const auto deadline = longest_deadline(base, lease, renewal, world_.drift))
+                shape.deadline = exactly(*deadline);
+        const auto settings = settings_of(shape);
+        if (settings) add(settings.value().front(), to);
+    }
+
+    void add(const Setting& setting, std::vector<SettingResult>& to) const {
+        if (unsafe_with_drift(setting, world_.drift)) return;
+        SettingResult& made = to.emplace_back();
+        made.setting = setting;
+        made.expected = expectation_.of(setting);
+        made.figures.outage_borne = outage_borne(setting);
+    }
+
+    Tier tier_of(Duration renewal_at_most) {
+        Tier tier;
+        for (Choices shape : shapes()) {
+            shape.base.name.clear();
+            std::vector<SettingResult> chain;
+            std::vector<SettingResult> others;
+            for (const Duration lease : leases_) {
+                const Duration renewal = renewal_for(lease, renewal_at_most);
+                if (renews_freely_) shape.renew = exactly(renewal);
+                add(shape, lease, chain);
+                if (!renews_freely_) continue;
+                for (const Duration rarer : rarer_renewals(renewal, lease)) {
+                    shape.renew = exactly(rarer);
+                    add(shape, lease, others);
+                }
+            }
+            if (keeps_preset()) add(choices_.base, others);
+            if (chain.empty()) continue;
+            judge_chain(chain, others, tier);
+            tier.all.insert(tier.all.end(), chain.begin(), chain.end());
+            tier.all.insert(tier.all.end(), others.begin(), others.end());
+        }
+        return tier;
+    }
+
+    /// True if the preset's own times are a candidate that the grid lacks.
+    bool keeps_preset() const {
+        return renews_freely_ && choices_.round_deadline && !choices_.base.name.empty() &&
+               choices_.lock_delay.kind == Choice::Kind::Unset;
+    }
+
+    /// Simulation finds the limits in the chain. The other settings are compared with those limits.
+    void judge_chain(const std::vector<SettingResult>& chain,
+                     const std::vector<SettingResult>& others, Tier& tier) {
+        const auto [first, end] = limits_.of(chain);
+        const auto mark = [&](std::size_t i) {
+            if (i < chain.size()) tier.at_limits.push_back(chain[i].setting);
+        };
+        if (end > 0)
+            tier.longest_quick = std::max(tier.longest_quick, chain[end - 1].setting.lease);
+        if (first > 0) mark(first - 1);
+        if (first > 0 && first < chain.size()) mark(first);
+        if (end > 0 && end < chain.size()) mark(end - 1);
+        if (end > 1 && end < chain.size()) mark(end - 2);
+        if (first >= end) {
+            mark(end);
+            if (first < chain.size()) mark((first + end) / 2);
+            return;
+        }
+        tier.allowed.insert(tier.allowed.end(), chain.begin() + static_cast<std::ptrdiff_t>(first),
+                            chain.begin() + static_cast<std::ptrdiff_t>(end));
+        for (const SettingResult& other : others)
+            if (std::ranges::all_of(wants_, [&, first = first, end = end](const Want& want) {
+                    return is_as_good(other, chain[limits_waits(want) ? end - 1 : first], want);
+                }))
+                tier.allowed.push_back(other);
+    }
+
+    /// True if `one` is expected to meet a target that `proven` meets.
+    static bool is_as_good(const SettingResult& one, const SettingResult& proven,
+                           const Want& want) {
+        const auto figure = want.metric->figure;
+        if (want.at_least > 0) return judge(want, one.figures, {}).met == Met::Yes;
+        if (figure == &Figures::renewals)
+            return one.setting.renew_every >= proven.setting.renew_every;
+        if (figure == &Figures::crash_mean || figure == &Figures::crash_p50)
+            return crash_wait(one) <= crash_wait(proven);
+        if (!limits_waits(want)) return one.expected->losses <= proven.expected->losses;
+        return slow_takeover_s(one) <= slow_takeover_s(proven) &&
+               (!want.metric->name.starts_with("release") ||
+                deploy_wait(one) <= deploy_wait(proven));
+    }
+
+    std::vector<Candidate> candidates_of(const std::vector<SettingResult>& results) const {
+        std::vector<Candidate> all;
+        all.reserve(results.size());
+        for (const SettingResult& one : results) all.push_back(candidate_of(one, inputs_, true));
+        return all;
+    }
+
+    void keep_cheapest(const std::vector<SettingResult>& results) {
+        std::vector<Candidate> candidates = candidates_of(results);
+        const Margins margins(inputs_, wants_, candidates);
+        for (const auto& [weight, allowance] :
+             {std::pair{1.0, true}, {unpriced_loss_weight, true}, {1.0, false}})
+            for (const Candidate* one : cheapest_at_some_price(candidates, weight, allowance))
+                keep(one->result->setting);
+        // The cost falls steeply up to the first setting that outlasts a trouble. Today's setting
+        // has to stand up to these, and the closed forms know nothing of slow answers.
+        std::vector<StatedStop> troubles = stated_stops(inputs_, wants_);
+        troubles.push_back({true, in_seconds(longest_of(world_.round_trip))});
+        for (const StatedStop& stop : troubles) {
+            const auto quickest =
+                std::ranges::min_element(candidates, {}, [&](const Candidate& one) {
+                    return stop.survived_by(one) >= stop.length_s * stop_margin ? one.crash_wait
+                                                                                : unbounded;
+                });
+            if (quickest != candidates.end()) keep(quickest->result->setting);
+        }
+    }
+
+    const Choices choices_;
+    const std::vector<Want>& wants_;
+    const Sweep inputs_;
+    const Conditions world_;
+    const Expectation expectation_;
+    TargetLimits limits_;
+    const std::vector<Duration> leases_;
+    const std::vector<Duration> plotted_;
+    const bool renews_freely_;
+    std::vector<Setting> found_;
+};
+
+}  // namespace
+
+Result<std::vector<Setting>> searched_settings(const Choices& choices, const SweepPlan& plan,
+                                               const std::vector<Want>& wants) {
+    auto inputs = sweep_without_results(plan);
+    if (!inputs) return inputs.error();
+    return Search(choices, plan, wants, std::move(inputs).value()).run();
+}
+
+}  // namespace lockstep::lease

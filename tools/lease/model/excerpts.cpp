@@ -1,0 +1,72 @@
+#include "tools/lease/model/excerpts.hpp"
+
+#include "tools/lease/model/occurrences.hpp"
+#include "tools/lease/model/statistics.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace lockstep::lease {
+namespace {
+
+constexpr Duration longest_ordinary_pause = seconds(1);
+
+bool covers_an_excerpt(Duration observed) {
+    // The log of one day seldom has a line in its first and last minute.
+    constexpr Duration about_a_day = seconds(std::int64_t{23} * 3'600);
+    return observed.ns > 0 && observed < about_a_day;
+}
+
+/// Returns the factor by which the log became longer.
+double spread_incident(Source& source) {
+    data::Series& series = source.series;
+    if (!source.from_series() || source.rate_assumed || !covers_an_excerpt(series.observed))
+        return 1;
+    return in_seconds(excerpt_recurs) / in_seconds(std::exchange(series.observed, excerpt_recurs));
+}
+
+double ordinary_share_of(const data::Series& pauses) {
+    double sum_s = 0;
+    for (const data::Point& point : pauses.points)
+        if (point.length <= longest_ordinary_pause) sum_s += in_seconds(point.length);
+    for (const data::Bucket& bucket : pauses.buckets)
+        if (bucket.up_to <= longest_ordinary_pause)
+            sum_s +=
+                in_seconds(bucket.above + bucket.up_to) / 2 * static_cast<double>(bucket.count);
+    return sum_s / in_seconds(pauses.observed);
+}
+
+}  // namespace
+
+bool may_be_one_incident(const Input& input) {
+    if (!input.measured || !covers_an_excerpt(input.observed)) return false;
+    if (input.name == "pauses") return input.longest > longest_ordinary_pause;
+    if (input.name == "disk") return input.stalls > 0;
+    return input.name != "round trips" && input.count > 0;
+}
+
+Excerpts::Excerpts(Conditions world) : world_(std::move(world)) {
+    if (longest_of(world_.pauses) > longest_ordinary_pause) {
+        stops_spread_by_ = spread_incident(world_.pauses);
+        if (stops_spread_by_ > 1)
+            ordinary_share_ = ordinary_share_of(world_.pauses.series) * (stops_spread_by_ - 1);
+    }
+    for (Source* source :
+         {&world_.outages, &world_.partitions, &world_.failovers, &world_.disk_stalls})
+        stops_spread_by_ = std::max(stops_spread_by_, spread_incident(*source));
+    spread_by_ = std::max(
+        {stops_spread_by_, spread_incident(world_.crashes), spread_incident(world_.deploys)});
+}
+
+void Excerpts::correct(Figures& figures) const {
+    if (!any()) return;
+    for (Figure* figure : {&figures.losses, &figures.stood_down, &figures.taken_over,
+                           &figures.refused_writes, &figures.double_belief})
+        figure->data.high += (figure->data.high - figure->assumed) * (stops_spread_by_ - 1);
+    Figure& share = figures.without_holder;
+    for (double* part : {&share.value, &share.simulation.low, &share.simulation.high})
+        *part = std::min(*part + ordinary_share_, 1.0);
+    share.data = {std::min(share.data.low, share.value), 1};
+}
+
+}  // namespace lockstep::lease
