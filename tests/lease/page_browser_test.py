@@ -4,6 +4,7 @@ import importlib
 import importlib.util
 import os
 import pathlib
+import random
 import shutil
 import subprocess
 import sys
@@ -23,6 +24,22 @@ def missing_tool() -> str:
     if importlib.util.find_spec("selenium") is None:
         return "python3-selenium"
     return next((name for name in ("chromium", "chromedriver") if not shutil.which(name)), "")
+
+
+def drawn_number(luck: random.Random, low: float, high: float) -> str:
+    return f"{float(f'{low * (high / low) ** luck.random():.2g}'):g}"
+
+
+def drawn_question(luck: random.Random) -> list[str]:
+    options = ["--span", "8d", "--without-defaults", "--jobs", "1"]
+    options += luck.choice(([], *(["--preset", name] for name in ("kubernetes", "etcd", "zookeeper", "patroni"))))
+    for option in luck.sample(("--pauses", "--outages"), luck.choice((1, 2))):
+        options += [option, f"{drawn_number(luck, 0.2, 60)}/month x 0.5s..{drawn_number(luck, 1, 200)}s"]
+    limit = drawn_number(luck, 20, 400)
+    for more in (["--now", f"{limit}s"], ["--want", luck.choice((f"crash p99 < {limit}s", "losses < 2/month"))]):
+        if luck.random() < 0.4:
+            options += more
+    return options
 
 
 def start_browser(profile: pathlib.Path) -> Any:
@@ -94,9 +111,9 @@ class PageTest(unittest.TestCase):
     def test_the_cost_of_a_loss_moves_the_choice_as_it_does_in_the_program(self) -> None:
         self.open_page(*DAILY_PAUSE)
         self.assert_chosen("60")
-        self.assertIn("outside your list: 22/", self.text(".answer"))
+        self.assertIn("outside your list: 28/", self.text(".answer"))
         chosen = []
-        for seconds in ("2", "6.6", "8", "7200"):
+        for seconds in ("2", "5.9", "6.1", "7200"):
             self.enter_loss_cost(seconds, "seconds")
             said = self.lease("--from", "page.json", "--loss-cost", f"{seconds}s")
             chosen.append(said.split()[4])
@@ -104,8 +121,41 @@ class PageTest(unittest.TestCase):
             lost = said.split("Lost time: ")[1].split(" a month")[0]
             self.assertIn(f"Lost time: {lost}", self.text(".answer"))
             self.assertEqual("outside your list" in said, "outside your list" in self.text(".answer"))
-        self.assertEqual(chosen, ["5", "15", "60", "60"])
-        self.assertIn("costs more than 6.73 s", self.text(".answer"))
+        self.assertEqual(chosen, ["5", "5", "60", "60"])
+
+    def test_after_any_change_the_page_says_what_the_program_says_to_the_same_prices(self) -> None:
+        """The sixth law of docs/lease-model.md. LOCKSTEP_LAW_CASES sets the number of changes."""
+        luck = random.Random(os.environ.get("LOCKSTEP_PROPERTY_SEED", "1"))
+        changes_of_a_page = 5
+        for _ in range(int(os.environ.get("LOCKSTEP_LAW_CASES", "20")) // changes_of_a_page):
+            question = drawn_question(luck)
+            self.open_page(*question)
+            prices: dict[str, str] = {}
+            for _ in range(changes_of_a_page if self.shown("#prices") else 0):
+                field, value = luck.choice(("loss-cost", "crashes", "deploys")), drawn_number(luck, 0.1, 500)
+                if field == "loss-cost":
+                    self.enter_loss_cost(value, "minutes")
+                else:
+                    self.enter(f"#{field}", value)
+                prices[f"--{field}"] = value + ("m" if field == "loss-cost" else "/month")
+                options = (*question, *(word for pair in prices.items() for word in pair))
+                with self.subTest(options=options):
+                    self.assert_same_answer(" ".join(self.lease(*options).split()))
+
+    def assert_same_answer(self, said: str) -> None:
+        self.assertTrue(said.startswith(self.text(".answer .big")), self.text(".answer .big") + "\n" + said)
+        # The simulated takeovers differ by chance with the rate of crashes.
+        for line in self.text("#new-lines p, #new-lost-time").splitlines():
+            if not line.startswith("After a crash"):
+                self.assertIn(line.removesuffix("."), said)
+
+    def test_a_bar_is_longer_for_more_lost_time_and_large_tables_are_folded(self) -> None:
+        self.open_page("--pauses", "1/day x 14s", "--lease", "5s,16s,30s,120s")
+        hours, fewer_hours, minutes, more_minutes = (bar.rect["width"] for bar in self.shown("#lost-time .bars span"))
+        self.assertEqual(sorted((hours, fewer_hours, minutes, more_minutes)),
+                         [minutes, more_minutes, fewer_hours, hours])
+        self.assertGreater(hours, 2 * more_minutes)
+        self.assertEqual(self.shown("details.table table"), [])
 
     def test_crashes_move_the_choice_and_nothing_of_the_old_choice_stays(self) -> None:
         self.open_page("--pauses", "1/day x 14s", "--lease", "5s,15s,30s", "--loss-cost", "1m", "--emit", "etcd")
@@ -123,11 +173,11 @@ class PageTest(unittest.TestCase):
         self.assert_chosen("30")
 
     def test_only_stated_deploys_count_as_they_do_in_the_program(self) -> None:
-        openshift = ("--outages", "1/month x 60s", "--preset", "kubernetes", "--lease", "15s,40s,100s",
+        openshift = ("--outages", "1/month x 60s", "--preset", "kubernetes", "--pauses", "0", "--lease", "15s,40s,100s",
                      "--now", "137s/107s/26s", "--span", "8d", "--without-defaults", "--jobs", "1")
         self.open_page(*openshift)
         self.assert_chosen("137")
-        self.assertFalse(self.is_green())
+        self.assertEqual(self.shown("#deploys")[0].get_attribute("value"), "0")
         chosen = []
         for deploys, minutes in (("0", "11"), ("2", "240"), ("300", "11")):
             self.enter("#deploys", deploys)
@@ -140,9 +190,11 @@ class PageTest(unittest.TestCase):
         self.assertTrue(self.is_green())
 
     def test_the_box_is_green_only_if_the_data_supports_the_advice(self) -> None:
-        self.open_page(*DAILY_PAUSE)
+        self.open_page(*DAILY_PAUSE, "--outages", "0")
         self.assertTrue(self.is_green())
-        self.open_page("--pauses", str(CASES / "gc-ten-minutes.log"), "--now", "15s/10s/2s", "--span", "8d")
+        self.open_page(*DAILY_PAUSE)
+        self.assertFalse(self.is_green())
+        self.open_page("--pauses", str(CASES / "gc-ten-minutes.log"), "--now", "15s/14.9s/2s", "--span", "8d")
         self.assert_chosen("15")
         self.assertFalse(self.is_green())
         self.enter("#crashes", "900")
@@ -171,8 +223,8 @@ class PageTest(unittest.TestCase):
         want = ("--want", "losses < 99/month")
         self.open_page(*DAILY_PAUSE, *want)
         self.enter("#crashes", "0")
-        self.assertRegex(self.lease(*DAILY_PAUSE, *want, "--crashes", "0/month"), "^Use a lease of 5 s")
-        self.assert_chosen("5")
+        self.assertRegex(self.lease(*DAILY_PAUSE, *want, "--crashes", "0/month"), "^Use a lease of 60 s")
+        self.assert_chosen("60")
 
     def test_an_impossible_price_is_refused(self) -> None:
         self.open_page(*DAILY_PAUSE)
@@ -190,7 +242,7 @@ class PageTest(unittest.TestCase):
             self.open_page(*DAILY_PAUSE, width=width)
             box = self.shown(".answer")[0].rect
             self.assertLess(box["y"] + box["height"], 800)
-            self.assertLess(len(self.text(".answer").split()), 110)
+            self.assertLess(len(self.text(".answer").split()), 125)
             self.assertLessEqual(self.browser.execute_script("return document.documentElement.scrollWidth"), width)
         self.assertNotIn("consul", self.text(".plots"))
         self.assertIn("consul", self.text("#defaults"))

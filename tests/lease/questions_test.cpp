@@ -1,0 +1,210 @@
+// Ordinary questions that release 0.4.0 answered wrongly, or refused.
+#include "tests/lease/lease_program.hpp"
+
+namespace lockstep::test::lease_questions {
+
+using lease_program::Advice;
+using lease_program::Cases;
+
+namespace {
+
+double advised_figure(const Advice& advice, const char* name) {
+    return advice.advised().at("figures").at(name).at("value");
+}
+
+}  // namespace
+
+TEST_CASE("lease-questions: a setting is found if one meets the targets") {
+    const Cases cases;
+    const std::string outages = "--preset kubernetes --outages '2/day x 10s..30s' ";
+    const std::string few = " --want 'losses < 1/month'";
+    const Advice advice = cases.lease(outages + "--want 'crash takeover p99 < 45s'" + few);
+    CHECK(advice.code == 0);
+    CHECK(advised_figure(advice, "losses") == 0);
+    CHECK(advised_figure(advice, "crash takeover p99") < 45);
+    const Advice narrow = cases.lease(outages + "--want 'crash takeover p99 < 36s'" + few);
+    CHECK(advised_figure(narrow, "losses") == 0);
+    CHECK(narrow.says("It has little margin: outages of 30 s"));
+    const Advice none = cases.lease(outages + "--want 'crash takeover p99 < 25s'" + few);
+    CHECK(none.code == 3);
+    CHECK(none.says("No setting meets all targets. The closest is "));
+    CHECK(cases.lease(outages + "--lease 15s,20s" + few).says("among those that were simulated"));
+
+    const Advice quick = cases.lease(
+        "--preset kubernetes --now 15s/10s/2s --failovers 1/month --want 'crash takeover p99 < "
+        "5s'");
+    CHECK(quick.lease_s() == 3);
+    CHECK(quick.says("may not survive an election"));
+    // 1,000 sessions may renew every 10 s.
+    const Advice rare = cases.lease(outages + "--want 'renewals < 100'");
+    CHECK(advised_figure(rare, "losses") == 0);
+    CHECK(advised_figure(rare, "renewals") < 100);
+}
+
+TEST_CASE("lease-questions: a longer lease keeps the renewal, and leaves a margin") {
+    const Cases cases;
+    const Advice advice =
+        cases.lease("--preset kubernetes --now 15s/10s/2s --outages '2/day x 10s..30s'");
+    CHECK(advice.says("Change to a lease of 42 s"));
+    CHECK(advice.says("a deadline of 39 s and a renewal every 2 s"));
+    CHECK(advised_figure(advice, "crash takeover p99") < 50);
+
+    const Advice paused = cases.lease("--pauses '1/day x 14s'");
+    CHECK(
+        paused.says("It survives a pause of 17.8 s and an outage of 17.4 s. A longer pause needs "
+                    "fencing."));
+    for (const char* verbose_only : {"wins", "unseen"}) CHECK_FALSE(paused.says(verbose_only));
+    const std::string same = "--lease 20s --deadline 19.9s --renew 2s --pauses ";
+    CHECK(paused.says("a lease of 20 s"));
+    CHECK(cases.lease(same + "'1/day x 17.5s'").figure(20, "losses") == 0);
+    CHECK(cases.lease(same + "'1/day x 18.5s'").figure(20, "losses") > 0);
+}
+
+TEST_CASE("lease-questions: a renewal or a deadline alone leaves the lease to the search") {
+    const Cases cases;
+    const Advice advice = cases.lease(
+        "--preset kubernetes --now 360s/270s/90s --want 'crash takeover p99 < 5m' --renew 30s");
+    CHECK(advice.code == 0);
+    CHECK(advice.advised().at("setting").at("renew_s") == 30);
+    const Advice late = cases.lease("--preset kubernetes --pauses '1/day x 30s' --deadline 40s");
+    CHECK(late.advised().at("setting").at("deadline_s") == 40);
+    CHECK(late.lease_s() < 50);
+    CHECK(cases.lease("--pauses '1/day x 1s' --renew 5m").lease_s() == 900);
+}
+
+TEST_CASE(
+    "lease-questions: a long lease is shortened, and the first line says on what that hangs") {
+    const Cases cases;
+    const Advice hour = cases.lease("--preset etcd --now 1h/1h/20m --failovers 1/week --outages 0");
+    CHECK(
+        hour.screen.starts_with("Change to a lease of 15 s, unless you must survive pauses of "
+                                "more than 9.9 s; yours survives 2399 s."));
+    const std::string minute = "--pauses '1/day x 1s' --now 60s --emit etcd";
+    const Advice unknown = cases.lease(minute);
+    CHECK(
+        unknown.screen.starts_with("Change to a lease of 15 s, unless you must survive outages "
+                                   "of more than 9.5 s; yours survives 39.5 s."));
+    CHECK(unknown.code == 3);
+    CHECK_FALSE(unknown.says("WithTTL"));
+    const Advice known = cases.lease(minute + " --outages 0");
+    CHECK(known.says("WithTTL(15)"));
+    CHECK_FALSE(known.says("unless"));
+    // It gives up on this outage only at a price that the user did not name.
+    const std::string rare = "--pauses 0 --outages '1/year x 1h'";
+    CHECK(cases.lease(rare).says("unless you must survive outages"));
+    CHECK_FALSE(cases.lease(rare + " --loss-cost 10m").says("unless"));
+    CHECK(cases.lease(rare + " --loss-cost 10m").says("It gives up on outages"));
+}
+
+TEST_CASE("lease-questions: a target or a rate of crashes is enough to ask, unless losses matter") {
+    const Cases cases;
+    CHECK(cases.lease("--preset etcd --now 60s --want 'crash p99 < 6s'").lease_s() == 5);
+    CHECK(cases.lease("--preset etcd --now 60s --crashes 1/day").lease_s() == 10);
+    const Advice rare = cases.lease("--preset kubernetes --now 15s --want 'renewals < 100'");
+    CHECK(rare.advised().at("setting").at("renew_s") >= 10);
+    CHECK(cases.lease("--want 'crash p99 < 20s' --want 'losses < 1/month'")
+              .says("No pauses or outages are known"));
+}
+
+TEST_CASE("lease-questions: an excerpt is no rate") {
+    const Cases cases;
+    const Advice advice =
+        cases.lease("--disk one-sync.log --preset kubernetes --now 15s/10s/2s --emit kubernetes");
+    CHECK(advice.code == 3);
+    CHECK(advice.screen.starts_with("Too little data to choose. Keep a lease of 15 s"));
+    CHECK_FALSE(advice.says("leaseDuration"));
+    // The excerpt adds nothing to longer outages with a rate.
+    CHECK(cases.lease("--disk one-sync.log --outages '1/month x 20s' --emit etcd").says("WithTTL"));
+    // One stall in 8 s does not prove that they are rare.
+    CHECK(cases.lease("--disk one-sync.log --lease 6s --want 'losses < 100/month'").code == 3);
+}
+
+TEST_CASE("lease-questions: a histogram stands for pauses only if it is known, chosen or alone") {
+    const Cases cases;
+    const Advice advice = cases.lease("--pauses 'controller.metrics in 30d' --lease 15s,30s");
+    CHECK(advice.says("pauses: 20 in 30 days, longest 10 ms"));
+    CHECK(advice.says("the metric go_gc_pauses_seconds is read"));
+    const std::string metrics = cases.read("controller.metrics");
+    const std::string requests = metrics.substr(metrics.find("# TYPE rest_client"));
+    cases.write("other.metrics", "process_start_time_seconds 1\n" + requests);
+    for (const char* option : {"--pauses", "--outages", "--disk"})
+        program::refuses(fmt::format("lease {} '{}/other.metrics in 30d'", option, cases.path()),
+                         "choose one with --column: rest_client_request_duration_seconds");
+    cases.write("alone.metrics", requests);
+    for (const char* file :
+         {"alone.metrics", "other.metrics column rest_client_request_duration_seconds"}) {
+        const Advice chosen = cases.lease(fmt::format("--pauses '{} in 30d' --lease 15s", file));
+        CHECK(chosen.says("pauses: 500 in 30 days, longest 2 s"));
+        CHECK(chosen.says("the metric rest_client_request_duration_seconds is read as 'pause'"));
+    }
+    CHECK(
+        cases.lease("--rtt controller.metrics --lease 15s").says("round trips: 500, longest 2 s"));
+}
+
+TEST_CASE("lease-questions: a calm log of a known server has no stalls") {
+    const Cases cases;
+    cases.write("etcd-3.3.log",
+                "2026-03-01 10:00:00.000000 I | mvcc: store.index: compact 10\n"
+                "2026-03-15 10:00:00.000000 W | etcdserver: read-only range request \"key:a\" with "
+                "result \"size:6\" took too long (2.5s) to execute\n"
+                "2026-03-31 10:00:00.000000 I | mvcc: store.index: compact 20\n");
+    cases.write(
+        "zookeeper.log",
+        "2026-03-01 10:00:00,000 [myid:1] - INFO  [main:FileTxnSnapLog@470] - Snapshotting\n"
+        "2026-03-31 10:00:00,000 [myid:1] - INFO  [SyncThread:1:FileTxnLog@284] - New log\n");
+    for (const std::string log : {"calm-etcd.log", "etcd-3.3.log", "zookeeper.log"}) {
+        const Advice advice = cases.lease("--lease 15s --disk " + log);
+        CHECK(advice.code == 0);
+        CHECK(advice.says("disk: 0 in 30 days"));
+        CHECK(advice.says("the server has logged no sync above 1 s"));
+        CHECK(advice.says("the slowest request took 2.5 s") == (log == "etcd-3.3.log"));
+    }
+}
+
+TEST_CASE("lease-questions: --now takes a lease alone, and the preset supplies the rest") {
+    const Cases cases;
+    const Advice advice = cases.lease("--preset etcd --now 10s --failovers '1/month x 10s..20s'");
+    CHECK(advice.says("Change to a lease of 40 s"));
+    CHECK(advice.says("10/10/3.333 s"));
+    CHECK(cases.lease("--preset kubernetes --now 30s --outages 0").says("30/20/4 s"));
+    CHECK(cases.lease("--preset patroni --now 30s --outages 0").says("30/10/10 s"));
+    program::refuses("lease --preset consul --now 5s", "at least 10 s");
+}
+
+TEST_CASE("lease-questions: ZooKeeper's limit is a setting of its servers") {
+    const Cases cases;
+    const std::string pauses = "--preset zookeeper --now 30s/30s/10s --pauses '1/month x 30s..60s'";
+    const Advice advice = cases.lease(pauses);
+    // 90 s survives 60 s, and has no margin.
+    CHECK(advice.lease_s() == 113);
+    CHECK(advice.says("Raise maxSessionTimeout to 113000"));
+    CHECK(cases.lease(pauses + " --lease 30s,120s").says("Raise maxSessionTimeout to 120000"));
+    CHECK_FALSE(cases.lease("--preset zookeeper --pauses '1/day x 5s'").says("maxSessionTimeout"));
+}
+
+TEST_CASE("lease-questions: rare slow answers do not make the simulation slow") {
+    const Cases cases;
+    const Advice advice = cases.lease(
+        "--preset kubernetes --outages 0 --rtt 1ms..5ms --disk fsync-open-bucket.txt --span 90d");
+    for (const auto& result : advice.report.at("settings")) CHECK(result.at("steps") < 500'000);
+    // Here, each renewal has to be simulated, so the default span ends early.
+    cases.lockstep_says("lease --outages 0 --rtt 100ms..1s --points 2 --json slow.json");
+    for (const auto& result : nlohmann::json::parse(cases.read("slow.json")).at("settings"))
+        CHECK(result.at("steps") < 500'000);
+}
+
+TEST_CASE("lease-questions: running out of memory gets a message") {
+    const Cases cases;
+    const std::string limited = fmt::format("(ulimit -v 200000; {} ", places::program);
+    if (program::shell(limited + "version)").code != 0) {
+        skipped("this build needs more than 200 MB of addresses to start");
+        return;
+    }
+    const program::Answer answer =
+        program::shell("yes 0.01 | " + limited + "lease --pauses '- unit s in 90d' --jobs 1)");
+    INFO(answer.out);
+    CHECK(answer.code == 3);
+    CHECK(program::says(answer, "lease: out of memory."));
+}
+
+}  // namespace lockstep::test::lease_questions
