@@ -205,11 +205,11 @@ private:
             add(std::move(comparison));
         }
         add(weighing_lines(of, sweep_, conclusions_));
-        add(remedy_lines(of, sweep_, conclusions_));
         if (conclusions_.answer.binds && !conclusions_.answer.keep_now)
             tell_what_binds();
         else
             tell_harms(of, "would cost the lease");
+        add(remedy_lines(of, sweep_, conclusions_));
     }
 
     void tell_what_binds() {

@@ -64,8 +64,16 @@ struct Tier {
     std::vector<SettingResult> allowed;  ///< they are expected to meet all targets
     std::vector<SettingResult> all;
     std::vector<Setting> at_limits;  ///< on both sides of each limit that a target sets
-    Duration longest_quick;          ///< the longest lease that meets the targets for waits
+    /// How much longer than the quick ones the shortest lease is that meets the other targets.
+    Duration gap = Duration::max();
+    Duration longest_quick;  ///< the longest lease that meets the targets for waits
 };
+
+/// True if more frequent renewals cannot reconcile the targets. They win back a few of their
+/// intervals, and some rounding.
+bool is_hopeless(const Tier& tier, Duration renewal) {
+    return !tier.all.empty() && tier.gap > renewal * 8 + seconds(3) + tier.longest_quick / 10;
+}
 
 class Search {
 public:
@@ -140,6 +148,7 @@ private:
         Tier tier = usual;
         if (!renews_freely_) return tier;
         int steps_for_margin = wants_.empty() ? 0 : 2;
+        if (is_hopeless(usual, usual_renewal(choices_.base, usual.longest_quick))) return tier;
         for (const std::int64_t ms : {10'000, 5'000, 2'000, 1'000, 500, 200, 100, 50, 20}) {
             if (milliseconds(ms) >= usual_renewal(choices_.base, {})) continue;
             std::vector<Candidate> candidates = candidates_of(tier.allowed);
@@ -149,8 +158,10 @@ private:
             --steps_for_margin;
             Tier next = tier_of(milliseconds(ms));
             if (next.all.empty()) continue;
+            const bool is_last = is_hopeless(next, milliseconds(ms));
             // Of the tiers that fail, the first that is quick enough has the nearest misses.
             if (!next.allowed.empty() || tier.longest_quick.ns == 0) tier = std::move(next);
+            if (is_last) break;
         }
         return tier;
     }
@@ -248,6 +259,8 @@ private:
         };
         if (end > 0)
             tier.longest_quick = std::max(tier.longest_quick, chain[end - 1].setting.lease);
+        if (first < chain.size())
+            tier.gap = std::min(tier.gap, chain[first].setting.lease - tier.longest_quick);
         if (first > 0) mark(first - 1);
         if (first > 0 && first < chain.size()) mark(first);
         if (end > 0 && end < chain.size()) mark(end - 1);

@@ -253,9 +253,14 @@ private:
     /// all settings together get a few seconds.
     std::uint64_t bins_for(const Setting& setting) const {
         if (!plan_.may_shorten_span || !computes_renewals(plan_) ||
-            plan_.fidelity == Fidelity::Full ||
-            FastForward(setting, plan_.world, plan_.seed, bin_).possible())
+            plan_.fidelity == Fidelity::Full)
             return bins_;
+        if (FastForward(setting, plan_.world, plan_.seed, bin_).possible()) {
+            // A holder that waits for a long lease to expire renews all that time.
+            const bool is_far = plan_.searched && setting.lease > seconds(round_leases_s.back());
+            const auto of_a_month = static_cast<std::uint64_t>(seconds(30 * 86'400).ns / bin_.ns);
+            return is_far ? std::min(bins_, of_a_month) : bins_;
+        }
         constexpr std::uint64_t fewest = 40'000;
         const std::uint64_t shared = 2'000'000 / (sweep_.total + sweep_.unlisted_total);
         const auto renewals =

@@ -99,7 +99,7 @@ struct SweepPlan {
     bool searched = false;
     /// Lets the incident of a short log come once a month, not again and again (excerpts.hpp).
     bool spreads_excerpts = false;
-    /// A setting whose renewals cannot be computed may be simulated for a part of the span.
+    /// A setting that takes long to simulate may get only a part of the span.
     bool may_shorten_span = false;
 };
 
