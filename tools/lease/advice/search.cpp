@@ -112,8 +112,9 @@ private:
         double longest_s = 0;
         for (const StatedStop& stop : stated_stops(inputs_, wants_))
             longest_s = std::max(longest_s, stop.length_s);
+        constexpr Duration month = seconds(std::int64_t{30} * 86'400);
         Duration lease = seconds(7'200);
-        while (in_seconds(lease) < 4 * longest_s && lease < seconds(30 * 86'400)) lease = lease * 2;
+        while (in_seconds(lease) < 4 * longest_s && lease < month) lease = lease * 2;
         return lease;
     }
 
@@ -184,7 +185,7 @@ private:
     std::vector<Choices> shapes() const {
         constexpr std::size_t points = 5;
         std::vector<Choices> all{choices_};
-        for (Choice Choices::* axis : {&Choices::renew, &Choices::deadline, &Choices::lock_delay}) {
+        for (const auto axis : {&Choices::renew, &Choices::deadline, &Choices::lock_delay}) {
             if (!(choices_.*axis).is_range()) continue;
             std::vector<Choices> more;
             for (const Choices& shape : all)
