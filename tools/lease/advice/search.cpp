@@ -209,7 +209,9 @@ private:
             if (const auto deadline = longest_deadline(base, lease, renewal, world_.drift))
                 shape.deadline = exactly(*deadline);
         const auto settings = settings_of(shape);
-        if (settings) add(settings.value().front(), to);
+        // --emit repairs a renewal that its system refuses, which gives a setting off the grid.
+        if (settings && (!renews_freely_ || settings.value().front().renew_every == renewal))
+            add(settings.value().front(), to);
     }
 
     void add(const Setting& setting, std::vector<SettingResult>& to) const {

@@ -112,7 +112,7 @@ private:
         out_ += "</style>\n</head>\n<body>\n<header>\n<h1>What each length of a lease costs</h1>\n";
         const std::size_t count = sweep_.results.size();
         std::string facts =
-            fmt::format("{} {}, each simulated for {}, seed {}. ", count,
+            fmt::format("{} {}, each simulated for up to {}, seed {}. ", count,
                         count == 1 ? "setting" : "settings", long_span(sweep_.span), sweep_.seed);
         facts += sweep_.observed.ns > 0
                      ? fmt::format("The data cover {}.", rough_span(sweep_.observed))
@@ -303,7 +303,7 @@ private:
         section("Inputs");
         out_ += input_table(sweep_);
         paragraph(fmt::format(
-            "Simulated: {} of each setting. The model contains {} of a lock service.",
+            "Simulated: up to {} of each setting. The model contains {} of a lock service.",
             long_span(sweep_.span),
             sweep_.fidelity == Fidelity::Full ? "the whole cluster" : "only the leases"));
         paragraph(
