@@ -44,7 +44,7 @@ public:
         for (const Stops& stops : question.stops) add(stops);
         for (const std::string& want : question.wants)
             wants_.push_back(lease::parse_want(want).value());
-        plan_.span = seconds(8 * 86'400);
+        plan_.span = seconds(std::int64_t{8} * 86'400);
         plan_.searched = true;  // only for speed
         inputs_ = lease::sweep_without_results(plan_).value();
         inputs_.searched = false;
