@@ -155,7 +155,10 @@ class PageTest(unittest.TestCase):
         self.assertEqual(sorted((hours, fewer_hours, minutes, more_minutes)),
                          [minutes, more_minutes, fewer_hours, hours])
         self.assertGreater(hours, 2 * more_minutes)
-        self.assertEqual(self.shown("details.table table"), [])
+        # Selenium takes the contents of closed details for displayed.
+        self.assertEqual(self.browser.execute_script(
+            "return [...document.querySelectorAll('details.table table')].map((one) => one.checkVisibility())"),
+            [False, False])
 
     def test_crashes_move_the_choice_and_nothing_of_the_old_choice_stays(self) -> None:
         self.open_page("--pauses", "1/day x 14s", "--lease", "5s,15s,30s", "--loss-cost", "1m", "--emit", "etcd")
