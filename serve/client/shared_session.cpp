@@ -28,9 +28,8 @@ public:
     ~OwnGrant() override {
         if (!session_->owner.is_this_process()) {
             // The lock and the session are the parent's.
-            // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
             std::ignore = std::make_unique<std::shared_ptr<SharedSession>>(session_).release();
-            return;
+            return;  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks)
         }
         const bool was_held = session_->is_held(ticket_);
         stop_.request_stop();
