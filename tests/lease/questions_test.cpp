@@ -125,6 +125,10 @@ TEST_CASE("lease-questions: a histogram stands for pauses only if it is known, c
     CHECK(advice.says("pauses: 20 in 30 days, longest 10 ms"));
     CHECK(advice.says("the metric go_gc_pauses_seconds is read"));
     const std::string metrics = cases.read("controller.metrics");
+    cases.write("two.metrics", metrics +
+                                   "jvm_gc_pause_seconds_bucket{le=\"30\"} 5\n"
+                                   "jvm_gc_pause_seconds_bucket{le=\"+Inf\"} 5\n");
+    CHECK(cases.lease("--pauses 'two.metrics in 30d' --lease 15s").code == 2);
     const std::string requests = metrics.substr(metrics.find("# TYPE rest_client"));
     cases.write("other.metrics", "process_start_time_seconds 1\n" + requests);
     for (const char* option : {"--pauses", "--outages", "--disk"})

@@ -301,7 +301,8 @@ private:
             const std::string setting = label(result(best));
             line(judged.met == Met::Yes
                      ? fmt::format("{} alone: {} meets it", conclusions_.wants[w].text, setting)
-                     : fmt::format("{} alone: no setting meets it; the closest is {}: {}",
+                     : fmt::format("{} alone: no setting meets it among those that the other "
+                                   "targets have left to try; the closest is {}: {}",
                                    conclusions_.wants[w].text, setting,
                                    outcome(conclusions_.wants[w], judged)),
                  Kind::Item);

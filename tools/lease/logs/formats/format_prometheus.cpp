@@ -84,6 +84,12 @@ public:
                 sink.skip(other_histograms, cumulated.up_to.size());
                 continue;
             }
+            // One runtime's pauses say nothing about those of another.
+            if (!is_preferred(name, measure) && name.starts_with("jvm_"))
+                return sink.refuse_at(
+                    "the file has pauses of Go and of a JVM; keep only the metric of the process "
+                    "that holds the lease",
+                    cumulated.first_line);
             if (!is_preferred(name, measure)) {
                 sink.skip(
                     fmt::format("buckets of {}, because a more suitable histogram is in the file",
