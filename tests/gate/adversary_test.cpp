@@ -90,7 +90,7 @@ TEST_CASE("adversary: a transfer stops half-way, and a majority must recover bef
     folder.write("lag.toml",
                  "service = \"adversary\"\n[raft]\nsnapshot_piece = 64\ntail_entries = "
                  "0\n[service_settings]\n"
-                 "moves = \"elect n2 all 0; lag n1 0 0; kill n1 0 0; calm n1 0 1\"\n");
+                 "moves = \"elect n2 all 0; lag n1 0 0; kill n1 0 0; calm n1 0 3\"\n");
     const std::string out = folder.lockstep_says("run lag.toml --verbose --seed 2").out;
     INFO(out);
     const std::size_t killed = out.find("is killed");

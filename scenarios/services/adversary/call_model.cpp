@@ -36,7 +36,7 @@ void CallModel::follow(const lock::Table& table) {
             granted_.push_back(served->call);
         }
         check_queue(last, next, served ? &*served : nullptr);
-        if (const Grant* ended = grants_.find(lock_, last.token)) check_minimum_time(*ended);
+        if (const Grant* grant = grants_.find(lock_, last.token)) check_end(*grant);
         states_.push_back(std::move(next));
     }
     check_extras(table);
@@ -112,6 +112,18 @@ void CallModel::check_departure(const Place& place) const {
                      "{} loses its place in the queue of {}, although its lease lasts, and no "
                      "call has given the place up",
                      label_of(*place.call), name());
+}
+
+/// Only without a key can a server know that no retry wants the grant of a caller that has hung up.
+void CallModel::check_end(const Grant& grant) const {
+    check_minimum_time(grant);
+    if (!grant.ended || grant.expired || call_for(grant).key.empty()) return;
+    LOCKSTEP_PROMISE(stage_, Lock6, "ended-by-other-request",
+                     is_released(grant) || is_revoked(grant) || is_closed(grant.session, false) ||
+                         is_closed(grant.session, true),
+                     "the grant of {} to {} (token {}) has a key, and ends although no call has "
+                     "meant it",
+                     name(), grant.label, grant.token.value);
 }
 
 /// After a restart of all servers, the table is all that is left of a grant.

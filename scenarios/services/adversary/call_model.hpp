@@ -55,6 +55,7 @@ private:
     Place place_of(const lock::Table& table, SessionId session, bool waits) const;
     void check_queue(const State& before, const State& after, const Place* served) const;
     void check_departure(const Place& place) const;
+    void check_end(const Grant& grant) const;
     void check_extras(const lock::Table& table) const;
     const std::string& name() const { return stage_.settings.locks[lock_]; }
     const std::string& label_of(const HttpCall& call) const {
