@@ -257,8 +257,11 @@ void ClientJudge::check_leftover(std::size_t lock) {
     sim::SimTime from = std::max(grant->began.time, free_since(process));
     if (grant->began.time < stage_.calm_since || http_.model(lock).is_revoked(*grant))
         from = from + process.lease;
-    for (const Claim& claim : claims_)
+    for (const Claim& claim : claims_) {
+        // A close that spares a job's minimum time also spares that of a late copy of its acquire.
+        if (claim.process == &process && claim.keeps_minimum_time) return;
         if (uses_it(&claim)) from = std::max(from, claim.over.value_or(from));
+    }
     LOCKSTEP_PROMISE(stage_, Lock5, "client-leaves-grant",
                      stage_.now.time <= from + late_acquire + stage_.soon() + delay_of(process),
                      "{} keeps {} with token {}, which its application does not use, although the "
