@@ -69,8 +69,8 @@ std::vector<std::size_t> swarm_subjects(const GatePlan& plan) {
     return own.empty() ? others : own;
 }
 
-/// A run behind HTTP costs about twice as much, and finds fewer bugs in a second
-/// (docs/performance.md). With half of the seeds, these swarms still get most of the time.
+/// A run behind HTTP costs about twice as much, and finds fewer bugs in a second. With half of the
+/// seeds, these swarms still get most of the time.
 SeedOrder swarm_order(const GatePlan& plan, std::uint64_t first_seed) {
     SeedOrder order{{}, first_seed, plan.swarm_seeds};
     for (const std::size_t i : swarm_subjects(plan))
