@@ -193,9 +193,10 @@ void ClientJudge::check() {
             now < claim->granted + stage_.soon() + answer_time * 2 + lease / 5)
             continue;
         // A renewal may wait for the answer to another, and docs/http.md gives it a sixth of the
-        // lease.
-        const Duration late = stage_.soon() / 4 + answer_time * 2 +
-                              (process.met_dead_connection > now - lease ? lease / 5 : Duration());
+        // lease. The retry may first try servers that are turned off.
+        const Duration late =
+            stage_.soon() / 4 + answer_time * 2 +
+            (process.met_dead_connection > now - lease ? lease / 5 + stage_.soon() : Duration());
         LOCKSTEP_PROMISE(stage_, Time5, "renews-late",
                          claim->stops - now >= lease * survived_percent / 100 - late,
                          "{} would survive only {} ms without a leader, although the servers "
