@@ -154,7 +154,7 @@ std::optional<Setback> Failover::take(Line& line, const Answer& answer, LocalTim
     servers_.on_failure(line.call.server);
     if (line.failures == 0) line.trying_since = std::min(line.sent + wait, now);
     if (++line.failures % servers_.count() == 0) line.next = line.sent + between_rounds;
-    // From where the client is, a member's address may lead to something else.
+    // In the client's network, a learned address may belong to another program.
     const bool is_server = servers_.is_trusted(line.call.server);
     // Another server may know more about the members.
     if (answer.kind == Kind::Unsupported)

@@ -28,7 +28,7 @@ holder::Reading read(const HttpAnswer& http, const holder::Call& call) {
     return {{http.problem == Problem::NotSent ? Kind::NotSent : Kind::Silence}, http.body};
 }
 
-/// Spells the addresses as parse_servers() does, and drops those that it refuses.
+/// Normalises each address to HOST:PORT, so that it can equal a given one. Drops invalid ones.
 void keep_valid(std::vector<std::string>& members) {
     for (std::string& member : members) {
         const auto urls = parse_servers("http://" + member, {});

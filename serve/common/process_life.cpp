@@ -22,7 +22,7 @@ Life& life() {
         Life& made = *std::make_unique<Life>().release();
         pthread_atfork([] { life().in_tls.lock(); }, [] { life().in_tls.unlock(); },
                        [] {
-                           // The mutex remembers the id of the parent's thread.
+                           // The child cannot unlock it: its thread has another id.
                            std::construct_at(&life().in_tls);
                            ++life().forks;
                        });

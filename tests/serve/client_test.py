@@ -33,6 +33,19 @@ def waiters_are(server, names):
     until(lambda: [waiter["clientId"] for waiter in server.lock("a")["waiters"]] == names, f"the waiters {names}")
 
 
+def run_case(cluster, case, oblige, **variables):
+    """Runs a case of client_cases. `oblige` does to the servers what the case asks for."""
+    process = start(cluster, PROGRAMS / "client_cases", case, **variables)
+    output = ""
+    for line in process.stdout:
+        output += line
+        if line.startswith("please "):
+            oblige(cluster, *line.split()[1:])
+            print("done", file=process.stdin, flush=True)
+    cluster.test.assertEqual(process.wait(), 0, output)
+    cluster.test.assertIn("All tests passed", output)
+
+
 class Cases(unittest.TestCase):
     def oblige(self, cluster, verb, what, *rest):
         last = cluster[-1]
@@ -49,15 +62,7 @@ class Cases(unittest.TestCase):
 
     def check(self, case, **shape):
         cluster = Cluster(self, **shape)
-        process = start(cluster, PROGRAMS / "client_cases", case)
-        output = ""
-        for line in process.stdout:
-            output += line
-            if line.startswith("please "):
-                self.oblige(cluster, *line.split()[1:])
-                print("done", file=process.stdin, flush=True)
-        self.assertEqual(process.wait(), 0, output)
-        self.assertIn("All tests passed", output)
+        run_case(cluster, case, self.oblige)
 
     def test_keeps_the_contract_of_locks(self):
         self.check("contract", size=3)

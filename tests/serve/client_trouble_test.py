@@ -5,7 +5,7 @@ import shutil
 import time
 import unittest
 
-from client_test import PROGRAMS, start, waiters_are
+from client_test import run_case, start, waiters_are
 from cluster import LOCKSTEPCTL, PATIENCE, Cluster, must_run
 from ctl_support import ctl
 from relay import Relay
@@ -47,15 +47,7 @@ class Case(unittest.TestCase):
 
     def check(self, case, relays=False, **shape):
         cluster = Cluster(self, **shape)
-        process = start(cluster, PROGRAMS / "client_cases", case, **(self.behind_relays(cluster) if relays else LEARN))
-        output = ""
-        for line in process.stdout:
-            output += line
-            if line.startswith("please "):
-                self.oblige(cluster, *line.split()[1:])
-                print("done", file=process.stdin, flush=True)
-        self.assertEqual(process.wait(), 0, output)
-        self.assertIn("All tests passed", output)
+        run_case(cluster, case, self.oblige, **(self.behind_relays(cluster) if relays else LEARN))
         return cluster
 
 

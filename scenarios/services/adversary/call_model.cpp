@@ -163,7 +163,7 @@ void CallModel::on_refusal(const HttpCall& call) const {
         return other.fate.log_key == key && !other.is_refused();
     };
     if (key == 0 || std::ranges::any_of(calls_, may_have_acted)) return;
-    // For its holder, a grant is over after a revocation, or a close that spares its minimum time.
+    // After a revocation, or a close with afterAtLeast, the log keeps a grant that nobody may use.
     const Grant* grant = grants_.find(lock_, now().token);
     const bool holds = grant != nullptr && call_for(*grant).fate.log_key == key &&
                        !is_revoked(*grant) &&

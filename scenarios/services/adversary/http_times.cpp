@@ -63,7 +63,7 @@ void HttpJudge::check_told(std::size_t number) {
     };
     const auto old = std::find_if_not(states.rbegin(), states.rend(), is_news);
     if (old == states.rbegin()) return;
-    // A fault may have lost the wake-up. Then the server finds the grant while the lease lasts.
+    // A fault may have lost the leader's wake-up. The waiter must still be told within a lease.
     const sim::SimTime since = old.base()->began.time;
     const Grant* grant = find(call.lock, model.now().token);
     const bool may_be_lost = call.verb == Verb::Acquire && call.fate.sent.time < stage_.calm_since;
