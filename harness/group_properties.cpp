@@ -4,6 +4,7 @@
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/services/raft/groups.hpp"
 
+#include <memory>
 #include <tuple>
 
 namespace lockstep::harness {
@@ -39,9 +40,11 @@ GroupProperties::GroupProperties(const properties::Setup& setup,
         return;
     }
     const services::Groups groups(settings);
+    const auto idle_allowance = std::make_shared<properties::Setup::IdleAllowance>();
     for (std::uint32_t group = 0; group < groups.size(); ++group) {
         properties::Setup own = setup;
         own.groups = groups.size();
+        own.idle_allowance = idle_allowance;
         own.first_voters = groups[group].first.event().voters;
         std::erase_if(own.roster, [&](const properties::Setup::Process& process) {
             return process.kind == sim::ProcessKind::Server && !groups.hosts(process.id, group);
@@ -63,7 +66,8 @@ std::vector<properties::Report> GroupProperties::reports() const {
             // Resources are judged with the first group, whichever group has their lock.
             const bool of_resource =
                 properties::traits_of(report.id).topic == properties::Topic::Resource;
-            if (!report.first || of_resource) continue;
+            const bool of_all_groups = report.id == properties::PropertyId::Cost4;
+            if (!report.first || of_resource || of_all_groups) continue;
             report.first->group = group;
             report.first->evidence = fmt::format("in group {}, {}", group, report.first->evidence);
         }

@@ -117,15 +117,24 @@ std::optional<std::uint32_t> trigger_number(const std::string& service, sim::Tri
 }
 
 /// A request may wait for a rewrite of the log, and for the appends of all other workers. Returns
-/// zero if bytes cost time, because the size of a snapshot is not known.
+/// zero if bytes cost time, because the size of a snapshot is not known, and for services that make
+/// no such promise.
 Duration longest_request(const scenario::Resolved& settings) {
+    const ServiceEntry* service = find_service(settings.service);
+    const bool forwards = service != nullptr && service->built_in_as == "lockstepd";
+    if (settings.service != "raft" && !forwards) return {};
     if (settings.server_link.per_kib.ns > 0 || settings.disk.per_kib.ns > 0) return {};
     const std::uint64_t workers =
         settings.clients.size() * settings.sessions + settings.rude_clients.size() * 4;
     const auto appends = static_cast<std::int64_t>(1 + 2 * workers / settings.append_entries);
     const std::int64_t reordered = settings.server_link.reorder_ppm > 50'000 ? 5 : 1;
-    return (settings.server_link.delay.max * 8 * reordered + settings.disk.sync_max * 6) * appends +
-           settings.timer_resolution;
+    const Duration at_leader =
+        (settings.server_link.delay.max * 8 * reordered + settings.disk.sync_max * 6) * appends +
+        settings.timer_resolution;
+    if (!forwards) return at_leader;
+    // A caller connects to any server, which passes the call on to the leader.
+    return at_leader + settings.client_link.delay.max * 4 +
+           settings.server_link.delay.max * 2 * reordered + settings.timer_resolution;
 }
 
 bool restores(const scenario::Resolved& settings) {
@@ -322,8 +331,7 @@ properties::Setup Simulation::setup() const {
     setup.probe = probe_of(settings_);
     for (const sim::LinkModel& link : {settings_.server_link, settings_.client_link})
         if (link.loss_ppm != 0 || link.delay.tail_ppm != 0) setup.lossy = true;
-    if (settings_.service == "raft" && !setup.lossy)
-        setup.request_time = longest_request(settings_);
+    if (!setup.lossy) setup.request_time = longest_request(settings_);
     setup.tail_entries = settings_.tail_entries;
     setup.large_table = settings_.large_table;
     setup.leaders_make_way = bound_raft(settings_.service) == nullptr &&

@@ -5,6 +5,7 @@
 #include "core/events/member_events.hpp"
 #include "sim/types.hpp"
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -89,6 +90,13 @@ struct Setup {
     /// The servers that vote at the start. Zero if all servers vote for the whole run.
     events::ServerSet first_voters{};
     std::uint32_t groups = 1;  ///< that share the network; the properties judge one of them
+    /// The network counts the messages of all groups together. So each group's checker of COST-4
+    /// adds what its group may send, and the last one compares. Null without groups.
+    struct IdleAllowance {
+        std::uint32_t groups = 0;  ///< that have added their part
+        std::uint64_t messages = 0;
+    };
+    std::shared_ptr<IdleAllowance> idle_allowance;
     std::uint64_t large_table =
         4'096;  ///< beyond this many sessions and locks, snapshots are rarer
     /// A leader that cannot commit steps down, and a server that cannot win deposes no leader.

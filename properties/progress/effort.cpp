@@ -184,23 +184,26 @@ void Effort::on(const Stamp& stamp, const sim::MessagesCounted& e) {
         counted_at_ = stamp.at;
         // A message that is already in flight may still cause an answer, however old the message
         // is.
-        messages_ = e.sent + e.in_flight +
-                    with_copies(rounds_for_sessions(context_, clients_) * servers_ * 4,
-                                context_.setup.duplicate_messages);
+        messages_ = e.sent + e.in_flight;
+        for_sessions_ = with_copies(rounds_for_sessions(context_, clients_) * servers_ * 4,
+                                    context_.setup.duplicate_messages);
         return;
     }
-    if (entries_ == 0) return;              // the service has no replicated log
-    if (context_.setup.groups > 1) return;  // the count includes the messages of other groups
-    context_.ledger.checked(PropertyId::Cost4);
     const Setup& setup = context_.setup;
-    const std::uint64_t sent = e.sent - std::min(e.sent, messages_);
     const Duration span = stamp.at - counted_at_;
     const auto heartbeats = static_cast<std::uint64_t>(span.ns / setup.heartbeat.ns + 1);
+    Setup::IdleAllowance alone;
+    Setup::IdleAllowance& all = setup.idle_allowance ? *setup.idle_allowance : alone;
+    all.messages += for_sessions_ +
+                    with_copies(heartbeats * (servers_ - 1) * 4 + clients_ * 20 + caught_up_ * 5,
+                                setup.duplicate_messages);
+    if (++all.groups < setup.groups) return;
+    if (entries_ == 0) return;  // the service has no replicated log
+
+    context_.ledger.checked(PropertyId::Cost4);
+    const std::uint64_t sent = e.sent - std::min(e.sent, messages_);
     const std::uint64_t links = setup.link_heartbeats ? servers_ * (servers_ - 1) : 0;
-    const std::uint64_t allowed =
-        heartbeats * links * 2 +
-        with_copies(heartbeats * (servers_ - 1) * 4 + clients_ * 20 + caught_up_ * 5,
-                    setup.duplicate_messages);
+    const std::uint64_t allowed = all.messages + heartbeats * links * 2;
     if (sent <= allowed) return;
     context_.ledger.object(PropertyId::Cost4, "idle-messages", stamp, [&] {
         return fmt::format(

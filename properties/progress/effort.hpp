@@ -115,7 +115,8 @@ private:
     std::uint64_t renewals_unanswered_ = 0;  ///< so may these, if a checkpoint covers their session
     sim::SimTime counted_at_ = sim::SimTime::never();
     std::uint64_t messages_ = 0;
-    LogIndex appended_;  ///< the highest index before `counted_at_`
+    std::uint64_t for_sessions_ = 0;  ///< messages that the sessions at `counted_at_` may need
+    LogIndex appended_;               ///< the highest index before `counted_at_`
     std::uint64_t caught_up_ = 0;
     std::uint64_t changes_ = 0;  ///< of members
     bool checkpoints_ = context_.setup.checkpoint_every.ns > 0;

@@ -25,6 +25,16 @@ void Promptness::count(const Stamp& stamp, Tally& tally, sim::SimTime called) {
     tally.last_late = stamp;
 }
 
+// If the service reports no sessions, its clients' reports stand in.
+void Promptness::on(const Stamp&, const events::SessionTold& e) {
+    if (context_.setup.request_time.ns > 0 && !context_.sessions.latest())
+        sessions_[e.session] = {};
+}
+
+void Promptness::on(const Stamp&, const events::CloseCalled& e) {
+    if (!context_.sessions.latest()) sessions_.erase(e.session);
+}
+
 void Promptness::on(const Stamp& stamp, const events::RenewalSent& e) {
     Session* session = sessions_.find(e.session);
     if (session != nullptr && session->renewal_sent.ns == 0) session->renewal_sent = stamp.at;

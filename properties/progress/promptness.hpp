@@ -31,6 +31,8 @@ public:
     void on(const Stamp&, const events::LimitMet&);
     void on(const Stamp&, const events::SessionOpened& e) { sessions_[e.session] = {}; }
     void on(const Stamp&, const events::SessionEnded& e) { sessions_.erase(e.session); }
+    void on(const Stamp&, const events::SessionTold&);
+    void on(const Stamp&, const events::CloseCalled&);
     void on(const Stamp&, const sim::AssumptionBroken& e) {
         sound_ = sound_ && e.kind == sim::ProcessKind::Resource;
     }

@@ -209,6 +209,27 @@ TEST_CASE("properties: COST-4 allows for heartbeats of links, and reports what w
     CHECK((loud.first && loud.first->evidence.starts_with("1000 messages were sent")));
 }
 
+TEST_CASE("properties: COST-4 adds up what all groups may send") {
+    const auto idle_second = [](std::uint32_t groups, std::uint64_t sent) {
+        Setup setup = cast();
+        setup.groups = groups;
+        setup.idle_allowance = std::make_shared<Setup::IdleAllowance>();
+        Verdict last{};
+        for (std::uint32_t group = 0; group < groups; ++group) {
+            Story story(setup);
+            all_up(story);
+            does(story, 1);
+            story.at(seconds(10)).by(sim::ProcessId(), sim::MessagesCounted{9'000, 0});
+            story.at(seconds(11)).by(sim::ProcessId(), sim::MessagesCounted{9'000 + sent, 0});
+            last = story.end(Cost4).verdict;
+        }
+        return last;
+    };
+    CHECK(idle_second(1, 400) == Verdict::Violated);
+    CHECK(idle_second(4, 400) == Verdict::Held);
+    CHECK(idle_second(4, 1'600) == Verdict::Violated);
+}
+
 TEST_CASE("properties: COST-4 allows messages for old entries, and none for new ones") {
     const bool old = GENERATE(true, false);
     Story story;

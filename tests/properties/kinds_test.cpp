@@ -25,6 +25,22 @@ void objects(PropertyId id, const std::string& kind, void (*tell)(Story&, bool b
 
 constexpr SessionId session(5);
 
+TEST_CASE("properties: AVAIL-1 times renewals also if only clients report sessions") {
+    const bool late = GENERATE(true, false);
+    Setup setup = cast();
+    setup.request_time = milliseconds(20);
+    Story story(setup);
+    all_up(story);
+    does(story, 1);
+    story.by(alice, events::SessionTold{session, Nonce(5), LocalTime::never()});
+    for (int i = 30; i < 40; ++i) {
+        story.at(seconds(i)).by(alice, events::RenewalSent{session, SendingNo(i)});
+        story.at(seconds(i) + milliseconds(late ? 21 : 20) + setup.heartbeat / 10)
+            .by(alice, events::DeadlineMoved{session, {}});
+    }
+    CHECK((story.end(PropertyId::Avail1).verdict == Verdict::Violated) == late);
+}
+
 TEST_CASE("properties: answers that are late, refused without need, or worth nothing") {
     objects(PropertyId::Avail1, "usually-late", [](Story& s, bool bad) {
         for (int i = 30; i < 40; ++i) {
