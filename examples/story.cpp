@@ -7,6 +7,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/result_lines.hpp"
 #include "harness/verdict/verdict.hpp"
 #include "support/text/text.hpp"
 
@@ -27,11 +28,13 @@ int main(int argc, char** argv) {
     const auto demands = harness::demands_of(scenario.value(), seed);
     const auto printing = harness::printing_for(STDOUT_FILENO, false);
     harness::StoryOptions story;
+    story.is_short = true;
     story.paint = printing.paint;
     story.width = printing.width;
     const std::string& about = scenario.value().story;
     fmt::print("{}\n  {}\n\n{}\n{}", scenario.value().name, about.substr(0, about.find('\n')),
                harness::tell_story(outcome, harness::resolve(scenario.value(), seed).plan, story),
-               harness::verdict_text(outcome, demands.value(), printing));
+               harness::verdict_text(outcome, demands.value(), printing,
+                                     harness::subject_text({&scenario.value(), 1})));
     return harness::judge(demands.value(), outcome).as_expected() ? 0 : 1;
 }

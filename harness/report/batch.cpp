@@ -8,6 +8,7 @@
 #include "harness/verdict/failure_kinds.hpp"
 #include "harness/verdict/figure_lines.hpp"
 #include "harness/verdict/promises.hpp"
+#include "harness/verdict/result_lines.hpp"
 #include "harness/verdict/verdict.hpp"
 #include "scenarios/resolve.hpp"
 
@@ -23,8 +24,8 @@ using properties::PropertyId;
 using Align = Table::Align;
 using Cell = Table::Cell;
 
-/// The usual number of failures printed for a scenario. The first failure of each kind is always
-/// printed, even beyond this number.
+/// The number of failures that --verbose prints for a scenario. The first failure of each kind is
+/// always printed, even beyond this number.
 constexpr std::size_t failures_printed = 5;
 
 Cell heading(std::string_view text) {
@@ -61,10 +62,16 @@ Cell intended(const Tally& tally, PropertyId id) {
 }
 
 std::string scenario_table(const Batch& batch, const Printing& how, bool all) {
-    Table table({Align::Left, Align::Right, Align::Right, Align::Right, Align::Right, Align::Right,
-                 Align::Right, Align::Right});
-    table.row({heading("scenario"), heading("runs"), heading("as expected"), heading("failed"),
-               heading("steps"), heading("simulated"), heading("marks"), heading("faults")});
+    const std::size_t columns = how.verbose ? 8 : 6;
+    std::vector<Align> aligned(columns, Align::Right);
+    aligned.front() = Align::Left;
+    Table table(std::move(aligned));
+    const auto add_row = [&](std::vector<Cell> cells) {
+        cells.resize(columns);
+        table.row(std::move(cells));
+    };
+    add_row({heading("scenario"), heading("runs"), heading("as expected"), heading("failed"),
+             heading("simulated"), heading("faults"), heading("marks"), heading("steps")});
     all = all || batch.tallies.size() <= scenarios_shown;
     if (!all && std::none_of(batch.tallies.begin(), batch.tallies.end(),
                              [&](const Tally& tally) { return stands_out(batch, tally); }))
@@ -75,15 +82,15 @@ std::string scenario_table(const Batch& batch, const Printing& how, bool all) {
         for (const auto& [kind, fault] : tally.faults()) faults += fault.started;
         const auto reached = tally.marks_reached();
         const auto required = tally.marks_required();
-        table.row({{tally.scenario(), Tone::Strong},
-                   number(tally.runs()),
-                   number(tally.as_expected(), Tone::Good),
-                   number(tally.failed(), Tone::Bad),
-                   number(tally.steps()),
-                   {long_span_text(tally.simulated())},
-                   {fmt::format("{}/{}", reached, required),
-                    reached < required ? Tone::Bad : Tone::Plain},
-                   number(faults)});
+        add_row({{tally.scenario(), Tone::Strong},
+                 number(tally.runs()),
+                 number(tally.as_expected(), Tone::Good),
+                 number(tally.failed(), Tone::Bad),
+                 {long_span_text(tally.simulated())},
+                 number(faults),
+                 {fmt::format("{}/{}", reached, required),
+                  reached < required ? Tone::Bad : Tone::Plain},
+                 number(tally.steps())});
         for (const std::string& what : tally.demands().not_required)
             table.note({what, Tone::Faint});
         for (const PropertyId id : tally.demands().violated) table.note(intended(tally, id));
@@ -140,7 +147,8 @@ std::string property_table(const Batch& batch, const Printing& how) {
     Table table({Align::Left, Align::Left, Align::Right, Align::Right, Align::Right, Align::Right,
                  Align::Right, Align::Right});
     table.row({heading("property"), heading(""), heading("held"), heading("violated"),
-               heading("excused"), heading("not exercised"), heading("judged"), heading("checks")});
+               heading("excused"), heading("not exercised"), heading("conclusive"),
+               heading("checks")});
     for (const PropertyId id : properties::all_properties()) {
         const auto [sum, intended] = property_row(batch, id);
         const bool never = sum.held + sum.violated == 0;
@@ -161,22 +169,6 @@ std::string property_table(const Batch& batch, const Printing& how) {
     return "\n" + table.text(how.paint, "  ", how.width);
 }
 
-/// Returns the properties that the fewest runs judged: "KEEP-1 in 1 run, LIVE-3 in 4 runs".
-std::string rarest(const Batch& batch) {
-    constexpr std::size_t named = 3;
-    std::vector<std::pair<std::uint64_t, PropertyId>> judged;
-    for (const PropertyId id : properties::all_properties())
-        if (const auto runs = property_row(batch, id).sum.judged; runs > 0)
-            judged.emplace_back(runs, id);
-    std::stable_sort(judged.begin(), judged.end(),
-                     [](const auto& a, const auto& b) { return a.first < b.first; });
-    std::vector<std::string> texts;
-    for (std::size_t i = 0; i < std::min(named, judged.size()); ++i)
-        texts.push_back(fmt::format("{} in {} run{}", properties::code_of(judged[i].second),
-                                    grouped(judged[i].first), judged[i].first == 1 ? "" : "s"));
-    return joined(texts);
-}
-
 std::string scenarios_text(const Batch& batch) {
     std::size_t failed = 0;
     std::size_t inconclusive = 0;
@@ -191,83 +183,47 @@ std::string scenarios_text(const Batch& batch) {
            (inconclusive > 0 ? fmt::format(", {} of them inconclusive", inconclusive) : "");
 }
 
-std::string faults_text(const Batch& batch) {
-    std::uint64_t fired = 0;
-    std::size_t kinds = 0;
-    for (const auto& [kind, fault] : fault_rows(batch)) {
-        fired += fault.started;
-        if (fault.started > 0) ++kinds;
-    }
-    if (fired == 0) return "none";
-    return fmt::format("{} injected, of {} kind{}", grouped(fired), kinds, kinds == 1 ? "" : "s");
+std::string overview_line(const ResultLine& line, const Printing& how) {
+    if (line.text.empty()) return "";
+    return fmt::format("  {}  {}\n",
+                       how.paint(line.tone == Tone::Plain ? Tone::Faint : line.tone,
+                                 fmt::format("{:<9}", line.label)),
+                       wrapped(line.text, 13, how.width));
 }
 
-/// Returns "" if no scenario requires a mark.
-std::string marks_text(const Batch& batch) {
-    std::size_t required = 0;
-    std::size_t reached = 0;
-    for (const auto& [mark, row] : mark_rows(batch)) {
-        if (row.required == 0) continue;
-        ++required;
-        if (row.lacking.empty()) ++reached;
-    }
-    return required == 0 ? "" : fmt::format("{} of {} required marks reached", reached, required);
+std::string figures_text(const Tally& tally, const Printing& how) {
+    std::string out;
+    for (const auto& [label, text] : figure_lines(tally.figures()))
+        out += overview_line({label, text}, how);
+    return out;
 }
 
-std::string properties_text(const Batch& batch) {
-    std::size_t judged = 0;
-    for (const PropertyId id : properties::all_properties())
-        if (property_row(batch, id).sum.judged > 0) ++judged;
-    const std::string least = rarest(batch);
-    return fmt::format("{} of {} judged{}{}", judged, properties::property_count,
-                       least.empty() ? "" : "; least often: ", least);
-}
-
-/// Names the scenarios that reproduced an intended violation. Returns "" if there are none.
-std::string intended_text(const Batch& batch) {
-    std::vector<std::string> intended;
-    for (const Tally& tally : batch.tallies)
-        if (tally.intended_runs() > 0) intended.push_back(tally.scenario());
-    return intended.empty() ? "" : "as intended by " + joined(intended);
-}
-
-std::string overview_line(const char* label, const std::string& text, const Printing& how) {
-    if (text.empty()) return "";
-    return fmt::format("  {}  {}\n", how.paint(Tone::Faint, fmt::format("{:<10}", label)),
-                       wrapped(text, 14, how.width));
-}
-
-/// Gives the kept promises and the figures of each scenario. A sum over different workloads and
-/// services would mean nothing.
+/// Gives the promises and the figures of each scenario.
 std::string scenario_answers(const Batch& batch, const Printing& how) {
-    if (batch.tallies.size() > scenarios_shown && !how.verbose) return "";
     std::string out;
     for (const Tally& tally : batch.tallies) {
-        std::string lines = overview_line("kept", held_text(tally), how);
-        for (const auto& [label, text] : figure_lines(tally.figures()))
-            lines += overview_line(label, text, how);
-        if (lines.empty()) continue;
-        out += "\n";
-        if (batch.tallies.size() > 1) out += overview_line("scenario", tally.scenario(), how);
-        out += lines;
+        const std::string lines =
+            overview_line({"held", held_text(tally)}, how) + figures_text(tally, how);
+        if (!lines.empty())
+            out += "\n" + overview_line({"scenario", tally.scenario()}, how) + lines;
     }
     return out;
 }
 
-/// Summarizes in a few lines what the batch covered. The tables show the same in full.
-std::string overview(const Batch& batch, const Printing& how) {
-    std::string out = "\n";
-    const auto line = [&](const char* label, const std::string& text) {
-        out += overview_line(label, text, how);
-    };
+std::string overview(const Batch& batch, const Printing& how, const std::string& subject) {
+    std::string out = overview_line({"tested", subject}, how);
     // The table of scenarios is shown unless there are many.
-    const bool many = batch.tallies.size() > scenarios_shown;
-    if (many) line("scenarios", scenarios_text(batch));
-    line("faults", faults_text(batch));
-    line("marks", marks_text(batch));
-    line("properties", properties_text(batch));
-    if (many) line("violated", intended_text(batch));
-    return out + "  --verbose shows all tables\n";
+    if (batch.tallies.size() > scenarios_shown)
+        out += overview_line({"scenarios", scenarios_text(batch)}, how);
+    if (totals(batch).runs == 0) return out;
+    out += overview_line(faults_line(batch.tallies), how);
+    if (totals(batch).failed > 0 && !how.verbose) return out;
+    for (const ResultLine& line : held_lines(batch.tallies)) out += overview_line(line, how);
+    if (batch.tallies.size() > 1) out += overview_line(intended_line(batch.tallies), how);
+    out += overview_line(excused_line(batch.tallies), how);
+    // A sum over different workloads and services would mean nothing.
+    if (!how.verbose && batch.tallies.size() == 1) out += figures_text(batch.tallies.front(), how);
+    return out;
 }
 
 std::string failure_text(const Tally& tally, const Failure& failure, const Repeat& repeat,
@@ -296,7 +252,7 @@ std::string failures_text(const Batch& batch, const Printing& how) {
     std::string out;
     for (std::size_t i = 0; i < batch.tallies.size(); ++i) {
         const Tally& tally = batch.tallies[i];
-        const auto failures = varied_failures(tally, failures_printed);
+        const auto failures = varied_failures(tally, how.verbose ? failures_printed : 1);
         const std::size_t printed = failures.size();
         for (const Failure* failure : failures)
             out += failure_text(tally, *failure, batch.repeats[i], how);
@@ -371,11 +327,17 @@ std::string warning_of(const Tally& tally) {
 }
 
 std::string batch_text(const Batch& batch, const Printing& how) {
-    std::string out = scenario_table(batch, how, how.verbose) + scenario_answers(batch, how);
-    out += how.verbose ? fault_table(batch, how) + mark_table(batch, how) +
-                             property_table(batch, how) + "\n"
-                       : overview(batch, how) + "\n";
-    out += unchecked_text(batch, how) + failures_text(batch, how);
+    return batch_text(batch, how, "");
+}
+
+std::string batch_text(const Batch& batch, const Printing& how, const std::string& subject) {
+    std::string out = scenario_table(batch, how, how.verbose);
+    if (how.verbose)
+        out += scenario_answers(batch, how) + fault_table(batch, how) + mark_table(batch, how) +
+               property_table(batch, how);
+    if (!out.empty()) out += "\n";
+    out += overview(batch, how, subject) + unchecked_text(batch, how) + "\n" +
+           failures_text(batch, how);
     for (const GivenUp& seed : batch.exploration.given_up)
         out += how.paint(Tone::Warn,
                          fmt::format("GAVE UP  {} seed {}: no result within the time limit",

@@ -9,9 +9,6 @@
 namespace lockstep::harness {
 namespace {
 
-/// More lines need --verbose.
-constexpr std::size_t unchecked_shown = 10;
-
 std::vector<std::string> demands_without_runs(const Demands& demands) {
     std::vector<std::string> all;
     all.reserve(demands.required_marks.size() + demands.violated.size() + demands.held.size());
@@ -22,6 +19,13 @@ std::vector<std::string> demands_without_runs(const Demands& demands) {
     for (const properties::PropertyId id : demands.held)
         all.push_back(fmt::format("{} holds", properties::code_of(id)));
     return all;
+}
+
+/// Says in one sentence what unchecked_demands() and unchecked_together() list.
+std::string too_few_runs(const Batch& batch) {
+    const auto idle = std::ranges::count(batch.tallies, 0U, &Tally::runs);
+    if (idle > 0) return fmt::format("{} of {} scenarios had no run", idle, batch.tallies.size());
+    return "too few runs to notice if a fault or a check has become rare (--verbose lists them)";
 }
 
 }  // namespace
@@ -65,11 +69,9 @@ std::string unchecked_text(const Batch& batch, const Printing& how) {
     for (const Tally& tally : batch.tallies)
         for (const std::string& demand : unchecked_demands(tally))
             lines.push_back(tally.scenario() + ": " + demand);
-    if (!how.verbose && lines.size() > unchecked_shown + 1) {
-        const std::size_t more = lines.size() - unchecked_shown;
-        lines.resize(unchecked_shown);
-        lines.push_back(fmt::format("{} more, which --verbose lists", more));
-    }
+    if (!how.verbose && !lines.empty())
+        return fmt::format("  {}  {}\n", how.paint(Tone::Warn, "note     "),
+                           wrapped(too_few_runs(batch), 13, how.width));
     std::string out;
     for (const std::string& line : lines)
         out += how.paint(Tone::Warn, "not checked  ") + wrapped(line, 13, how.width) + "\n";

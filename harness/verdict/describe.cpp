@@ -72,6 +72,17 @@ std::string Names::fault(std::uint32_t position) const {
     return fmt::format("fault {}", position);
 }
 
+std::string Names::fault_at(std::uint32_t position, sim::ProcessId hit) const {
+    if (position >= plan_.size()) return fault(position);
+    sim::Fault told = plan_[position];
+    using By = sim::Aim::By;
+    if (hit && (told.aim.by == By::Role || told.aim.by == By::Trigger))
+        told.aim = {By::Process, process(hit)};
+    if (told.aim.by == By::Trigger) told.aim = {By::Process, "a process"};
+    told.trigger.reset();
+    return label_in_words(told);
+}
+
 std::string_view Names::why_missed(std::uint32_t position) const {
     if (position >= plan_.size()) return "it had no effect";
     const sim::Fault& fault = plan_[position];

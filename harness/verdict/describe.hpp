@@ -22,6 +22,9 @@ public:
     std::string servers(events::ServerSet set) const;  ///< "n1, n3"
     std::string point(std::uint32_t point) const;
     std::string fault(std::uint32_t position) const;  ///< the label of the fault
+    /// Says what the fault did, for a story. Names the process that it hit, if that is given, in
+    /// place of its role. Leaves out the trigger.
+    std::string fault_at(std::uint32_t position, sim::ProcessId hit) const;
     /// Returns a likely reason why the fault had no effect.
     std::string_view why_missed(std::uint32_t position) const;
 

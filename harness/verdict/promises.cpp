@@ -97,6 +97,20 @@ bool shows_promise(const Outcome& outcome, const properties::Report& report) {
     return risk.arose == nullptr || risk.arose(outcome);
 }
 
+const std::vector<PropertyId>& main_promise_ids() {
+    static const auto ids = [] {
+        std::vector<PropertyId> all(main_promises.size());
+        std::ranges::transform(main_promises, all.begin(), &MainPromise::id);
+        return all;
+    }();
+    return ids;
+}
+
+std::string_view promise_words(PropertyId id) {
+    const auto promise = std::ranges::find(main_promises, id, &MainPromise::id);
+    return promise == main_promises.end() ? properties::describe(id).name : promise->words;
+}
+
 std::vector<HeldPromise> held_promises(const Tally& tally) {
     std::vector<HeldPromise> held;
     const auto add = [&](PropertyId id, std::string_view words) {

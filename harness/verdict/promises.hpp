@@ -14,6 +14,11 @@ namespace lockstep::harness {
 /// at risk: QUORUM-1 checks every answer, but says nothing of a minority unless there was one.
 bool shows_promise(const Outcome& outcome, const properties::Report& report);
 
+/// The promises that reports name in words, the most important first.
+const std::vector<properties::PropertyId>& main_promise_ids();
+/// "no herd" for a main promise. Otherwise the name of the property.
+std::string_view promise_words(properties::PropertyId id);
+
 struct HeldPromise {
     properties::PropertyId id;
     std::string_view words;  ///< "mutual exclusion"

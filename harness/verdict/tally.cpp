@@ -159,7 +159,7 @@ std::vector<std::string> Tally::doubts() const {
         if (static_cast<unsigned __int128>(judged) * 1'000'000 <
             static_cast<unsigned __int128>(runs_) * static_cast<std::uint64_t>(share.value))
             doubts.push_back(
-                fmt::format("{} was judged in only {} of {} runs; expected at least {}.{:02}%",
+                fmt::format("{} was exercised in only {} of {} runs; expected at least {}.{:02}%",
                             properties::code_of(id), judged, runs_, share.value / 10'000,
                             share.value % 10'000 / 100));
     }

@@ -7,11 +7,14 @@
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/figure_lines.hpp"
 #include "harness/verdict/promises.hpp"
+#include "harness/verdict/result_lines.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
 
 #include <algorithm>
+#include <span>
 #include <string_view>
+#include <tuple>
 
 namespace lockstep::harness {
 namespace {
@@ -24,6 +27,8 @@ using properties::Verdict;
 constexpr std::size_t text_column = 13;
 /// If a run that went as expected misses more required marks, they are only counted.
 constexpr std::size_t marks_named = 2;
+/// Further violations are only named. Most of them follow from the first.
+constexpr std::size_t violations_told = 2;
 
 std::string_view end_word(End end) {
     if (end == End::OutOfTime || end == End::Cut) return "stopped";
@@ -52,36 +57,58 @@ std::string violation_text(const Report& report, bool intended, const Printing& 
             out += fmt::format("{:{}}excused: {}\n", "", text_column,
                                broken_text(*report.first->excused_by));
     }
-    if (report.violations > 1)
+    if (how.verbose && report.violations > 1)
         out += fmt::format("{:{}}further violations of this property: {}\n", "", text_column,
                            grouped(report.violations - 1));
     return out;
 }
 
-/// Counts the properties that held and those that were not exercised. Lists intended violations
-/// that the run did not show.
+/// Failures come first, then intended violations, then excused ones. Within these, the earliest.
+std::string violations_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
+    std::vector<const Report*> all;
+    for (const Report& report : outcome.reports)
+        if (report.verdict == Verdict::Violated || report.verdict == Verdict::Excused)
+            all.push_back(&report);
+    std::ranges::stable_sort(all, {}, [&](const Report* report) {
+        return std::tuple(report->verdict == Verdict::Excused, demands.expects(report->id),
+                          report->first ? report->first->at : sim::SimTime::never());
+    });
+    const std::size_t told = how.verbose ? all.size() : std::min(all.size(), violations_told);
+    std::string out;
+    for (const Report* report : std::span(all).first(told))
+        out += violation_text(*report, demands.expects(report->id), how);
+    for (const Verdict verdict : {Verdict::Violated, Verdict::Excused}) {
+        std::vector<std::string> names;
+        for (const Report* report : std::span(all).subspan(told))
+            if (report->verdict == verdict)
+                names.push_back(fmt::format("{} {}", properties::code_of(report->id),
+                                            properties::describe(report->id).name));
+        if (!names.empty())
+            out += labelled(properties::to_string(verdict), joined(names), how, Tone::Warn);
+    }
+    return out;
+}
+
+/// Says what held. Lists intended violations that the run did not show.
 std::string checked_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
-    std::uint64_t held = 0;
     std::uint64_t checks = 0;
     std::vector<std::string_view> not_exercised;
     std::vector<std::string> not_shown;
     for (const Report& report : outcome.reports) {
         checks += report.checks;
-        if (report.verdict == Verdict::Held) ++held;
         if (report.verdict == Verdict::NotExercised)
             not_exercised.push_back(properties::code_of(report.id));
         if (demands.expects(report.id) && report.verdict != Verdict::Violated)
             not_shown.push_back(
                 fmt::format("{} ({})", failure_name(report.id), properties::code_of(report.id)));
     }
-    std::string text = fmt::format("{} properties in {} checks", held, grouped(checks));
-    if (!not_exercised.empty())
-        text += fmt::format("; {} not exercised{}", not_exercised.size(),
-                            how.verbose ? ": " + joined(not_exercised) : " (--verbose lists them)");
+    std::string text = grouped(checks);
+    if (!not_exercised.empty()) text += "; not exercised: " + joined(not_exercised);
     std::string out;
-    if (const std::string kept = held_text(tally_of_run(outcome, demands)); !kept.empty())
-        out = labelled("kept", kept, how, Tone::Good);
-    out += labelled("held", text, how, Tone::Good);
+    const Tally tally = tally_of_run(outcome, demands);
+    for (const ResultLine& line : held_lines(std::span(&tally, 1)))
+        out += labelled(line.label, line.text, how, line.tone);
+    if (how.verbose) out += labelled("checks", text, how);
     if (!not_shown.empty())
         out += labelled("missing",
                         "not reproduced, although this scenario intends it: " + joined(not_shown),
@@ -165,6 +192,11 @@ std::string warning_of(const Outcome& outcome, const Demands& demands) {
 }
 
 std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
+    return verdict_text(outcome, demands, how, "");
+}
+
+std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
+                         const std::string& subject) {
     std::string out;
     if (outcome.end != End::Finished)
         out += "  " +
@@ -174,9 +206,15 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const P
     if (outcome.end == End::Crashed)
         out += fmt::format("{:{}}fingerprint: end/{}\n", "", text_column,
                            crash_kind(outcome.end_detail));
-    for (const Report& report : outcome.reports)
-        if (report.verdict == Verdict::Violated || report.verdict == Verdict::Excused)
-            out += violation_text(report, demands.expects(report.id), how);
+    out += violations_text(outcome, demands, how);
+    out += labelled(
+        "tested",
+        fmt::format("{}{} simulated, digest {:016x}", subject.empty() ? "" : subject + "; ",
+                    span_text(outcome.simulated), outcome.digest),
+        how);
+    const Tally tally = tally_of_run(outcome, demands);
+    if (!how.verbose && !outcome.reports.empty())
+        out += labelled("faults", faults_line(std::span(&tally, 1)).text, how);
     // A process that died early has left no reports.
     if (!outcome.reports.empty()) out += checked_text(outcome, demands, how);
     std::vector<std::string> marks;
@@ -184,13 +222,12 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const P
         if (mark.reached > 0) marks.push_back(fmt::format("{} x{}", mark.mark, mark.reached));
     if (how.verbose && !marks.empty()) out += labelled("reached", joined(marks), how);
     out += not_reached_text(outcome, demands, how);
-    for (const auto& [label, text] : figure_lines(outcome.figures))
-        out += labelled(label, text, how);
+    const bool violated =
+        std::ranges::count(outcome.reports, Verdict::Violated, &Report::verdict) > 0;
+    if (how.verbose || !violated)
+        for (const auto& [label, text] : figure_lines(outcome.figures))
+            out += labelled(label, text, how);
     if (how.verbose) out += counts_text(outcome, how);
-    out += labelled(
-        "run",
-        fmt::format("{} simulated, digest {:016x}", span_text(outcome.simulated), outcome.digest),
-        how);
     const std::string warning = warning_of(outcome, demands);
     if (!warning.empty()) out += labelled("warning", warning, how, Tone::Warn);
     return out;

@@ -29,6 +29,9 @@ std::string warning_of(const Outcome& outcome, const Demands& demands);
 /// Describes the result of one run: violations with their evidence, and what the run missed. If
 /// verbose, adds marks, faults, roles, counts, and the properties that were not exercised.
 std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how);
+/// Also names what was tested; see subject_text().
+std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
+                         const std::string& subject);
 /// For programs of release d62095c. The template keeps a call with `{}` unambiguous.
 template <std::same_as<Paint> P>
 std::string verdict_text(const Outcome& outcome, const Demands& demands, const P& paint) {

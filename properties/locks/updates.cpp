@@ -154,10 +154,13 @@ void Updates::on_what_it_read(const Stamp& stamp, const events::WriteAccepted& e
                               const History& history) {
     if (e.read_version != e.prior_version) {
         context_.ledger.object(PropertyId::Fence2, "lost-update", stamp, [&] {
-            return fmt::format("{} read version {} of resource {} and overwrote version {}, {}",
-                               whose(e.op), e.read_version, context_.name(stamp.process),
-                               e.prior_version,
-                               history.begun ? whose(history.last_op) : "of unknown origin");
+            return fmt::format("{} read version {} of {}, but its write replaced version {}{}",
+                               context_.name(client_of(e.op)), e.read_version,
+                               context_.name(stamp.process), e.prior_version,
+                               history.begun
+                                   ? fmt::format(", so {}'s update is lost",
+                                                 context_.name(client_of(history.last_op)))
+                                   : "");
         });
     } else if (history.begun && e.prior_version != history.version) {
         context_.ledger.object(PropertyId::Fence2, "version-went-back", stamp, [&] {

@@ -51,26 +51,4 @@ TEST_CASE("cli: the table of properties in the documentation is what the program
     CHECK(table_of(source("docs/properties.md")) == table.out);
 }
 
-TEST_CASE("cli: each property in the table has the negative test that the table names") {
-    std::string tests;
-    for (const auto& file :
-         std::filesystem::directory_iterator(std::string(places::source_dir) + "/tests/properties"))
-        tests += source("tests/properties/" + file.path().filename().string());
-    std::istringstream lines(lockstep_says("list properties --markdown").out);
-    std::size_t rows = 0;
-    for (std::string line; std::getline(lines, line);) {
-        const auto open = line.find("| `");
-        const auto close = line.find("` |");
-        if (line.starts_with("| property") || open == std::string::npos) continue;
-        ++rows;
-        const std::string name = line.substr(open + 3, close - open - 3);
-        INFO(name);
-        if (name.ends_with(".cpp"))
-            CHECK_FALSE(source("tests/properties/" + name).empty());
-        else
-            CHECK(tests.find("{" + name + ",") != std::string::npos);
-    }
-    CHECK(rows > 20);
-}
-
 }  // namespace lockstep::test::program

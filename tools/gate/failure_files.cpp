@@ -38,6 +38,7 @@ GateRegression regression_of(const RegressionFile& file) {
     one.file = file.path;
     one.scenario = file.repro.scenario.name;
     one.was = file.repro.fingerprint;
+    one.must_fail = is_intended(file.repro);
     one.again = fmt::format("{} replay {}", program_word(program_name()), shell_path(file.path));
     return one;
 }

@@ -87,6 +87,7 @@ struct GateRegression {
     std::string again;
     /// The code has changed its run, and no other seed or timing was tried. So `Held` says little.
     bool lacks_search = false;
+    bool must_fail = false;  ///< the repro expects its failure, so `Held` means that it failed
 };
 std::string_view to_string(GateRegression::Result result);
 bool failed(const GateRegression& regression);
@@ -151,6 +152,7 @@ struct GateReport {
     std::uint64_t adversary_failed = 0;
     std::vector<RandomSearch> searches = {};
     bool stopped_at_failure = false;  ///< the verdict was certain, so no more seeds were started
+    std::string subject = {};         ///< what was tested; see subject_text()
 };
 
 /// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are
@@ -171,8 +173,10 @@ std::uint64_t seed_of(std::string_view base);
 /// baseline has, too, passes if a fresh seed found it and the gate checks a pull request (`pr`).
 void set_standings(GateReport& report, const std::vector<KnownFailure>& known, Day today);
 
-/// Returns the report for a terminal.
+/// Returns the whole report for a terminal.
 std::string gate_text(const GateReport& report, const Paint& paint, std::size_t width = 0);
+/// Unless it is verbose, this leaves out the stages, and all stories but the first.
+std::string gate_result_text(const GateReport& report, const Printing& how);
 /// Returns the report as Markdown, for $GITHUB_STEP_SUMMARY and similar.
 std::string gate_markdown(const GateReport& report);
 /// Returns lines that GitHub Actions shows as annotations: "::error title=...::...".

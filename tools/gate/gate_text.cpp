@@ -1,8 +1,11 @@
 #include "core/base/format.hpp"
+#include "harness/verdict/result_lines.hpp"
 #include "tools/gate/gate_totals.hpp"
 #include "tools/gate/unchecked.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 namespace lockstep::harness {
 namespace {
@@ -38,7 +41,8 @@ std::string summary_line(std::string_view label, const std::string& text, std::s
     return fmt::format("  {:<13} {}\n", label, wrapped(printable(text), column, width));
 }
 
-std::string stage_lines(const GateReport& report, std::size_t width) {
+std::string regressions_sentence(const GateReport& report) {
+    if (report.regressions.empty()) return report.regressions_note;
     const auto lacking = std::ranges::count_if(report.regressions, &GateRegression::lacks_search);
     const std::string unsearched =
         lacking == 0
@@ -46,14 +50,52 @@ std::string stage_lines(const GateReport& report, std::size_t width) {
             : fmt::format(
                   "; for {}, no other seeds were tried, because the gate has failed already",
                   lacking);
-    const auto held = std::ranges::count(report.regressions, GateRegression::Result::Held,
-                                         &GateRegression::result);
-    std::string out = summary_line(
-        "regressions",
-        report.regressions.empty()
-            ? report.regressions_note
-            : fmt::format("{} of {} held{}", held, report.regressions.size(), unsearched),
-        width);
+    std::size_t held = 0;
+    std::size_t failed_as_expected = 0;
+    for (const GateRegression& one : report.regressions)
+        if (one.result == GateRegression::Result::Held)
+            ++(one.must_fail ? failed_as_expected : held);
+    const std::size_t all = report.regressions.size();
+    if (failed_as_expected == 0) return fmt::format("{} of {} held{}", held, all, unsearched);
+    return fmt::format("{} of {} failed as expected{}{}", failed_as_expected, all,
+                       held > 0 ? fmt::format(", and {} held", held) : "", unsearched);
+}
+
+/// Says what the runs tested and what held. A gate that has failed vouches for nothing.
+std::string result_lines(const GateReport& report, std::size_t width) {
+    const std::vector<Tally>& tallies = report.all.tallies;
+    std::vector<ResultLine> lines{
+        {"tested", fmt::format("{}{}{}", report.subject, report.subject.empty() ? "" : ", in ",
+                               tallies.size() == 1 ? "the scenario " + tallies.front().scenario()
+                                                   : grouped(tallies.size()) + " scenarios")}};
+    if (exit_code(report) != ExitCode::Violated && totals(report.all).runs > 0) {
+        lines.push_back(faults_line(tallies));
+        std::ranges::move(held_lines(tallies), std::back_inserter(lines));
+        lines.push_back(intended_line(tallies));
+        lines.push_back(excused_line(tallies));
+    }
+    lines.push_back({"regressions", regressions_sentence(report)});
+    std::string out;
+    for (const ResultLine& line : lines)
+        if (!line.text.empty()) out += summary_line(line.label, line.text, width);
+    return out;
+}
+
+std::string warning_lines(const GateReport& report, const Printing& how) {
+    constexpr std::size_t named = 2;
+    std::string out;
+    std::size_t count = 0;
+    for (const Tally& tally : report.all.tallies)
+        if (const std::string warning = warning_of(tally);
+            !warning.empty() && (++count <= named || how.verbose))
+            out += how.paint(Tone::Warn, "warning  ") +
+                   wrapped(tally.scenario() + ": " + warning, 9, how.width) + "\n";
+    if (count <= named || how.verbose) return out;
+    return out + fmt::format("         and {} more, which --verbose lists\n", count - named);
+}
+
+std::string stage_lines(const GateReport& report, std::size_t width) {
+    std::string out;
     for (const StageCount& stage : stage_counts(report)) {
         std::string text =
             fmt::format("{} of {} runs", grouped(stage.runs), grouped(stage.planned));
@@ -90,9 +132,9 @@ std::string standing_line(const GateFailure& failure) {
 }
 
 std::string failure_lines(const GateReport& report, const GateFailure& failure, const Paint& paint,
-                          std::size_t width) {
+                          std::size_t width, bool with_story) {
     std::string out;
-    if (failure.report.empty()) {
+    if (failure.report.empty() || !with_story) {
         out = paint(tone_of(failure.standing),
                     fmt::format("FAIL  {} seed {}", report.all.tallies[failure.subject].scenario(),
                                 failure.seed)) +
@@ -136,16 +178,27 @@ std::string verdict_line(const GateReport& report, const Paint& paint) {
 }  // namespace
 
 std::string gate_text(const GateReport& report, const Paint& paint, std::size_t width) {
-    std::string out = unchecked_text(report, width);
-    for (const Tally& tally : report.all.tallies)
-        if (const std::string warning = warning_of(tally); !warning.empty())
-            out += paint(Tone::Warn, "warning  ") +
-                   wrapped(tally.scenario() + ": " + warning, 9, width) + "\n";
-    out += regression_lines(report, paint, width);
-    for (const DistinctFailure& distinct : distinct_failures(report))
-        out += failure_lines(report, report.failures[distinct.shown], paint, width);
+    return gate_result_text(report, {paint, width, true});
+}
 
-    out += "\n" + stage_lines(report, width);
+std::string gate_result_text(const GateReport& report, const Printing& how) {
+    const Paint& paint = how.paint;
+    const std::size_t width = how.width;
+    std::string out = how.verbose ? unchecked_text(report, width) : "";
+    out += warning_lines(report, how) + regression_lines(report, paint, width);
+    bool is_first = true;
+    for (const DistinctFailure& distinct : distinct_failures(report))
+        out += failure_lines(report, report.failures[distinct.shown], paint, width,
+                             std::exchange(is_first, false) || how.verbose);
+
+    out += "\n" + result_lines(report, width);
+    if (how.verbose)
+        out += stage_lines(report, width);
+    else if (!unchecked_demands(report).empty())
+        out += summary_line(
+            "note",
+            "some rare faults and states were not demanded of these runs (--verbose lists them)",
+            width);
     for (const std::string& line : failure_sentences(report))
         out += summary_line("failure", line, width);
     if (report.not_looked_at > 0)

@@ -191,7 +191,7 @@ std::string missed_text(const Minimum& minimum) {
     if (minimum.feat == Feat::Fault) what = fmt::format("fault {} fired", minimum.name);
     if (minimum.feat == Feat::Violation)
         what = fmt::format("the intended violation of {} occurred", minimum.name);
-    if (minimum.feat == Feat::Judged) what = fmt::format("{} was judged", minimum.name);
+    if (minimum.feat == Feat::Judged) what = fmt::format("{} was exercised", minimum.name);
     std::string healthy = "the rate in a healthy build was not measured";
     if (minimum.rate > 0)
         healthy = fmt::format("in a healthy build, this occurs in at least {:.3g}% of runs",

@@ -57,16 +57,10 @@ std::vector<std::string> unchecked_demands(const GateReport& report) {
 }
 
 std::string unchecked_text(const GateReport& report, std::size_t width) {
-    constexpr std::size_t shown = 12;
-    const std::vector<std::string> all = unchecked_demands(report);
-    if (all.empty()) return "";
-    std::string list;
-    for (std::size_t i = 0; i < std::min(all.size(), shown); ++i)
-        list += (i == 0 ? "" : ", ") + all[i];
-    if (all.size() > shown)
-        list += fmt::format(" and {} more, which --json, --junit and --summary list",
-                            all.size() - shown);
-    return fmt::format("  {}\n", wrapped("these demands were not checked: " + list, 2, width));
+    std::string out;
+    for (const std::string& demand : unchecked_demands(report))
+        out += "not checked  " + wrapped(demand, 13, width) + "\n";
+    return out;
 }
 
 }  // namespace lockstep::harness

@@ -12,7 +12,7 @@ namespace lockstep::harness {
 /// demand themselves comes first, then the minimums of faults, then what does not apply.
 std::vector<std::string> unchecked_demands(const GateReport& report);
 
-/// Returns the first of them as lines for a terminal, and counts the others.
+/// Returns them as lines for a terminal.
 std::string unchecked_text(const GateReport& report, std::size_t width);
 
 }  // namespace lockstep::harness

@@ -134,6 +134,26 @@ std::string not_exercised_text(const HistoryReport& report, const Paint& paint) 
     return out;
 }
 
+/// Names the two main promises, if the history shows them and nothing speaks against it.
+std::string promises_text(const HistoryReport& report) {
+    using enum properties::PropertyId;
+    const auto is_clean = [](const Finding& finding) {
+        return finding.state == State::NotExercised ||
+               (finding.state == State::Held && finding.notes.empty());
+    };
+    if (!std::ranges::all_of(report.findings, is_clean) || report.clocks_differ ||
+        !report.warnings.empty() || report.processes < 2 || report.terms.permits > 1)
+        return "";
+    const auto held = [&](properties::PropertyId id) {
+        return std::ranges::any_of(report.findings, [id](const Finding& finding) {
+            return finding.id == id && finding.state == State::Held;
+        });
+    };
+    if (!held(Lock1) || !held(Belief1)) return "";
+    return fmt::format("mutual exclusion{}{}", held(Lock2) && held(Fence1) ? " under fencing" : "",
+                       held(Grant1) ? ", and no lost grant" : "");
+}
+
 std::string evidence_json(const HistoryReport& report, const Evidence& evidence) {
     std::string lines;
     std::string files;
@@ -208,8 +228,12 @@ std::string report_text(const HistoryReport& report, const Paint& paint) {
                evidence_text(report, warning.evidence, paint);
     if (!report.inconclusive.empty())
         return out + "  " + paint(Tone::Warn, "inconclusive: " + report.inconclusive) + "\n";
-    out += "  " + paint(Tone::Good,
-                        fmt::format("{:<8}  {} propert{}", "held", held, held == 1 ? "y" : "ies"));
+    const std::string promises = promises_text(report);
+    if (!promises.empty())
+        out += "  " + paint(Tone::Good, fmt::format("{:<8}  {}", "held", promises)) + "\n";
+    out +=
+        "  " + paint(Tone::Good, fmt::format("{:<8}  {} propert{}", promises.empty() ? "held" : "",
+                                             held, held == 1 ? "y" : "ies"));
     if (held > 0)
         out += fmt::format(" in {} check{}: {}", grouped(checks), checks == 1 ? "" : "s", codes);
     return out + "\n" + not_exercised_text(report, paint);

@@ -84,6 +84,13 @@ ExitCode accept(const AcceptArguments& arguments) {
         fmt::print(
             "  the repro still fails ({}); tests and gates will fail until the bug is fixed\n",
             to_string(repro.fingerprint));
+    else
+        fmt::print("  `{} gate{}` replays it from now on, and demands that it {}\n",
+                   harness::program_name(),
+                   arguments.to == AcceptArguments().to
+                       ? ""
+                       : " --regressions " + harness::shell_word(arguments.to),
+                   harness::is_intended(repro) ? "fails, as its scenario intends" : "holds");
     return ExitCode::AsExpected;
 }
 

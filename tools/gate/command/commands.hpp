@@ -44,6 +44,7 @@ struct GateArguments {
     bool corpus_given = false;
     std::string adversary_seeds = {};  ///< empty: as for `swarm_seeds`, like the next
     std::string min_random_runs = {};
+    bool verbose = false;
 };
 ExitCode gate(const GateArguments& arguments);
 

@@ -168,9 +168,9 @@ std::string folder_of(const ExploreArguments& arguments) {
 }
 
 /// Returns the kind of bug that the failure looks like. If `told_before` has it, prints only a
-/// line.
+/// line. Only the first failure gets its whole story.
 std::string tell(const ExploreArguments& arguments, const harness::Batch& batch,
-                 const scenario::Scenario& scenario, const Kind& kind, bool shrinks,
+                 const scenario::Scenario& scenario, const Kind& kind, bool shrinks, bool is_first,
                  const std::set<std::string>& told_before) {
     const auto shrink_for = parse_wall_time("--shrink-for", arguments.shrink_for);
     ShrinkProgress progress;
@@ -206,6 +206,13 @@ std::string tell(const ExploreArguments& arguments, const harness::Batch& batch,
         return bug;
     }
     if (told.facts.story_again.empty()) harness::tell_without_repro(failure, told);
+    if (!is_first && !arguments.verbose) {
+        told.facts.explanation.story.clear();
+        told.facts.before_end.story.clear();
+        for (std::string* line : {&told.facts.explanation.fencing, &told.facts.reduction,
+                                  &told.facts.look, &told.facts.keep})
+            line->clear();
+    }
     fmt::print("\n{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
                                                harness::width_for(STDOUT_FILENO)));
     return bug;
@@ -244,8 +251,8 @@ void tell_failures(const ExploreArguments& arguments, const harness::Batch& batc
         const bool another_waits =
             shrunk < std::min(kinds.size(), 2 * kinds_told) && kinds[shrunk]->leads;
         if (!another_waits) bugs.clear();
-        const std::string bug =
-            tell(arguments, batch, scenarios[kinds[i]->subject], *kinds[i], i < shrunk, bugs);
+        const std::string bug = tell(arguments, batch, scenarios[kinds[i]->subject], *kinds[i],
+                                     i < shrunk, i == 0, bugs);
         if (!bug.empty() && !bugs.insert(bug).second) ++shrunk;
     }
 }

@@ -5,6 +5,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/result_lines.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/progress.hpp"
@@ -36,6 +37,8 @@ constexpr std::size_t looked_into = 8;
 constexpr std::uint64_t catalogue_corpus = 2;
 constexpr std::uint64_t catalogue_seeds = 10;
 constexpr std::uint64_t usual_adversary_seeds = 10'000;
+/// A gate that ends sooner needs no lines about its progress.
+constexpr std::chrono::seconds silent_for{5};
 constexpr const char* default_regressions = "scenarios/regressions";
 constexpr const char* default_known = "known.toml";
 
@@ -294,6 +297,7 @@ ExitCode gate(const GateArguments& arguments) {
     const auto show = [&](const std::string& stage, const harness::ExploreProgress& p) {
         // The stages that run new seeds share one count.
         const bool has_own_count = stage == "second runs" || stage == "causes";
+        if (!arguments.verbose && std::chrono::steady_clock::now() < begin + silent_for) return;
         progress.enter(has_own_count ? stage : "running " + stage + "; in total");
         progress.show(p);
     };
@@ -302,6 +306,12 @@ ExitCode gate(const GateArguments& arguments) {
     if (!ran) return bad_input(ran.error());
     harness::GateReport& report = ran.value();
     report.regressions_note = in.regressions_note;
+    report.subject = harness::subject_text(in.plan.scenarios);
+    const auto is_users = [](const scenario::Scenario& scenario) {
+        return !scenario.workload.worker.empty() ||
+               harness::find_service(scenario.service)->built_in_as.empty();
+    };
+    if (std::ranges::none_of(in.plan.scenarios, is_users)) report.subject += " (not your code)";
     report.interrupted = report.interrupted || harness::StopSignals::caught();
     // Remove expired entries. Otherwise an expired failure could be hidden behind a known one in
     // the same run.

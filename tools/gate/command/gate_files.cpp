@@ -71,6 +71,7 @@ Result<GateFiles> GateFiles::open(const GateArguments& arguments) {
     for (const auto& path : paths) read.push_back({"a scenario", path});
     if (const std::string why = clash(written, read); !why.empty()) return Error{why, {}};
     GateFiles files;
+    files.verbose_ = arguments.verbose;
     const std::array<OutputFile*, 3> all{&files.json_, &files.junit_, &files.summary_};
     for (std::size_t i = 0; i < all.size(); ++i) {
         auto file = OutputFile::open(written[i].option, written[i].path);
@@ -88,8 +89,8 @@ bool GateFiles::says_on_stdout() const {
 ExitCode GateFiles::write(const harness::GateReport& report) {
     const std::string markdown = harness::gate_markdown(report);
     if (says_on_stdout()) {
-        fmt::print("{}", harness::gate_text(report, harness::paint_for(STDOUT_FILENO),
-                                            harness::width_for(STDOUT_FILENO)));
+        fmt::print("{}", harness::gate_result_text(report,
+                                                   harness::printing_for(STDOUT_FILENO, verbose_)));
         if (in_github_actions()) fmt::print("{}", harness::gate_annotations(report));
     }
     append_to_step_summary(markdown);

@@ -26,6 +26,7 @@ private:
     OutputFile json_;
     OutputFile junit_;
     OutputFile summary_;
+    bool verbose_ = false;
 };
 
 }  // namespace lockstep::cli

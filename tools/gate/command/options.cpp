@@ -89,18 +89,16 @@ void add_explore(CommandLine& line) {
         ->type_name("FILE");
     add_sets(command, arguments.sets);
     command->footer(
-        "Prints each failing seed with its evidence and the command that reproduces it.\n"
-        "Then shrinks one failure of each kind and explains it. After Ctrl-C or kill -9,\n"
+        "Prints a failing seed of each kind, and the command that reproduces it. Then\n"
+        "shrinks one failure of each kind and explains it. After Ctrl-C or kill -9,\n"
         "the same command continues where it stopped. In array jobs of Slurm, Kubernetes\n"
         "or GitLab, each task runs its part of the seeds, and `lockstep merge` combines\n"
         "the results.\n"
         "\n"
         "Examples:\n"
-        "  lockstep explore\n"
-        "  lockstep explore chaos --seeds 50000 --budget 10m\n"
-        "  lockstep explore chaos storm --seeds 50000 --fail-fast\n"
-        "  lockstep explore chaos torn-log --first-seed 100001 --seeds 2000 --jobs 2\n"
-        "  lockstep explore --seeds 50000 --shard 2/4 --out results");
+        "  lockstep explore chaos\n"
+        "  lockstep explore chaos storm --seeds 50000 --budget 10m --fail-fast\n"
+        "  lockstep explore chaos --set lease.ttl=5s --verbose");
 }
 
 void add_merge(CommandLine& line) {
@@ -179,6 +177,7 @@ void add_gate(CommandLine& line) {
         ->add_option("--twice", arguments.twice, "Share of runs to repeat and compare (default 2%)")
         ->type_name("SHARE");
     add_sets(command, arguments.sets);
+    command->add_flag("-v,--verbose", arguments.verbose, "Prints all stages, stories and minimums");
     add_gate_files(command, arguments);
     command->footer(
         "docs/ci.md has workflows. Exit codes: 0 passed, 1 a failure blocks the change,\n"
@@ -186,7 +185,7 @@ void add_gate(CommandLine& line) {
         "\n"
         "Examples:\n"
         "  lockstep gate\n"
-        "  lockstep gate --base \"$(git rev-parse HEAD)\" --junit gate.xml\n"
+        "  lockstep gate chaos --seeds 100 --junit gate.xml\n"
         "  lockstep gate --pr --baseline main/lockstep --budget 10m");
 }
 

@@ -38,6 +38,7 @@ struct RunArguments {
     std::string perfetto;       ///< file for the timeline as Perfetto trace events; empty: none
     bool seed_given = false;    ///< on the command line; otherwise a repro has its own seed
     std::string break_at = {};  ///< where a debugger stops: "violation", or a simulated time
+    bool story = false;         ///< tell the whole run, and not only what leads to its point
 };
 ExitCode run(const RunArguments& given);
 
@@ -76,6 +77,7 @@ struct PinpointArguments {
     std::vector<std::string> sets;
     Origin sets_from = {};
     bool seed_given = false;  ///< on the command line; otherwise a repro has its own seed
+    bool verbose = false;
 };
 ExitCode pinpoint(const PinpointArguments& arguments);
 

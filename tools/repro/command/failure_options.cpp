@@ -85,6 +85,7 @@ void add_pinpoint(CommandLine& line) {
     command->add_option("--runs", arguments.runs, "Runs from each moment (default 100)")
         ->type_name("N")
         ->check(whole_number());
+    command->add_flag("-v,--verbose", arguments.verbose, "Prints a line for each moment");
     add_jobs(command, arguments.jobs);
     add_sets(command, arguments.sets);
     command->footer(

@@ -15,25 +15,6 @@ namespace {
 
 using properties::PropertyId;
 
-/// Converts "RAFT-1" to "Raft1". tests/properties uses this name for two runs: the property must
-/// object to the first run and accept the second.
-std::string enumerator_of(std::string_view code) {
-    std::string out;
-    for (const char c : code) {
-        if (c == '-') continue;
-        const bool letter = c >= 'A' && c <= 'Z';
-        out += letter && !out.empty() ? static_cast<char>(c - 'A' + 'a') : c;
-    }
-    return out;
-}
-
-std::string negative_test_of(const properties::Description& property) {
-    if (property.id == PropertyId::Audit1) return "../runs/audit_test.cpp";
-    if (property.id == PropertyId::Http1) return "../scenarios/services/lockstepd_test.cpp";
-    if (property.id == PropertyId::Own1) return "../guest/own_promises_test.cpp";
-    return enumerator_of(property.code);
-}
-
 std::string needs_text(const properties::Description& property) {
     std::string out;
     for (std::size_t i = 0; i < property.need_count; ++i)
@@ -82,14 +63,13 @@ Result<std::string> properties_markdown() {
         catalogue.push_back(std::move(scenario).value());
     }
     std::string out =
-        "| property | promise | needs | negative test, in `tests/properties` | "
-        "scenarios that demand it |\n"
-        "|---|---|---|---|---|\n";
+        "| property | promise | needs | scenarios that demand it |\n"
+        "|---|---|---|---|\n";
     for (const PropertyId id : properties::all_properties()) {
         const auto& property = properties::describe(id);
-        out += fmt::format("| {} {} | {} | {} | `{}` | {} |\n", property.code, property.name,
+        out += fmt::format("| {} {} | {} | {} | {} |\n", property.code, property.name,
                            cell(std::string(property.promise)), needs_text(property),
-                           negative_test_of(property), cell(scenarios_about(id, catalogue)));
+                           cell(scenarios_about(id, catalogue)));
     }
     return out;
 }

@@ -34,6 +34,7 @@ void add_run(CommandLine& line) {
     command->add_option("scenario", arguments.scenario, scenario_help)->required();
     add_seed(command, arguments, "Random seed (default: a repro's, or 1)");
     add_sets(command, arguments.sets);
+    command->add_flag("--story", arguments.story, "Tells the main events of the whole run");
     command->add_flag("-v,--verbose", arguments.verbose,
                       "Prints every event, message, mark and property");
     command->add_option("--until", arguments.until, "Ends the run at this simulated time: 12.5s")
@@ -64,16 +65,13 @@ void add_run(CommandLine& line) {
     command->add_option("--json", arguments.json, "Writes the verdicts as JSON; - for stdout")
         ->type_name("FILE");
     command->footer(
-        "Prints what happened, in simulated time, then each violation, the main promises\n"
-        "that were kept, and how well the workers were served. The same seed gives the\n"
-        "same run on every machine.\n"
+        "Explains the first violation, or else tells what the faults did. Then says which\n"
+        "promises held. The same seed gives the same run on every machine.\n"
         "\n"
         "Examples:\n"
         "  lockstep run pause-past-lease\n"
-        "  lockstep run chaos --seed 4711 --verbose\n"
-        "  lockstep run pause-past-lease --set resource.fencing=none --set lease.ttl=5s\n"
-        "  lockstep run vote-forgotten --html timeline.html\n"
-        "  lockstep run ./mine.toml --seed 3");
+        "  lockstep run chaos --seed 4711 --story\n"
+        "  lockstep run pause-past-lease --set resource.fencing=none --html run.html");
 }
 
 void add_digest(CommandLine& line) {

@@ -107,9 +107,8 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
     const auto paint = harness::paint_for(STDOUT_FILENO);
     const auto width = harness::width_for(STDOUT_FILENO);
     const auto& described = properties::describe(violation->id);
-    fmt::print("{}  seed {}, plan epoch {}\n{} {} violated at {}: {}\n\n",
-               paint(Tone::Strong, scenario.name), seed, scenario::plan_epoch, described.code,
-               described.name, harness::seconds_text(violation->at.ns),
+    fmt::print("{}  seed {}\n{} {} violated at {}: {}\n\n", paint(Tone::Strong, scenario.name),
+               seed, described.code, described.name, harness::seconds_text(violation->at.ns),
                harness::printable(violation->evidence));
     Progress progress("pinpoint");
     const auto found =
@@ -126,7 +125,9 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
             return bad_input(error_of(why));
     }
     if (!html.value().is_standard_output())
-        fmt::print("{}", harness::pinpoint_text(found, outcome.process_names, paint, width));
+        fmt::print("{}",
+                   (arguments.verbose ? harness::pinpoint_text : harness::short_pinpoint_text)(
+                       found, outcome.process_names, paint, width));
     return found.interrupted ? ExitCode::Undecided : ExitCode::AsExpected;
 }
 

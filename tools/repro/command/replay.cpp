@@ -55,6 +55,7 @@ std::string why_text(const Repro& repro, const Replay& replay, const Fingerprint
 void print_story(const scenario::Scenario& scenario, const harness::Outcome& outcome,
                  const Paint& paint) {
     harness::StoryOptions story;
+    story.is_short = true;
     story.paint = paint;
     story.width = harness::width_for(STDOUT_FILENO);
     fmt::print("{}\n",
@@ -183,6 +184,16 @@ bool print_repair(const ReplayArguments& arguments, const Repro& tried, const Re
     return true;
 }
 
+void print_next_step(const ReplayArguments& arguments, const Replay& replay) {
+    const std::string program = harness::program_word(harness::program_name());
+    const std::string file = harness::shell_path(arguments.file);
+    if (replay.result == Replay::Result::Held)
+        fmt::print("  one seed can hold by luck; try more: {} confirm {}\n", program, file);
+    else if (replay.result != Replay::Result::NoLongerExercises)
+        fmt::print("  replay it again after a fix, or see it: {} run {} --html why.html\n", program,
+                   file);
+}
+
 /// Prints where the events first differ from those of another run. Returns an error if the other
 /// run's events cannot be read.
 Result<bool> compare(const ReplayArguments& arguments, const Repro& repro, const Replay& replay) {
@@ -251,6 +262,8 @@ ExitCode replay(const ReplayArguments& arguments) {
         fmt::print("  the events are those of the repro's own seed, {}\n", repro.seed);
     if (!fatal && is_own_run(repro, replay) && (arguments.sets.empty() || !replay.edited))
         print_digest(repro, replay, paint);
+    if (arguments.sets.empty() && is_own_run(repro, replay) && replay.other_seeds == 0)
+        print_next_step(arguments, replay);
     if (const auto compared = compare(arguments, repro, own); !compared)
         return bad_input(compared.error());
     if (replay.untrustworthy) return ExitCode::Inconclusive;

@@ -12,8 +12,10 @@
 #include "harness/report/export_json.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
+#include "harness/verdict/result_lines.hpp"
 #include "harness/verdict/verdict.hpp"
 #include "scenarios/resolve.hpp"
+#include "support/text/program_word.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/output.hpp"
 #include "tools/repro/command/commands.hpp"
@@ -223,6 +225,20 @@ std::string why_text(const std::optional<harness::Explanation>& why, const Outco
                                   harness::width_for(STDOUT_FILENO)));
 }
 
+/// Returns the line with the command that a reader most likely needs next, or "".
+std::string next_step(const scenario::Scenario& scenario, const Outcome& outcome, ExitCode code,
+                      const harness::Repeat& repeat) {
+    if (!repeat.until.empty() || code == ExitCode::Undecided) return "";
+    std::string command = harness::repeat_command(repeat, outcome.seed);
+    const bool failed = code == ExitCode::Violated || first_violation(outcome) != nullptr;
+    if (failed && scenario.repro) return fmt::format("  timeline   {} --html why.html\n", command);
+    const std::size_t verb = harness::program_word(harness::program_name()).size() + 1;
+    command.replace(verb, std::string_view("run").size(), failed ? "shrink" : "explore");
+    if (failed) return fmt::format("  shrink     {}\n", command);
+    const std::string seed = fmt::format(" --seed {}", outcome.seed);
+    return fmt::format("  more runs  {}\n", command.erase(command.find(seed), seed.size()));
+}
+
 std::optional<harness::Explanation> steps_to_crash(const Outcome& outcome,
                                                    const scenario::Resolved& resolved) {
     if (outcome.end != End::Crashed || outcome.log.empty()) return std::nullopt;
@@ -281,6 +297,7 @@ ExitCode run(const RunArguments& given) {
     options.checkpoints = true;
     harness::StoryOptions story;
     story.verbose = arguments.verbose;
+    story.is_short = !arguments.verbose && !arguments.story;
     story.paint = paint;
     story.width = harness::width_for(STDOUT_FILENO);
     LogNeed need = LogNeed::None;
@@ -342,13 +359,19 @@ ExitCode run(const RunArguments& given) {
         else
             fmt::print("  drawn from the seed: {} values and faults (--verbose lists them)\n",
                        outcome.resolved_lines.size());
-        fmt::print("\n{}\n{}{}{}  reproduce  {}\n  {}\n", told.value().story,
-                   why_text(why, outcome, paint),
-                   last_steps_text(outcome, resolved,
-                                   crash ? crash->callers : std::vector<std::string>(), paint),
+        const std::string cause =
+            why_text(why, outcome, paint) +
+            last_steps_text(outcome, resolved, crash ? crash->callers : std::vector<std::string>(),
+                            paint);
+        // The explanation is a better short story.
+        const std::string& events = told.value().story;
+        fmt::print("\n{}{}{}  reproduce  {}\n{}  {}\n",
+                   events.empty() || (story.is_short && why) ? "" : events + "\n", cause,
                    harness::verdict_text(outcome, demands,
-                                         harness::printing_for(STDOUT_FILENO, arguments.verbose)),
+                                         harness::printing_for(STDOUT_FILENO, arguments.verbose),
+                                         harness::subject_text({&scenario, 1})),
                    harness::repeat_command(repeat, arguments.seed),
+                   arguments.html.empty() ? next_step(scenario, outcome, code, repeat) : "",
                    last_line(code, demands, outcome, difference, paint));
     }
     if (!quiet && whole && !arguments.html.empty())

@@ -60,7 +60,8 @@ Explanation with_every_fault(Explanation told, const Outcome& outcome,
         struck[fault.fault] = true;
         if (!story_shows(told, log, fault, settings.plan[fault.fault].kind))
             untold.push_back({log.time(fault.from), fault.process,
-                              "FAULT: " + words.fault(fault.fault), false, fault.from});
+                              "FAULT: " + words.fault(fault.fault, fault.process), false,
+                              fault.from});
     }
     std::size_t left_out = untold.size() - std::min(untold.size(), most_added_faults);
     for (std::size_t i = left_out; i < untold.size(); ++i) insert_step(told, untold[i]);

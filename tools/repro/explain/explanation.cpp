@@ -255,7 +255,8 @@ std::string excuse(const Telling& t) {
         text += " at " + t.words.when(place);
         for (const SpanTale& fault : t.log.faults())
             if (fault.from <= place && t.log.time(fault.from) == t.log.time(place))
-                return text + fmt::format(" by the fault \"{}\"", t.words.fault(fault.fault));
+                return text + fmt::format(" by the fault \"{}\"",
+                                          t.words.fault(fault.fault, fault.process));
         if (t.log.process(place)) text += " by " + t.words.who(place);
         return text;
     }

@@ -32,7 +32,9 @@ public:
     std::string between(Place from, Place to) const;
     /// Returns "for 8.000 s, until 13.900", or "until the end of the run" if `to` is `nowhere`.
     std::string lasting(Place from, Place to) const;
-    std::string fault(std::uint32_t position) const { return names_.fault(position); }
+    std::string fault(std::uint32_t position, sim::ProcessId hit = {}) const {
+        return names_.fault_at(position, hit);
+    }
     const Names& names() const { return names_; }
 
     /// Returns seconds with three decimals. Spans under a millisecond get a smaller unit.

@@ -62,5 +62,9 @@ std::pair<std::uint64_t, std::uint64_t> interval_95(std::uint64_t failed, std::u
 /// Returns a bar chart of the failure rates, and the result in one sentence.
 std::string pinpoint_text(const Pinpoint& pinpoint, const std::vector<std::string>& process_names,
                           const Paint& paint = {}, std::size_t width = 0);
+/// The same, with only the first and the last bar and those around the jump.
+std::string short_pinpoint_text(const Pinpoint& pinpoint,
+                                const std::vector<std::string>& process_names, const Paint& paint,
+                                std::size_t width);
 
 }  // namespace lockstep::harness

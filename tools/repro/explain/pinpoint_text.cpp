@@ -57,12 +57,22 @@ std::string verdict(const Pinpoint& p, const std::vector<std::string>& names) {
         inside ? fmt::format(" (at {})", seconds_text(p.happened->at.ns)) : "");
 }
 
-}  // namespace
+bool is_telling(const Pinpoint& p, std::size_t i) {
+    constexpr std::size_t around = 3;
+    constexpr std::size_t without_jump = 6;
+    if (i == 0 || i + 1 == p.chances.size()) return true;
+    if (p.jump) return i + around >= *p.jump && i < *p.jump + around;
+    return i % (p.chances.size() / without_jump + 1) == 0;
+}
 
-std::string pinpoint_text(const Pinpoint& p, const std::vector<std::string>& names,
-                          const Paint& paint, std::size_t width) {
+std::string chart_text(const Pinpoint& p, const std::vector<std::string>& names, const Paint& paint,
+                       std::size_t width, bool whole) {
     std::string out = fmt::format("{:>10}  {:>6}  {:>9}\n", "from", "fails", "95%");
     for (std::size_t i = 0; i < p.chances.size(); ++i) {
+        if (!whole && !is_telling(p, i)) {
+            if (p.jump && is_telling(p, i - 1)) out += fmt::format("{:>10}\n", "...");
+            continue;
+        }
         const FailureChance& chance = p.chances[i];
         const auto [least, most] = interval_95(chance.failed, chance.runs);
         const bool jump = p.jump && i == *p.jump;
@@ -74,6 +84,18 @@ std::string pinpoint_text(const Pinpoint& p, const std::vector<std::string>& nam
     }
     out += "\n" + wrapped(verdict(p, names), 0, width, paint, Tone::Strong) + "\n";
     return out;
+}
+
+}  // namespace
+
+std::string pinpoint_text(const Pinpoint& p, const std::vector<std::string>& names,
+                          const Paint& paint, std::size_t width) {
+    return chart_text(p, names, paint, width, true);
+}
+
+std::string short_pinpoint_text(const Pinpoint& p, const std::vector<std::string>& names,
+                                const Paint& paint, std::size_t width) {
+    return chart_text(p, names, paint, width, false);
 }
 
 }  // namespace lockstep::harness

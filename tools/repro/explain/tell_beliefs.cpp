@@ -175,7 +175,7 @@ private:
             if (!theirs || fault.from > t_.at || fault.to < older_.told) continue;
             t_.step(fault.from, Rank::Needed);
             all += fmt::format("{}{}", all.empty() ? " Faults at that time: " : ", ",
-                               t_.words.fault(fault.fault));
+                               t_.words.fault(fault.fault, fault.process));
         }
         return all.empty() ? all : all + ".";
     }

@@ -283,7 +283,8 @@ bool blame_missing_deadline(Telling& t, const HoldTale& hold, Place by) {
         t.pivot += fmt::format(" The client library did not tell {}.", t.name(hold.client));
     for (const SpanTale& fault : t.log.faults())
         if (fault.process == hold.client && fault.from < by && by < fault.to)
-            t.pivot += fmt::format(" Fault at that time: {}.", t.words.fault(fault.fault));
+            t.pivot +=
+                fmt::format(" Fault at that time: {}.", t.words.fault(fault.fault, fault.process));
     t.troubles({hold.client}, hold.told, by, Rank::Needed);
     const bool disturbed =
         std::ranges::any_of(t.log.faults(), [&](const SpanTale& fault) { return fault.from < by; });

@@ -1,6 +1,7 @@
 #include "tools/repro/story/story.hpp"
 
 #include "core/base/format.hpp"
+#include "tools/repro/story/short_story.hpp"
 #include "tools/repro/story/story_writer.hpp"
 
 #include <algorithm>
@@ -39,6 +40,8 @@ std::string one_of(std::string_view plural) {
 }
 
 constexpr std::size_t when_width = 10;
+/// A short story chooses among so many lines around each important one.
+constexpr std::size_t context_of_short_story = 8;
 
 std::string micros_text(std::int64_t ns) {
     return fmt::format("{}.{:06}", ns / 1'000'000'000, ns % 1'000'000'000 / 1'000);
@@ -56,7 +59,12 @@ std::string left_out_text(const std::map<std::string_view, std::uint64_t>& left_
 
 StoryWriter::StoryWriter(const Outcome& outcome, const sim::FaultPlan& plan,
                          const StoryOptions& options)
-    : teller_(outcome, plan), options_(options), violations_(violations_of(outcome)) {}
+    : teller_(outcome, plan),
+      options_(options),
+      violations_(violations_of(outcome)),
+      cut_off_(outcome.end != End::Finished) {
+    if (options_.is_short) options_.context = context_of_short_story;
+}
 
 void StoryWriter::hear(const LoggedEvent& logged) {
     // A violation comes after all events of its instant, because its evidence mentions them.
@@ -83,10 +91,24 @@ void StoryWriter::select(std::size_t open) {
     }
 }
 
+void StoryWriter::shorten() {
+    std::vector<StoryLine> all;
+    all.reserve(shown_.size());
+    for (Shown& shown : shown_) all.push_back(std::move(shown.line));
+    ShortStory story = short_story(std::move(all), cut_off_);
+    shown_.clear();
+    for (StoryLine& line : story.lines) shown_.push_back({"", std::move(line)});
+    if (story.before > 0)
+        shown_.front().left_out = left_out_text({{"earlier events", story.before}});
+    left_out_.clear();
+    if (story.after > 0) left_out_["later events (see --story)"] = story.after;
+}
+
 std::string StoryWriter::finish() {
     while (told_ < violations_.size()) teller_.violation(violations_[told_++]);
     select(0);
     for (const StoryLine& line : before_) ++left_out_[line.counted_as];
+    if (options_.is_short) shorten();
     std::size_t who_width = 8;
     for (const Shown& shown : shown_) who_width = std::max(who_width, shown.line.who.size());
 

@@ -16,6 +16,8 @@ struct StoryOptions {
     Paint paint;
     /// Wraps lines at this column. 0: no wrapping.
     std::size_t width = 0;
+    /// Tells only the dozen events that lead to the point of the run; see short_story().
+    bool is_short = false;
 };
 
 /// Returns the story of a run. Each line has the simulated time, the process, and what happened.

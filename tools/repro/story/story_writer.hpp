@@ -38,6 +38,7 @@ private:
     };
 
     void select(std::size_t open);
+    void shorten();
 
     Storyteller teller_;
     StoryOptions options_;
@@ -47,6 +48,7 @@ private:
     std::map<std::string_view, std::uint64_t> left_out_;  ///< between `shown_` and `before_`
     std::deque<StoryLine> before_;                        ///< shown if the next line is important
     std::size_t to_show_ = 0;  ///< lines still to show after the last important one
+    bool cut_off_;             ///< the run did not finish
 };
 
 }  // namespace lockstep::harness

@@ -14,6 +14,8 @@ namespace {
 
 /// If a client learns of its grant later than this, it missed the first notice.
 constexpr Duration late_notice = seconds(1);
+constexpr const char* runs_again = "runs again";
+constexpr const char* starts_again = "starts again";
 
 }  // namespace
 
@@ -49,6 +51,7 @@ void Storyteller::violation(const properties::Violation& violation) {
     say(excused ? "EXCUSED" : "VIOLATED",
         fmt::format("{} {}: {}", property.code, property.name, violation.evidence),
         excused ? Tone::Warn : Tone::Bad, Weight::Important, "");
+    lines_.back().point = StoryPoint::Violation;
 }
 
 void Storyteller::say(std::string who, std::string text, Tone tone, Weight weight,
@@ -115,9 +118,12 @@ std::string Storyteller::in_group(std::string text) const {
 // Servers
 
 void Storyteller::tell(const events::BecameLeader& e) {
+    const bool is_first = !elected_.contains(group_);
     leaders_[group_] = process_;
     elected_[group_] = at_;
     important(in_group(fmt::format("is elected leader, term {}", e.term.value)));
+    lines_.back().is_routine = is_first || finishing_;
+    lines_.back().awaits_grant = true;
 }
 void Storyteller::tell(const events::SteppedDown& e) {
     if (leaders_[group_] == process_) leaders_.erase(group_);
@@ -225,6 +231,11 @@ void Storyteller::tell(const events::SessionEnded& e) {
         ordinary("sessions closed", fmt::format("{} closes its session{}", who, free));
     else
         important(fmt::format("{}'s lease expired{}{}", who, after_election(e.session), free));
+    if (e.reason != events::EndReason::Closed) {
+        lines_.back().is_routine = finishing_;
+        lines_.back().awaits_grant = !freed.empty();
+        if (!freed.empty()) lines_.back().point = StoryPoint::LostLock;
+    }
     renewed_.erase({group_, e.session});
     expired_line_ = taken_ + lines_.size() - 1;
 }
@@ -323,9 +334,11 @@ void Storyteller::tell(const events::WriteRejected& e) {
                               e.held_token.value),
                   Tone::Good);
     } else {
-        ordinary("refused copies",
-                 fmt::format("refuses an old copy of a write by {}, token {}", who, e.token.value));
+        return ordinary(
+            "refused copies",
+            fmt::format("refuses an old copy of a write by {}, token {}", who, e.token.value));
     }
+    lines_.back().point = StoryPoint::RefusedWrite;
 }
 void Storyteller::tell(const events::ReadAccepted& e) {
     Store& store = stores_[process_];
@@ -342,7 +355,7 @@ void Storyteller::tell(const events::ReadRejected& e) {
 void Storyteller::tell(const sim::ProcessStarted& e) {
     stopped_.erase(process_);
     if (e.life == 1) return;
-    const std::string text = fmt::format("starts again (start number {})", e.life);
+    const std::string text = fmt::format("{} (start number {})", starts_again, e.life);
     if (finishing_)
         ordinary("restarts at the end", text);
     else
@@ -353,10 +366,11 @@ void Storyteller::tell(const sim::ProcessStopped& e) {
     paused_.erase(process_);
     std::erase_if(beliefs_, [&](const auto& belief) { return belief.first.first == process_; });
     const char* text = e.how == sim::CrashKind::Power ? "loses power" : "is killed";
-    if (finishing_)
-        ordinary("power cuts at the end", text);
-    else
-        important(text, Tone::Warn);
+    if (finishing_) return ordinary("power cuts at the end", text);
+    const bool fault_said_it =
+        !lines_.empty() && lines_.back().at == at_ && lines_.back().who == "FAULT";
+    important(text, Tone::Warn);
+    lines_.back().is_routine = fault_said_it;
 }
 void Storyteller::tell(const sim::Paused& e) {
     if (e.strand == 0) paused_.insert(process_);
@@ -365,7 +379,7 @@ void Storyteller::tell(const sim::Paused& e) {
 }
 void Storyteller::tell(const sim::Resumed& e) {
     if (e.strand == 0) paused_.erase(process_);
-    important(e.strand == 0 ? "runs again" : "is no longer partly stalled", Tone::Warn);
+    important(e.strand == 0 ? runs_again : "is no longer partly stalled", Tone::Warn);
 }
 void Storyteller::tell(const sim::DeadlinePassed& e) {
     // The key is the session's number. Most sessions hold no lock any more when their deadline
@@ -379,18 +393,18 @@ void Storyteller::tell(const sim::DeadlinePassed& e) {
     }
 }
 void Storyteller::tell(const sim::FaultStarted& e) {
-    std::string text = names_.fault(e.fault);
-    const std::string target = names_.process(process_);
-    if (process_ && text.find(target) == std::string::npos)
-        text += fmt::format(" (now {})", target);
-    say("FAULT", std::move(text), Tone::Warn, Weight::Important, "");
+    say("FAULT", names_.fault_at(e.fault, process_), Tone::Warn, Weight::Important, "");
 }
 void Storyteller::tell(const sim::FaultEnded& e) {
-    say("fault over", names_.fault(e.fault), Tone::Faint,
+    if (!lines_.empty() && lines_.back().at == at_ &&
+        lines_.back().who == names_.process(process_) &&
+        (lines_.back().text == runs_again || lines_.back().text.starts_with(starts_again)))
+        return;
+    say("fault over", names_.fault_at(e.fault, process_), Tone::Faint,
         few_faults_ ? Weight::Important : Weight::Ordinary, "ends of faults");
 }
 void Storyteller::tell(const sim::FaultMissed& e) {
-    say("missed", fmt::format("{}: {}", names_.fault(e.fault), names_.why_missed(e.fault)),
+    say("missed", fmt::format("{}: {}", names_.fault_at(e.fault, {}), names_.why_missed(e.fault)),
         few_faults_ ? Tone::Warn : Tone::Faint, few_faults_ ? Weight::Important : Weight::Ordinary,
         "missed faults");
 }
@@ -403,10 +417,12 @@ void Storyteller::tell(const sim::AssumptionBroken& e) {
 void Storyteller::tell(const sim::Healed&) {
     say("world", "all faults are over; the quiet period begins", Tone::Plain, Weight::Important,
         "");
+    lines_.back().is_routine = true;
 }
 void Storyteller::tell(const sim::Stopping&) {
     finishing_ = true;
     say("world", "the workers are told to finish", Tone::Plain, Weight::Important, "");
+    lines_.back().is_routine = true;
 }
 
 }  // namespace lockstep::harness

@@ -18,6 +18,9 @@ namespace lockstep::harness {
 /// counted.
 enum class Weight : std::uint8_t { Raw, Ordinary, Important };
 
+/// What a short story leads to. The last that a run has is its point.
+enum class StoryPoint : std::uint8_t { None, LostLock, RefusedWrite, Violation };
+
 struct StoryLine {
     sim::SimTime at;
     std::string who;
@@ -25,6 +28,9 @@ struct StoryLine {
     Tone tone = Tone::Plain;
     Weight weight = Weight::Ordinary;
     const char* counted_as = "";  ///< names the line in the summary if it is not shown: "grants"
+    StoryPoint point = StoryPoint::None;
+    bool is_routine = false;    ///< every run has this line
+    bool awaits_grant = false;  ///< the next grant shows that the service has recovered
 };
 
 /// Turns events into lines. Remembers who holds which lock, to recognise late writes.

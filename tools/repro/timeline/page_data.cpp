@@ -299,8 +299,9 @@ private:
         Json all = Json::array();
         for (const FaultSpan& fault : model_.faults) {
             if (!touches(far_, fault.from, fault.to)) continue;
-            std::string label =
-                shortened(fault.label.empty() ? names_.fault(fault.fault) : fault.label, 200);
+            const ProcessId hit = fault.hits.size() == 1 ? *fault.hits.begin() : ProcessId();
+            std::string label = shortened(
+                fault.label.empty() ? names_.fault_at(fault.fault, hit) : fault.label, 200);
             if (fault.missed) label += fmt::format(" ({})", names_.why_missed(fault.fault));
             Json hits = Json::array();
             for (const ProcessId p : fault.hits) hits.push_back(p.value);

@@ -1,0 +1,68 @@
+#include "tools/repro/story/short_story.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <string_view>
+#include <utility>
+
+namespace lockstep::harness {
+namespace {
+
+constexpr std::size_t most_lines = 12;
+/// A run without any trouble shows so many of its first lines.
+constexpr std::size_t calm_lines = 6;
+
+bool is_main_event(const StoryLine& line) {
+    return line.weight == Weight::Important && !line.is_routine;
+}
+
+bool is_fault(const StoryLine& line) {
+    return line.who == "FAULT" || line.who == "missed";
+}
+
+/// Keeps the main events, the step at which a fault struck, and the grant that shows a recovery.
+std::vector<StoryLine> main_events(std::vector<StoryLine> lines) {
+    std::vector<bool> keep(lines.size());
+    bool awaits_grant = false;
+    for (std::size_t i = 0; i < lines.size(); ++i) {
+        const bool is_grant = lines[i].counted_as == std::string_view("grants");
+        if (is_grant && std::exchange(awaits_grant, false)) keep[i] = true;
+        if (!is_main_event(lines[i])) continue;
+        keep[i] = true;
+        awaits_grant = awaits_grant || lines[i].awaits_grant;
+        if (is_fault(lines[i]) && i > 0 && lines[i - 1].at == lines[i].at &&
+            !lines[i - 1].is_routine)
+            keep[i - 1] = true;
+    }
+    std::vector<StoryLine> kept;
+    for (std::size_t i = 0; i < lines.size(); ++i)
+        if (keep[i]) kept.push_back(std::move(lines[i]));
+    return kept;
+}
+
+}  // namespace
+
+ShortStory short_story(std::vector<StoryLine> lines, bool cut_off) {
+    if (std::ranges::none_of(lines, is_main_event)) {
+        std::erase_if(lines, [](const StoryLine& line) { return line.who == "world"; });
+        lines.resize(std::min(lines.size(), calm_lines));
+        return {std::move(lines)};
+    }
+    lines = main_events(std::move(lines));
+    const auto point = std::ranges::max_element(lines, {}, &StoryLine::point);
+    if (!cut_off && point->point == StoryPoint::RefusedWrite &&
+        std::none_of(point, lines.end(), is_fault))
+        lines.erase(point + 1, lines.end());
+    if (lines.size() <= most_lines) return {std::move(lines)};
+
+    const auto to_point = static_cast<std::size_t>(point - lines.begin()) + 1;
+    const std::size_t end = cut_off && point->point != StoryPoint::Violation
+                                ? lines.size()
+                                : std::clamp(to_point + 1, most_lines, lines.size());
+    const auto last = lines.begin() + static_cast<std::ptrdiff_t>(end);
+    return {{std::make_move_iterator(last - most_lines), std::make_move_iterator(last)},
+            end - most_lines,
+            lines.size() - end};
+}
+
+}  // namespace lockstep::harness
