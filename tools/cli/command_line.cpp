@@ -5,6 +5,7 @@
 #include "harness/services.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "support/text/text.hpp"
+#include "tools/cli/help_layout.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/program.hpp"
 
@@ -19,6 +20,7 @@
 #include <exception>
 #include <fcntl.h>
 #include <filesystem>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -39,10 +41,8 @@ constexpr const char* about =
 constexpr const char* first_steps =
     "First steps:\n"
     "  lockstep gate                          may this change be merged?\n"
-    "  lockstep run chaos --seed 4711         the story of one seed\n"
-    "  lockstep lease --pauses gc.log         which lease fits your pauses\n"
-    "  lockstep run fencing-none --html a.html\n"
-    "                                         a lost update, as an HTML page\n"
+    "  lockstep run fencing-none --seed 7     why does this seed lose an update?\n"
+    "  lockstep lease --pauses gc.log         which lease fits these pauses?\n"
     "  lockstep show pause-past-lease         a scenario to copy and change\n"
     "\n"
     "Exit codes: 0 as expected (also a violation that the scenario intends), 1 a\n"
@@ -159,6 +159,7 @@ CommandLine::CommandLine(const std::string& about, const std::string& footer)
     app_.set_version_flag("--version", version_text());
     app_.add_option("--config", config_, "File with default options (default lockstep.toml)");
     app_.add_flag("--no-config", no_config_, "Ignores lockstep.toml");
+    app_.formatter(std::make_shared<HelpLayout>());
     app_.get_formatter()->column_width(26);
 }
 
