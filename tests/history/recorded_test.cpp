@@ -5,6 +5,7 @@
 #include "support/input/line_source.hpp"
 #include "tests/history/histories.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstdint>
@@ -64,12 +65,13 @@ std::string without(const std::vector<std::string>& names, int fd) {
 
 }  // namespace
 
-/// Recorded from servers of Debian 12; beside the checkout, where there are any.
+/// Recorded from servers of Debian 12. Those of Redis end soon after their first lost update.
 TEST_CASE("histories: what real servers did") {
     const std::filesystem::path folder =
-        std::filesystem::path(places::source_dir).parent_path() / "shared/data/histories";
-    if (!std::filesystem::exists(folder)) return skipped("there is no ../shared");
-    for (const Recorded& recorded : all_recorded) {
+        std::filesystem::path(places::source_dir) / "tests/history/recorded";
+    for (const std::string_view name : {"redis-stall", "redis-kill", "etcd-stall-fenced",
+                                        "etcd-stop-leader-asis", "zk-stall", "zk-cut-leader"}) {
+        const Recorded& recorded = *std::ranges::find(all_recorded, name, &Recorded::name);
         const std::string path = (folder / recorded.name).string() + ".jsonl.gz";
         std::FILE* file = std::fopen(path.c_str(), "rb");
         INFO(path);

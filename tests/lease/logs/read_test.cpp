@@ -405,39 +405,26 @@ TEST_CASE("data: a histogram is right to a thousandth") {
     CHECK(few.longer_than({5}) == 1);
 }
 
-/// Real logs, which are beside the project where it is developed.
+/// Written by OpenJDK 8 and 17 for a program that allocates. The figures were counted with a
+/// regular expression.
 TEST_CASE("data: real logs have the stops that are known of them") {
-    const char* given = std::getenv("LOCKSTEP_SHARED");
-    const std::string root =
-        given != nullptr ? given : std::string(places::source_dir) + "/../shared";
-    if (!std::filesystem::exists(root + "/data/pauses")) {
-        test::skipped("there is no ../shared");
-        return;
-    }
     struct Known {
         const char* file;
         std::uint64_t count;
         std::int64_t longest;
-        std::int64_t median;
-        std::int64_t seconds;
+        std::int64_t total;
     };
-    const std::vector<Known> all{
-        {"jdk17-g1-unified.log", 10, 428'033'000, 0, 0},
-        {"jdk9-g1-minimal.log", 3'435, 134'764'000, 1'810'000, 0},
-        {"jdk7-parallel-one-22s-stop.log", 614, 22'830'654'000, 68'000, 3'611},
-        // 6,651 stops, and a last collection whose stop is not in the file.
-        {"jdk8-parallel-one-17s-stop.log.gz", 6'652, 17'249'844'600, 559'000, 93'024},
-    };
-    for (const Known& known : all) {
-        const auto summary = data::summarise({root + "/data/pauses/" + known.file}, {});
+    for (const Known& known : {Known{"jdk8-parallel.log", 22, 63'121'400, 328'642'200},
+                               Known{"jdk17-g1.log", 19, 55'702'000, 258'621'000},
+                               Known{"jdk17-g1-minimal.log", 31, 48'609'000, 425'698'000}}) {
+        INFO(known.file);
+        const auto summary = data::summarise(
+            {std::string(places::source_dir) + "/tests/lease/logs/recorded/" + known.file}, {});
         REQUIRE(summary.ok());
         const auto& histogram = summary.value().front().histogram;
         CHECK(histogram.count() == known.count);
         CHECK(histogram.longest().length.ns == known.longest);
-        if (known.median > 0)
-            CHECK(std::abs(histogram.quantile(500'000)->ns - known.median) <= known.median / 100);
-        if (known.seconds > 0)
-            CHECK(std::abs(summary.value().front().series.observed.ns / s - known.seconds) <= 36);
+        CHECK(histogram.total().ns == known.total);
     }
 }
 
