@@ -3,6 +3,7 @@ name: gate
 on: [pull_request]
 env:
   SCENARIOS: ""  # names or files; empty: the whole catalogue
+  CCACHE_DIR: /tmp/ccache
 jobs:
   gate:
     runs-on: ubuntu-latest
@@ -13,6 +14,11 @@ jobs:
         with:
           ref: ${{ github.base_ref }}
           path: base
+      - uses: actions/cache@v4  # the two builds share this cache, so only changed files are compiled
+        with:
+          path: /tmp/ccache
+          key: ccache-${{ github.sha }}
+          restore-keys: ccache-
       - run: script/bootstrap && script/build dev lockstep
       - run: base/script/bootstrap && base/script/build dev lockstep
       - run: |

@@ -8,7 +8,7 @@ if(LOCKSTEP_GIT_URL)
   FetchContent_Declare(lockstep GIT_REPOSITORY ${LOCKSTEP_GIT_URL} GIT_TAG ${LOCKSTEP_GIT_TAG})
   FetchContent_MakeAvailable(lockstep)
 else()
-  find_package(lockstep 0.4 REQUIRED)
+  find_package(lockstep 0.5 REQUIRED)
 endif()
 find_package(Catch2 REQUIRED)
 find_package(rapidcheck QUIET)
@@ -28,6 +28,11 @@ if(rapidcheck_FOUND)
   target_link_libraries(simulated_tests PRIVATE rapidcheck)
 endif()
 add_test(NAME explore COMMAND simulated_tests)
+
+# The gate is a test, too. Name your scenario files here.
+if(TARGET lockstep::program AND NOT LOCKSTEP_GIT_URL)
+  add_test(NAME gate COMMAND lockstep::program gate pause-past-lease --seeds 10)
+endif()
 
 # For real servers. Lockstep has this target if it was built with libcurl and OpenSSL.
 if(TARGET lockstep::lock_client)

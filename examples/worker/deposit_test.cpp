@@ -1,7 +1,6 @@
 #include "deposit.hpp"
 
-#include "catch.hpp"
-#include <lockstep/testing.hpp>
+#include <lockstep/catch2.hpp>
 
 TEST_CASE("no deposit is lost") {
     auto world = lockstep::Test("chaos-on-lockstepd")

@@ -1,4 +1,4 @@
-#include "catch.hpp"
+#include <lockstep/catch2.hpp>
 #include "orders.hpp"
 
 TEST_CASE("each order is shipped once") {

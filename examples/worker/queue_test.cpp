@@ -1,5 +1,4 @@
-#include "catch.hpp"
-#include <lockstep/testing.hpp>
+#include <lockstep/catch2.hpp>
 
 #include <deque>
 

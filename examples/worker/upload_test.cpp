@@ -1,6 +1,5 @@
 // Two stores: files are uploaded to a bucket, and a catalogue names the current one.
-#include "catch.hpp"
-#include <lockstep/testing.hpp>
+#include <lockstep/catch2.hpp>
 
 #include <set>
 

@@ -156,7 +156,7 @@ const std::vector<Guest>& guests() {
         {"rapidcheck",
          {"tools/testing/rapidcheck", "tests/testing/", "tests/rapid/", "tests/support/rapid.hpp"}},
         {"yaml-cpp/", {"tests/released/"}},
-        {"catch2/", {"tools/testing/frameworks.hpp", "tests/"}},
+        {"catch2/", {"tools/testing/frameworks.hpp", "tools/testing/catch2.hpp", "tests/"}},
         {"gtest/", {"tests/planted/"}},
         {"benchmark/", {"tests/bench/"}},
         {"simgrid/", {"tests/bench/simgrid/"}},

@@ -24,6 +24,7 @@ command_library(cli "compare/command;history/command;live/command;program"
 target_include_directories(lockstep_cli INTERFACE $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
 
 add_executable(lockstep main.cpp)
+add_executable(lockstep::program ALIAS lockstep)
 target_link_libraries(lockstep PRIVATE lockstep::cli)
 lockstep_use_precompiled(lockstep hot)
 lockstep_link_time_optimised(lockstep)
