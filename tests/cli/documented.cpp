@@ -135,6 +135,14 @@ std::vector<std::size_t> matches(const Lines& shown, const Lines& printed) {
     return found;
 }
 
+/// A line that weakens a verdict. No page may hide it behind dots.
+bool is_caveat(const std::string& line) {
+    const Lines words = words_of(line);
+    const std::string first = words.empty() ? "" : words.front();
+    return first == "warning" || first == "note" || first == "excused" || first == "missing" ||
+           first == "INCONCLUSIVE" || first == "UNDECIDED";
+}
+
 /// What of the output is to be shown: the lines that were, and dots where others are left out.
 Lines shown_now(const Lines& shown, const Lines& printed) {
     const std::vector<std::size_t> found = matches(shown, printed);
@@ -142,14 +150,21 @@ Lines shown_now(const Lines& shown, const Lines& printed) {
     std::string gap = own_dots == shown.end() ? "     ..." : *own_dots;
     Lines now;
     std::size_t next = 0;
+    const auto leave_out_up_to = [&](std::size_t end) {
+        for (bool has_dots = false; next < end; ++next) {
+            const bool shows = is_caveat(printed[next]);
+            if (shows || !has_dots) now.push_back(shows ? printed[next] : gap);
+            has_dots = !shows;
+        }
+    };
     for (std::size_t i = 0; i < shown.size(); ++i) {
         if (is_dots(shown[i])) gap = shown[i];
         if (found[i] == SIZE_MAX) continue;
-        if (found[i] > next) now.push_back(gap);
+        leave_out_up_to(found[i]);
         now.push_back(cut_like(shown[i], printed[found[i]]));
         next = found[i] + 1;
     }
-    if (next < printed.size()) now.push_back(gap);
+    leave_out_up_to(printed.size());
     return now;
 }
 
@@ -190,7 +205,8 @@ Block block_at(const Lines& page, std::size_t at) {
 /// Some take minutes: they are run where LOCKSTEP_SLOW_EXAMPLES is set, as in `.ci/run --full`.
 bool is_run(const Example& example) {
     static const bool all = std::getenv("LOCKSTEP_SLOW_EXAMPLES") != nullptr;
-    return all || !example.command.starts_with("lockstep lease ");
+    return all || !example.command.starts_with("lockstep lease ") ||
+           example.command == "lockstep lease --pauses '1/day x 14s'";
 }
 
 /// A copy of what the pages speak of, so that nothing is written among the sources.

@@ -24,6 +24,12 @@ TEST_CASE("documented: shown output is replaced by what a command prints now") {
     CHECK(refreshed(page, "lockstep", "/usr/bin") == page);
 }
 
+TEST_CASE("documented: dots hide no warning") {
+    const std::string command = "$ printf 'a\\nb\\n  warning  weak\\nc\\nd\\n'\n";
+    CHECK(refreshed(command + "a\n...\nd\n", "printf", "/usr/bin") ==
+          command + "a\n...\n  warning  weak\n...\nd\n");
+}
+
 TEST_CASE("documented: a shown file is replaced by what the file contains now") {
     const std::string before = "A page.\n\n```toml examples/cut-off-holder.toml\n";
     const std::string after = "```\nThe end.\n\n```toml\nnot = \"a file\"\n```\n";
