@@ -40,11 +40,11 @@ GroupProperties::GroupProperties(const properties::Setup& setup,
         return;
     }
     const services::Groups groups(settings);
-    const auto idle_allowance = std::make_shared<properties::Setup::IdleAllowance>();
+    idle_allowance_ = std::make_unique<properties::Setup::IdleAllowance>();
     for (std::uint32_t group = 0; group < groups.size(); ++group) {
         properties::Setup own = setup;
         own.groups = groups.size();
-        own.idle_allowance = idle_allowance;
+        own.idle_allowance = idle_allowance_.get();
         own.first_voters = groups[group].first.event().voters;
         std::erase_if(own.roster, [&](const properties::Setup::Process& process) {
             return process.kind == sim::ProcessKind::Server && !groups.hosts(process.id, group);

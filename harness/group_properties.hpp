@@ -4,6 +4,7 @@
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
+#include <memory>
 #include <vector>
 
 namespace lockstep::harness {
@@ -29,6 +30,7 @@ public:
     std::vector<properties::Report> reports() const;
 
 private:
+    std::unique_ptr<properties::Setup::IdleAllowance> idle_allowance_;
     std::vector<properties::Suite> suites_;  ///< by group
 };
 

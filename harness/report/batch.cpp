@@ -67,11 +67,12 @@ std::string scenario_table(const Batch& batch, const Printing& how, bool all) {
     aligned.front() = Align::Left;
     Table table(std::move(aligned));
     const auto add_row = [&](std::vector<Cell> cells) {
-        cells.resize(columns);
+        // Steps and marks are for contributors.
+        if (!how.verbose) cells = {cells[0], cells[1], cells[2], cells[3], cells[5], cells[7]};
         table.row(std::move(cells));
     };
     add_row({heading("scenario"), heading("runs"), heading("as expected"), heading("failed"),
-             heading("simulated"), heading("faults"), heading("marks"), heading("steps")});
+             heading("steps"), heading("simulated"), heading("marks"), heading("faults")});
     all = all || batch.tallies.size() <= scenarios_shown;
     if (!all && std::none_of(batch.tallies.begin(), batch.tallies.end(),
                              [&](const Tally& tally) { return stands_out(batch, tally); }))
@@ -86,11 +87,11 @@ std::string scenario_table(const Batch& batch, const Printing& how, bool all) {
                  number(tally.runs()),
                  number(tally.as_expected(), Tone::Good),
                  number(tally.failed(), Tone::Bad),
+                 number(tally.steps()),
                  {long_span_text(tally.simulated())},
-                 number(faults),
                  {fmt::format("{}/{}", reached, required),
                   reached < required ? Tone::Bad : Tone::Plain},
-                 number(tally.steps())});
+                 number(faults)});
         for (const std::string& what : tally.demands().not_required)
             table.note({what, Tone::Faint});
         for (const PropertyId id : tally.demands().violated) table.note(intended(tally, id));

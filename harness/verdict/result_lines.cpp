@@ -122,8 +122,10 @@ bool held_in(std::span<const Tally> tallies, Show show) {
 bool exclusion_under_fencing(std::span<const Tally> tallies) {
     using enum PropertyId;
     static constexpr std::array parts{Lock1, Lock2, Grant1, Lin1, Act1, Fence1, Fence2};
-    if (sum_of(tallies, Belief1).violated > 0 && std::ranges::any_of(tallies, &Tally::failed))
-        return false;
+    const auto has_surprise = [](const Tally& tally) {
+        return counts_of(tally, Belief1).violated > 0 && !tally.demands().expects(Belief1);
+    };
+    if (std::ranges::any_of(tallies, has_surprise)) return false;
     return held_in(tallies, [](const Tally& tally) {
         const bool fenced = counts_of(tally, Fence1).judged > 0;
         return showing_of(tally, fenced ? counts_of(tally, Fence2).shown : 0, parts);

@@ -5,7 +5,6 @@
 #include "core/events/member_events.hpp"
 #include "sim/types.hpp"
 
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -96,7 +95,7 @@ struct Setup {
         std::uint32_t groups = 0;  ///< that have added their part
         std::uint64_t messages = 0;
     };
-    std::shared_ptr<IdleAllowance> idle_allowance;
+    IdleAllowance* idle_allowance = nullptr;
     std::uint64_t large_table =
         4'096;  ///< beyond this many sessions and locks, snapshots are rarer
     /// A leader that cannot commit steps down, and a server that cannot win deposes no leader.

@@ -158,7 +158,7 @@ void Updates::on_what_it_read(const Stamp& stamp, const events::WriteAccepted& e
                                context_.name(client_of(e.op)), e.read_version,
                                context_.name(stamp.process), e.prior_version,
                                history.begun
-                                   ? fmt::format(", so {}'s update is lost",
+                                   ? fmt::format(", so an update of {} is lost",
                                                  context_.name(client_of(history.last_op)))
                                    : "");
         });

@@ -81,9 +81,11 @@ public:
     }
     /// Presses Ctrl-C as soon as the program handles it, and the shell command `ready` succeeds.
     Answer interrupt(const std::string& arguments, const std::string& ready = "true") const {
-        write("interrupt.sh", "(until grep -q '^SigCgt:.*[2367abef]$' /proc/$$/status && " + ready +
-                                  "; do kill -0 $$ || exit; sleep 0.02; done; kill -INT $$) &\n" +
-                                  "exec " + places::program + " " + arguments + "\n");
+        write("interrupt.sh",
+              "(until ! grep -qx sh /proc/$$/comm && grep -q '^SigCgt:.*[2367abef]$' "
+              "/proc/$$/status && " +
+                  ready + "; do kill -0 $$ || exit; sleep 0.02; done; kill -INT $$) &\n" + "exec " +
+                  places::program + " " + arguments + "\n");
         return shell("cd " + path() + " && timeout -s KILL 300 sh interrupt.sh");
     }
 

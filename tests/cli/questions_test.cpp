@@ -25,8 +25,7 @@ Answer ask(const std::string& question, const std::string& options = "") {
 }
 
 TEST_CASE("questions: do 500 waiters cause a herd") {
-    expect(ask("herd500"), 0,
-           {"no herd (WAKE-1)", "longest queue 499", "still waiting at the end"});
+    expect(ask("herd500"), 0, {"no herd", "longest queue 499", "still waiting at the end"});
 }
 
 TEST_CASE("questions: what does the loss of a zone cost") {
@@ -50,7 +49,7 @@ TEST_CASE("questions: do leases start again on a new leader") {
 
 TEST_CASE("questions: does a minority grant nothing") {
     expect(ask("minority"), 0,
-           {"a minority grants nothing (QUORUM-1)", "others (except leader, worker-a)",
+           {"a minority grants nothing", "others (except leader, worker-a)",
             "got no grant while cut off from 3 of 5 servers", "requests for a session"},
            {"!leader"});
 }

@@ -88,13 +88,15 @@ TEST_CASE("truthful: the power cuts at the end of a run reach no mark") {
 marks.required = ["leader-crashed", "server-restarted", "power-lost", "connection-reset"])");
     const Answer answer = folder.lockstep_says("explore s.toml --seeds 2 --jobs 1 --no-out");
     CHECK(answer.code == 4);
-    CHECK(says(answer, "0 of 4 required marks reached"));
+    for (const char* mark :
+         {"leader-crashed", "server-restarted", "power-lost", "connection-reset"})
+        CHECK(says(answer, mark));
 }
 
 TEST_CASE("truthful: explore and gate name a demand that they did not check") {
     const Folder folder;
     folder.write("s.toml", "run.faults_for = \"1s\"\n[properties]\nLOCK-1 = \"95%\"\n");
-    const std::string files = " --jobs 1 --json r.json --junit r.xml";
+    const std::string files = " --jobs 1 --json r.json --junit r.xml --verbose";
     const auto names = [&](const std::string& command, const std::string& demand) {
         const Answer answer = folder.lockstep_says(command + files);
         INFO(command << "\n" << answer.out);
@@ -102,6 +104,7 @@ TEST_CASE("truthful: explore and gate name a demand that they did not check") {
         const bool named = says(answer, demand);
         for (const char* file : {"r.json", "r.xml"})
             CHECK(says({0, folder.read(file)}, demand) == named);
+        CHECK(says(folder.lockstep_says(command), "lists them") == named);
         return named;
     };
     const std::string share = "LOCK-1 is judged in 95% of runs";

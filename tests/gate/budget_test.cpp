@@ -73,7 +73,7 @@ TEST_CASE("gate: swarms of the service under test get more seeds, unless --seeds
     const program::Folder folder;
     const auto more = folder.lockstep_says(
         "gate calm redis-trouble storm lockstepd-storm --corpus 0 --seeds 1 --swarm-seeds 2 "
-        "--twice 0 --json g.json");
+        "--twice 0 --json g.json -v");
     INFO(more.out);
     CHECK(says(more, "swarm seeds   3 of 3 runs"));
     CHECK(says(more, "after 7 of 7 planned runs"));
@@ -101,7 +101,8 @@ TEST_CASE("gate: a stage runs each seed once, in ascending order") {
 
 TEST_CASE("gate: beside other swarms, those of lockstepd get half of the seeds") {
     const program::Folder folder;
-    const std::string gate = "gate --corpus 0 --twice 0 --seeds 1 --swarm-seeds 6 lockstepd-storm";
+    const std::string gate =
+        "gate -v --corpus 0 --twice 0 --seeds 1 --swarm-seeds 6 lockstepd-storm";
     CHECK(says(folder.lockstep_says(gate), "swarm seeds   6 of 6 runs"));
     CHECK(
         says(folder.lockstep_says(gate + " calm storm wide-storm"), "swarm seeds   15 of 15 runs"));

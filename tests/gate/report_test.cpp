@@ -135,9 +135,9 @@ TEST_CASE("gate: after it stopped at a failure, no list of unchecked demands hid
     harness::GateReport report = hostile_report();
     report.minimums.push_back({"one", harness::Feat::Fault, "pause", 5});
     REQUIRE(exit_code(report) == harness::ExitCode::Violated);
-    CHECK(holds(harness::gate_text(report, {}), "were not checked"));
+    CHECK(holds(harness::gate_text(report, {}), "not checked"));
     report.stopped_at_failure = true;
-    CHECK_FALSE(holds(harness::gate_text(report, {}), "were not checked"));
+    CHECK_FALSE(holds(harness::gate_text(report, {}), "not checked"));
 }
 
 TEST_CASE("gate: lines of the terminal stay within its width") {
@@ -146,10 +146,9 @@ TEST_CASE("gate: lines of the terminal stay within its width") {
         report.minimums.push_back({"a-scenario-of-a-long-name", harness::Feat::Fault, "pause", 5});
     const std::string text = harness::gate_text(report, {}, 80);
     INFO(text);
-    const auto from = text.find("  these demands were not checked");
+    const auto from = text.find("not checked");
     REQUIRE(from != std::string::npos);
     const std::string line = text.substr(from, text.find("FAIL", from) - from);
-    CHECK(holds(line, "8 more"));
     std::size_t begin = 0;
     while (begin < line.size()) {
         const std::size_t end = std::min(line.find('\n', begin), line.size());

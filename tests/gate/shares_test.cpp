@@ -26,7 +26,7 @@ TEST_CASE("gate: the summary names the two services that took the most time") {
 TEST_CASE("gate: the report has the processor time of each service") {
     const program::Folder folder;
     const auto gate = folder.lockstep_says(
-        "gate calm calm-on-lockstepd --corpus 2 --seeds 0 --json g.json --summary g.md");
+        "gate calm calm-on-lockstepd --corpus 2 --seeds 0 --json g.json --summary g.md -v");
     INFO(gate.out);
     CHECK(says(gate, "\n  services      "));
     CHECK(folder.read("g.md").find("% of ") != std::string::npos);

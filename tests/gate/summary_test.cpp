@@ -28,7 +28,7 @@ std::size_t lines_with(const std::string& text, const std::string& part) {
 TEST_CASE("gate: the summary counts the planned runs, and the progress names each stage") {
     const program::Folder folder;
     const Answer gate =
-        folder.lockstep_says("gate calm storm --corpus 1 --seeds 2 --swarm-seeds 3" + all_files);
+        folder.lockstep_says("gate -v calm storm --corpus 1 --seeds 2 --swarm-seeds 3" + all_files);
     INFO(gate.out);
     CHECK(last_line(gate.out).starts_with("gate: passed after 9 of 9 planned runs in "));
     CHECK(last_line(gate.out).ends_with(" was enough\n"));
@@ -45,7 +45,7 @@ TEST_CASE("gate: the summary counts the planned runs, and the progress names eac
 TEST_CASE("gate: the summary says so if the budget cut it short") {
     const program::Folder folder;
     const Answer gate = folder.lockstep_says(
-        "gate calm storm --corpus 0 --seeds 100000 --min-seeds 0 --swarm-seeds 7 --twice 0 "
+        "gate -v calm storm --corpus 0 --seeds 100000 --min-seeds 0 --swarm-seeds 7 --twice 0 "
         "--budget 1ms" +
         all_files);
     INFO(gate.out);

@@ -136,7 +136,7 @@ TEST_CASE("installed: the bug of the example is found, and its fix holds", "[lon
 }
 
 TEST_CASE("installed: the violated run of the example is told as clearly as our own", "[long]") {
-    const Said run = lease_file("run scenarios/late-writer.toml");
+    const Said run = lease_file("run scenarios/late-writer.toml --story");
     CHECK(run.code == 0);  // it is there to see it
     for (const char* line : {
              "A write to the lease file arrives late, so two workers hold the lock.",

@@ -92,7 +92,7 @@ TEST_CASE("kinds: many kinds are listed once each, with consequences last") {
     fail(1, 3, {PropertyId::Raft5, PropertyId::Lock1});
     fail(1, 4, {PropertyId::Lock2});
     fail(1, 5, {PropertyId::Raft4, PropertyId::Lock3});
-    CHECK(harness::batch_text(batch, {}).find("FAIL  one seed 7") != std::string::npos);
+    CHECK(harness::batch_text(batch, {}).find("FAIL  one seed 1") != std::string::npos);
     for (std::uint64_t seed = 10; seed < 16; ++seed) fail(0, seed, {PropertyId::Raft4});
 
     std::vector<std::string> rows;

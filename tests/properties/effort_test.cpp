@@ -213,7 +213,8 @@ TEST_CASE("properties: COST-4 adds up what all groups may send") {
     const auto idle_second = [](std::uint32_t groups, std::uint64_t sent) {
         Setup setup = cast();
         setup.groups = groups;
-        setup.idle_allowance = std::make_shared<Setup::IdleAllowance>();
+        Setup::IdleAllowance allowance;
+        setup.idle_allowance = &allowance;
         Verdict last{};
         for (std::uint32_t group = 0; group < groups; ++group) {
             Story story(setup);

@@ -135,8 +135,8 @@ TEST_CASE("properties: FENCE-2 names the life of a client that had several") {
     story.by(store, writes(7, 1, op(alice, 1 << 24 | 9), 0, 0));
     story.by(store, writes(8, 1, op(alice, 2 << 24 | 1), 0, 1));
     CHECK(story.end(Fence2).first->evidence ==
-          "update 1 after restart 1 of client alice read version 0 of resource store and overwrote "
-          "version 1, update 9 of client alice");
+          "alice read version 0 of store, but its write replaced version 1, so an update of alice "
+          "is lost");
 }
 
 TEST_CASE("properties: FENCE-2 leaves an unknown outcome open") {

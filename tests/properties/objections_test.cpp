@@ -178,8 +178,7 @@ Pairs first_pairs() {
               story.by(store, writes(7, 1, op(bob, 1), 0, 0))
                   .by(store, writes(8, 1, op(alice, 1), 1, 1));
           },
-          "update 1 of client alice read version 0 of resource store and overwrote version 1, "
-          "update 1 of client bob"}},
+          "alice read version 0 of store, but its write replaced version 1, so an update of bob"}},
         {Belief1,
          {[](Story& story) { bob_told_at(story, seconds(9) - Duration{1}); },
           [](Story& story) { bob_told_at(story, seconds(9)); },

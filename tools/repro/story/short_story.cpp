@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -20,14 +21,18 @@ bool is_fault(const StoryLine& line) {
     return line.who == "FAULT" || line.who == "missed";
 }
 
-/// Keeps the main events, the step at which a fault struck, and the grant that shows a recovery.
+/// Keeps the main events, the step at which a fault struck, the grant that shows a recovery, and
+/// the write that came before a refused one.
 std::vector<StoryLine> main_events(std::vector<StoryLine> lines) {
     std::vector<bool> keep(lines.size());
     bool awaits_grant = false;
+    std::optional<std::size_t> last_write;
     for (std::size_t i = 0; i < lines.size(); ++i) {
         const bool is_grant = lines[i].counted_as == std::string_view("grants");
         if (is_grant && std::exchange(awaits_grant, false)) keep[i] = true;
+        if (lines[i].counted_as == std::string_view("writes")) last_write = i;
         if (!is_main_event(lines[i])) continue;
+        if (last_write && lines[i].point == StoryPoint::RefusedWrite) keep[*last_write] = true;
         keep[i] = true;
         awaits_grant = awaits_grant || lines[i].awaits_grant;
         if (is_fault(lines[i]) && i > 0 && lines[i - 1].at == lines[i].at &&

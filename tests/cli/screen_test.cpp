@@ -1,0 +1,70 @@
+// What a reader sees first, with the default options.
+#include "tests/cli/program.hpp"
+#include "tests/support/catch.hpp"
+
+#include <cstddef>
+#include <sstream>
+#include <string>
+
+namespace lockstep::test::program {
+namespace {
+
+TEST_CASE("screen: each answer fits on about one screen") {
+    const Folder folder;
+    for (const std::string command :
+         {"run fencing-none --seed 7", "run pause-past-lease", "run chaos --seed 3",
+          "explore calm chaos fencing-none --seeds 5", "gate chaos --corpus 1 --seeds 4",
+          "shrink fencing-none --out r.toml", "replay r.toml", "pinpoint r.toml --runs 5"}) {
+        const std::string out = folder.lockstep_says(command).out;
+        INFO(command << "\n" << out);
+        CHECK(lines_in(out) <= 32);
+        std::istringstream lines(out);
+        for (std::string line; std::getline(lines, line);) CHECK(line.size() <= 240);
+    }
+}
+
+TEST_CASE("screen: a failing run begins with its explanation") {
+    const std::string out = lockstep_says("run fencing-none --seed 7").out;
+    CHECK(lines_in(out.substr(0, out.find("update is lost"))) <= 5);
+    CHECK(out.find("  shrink     ") != std::string::npos);
+}
+
+TEST_CASE("screen: a story ends at its point, and names no trigger or role") {
+    const Answer answer = lockstep_says("run pause-past-lease");
+    CHECK(says(answer, "pause of worker-a for 15s\n"));
+    CHECK(says(answer, "late write: token 6 is below 14\n\n"));
+    CHECK_FALSE(says(answer, "before-write"));
+    CHECK(says(lockstep_says("run pause-past-lease --story"), "the quiet period begins"));
+    const std::string cut = std::string(places::source_dir) + "/examples/cut-off-holder.toml";
+    CHECK(says(lockstep_says("run " + cut), "cut between worker-b and servers for 20s\n"));
+}
+
+TEST_CASE("screen: a green gate says what it tested, and what weakens that") {
+    const Folder folder;
+    folder.lockstep_says("shrink fencing-none --out r.toml");
+    folder.lockstep_says("accept r.toml");
+    const Answer gate = folder.lockstep_says("gate pause-past-lease --corpus 2 --seeds 0");
+    INFO(gate.out);
+    CHECK(gate.code == 0);
+    for (const char* text :
+         {"Lockstep's own lock service (not your code)", "2 pauses", "1 of 1 failed as expected",
+          "mutual exclusion under fencing, and no lost grant", "  note "})
+        CHECK(says(gate, text));
+    const Answer unfenced = folder.lockstep_says("gate fencing-none --corpus 2 --seeds 0");
+    CHECK(says(unfenced, "on purpose in fencing-none"));
+    CHECK_FALSE(says(unfenced, "mutual exclusion"));
+}
+
+TEST_CASE("screen: a help begins with examples, and then the options that they use") {
+    for (const std::string command : {"gate", "run", "explore", "lease", "live", "check"}) {
+        const std::string help = lockstep_says(command + " --help").out;
+        INFO(help);
+        CHECK(lines_in(help.substr(0, help.find("\nExamples:\n"))) == 1);
+        const std::size_t main = help.find("\nMain options:\n");
+        REQUIRE(main != std::string::npos);
+        CHECK(lines_in(help.substr(main, help.find("\nMore options:\n") - main)) <= 12);
+    }
+}
+
+}  // namespace
+}  // namespace lockstep::test::program
