@@ -12,17 +12,21 @@ namespace lockstep::lease {
 
 Candidate candidate_of(const SettingResult& result, const Sweep& sweep, bool allowance) {
     double losses = result.figures.losses.value;
-    // Only the simulation knows the losses by slow answers, so its surplus counts, too.
-    if (const auto& expected = result.expected)
-        losses = expected->losses_with_margin + std::max(losses - expected->losses, 0.0);
+    double with_margin = losses;
+    if (const auto& expected = result.expected) {
+        // Only the simulation knows the losses by slow answers, so its surplus counts, too.
+        losses = std::max(losses, expected->losses);
+        with_margin = losses - expected->losses + expected->losses_with_margin;
+    }
     return {&result,
-            losses,
+            (losses + with_margin) / 2,
             allowance ? unseen_losses(result.setting, sweep) : 0,
             crash_wait(result),
             deploy_wait(result),
             pause_survived(result),
             outage_survived(result),
-            sweep.searched ? surcharge_of(result.setting) : 1};
+            sweep.searched ? surcharge_of(result.setting) : 1,
+            with_margin};
 }
 
 double choice_cost(const Candidate& one, const Prices& prices) {

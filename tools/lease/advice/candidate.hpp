@@ -12,13 +12,16 @@ inline constexpr double unpriced_loss_weight = 10;
 /// What the choice knows about a setting. Counts are per month, and times are seconds.
 struct Candidate {
     const SettingResult* result = nullptr;
-    double losses = 0;  ///< if each stop is stop_margin times as long
+    /// The mean of the plain losses and `losses_with_margin`. By the latter alone, a setting that
+    /// survives a stop narrowly would be no better than one that never does.
+    double losses = 0;
     double unseen = 0;  ///< the allowance
     double crash_wait = 0;
     double deploy_wait = 0;
     double pause_survived = 0;
     double outage_survived = 0;
-    double surcharge = 1;  ///< see surcharge_of()
+    double surcharge = 1;           ///< see surcharge_of()
+    double losses_with_margin = 0;  ///< if each stop is stop_margin times as long
 };
 Candidate candidate_of(const SettingResult& result, const Sweep& sweep, bool allowance);
 

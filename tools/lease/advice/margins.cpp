@@ -48,7 +48,7 @@ bool lacks_margin(const Candidate& one, const StatedStop& stop) {
 
 Margins::Margins(const Sweep& sweep, const std::vector<Want>& wants,
                  std::vector<Candidate>& candidates)
-    : most_losses_(unbounded) {
+    : most_losses_(unbounded), most_losses_with_margin_(unbounded) {
     if (candidates.empty()) return;
     const auto remove_others = [&] {
         std::erase_if(candidates, [this](const Candidate& one) { return !admit(one); });
@@ -69,19 +69,27 @@ Margins::Margins(const Sweep& sweep, const std::vector<Want>& wants,
         demand({}, in_seconds(least));
     for (const StatedStop& stop : stated_stops(sweep, wants))
         demand(stop, stop.length_s * stop_margin);
+    double limit = unbounded;
     for (const Want& want : wants)
-        if (limits_losses({want})) most_losses_ = std::min(most_losses_, want.at_most);
-    const double fewest = std::ranges::min(candidates, {}, &Candidate::losses).losses;
-    full_ = full_ && fewest <= most_losses_;
-    most_losses_ = std::max(most_losses_, fewest);
+        if (limits_losses({want})) limit = std::min(limit, want.at_most);
+    if (std::ranges::any_of(candidates, [limit](const Candidate& one) {
+            return one.losses_with_margin <= limit;
+        })) {
+        most_losses_with_margin_ = limit;
+    } else {
+        full_ = false;
+        most_losses_ = std::ranges::min(candidates, {}, &Candidate::losses).losses;
+    }
     remove_others();
 }
 
 bool Margins::admit(const Candidate& one) const {
-    return one.losses <= most_losses_ && std::ranges::none_of(demands_, [&](const Demand& demand) {
-               const double survived = demand.stop.survived_by(one);
-               return survived >= demand.stop.length_s && survived < demand.enough_s;
-           });
+    if (one.losses > most_losses_ || one.losses_with_margin > most_losses_with_margin_)
+        return false;
+    return std::ranges::none_of(demands_, [&](const Demand& demand) {
+        const double survived = demand.stop.survived_by(one);
+        return survived >= demand.stop.length_s && survived < demand.enough_s;
+    });
 }
 
 }  // namespace lockstep::lease

@@ -48,6 +48,7 @@ private:
 
     std::vector<Demand> demands_;
     double most_losses_;
+    double most_losses_with_margin_;
     bool full_ = true;
 };
 

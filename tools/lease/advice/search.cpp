@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <span>
 #include <tuple>
 #include <utility>
 
@@ -64,21 +65,30 @@ struct Tier {
     std::vector<SettingResult> allowed;  ///< they are expected to meet all targets
     std::vector<SettingResult> all;
     std::vector<Setting> at_limits;  ///< on both sides of each limit that a target sets
-    /// How much longer than the quick ones the shortest lease is that meets the other targets.
-    Duration gap = Duration::max();
-    Duration longest_quick;  ///< the longest lease that meets the targets for waits
+    Duration longest_quick;          ///< the longest lease that meets the targets for waits
+    /// More frequent renewals win back a few of their intervals, and some rounding. So no quick
+    /// setting with them survives more than this lease does here.
+    Duration reach;
+    /// False if more frequent renewals cannot reconcile the targets.
+    bool is_promising = false;
 };
 
-/// True if more frequent renewals cannot reconcile the targets. They win back a few of their
-/// intervals, and some rounding.
-bool is_hopeless(const Tier& tier, Duration renewal) {
-    return !tier.all.empty() && tier.gap > renewal * 8 + seconds(3) + tier.longest_quick / 10;
-}
+/// How well the best of some settings cope with the user's stops.
+struct Coping {
+    std::size_t stops_given_up = 0;
+    double losses = 0;
+
+    /// True if the difference is worth more frequent renewals.
+    bool is_far_better_than(const Coping& other) const {
+        return stops_given_up < other.stops_given_up || losses < other.losses / 2;
+    }
+};
 
 class Search {
 public:
     Search(Choices choices, const SweepPlan& plan, const std::vector<Want>& wants, Sweep inputs)
         : choices_(std::move(choices)),
+          plan_(plan),
           wants_(wants),
           inputs_(std::move(inputs)),
           world_(simulated_world(plan)),
@@ -100,6 +110,7 @@ public:
         const Tier& plain = usual.all.empty() ? tier : usual;
         keep_cheapest(tier.allowed.empty() ? plain.all : tier.allowed);
         for (const Setting& setting : tier.at_limits) keep(setting);
+        if (tier.allowed.empty() && wants_.size() > 1) keep_limits_of_each_target();
         std::ranges::stable_sort(found_, {}, [](const Setting& one) {
             return std::tuple{one.lease, one.renew_every, one.deadline, one.lock_delay};
         });
@@ -143,27 +154,74 @@ private:
         if (std::ranges::count(found_, setting) == 0) found_.push_back(setting);
     }
 
-    /// Renewals cost the service, so they become more frequent only for a target, or for the
-    /// user's deadline. A margin may take two such steps.
-    Tier needed_tier(const Tier& usual) {
-        Tier tier = usual;
-        if (!renews_freely_) return tier;
-        int steps_for_margin = wants_.empty() ? 0 : 2;
-        if (is_hopeless(usual, usual_renewal(choices_.base, usual.longest_quick))) return tier;
-        for (const std::int64_t ms : {10'000, 5'000, 2'000, 1'000, 500, 200, 100, 50, 20}) {
-            if (milliseconds(ms) >= usual_renewal(choices_.base, {})) continue;
-            std::vector<Candidate> candidates = candidates_of(tier.allowed);
-            if (!candidates.empty() &&
-                (steps_for_margin <= 0 || Margins(inputs_, wants_, candidates).are_full()))
-                break;
-            --steps_for_margin;
-            Tier next = tier_of(milliseconds(ms));
-            if (next.all.empty()) continue;
-            const bool is_last = is_hopeless(next, milliseconds(ms));
-            // Of the tiers that fail, the first that is quick enough has the nearest misses.
-            if (!next.allowed.empty() || tier.longest_quick.ns == 0) tier = std::move(next);
-            if (is_last) break;
+    /// The answer says of each target whether it can be met alone.
+    void keep_limits_of_each_target() {
+        for (const Want& want : wants_) {
+            const std::vector<Want> alone{want};
+            Search search(choices_, plan_, alone, inputs_);
+            const Tier tier = search.needed_tier(search.tier_of(Duration::max()), true);
+            for (const Setting& setting : tier.at_limits) keep(setting);
+            if (tier.at_limits.empty() && !tier.allowed.empty()) keep(tier.allowed.front().setting);
         }
+    }
+
+    Coping coping_of(const std::vector<SettingResult>& results,
+                     Duration longest_lease = Duration::max()) const {
+        std::vector<StatedStop> given_up = stated_stops(inputs_, wants_);
+        double losses = unbounded;
+        for (const SettingResult& one : results) {
+            if (one.setting.lease > longest_lease) continue;
+            losses = std::min(losses, one.expected->losses);
+            std::erase_if(given_up, [&one](const StatedStop& stop) {
+                return (stop.is_pause ? pause_survived(one) : outage_survived(one)) >=
+                       stop.length_s;
+            });
+        }
+        return {given_up.size(), losses};
+    }
+
+    /// False if even the most that more frequent renewals win back would not be worth them.
+    bool may_cope_better(const Tier& tier, const Tier& than) const {
+        return coping_of(tier.all, tier.reach).is_far_better_than(coping_of(than.allowed));
+    }
+
+    bool has_full_margins(const Tier& tier) const {
+        std::vector<Candidate> candidates = candidates_of(tier.allowed);
+        return Margins(inputs_, wants_, candidates).are_full();
+    }
+
+    /// Renewals cost the service. They become more frequent only for the user's deadline, to meet
+    /// the targets, or to cope far better within them. A margin may take two such steps.
+    Tier needed_tier(Tier tier, bool only_for_targets = false) {
+        if (!renews_freely_) return tier;
+        const Duration shortest_lease =
+            tier.all.empty() ? Duration{} : tier.all.front().setting.lease;
+        constexpr Duration most_often_for_stops = milliseconds(100);
+        int steps_for_margin = wants_.empty() ? 0 : 2;
+        bool is_promising = tier.all.empty() || tier.is_promising;
+        bool is_worth_trying = !wants_.empty() && may_cope_better(tier, tier);
+        for (const std::int64_t ms : {10'000, 5'000, 2'000, 1'000, 500, 200, 100, 50, 20}) {
+            const Duration renewal = milliseconds(ms);
+            if (renewal >= usual_renewal(choices_.base, {})) continue;
+            const bool meets_targets = !tier.allowed.empty();
+            const bool for_margin =
+                steps_for_margin-- > 0 && meets_targets && !has_full_margins(tier);
+            const bool for_stop = is_worth_trying && renewal >= most_often_for_stops;
+            if (meets_targets ? only_for_targets || !(for_margin || for_stop) : !is_promising)
+                break;
+            Tier next = tier_of(renewal);
+            if (next.all.empty()) continue;
+            is_promising = next.is_promising;
+            const bool is_needed =
+                !meets_targets || for_margin ||
+                coping_of(next.allowed).is_far_better_than(coping_of(tier.allowed));
+            // Of the tiers that fail, the first that is quick enough has the nearest misses.
+            const bool is_taken = next.allowed.empty() ? tier.longest_quick.ns == 0 : is_needed;
+            is_worth_trying = may_cope_better(next, is_taken ? next : tier);
+            if (is_taken) tier = std::move(next);
+        }
+        if (tier.longest_quick.ns == 0)
+            if (Tier rare = rare_tier_of(shortest_lease); !rare.allowed.empty()) return rare;
         return tier;
     }
 
@@ -247,6 +305,23 @@ private:
         return tier;
     }
 
+    /// If a system has no shorter lease, rarer renewals still shorten the mean takeover, because
+    /// more of the lease is over when the holder crashes.
+    Tier rare_tier_of(Duration lease) {
+        Tier tier;
+        for (Choices shape : shapes()) {
+            shape.base.name.clear();
+            std::vector<SettingResult> chain;
+            const Duration most_often = renewal_for(lease, Duration::max());
+            for (Duration renewal = lease; renewal > most_often; renewal = renewal - seconds(1)) {
+                shape.renew = exactly(renewal);
+                add(shape, lease, chain);
+            }
+            if (!chain.empty()) judge_chain(chain, {}, tier);
+        }
+        return tier;
+    }
+
     /// True if the preset's own times are a candidate that the grid lacks.
     bool keeps_preset() const {
         return renews_freely_ && choices_.round_deadline && !choices_.base.name.empty() &&
@@ -256,27 +331,38 @@ private:
     /// Simulation finds the limits in the chain. The other settings are compared with those limits.
     void judge_chain(const std::vector<SettingResult>& chain,
                      const std::vector<SettingResult>& others, Tier& tier) {
-        const auto [first, end] = limits_.of(chain);
         const auto mark = [&](std::size_t i) {
             if (i < chain.size()) tier.at_limits.push_back(chain[i].setting);
         };
-        if (end > 0)
-            tier.longest_quick = std::max(tier.longest_quick, chain[end - 1].setting.lease);
-        if (first < chain.size())
-            tier.gap = std::min(tier.gap, chain[first].setting.lease - tier.longest_quick);
-        if (first > 0) mark(first - 1);
-        if (first > 0 && first < chain.size()) mark(first);
-        if (end > 0 && end < chain.size()) mark(end - 1);
-        if (end > 1 && end < chain.size()) mark(end - 2);
-        if (first >= end) {
-            mark(end);
-            if (first < chain.size()) mark((first + end) / 2);
+        const std::size_t end = limits_.count_quick(chain);
+        if (end == 0) {
+            mark(0);
+            tier.is_promising = true;
             return;
         }
+        const Setting& quick = chain[end - 1].setting;
+        tier.longest_quick = std::max(tier.longest_quick, quick.lease);
+        const Duration reach = quick.lease + quick.lease / 10 + quick.renew_every * 8 + seconds(3);
+        tier.reach = std::max(tier.reach, reach);
+        const bool is_limited = end < chain.size();
+        if (is_limited) mark(end - 1);
+        if (is_limited && end > 1) mark(end - 2);
+        if (is_limited && !limits_.is_long_enough(chain[end - 1])) {
+            mark(end);
+            const auto farthest = std::ranges::lower_bound(
+                chain.begin(), chain.end() - 1, reach, {},
+                [](const SettingResult& one) { return one.setting.lease; });
+            tier.is_promising = tier.is_promising || limits_.is_long_enough(*farthest);
+            return;
+        }
+        const std::size_t first = limits_.count_too_short(std::span(chain).first(end));
+        if (first > 0) mark(first - 1);
+        if (first == end) return;
+        if (first > 0) mark(first);
         tier.allowed.insert(tier.allowed.end(), chain.begin() + static_cast<std::ptrdiff_t>(first),
                             chain.begin() + static_cast<std::ptrdiff_t>(end));
         for (const SettingResult& other : others)
-            if (std::ranges::all_of(wants_, [&, first = first, end = end](const Want& want) {
+            if (std::ranges::all_of(wants_, [&](const Want& want) {
                     return is_as_good(other, chain[limits_waits(want) ? end - 1 : first], want);
                 }))
                 tier.allowed.push_back(other);
@@ -326,6 +412,7 @@ private:
     }
 
     const Choices choices_;
+    const SweepPlan& plan_;
     const std::vector<Want>& wants_;
     const Sweep inputs_;
     const Conditions world_;

@@ -1,5 +1,7 @@
 #include "tools/lease/advice/target_limits.hpp"
 
+#include "tools/lease/advice/candidate.hpp"
+
 #include <algorithm>
 
 namespace lockstep::lease {
@@ -49,10 +51,25 @@ TargetLimits::TargetLimits(const SweepPlan& plan, const std::vector<Want>& wants
     if (!asks_about("failover")) calm.failovers = {};
 }
 
-TargetLimits::Range TargetLimits::of(const std::vector<SettingResult>& chain) {
-    const auto first = std::ranges::partition_point(chain, [this](const SettingResult& one) {
-        return !meets(one.setting, trial_, others_, 0);
-    });
+bool TargetLimits::is_long_enough(const SettingResult& one) {
+    return meets(one.setting, trial_, others_, 0);
+}
+
+std::size_t TargetLimits::count_too_short(Chain chain) {
+    const auto first = std::ranges::partition_point(
+        chain, [this](const SettingResult& one) { return !is_long_enough(one); });
+    return static_cast<std::size_t>(first - chain.begin());
+}
+
+std::size_t TargetLimits::count_quick(Chain chain) {
+    // Nobody can tell a crash from a pause, so a takeover outlasts each pause that is survived.
+    // This rules out most leases without a simulation.
+    for (const Want& want : of_waits_)
+        if (want.metric->name.starts_with("crash"))
+            chain = {chain.begin(),
+                     std::ranges::partition_point(chain, [&want](const SettingResult& one) {
+                         return pause_survived(one) <= want.at_most;
+                     })};
     // Stops seldom change a takeover. Without them, chance cannot move the limit with their rate.
     auto end = std::ranges::partition_point(chain, [this](const SettingResult& one) {
         return meets(one.setting, calm_trial_, of_waits_, 0.75);
@@ -61,8 +78,7 @@ TargetLimits::Range TargetLimits::of(const std::vector<SettingResult>& chain) {
         end = std::partition_point(chain.begin(), end - 1, [this](const SettingResult& one) {
             return meets(one.setting, trial_, of_waits_, 0.25);
         });
-    return {static_cast<std::size_t>(first - chain.begin()),
-            static_cast<std::size_t>(end - chain.begin())};
+    return static_cast<std::size_t>(end - chain.begin());
 }
 
 }  // namespace lockstep::lease

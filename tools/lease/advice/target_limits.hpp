@@ -3,6 +3,7 @@
 #include "tools/lease/advice/wants.hpp"
 
 #include <cstddef>
+#include <span>
 #include <vector>
 
 namespace lockstep::lease {
@@ -15,13 +16,13 @@ class TargetLimits {
 public:
     TargetLimits(const SweepPlan& plan, const std::vector<Want>& wants);
 
-    /// The settings from `first` on are long enough, and those before `end` are short enough.
-    struct Range {
-        std::size_t first = 0;
-        std::size_t end = 0;
-    };
-    /// `chain` has settings of one shape, in the order of their leases.
-    Range of(const std::vector<SettingResult>& chain);
+    /// Settings of one shape. Each has longer takeovers than the one before, and survives more.
+    using Chain = std::span<const SettingResult>;
+    /// Returns how many settings at the start of the chain meet the targets for waits.
+    std::size_t count_quick(Chain chain);
+    /// Returns how many settings at the start of the chain miss one of the other targets.
+    std::size_t count_too_short(Chain chain);
+    bool is_long_enough(const SettingResult& one);
 
 private:
     SweepPlan trial_;
