@@ -217,6 +217,7 @@ Sweep parsed(const Json& json, std::string& command) {
     sweep.crashes_by_default = json.value("crashes_by_default", lacks(" --crashes "));
     sweep.deploys_by_default = json.value("deploys_by_default", lacks(" --deploys "));
     sweep.searched = json.value("searched", false);
+    sweep.now_is_scaled = json.value("now_is_scaled", false);
     sweep.searched_for = json.value("searched_for", std::vector<std::string>{});
     sweep.drift = {json.value("drift_ppm", std::int64_t{0})};
     sweep.unlisted_total = json.value("unlisted_total", std::uint64_t{0});

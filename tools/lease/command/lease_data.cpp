@@ -6,6 +6,7 @@
 #include "tools/lease/command/lease_input.hpp"
 #include "tools/lease/logs/series/read.hpp"
 #include "tools/lease/model/account.hpp"
+#include "tools/lease/model/excerpts.hpp"
 #include "tools/lease/model/occurrences.hpp"
 #include "tools/lease/model/rate.hpp"
 
@@ -258,7 +259,20 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
     return read;
 }
 
-std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unanswered) {
+std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unanswered,
+                                    bool with_slow_answers) {
+    std::string what = "unanswered pings";
+    lease::Source slow;
+    if (with_slow_answers) slow.series = lease::take_slow_answers(world.round_trip.series);
+    if (slow.from_series()) {
+        what = unanswered.from_series() ? "unanswered pings and answers slower than 1 s"
+                                        : "answers slower than 1 s";
+        std::vector<data::Point>& points = slow.series.points;
+        std::ranges::copy(unanswered.series.points, std::back_inserter(points));
+        std::ranges::stable_sort(points, {}, &data::Point::at);
+        slow.series.observed = std::max(slow.series.observed, unanswered.series.observed);
+        unanswered.series = std::move(slow.series);
+    }
     if (!unanswered.from_series()) return std::nullopt;
     auto& notes = world.round_trip.series.notes;
     const Duration longest = lease::longest_of(unanswered);
@@ -266,20 +280,21 @@ std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unan
                                                              {&world.partitions, "partitions"}};
     for (const auto& [source, name] : places) {
         if (!source->happens() || lease::longest_of(*source) < longest) continue;
-        notes.push_back(fmt::format(
-            "the unanswered pings are not added, because --{0} has {0} at least as long", name));
+        notes.push_back(fmt::format("the {1} are not added, because --{0} has {0} at least as long",
+                                    name, what));
         return std::nullopt;
     }
     for (const auto& [source, name] : places) {
         if (source->happens()) continue;
-        notes.push_back(fmt::format("the unanswered pings count as {}", name));
+        notes.push_back(fmt::format("the {} count as {}", what, name));
         *source = std::move(unanswered);
         return std::nullopt;
     }
     return Error{
-        fmt::format("--rtt: pings got no answer for {}, which is longer than all of --outages and "
-                    "--partitions; add this outage to one of them, or leave one of them out",
-                    harness::span_text(longest)),
+        fmt::format(
+            "--rtt: the log has no answer for {}, which is longer than all of --outages and "
+            "--partitions; add this outage to one of them, or leave one of them out",
+            harness::span_text(longest)),
         unanswered.series.files.front(), 0, 0};
 }
 

@@ -126,7 +126,8 @@ std::optional<Error> read_sources(const LeaseArguments& arguments, lease::Condit
         if (auto error = refuse_half_used(wanted.option, wanted.source)) return error;
         if (wanted.measure == Measure::RoundTrip) unanswered = std::move(source.value().unanswered);
     }
-    if (auto error = add_unanswered(world, std::move(unanswered))) return error;
+    if (auto error = add_unanswered(world, std::move(unanswered), arguments.fidelity == "lease"))
+        return error;
     // Measure the length of failovers in a simulated cluster.
     lease::Source& failovers = world.failovers;
     if (failovers.per_day > 0 && arguments.failovers.find('x') == std::string::npos) {
@@ -187,6 +188,7 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
         auto now = parse_now(arguments.now, choices.base);
         if (!now) return now.error();
         plan.now = now.value();
+        plan.now_is_scaled = arguments.now.find('/') == std::string::npos;
     }
     const std::pair<const std::string*, lease::Choice*> parsed[] = {
         {&arguments.renew, &choices.renew},

@@ -40,7 +40,9 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
                                  data::Measure measure, Duration otherwise,
                                  const LeaseArguments& arguments);
 
-/// Adds the outages that ping has seen, unless the world already has longer ones.
-std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unanswered);
+/// Adds the outages that the log of round trips shows, unless the world already has longer ones.
+/// `with_slow_answers`: also those of take_slow_answers().
+std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unanswered,
+                                    bool with_slow_answers);
 
 }  // namespace lockstep::cli

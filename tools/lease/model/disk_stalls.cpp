@@ -15,7 +15,8 @@ Duration middle_of(const data::Bucket& bucket) {
     return bucket.above / 2 + bucket.up_to / 2;
 }
 
-/// Returns only the stalls of the series, or only its other syncs.
+}  // namespace
+
 data::Series part_of_syncs(const data::Series& syncs, bool stalls) {
     data::Series part = syncs;
     std::erase_if(part.points, [&](const data::Point& point) {
@@ -28,8 +29,6 @@ data::Series part_of_syncs(const data::Series& syncs, bool stalls) {
     if (part.points.empty() && std::ranges::none_of(part.buckets, is_filled)) return {};
     return part;
 }
-
-}  // namespace
 
 std::uint64_t count_stalls(const data::Series& syncs) {
     std::uint64_t count = 0;

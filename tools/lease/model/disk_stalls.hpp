@@ -15,6 +15,9 @@ inline constexpr Duration assumed_disk_log = seconds(std::int64_t{30} * 86'400);
 
 std::uint64_t count_stalls(const data::Series& syncs);
 
+/// Returns only the stalls of the series, or only its other syncs.
+data::Series part_of_syncs(const data::Series& syncs, bool stalls);
+
 /// Returns the world with the stalls of Conditions::disk moved to Conditions::disk_stalls.
 Conditions with_disk_stalls(Conditions world);
 

@@ -1,5 +1,6 @@
 #include "tools/lease/model/excerpts.hpp"
 
+#include "tools/lease/model/disk_stalls.hpp"
 #include "tools/lease/model/occurrences.hpp"
 #include "tools/lease/model/statistics.hpp"
 
@@ -43,6 +44,32 @@ bool may_be_one_incident(const Input& input) {
     if (input.name == "pauses") return input.longest > longest_ordinary_pause;
     if (input.name == "disk") return input.stalls > 0;
     return input.name != "round trips" && input.count > 0;
+}
+
+data::Series take_slow_answers(data::Series& trips) {
+    // In the simulation, each value of a list without times lasts for one slot.
+    const Duration observed = trips.observed.ns > 0
+                                  ? trips.observed
+                                  : Lengths::slot * static_cast<std::int64_t>(trips.points.size());
+    if (!covers_an_excerpt(observed) || count_stalls(trips) == 0) return {};
+    data::Series outages = part_of_syncs(trips, true);
+    outages.measure = data::Measure::Outage;
+    outages.observed = observed;
+    outages.skipped.clear();  // the round trips keep the account
+    outages.notes.clear();
+    outages.points.clear();
+    bool follows_slow = false;
+    for (const data::Point& point : trips.points) {
+        const bool is_slow = trips.none_below.ns > 0 || point.length > longest_usual_sync;
+        if (is_slow && !follows_slow) outages.points.push_back(point);
+        if (is_slow && point.length > outages.points.back().length) outages.points.back() = point;
+        follows_slow = is_slow;
+    }
+    data::Series usual = part_of_syncs(trips, false);
+    trips.points = std::move(usual.points);
+    trips.buckets = std::move(usual.buckets);
+    trips.observed = observed;
+    return outages;
 }
 
 Excerpts::Excerpts(Conditions world) : world_(std::move(world)) {

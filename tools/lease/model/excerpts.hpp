@@ -15,6 +15,10 @@ inline constexpr Duration excerpt_recurs = seconds(std::int64_t{30} * 86'400);
 /// than a second. Shorter pauses are a process's ordinary work, which any excerpt shows rightly.
 bool may_be_one_incident(const Input& input);
 
+/// If `trips` is an excerpt, takes the answers out of it that are as slow as a stalled sync, and
+/// returns them as outages. Slow answers in a row are one outage, as long as the slowest of them.
+data::Series take_slow_answers(data::Series& trips);
+
 /// The world in which the incidents of excerpts come once a month.
 class Excerpts {
 public:

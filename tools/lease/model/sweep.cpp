@@ -365,12 +365,16 @@ Result<Sweep> sweep_without_results(const SweepPlan& plan) {
     Sweep result;
     result.axes = plan.axes;
     result.inputs = inputs_of(plan.world);
+    for (Input& input : result.inputs)
+        if (input.name == "deploys" && plan.deploys_by_default)
+            input.about = "simulated only to time a release; not counted as lost time";
     result.observed = shortest_observed(with_disk_stalls(plan.world));
     result.crashes_by_default = plan.crashes_by_default;
     result.deploys_by_default = plan.deploys_by_default;
     result.crashes_a_month = a_month(world.crashes);
     result.deploys_a_month = a_month(world.deploys);
     result.searched = plan.searched;
+    result.now_is_scaled = plan.now_is_scaled;
     result.drift = plan.world.drift;
     result.span = plan.span;
     result.seed = plan.seed;

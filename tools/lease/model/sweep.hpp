@@ -101,6 +101,8 @@ struct SweepPlan {
     bool spreads_excerpts = false;
     /// A setting that takes long to simulate may get only a part of the span.
     bool may_shorten_span = false;
+    /// The user gave only the lease of `now`. Its other times are in proportion to the preset's.
+    bool now_is_scaled = false;
 };
 
 /// True if the plan allows computing the renewals that cannot fail.
@@ -263,6 +265,7 @@ struct Sweep {
     bool searched = false;
     /// The targets for which the search ran, as the user wrote them.
     std::vector<std::string> searched_for = {};
+    bool now_is_scaled = false;
 };
 
 /// True if the budget ended the simulation of this setting early.
