@@ -33,7 +33,9 @@ AnswerLine reader_line(const AccountLine& said) {
             said.source + ": " + said.text,
             unreadable ? harness::Tone::Bad : harness::Tone::Plain,
             false,
-            minor ? AnswerLine::Rank::Detail : AnswerLine::Rank::Warning,
+            unreadable ? AnswerLine::Rank::Caveat
+            : minor    ? AnswerLine::Rank::Detail
+                       : AnswerLine::Rank::Warning,
             said.kind};
 }
 
@@ -52,7 +54,7 @@ std::string loss_cost_text(const Prices& prices) {
     if (prices.loss_cost_stated) return "a loss costs " + cost_text(prices.loss_cost_s);
     if (prices.loss_cost_s == 0) return "losses within your target cost nothing (--loss-cost)";
     return fmt::format(
-        "a loss costs {} (--loss-cost); until you say, losses from your inputs count ten times",
+        "a loss costs {} (--loss-cost); this is a guess, so the advice prefers a longer lease",
         cost_text(prices.loss_cost_s));
 }
 
@@ -126,16 +128,19 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
             lines.back().kind = AnswerLine::Kind::Prices;
         }
     }
+    if (sweep.now && sweep.now_is_scaled)
+        lines.push_back(basis_line(
+            "assumed", fmt::format("today you have {} (--now)", setting_words(sweep.now->setting)),
+            Rank::Caveat));
     if (std::string text = assumed_inputs_text(sweep, priced); !text.empty())
         lines.push_back(basis_line("assumed", std::move(text), Rank::Basis));
     if (priced && !is_only_described(sweep))
-        lines.push_back(
-            basis_line("assumed",
-                       fmt::format("each stop may last a quarter longer{}",
-                                   conclusions.answer.prices.allowance
-                                       ? ", and your inputs may lack some rare, long stops"
-                                       : ""),
-                       Rank::Detail));
+        lines.push_back(basis_line(
+            "assumed",
+            fmt::format(
+                "pauses and outages may be a quarter longer than yours{}",
+                conclusions.answer.prices.allowance ? ", and a few may be much longer" : ""),
+            Rank::Detail));
     // Reports up to release 0.4.0 took such a log for a rate.
     const bool is_spread = std::ranges::any_of(
         sweep.results, [](const SettingResult& one) { return one.expected.has_value(); });
@@ -145,7 +150,7 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
                 "assumed",
                 fmt::format("{}: a log of {} gives no rate, so the figures count it once a month",
                             input.name, rough_span(input.observed)),
-                Rank::Comparison));
+                Rank::Caveat));
     for (const Input& input : sweep.inputs)
         if (input.measured)
             lines.push_back(basis_line("read", fmt::format("{}: {}", input.name, input.about),
@@ -169,9 +174,11 @@ std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>&
             !why.empty() && rests_on_counts(sweep, wants))
             lines.push_back(warning_line(std::move(why)));
     }
-    if (!knows_outages(sweep, wants))
+    if (!knows_outages(sweep, wants)) {
         lines.push_back(warning_line(
-            "No outages are given. They cost leases, too: add --outages or --partitions."));
+            "No outages are given. They cost leases, too: add --outages (0 means none)."));
+        lines.back().label = "next";
+    }
     return lines;
 }
 

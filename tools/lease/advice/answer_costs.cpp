@@ -125,6 +125,15 @@ std::string lost_time_text(const SettingResult& result, const Prices& prices) {
                        cost_text(lost_time(result, prices)), cost_text(losses_s), waits, events);
 }
 
+bool makes_choice(const Sweep& sweep, const Conclusions& conclusions) {
+    return !is_only_described(sweep) || !conclusions.wants.empty();
+}
+
+bool advises_search(const Sweep& sweep, const Conclusions& conclusions) {
+    return makes_choice(sweep, conclusions) && recommended_setting(sweep, conclusions) != nullptr &&
+           better_unlisted(sweep, conclusions) != nullptr;
+}
+
 std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& conclusions) {
     const SettingResult* better = better_unlisted(sweep, conclusions);
     const SettingResult* listed = recommended_setting(sweep, conclusions);
@@ -133,10 +142,11 @@ std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& co
         const Prices& prices = conclusions.answer.prices;
         const char* why = conclusions.wants.empty() ? "Possible" : "Meets all targets";
         text = fmt::format(
-            "{}, outside your list: {} (a month: {} losses, {} lost). Try --lease {:.0f}s.",
+            "{}, outside your list: {} (a month: {} losses, {} lost).",
             listed != nullptr ? "Better" : why, setting_label(better->setting, sweep),
-            number_text(better->figures.losses.value), cost_text(lost_time(*better, prices)),
-            in_seconds(better->setting.lease));
+            number_text(better->figures.losses.value), cost_text(lost_time(*better, prices)));
+        if (!advises_search(sweep, conclusions))
+            text += fmt::format(" Try --lease {:.0f}s.", in_seconds(better->setting.lease));
         if (listed != nullptr && lost_time(*better, prices) > lost_time(*listed, prices) &&
             better->figures.losses.value >= listed->figures.losses.value)
             text += " It leaves more room for longer stops.";
@@ -197,9 +207,15 @@ std::vector<AnswerLine> weighing_lines(const SettingResult& recommended, const S
     std::vector<AnswerLine> lines;
     if (prices.allowance)
         lines.push_back({AnswerLine::Kind::Plain,
-                         fmt::format("Allow {} more losses a month for unseen stops, fewer as the "
-                                     "logs grow. --without-allowance leaves them out.",
+                         fmt::format("The choice allows for {} more losses a month, by stops that "
+                                     "your inputs lack. --without-allowance leaves them out.",
                                      number_text(unseen_losses(recommended.setting, sweep)))});
+    if (!prices.loss_cost_stated && prices.loss_cost_s > 0)
+        lines.push_back(
+            {AnswerLine::Kind::Plain,
+             fmt::format("You gave no --loss-cost. To be safe, the choice assumes {} for each "
+                         "loss that your inputs predict.",
+                         cost_text(unpriced_loss_weight * prices.loss_cost_s))});
     if (std::string text = break_even_text(recommended, sweep, conclusions);
         !text.empty() && open_ended_input(sweep) == nullptr)
         lines.push_back({AnswerLine::Kind::BreakEven, std::move(text)});

@@ -53,8 +53,7 @@ std::vector<AnswerLine> setting_lines(const SettingResult& of, const Support& su
                                       const Sweep& sweep, const Conclusions& conclusions) {
     using Kind = AnswerLine::Kind;
     const harness::Tone tone = support.is_full() ? harness::Tone::Good : harness::Tone::Warn;
-    // One setting without targets is described, not chosen.
-    if (is_only_described(sweep) && conclusions.wants.empty())
+    if (!makes_choice(sweep, conclusions))
         return {{Kind::Headline, "You asked about " + setting_words(of.setting) + ".", tone}};
     const bool keeps = sweep.now && &of == &*sweep.now;
     const std::string verb = keeps ? "Keep " : sweep.now ? "Change to " : "Use ";

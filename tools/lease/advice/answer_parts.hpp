@@ -22,7 +22,7 @@ std::string rough_span(Duration span);
 /// Like setting_text(), with the lock delay if the settings of the sweep differ in it.
 std::string setting_label(const Setting& setting, const Sweep& sweep);
 
-AnswerLine warning_line(std::string text, AnswerLine::Rank rank = AnswerLine::Rank::Warning);
+AnswerLine warning_line(std::string text, AnswerLine::Rank rank = AnswerLine::Rank::Caveat);
 
 /// Says what to set, what that survives, and how long a takeover takes. Of the prices, only
 /// Prices::loss_cost_stated matters.
@@ -37,6 +37,14 @@ std::vector<AnswerLine> support_lines(const Support& support, const Sweep& sweep
 std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Sweep& sweep,
                                      const Conclusions& conclusions);
 
+/// False for one setting without targets, which the answer only describes.
+bool makes_choice(const Sweep& sweep, const Conclusions& conclusions);
+/// True if the advice is to search, because the best of the user's list is clearly not the best.
+bool advises_search(const Sweep& sweep, const Conclusions& conclusions);
+inline constexpr std::string_view search_headline =
+    "Leave out --lease, because your list lacks the best lease.";
+/// Comes before the usual headline, if search_headline has taken its place.
+inline constexpr std::string_view within_list = "Within your list: ";
 /// Names a lease outside the user's list, if one is clearly better.
 std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& conclusions);
 /// Returns a table of the recommended setting and two others, one of them today's.

@@ -39,8 +39,8 @@ std::vector<bool> lines_that_fit(const std::vector<AnswerLine>& lines, std::size
     using Rank = AnswerLine::Rank;
     std::vector<bool> fits(lines.size());
     std::size_t used = 0;
-    for (const Rank rank : {Rank::Essential, Rank::Comparison, Rank::Warning, Rank::Basis,
-                            Rank::Detail, Rank::Spacing})
+    for (const Rank rank : {Rank::Essential, Rank::Caveat, Rank::Comparison, Rank::Warning,
+                            Rank::Basis, Rank::Spacing, Rank::Detail})
         for (std::size_t i = 0; i < lines.size(); ++i) {
             if (lines[i].rank != rank) continue;
             const auto needed = static_cast<std::size_t>(
@@ -83,6 +83,7 @@ std::string screen_text(std::vector<AnswerLine> lines, const harness::Printing& 
         if (fits[i])
             text += printed_line(lines[i], how.paint, width);
         else if (lines[i].kind == AnswerLine::Kind::Warning ||
+                 lines[i].rank == AnswerLine::Rank::Caveat ||
                  lines[i].rank == AnswerLine::Rank::Warning)
             ++notes_left_out;
     }

@@ -3,7 +3,9 @@
 #include "tools/lease/advice/allowance.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/costs.hpp"
+#include "tools/lease/advice/grid.hpp"
 #include "tools/lease/advice/support.hpp"
+#include "tools/lease/advice/target_limits.hpp"
 #include "tools/lease/model/excerpts.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/system_rules.hpp"
@@ -86,6 +88,17 @@ std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Swe
                 "This setting may not survive an election of the service, an outage of about {}.",
                 seconds_text(in_seconds(election_outage))),
             AnswerLine::Rank::Essential));
+    const Duration renewal = recommended.setting.renew_every;
+    if (sweep.now && sweep.searched && !sweep.now_is_scaled &&
+        can_set_renewal(recommended.setting) && sweep.now->setting.renew_every >= renewal * 3) {
+        const double today_s = in_seconds(sweep.now->setting.renew_every);
+        std::string text =
+            fmt::format("It renews {:.0f} times as often as yours.", today_s / in_seconds(renewal));
+        // A limit for takeovers may need these renewals.
+        if (std::ranges::none_of(conclusions.wants, limits_waits))
+            text += fmt::format(" To keep today's load, add --renew {:.10g}s.", today_s);
+        lines.push_back(warning_line(std::move(text)));
+    }
     if (releases_at_exit(recommended.setting) || sweep.deploys_a_month == 0) return lines;
     lines.push_back({AnswerLine::Kind::Plain,
                      "A deploy takes as long as a crash, unless the leader releases: try "

@@ -57,7 +57,7 @@ private:
         // Targets and items come in any number, so they cannot all be essential.
         const bool listed = kind == Kind::Want || kind == Kind::Item;
         out_.push_back(
-            {kind, std::move(text), tone, listed, listed ? Rank::Warning : Rank::Essential});
+            {kind, std::move(text), tone, listed, listed ? Rank::Caveat : Rank::Essential});
     }
     void ranked(Rank rank, std::string text, Kind kind = Kind::Plain) {
         line(std::move(text), kind);
@@ -193,11 +193,18 @@ private:
 
     void tell_recommended(const SettingResult& of) {
         const Support support = support_of(of, sweep_, conclusions_);
-        add(head_lines(of, sweep_, conclusions_));
+        std::vector<AnswerLine> head = head_lines(of, sweep_, conclusions_);
+        const bool is_beaten = advises_search(sweep_, conclusions_);
+        if (is_beaten) {
+            line(std::string(search_headline), Kind::Headline, Tone::Warn);
+            add(unlisted_lines(sweep_, conclusions_));
+            head.front() = {Kind::Plain, std::string(within_list) + head.front().text};
+        }
+        add(std::move(head));
         if (conclusions_.wants.empty() && support.open_ended == nullptr)
             line(lost_time_text(of, conclusions_.answer.prices));
         add(support_lines(support, sweep_));
-        add(unlisted_lines(sweep_, conclusions_));
+        if (!is_beaten) add(unlisted_lines(sweep_, conclusions_));
         for (const Want& want : conclusions_.wants)
             line(verdict(want, judge(want, of.figures, sweep_.observed)), Kind::Want);
         if (auto comparison = comparison_lines(of, sweep_, conclusions_); !comparison.empty()) {
@@ -234,15 +241,17 @@ private:
         std::string text;
         for (const Cause& cause : of.causes)
             if (cause.losses * 10 >= all)
-                text += fmt::format("{}{}s over {}", text.empty() ? "" : " and ",
-                                    to_string(cause.kind), seconds_text(floor_of(cause.shortest)));
+                text +=
+                    fmt::format("{}{}s over {}", text.empty() ? "" : " and ",
+                                cause.kind == Harm::Kind::Pause ? "pause" : to_string(cause.kind),
+                                seconds_text(floor_of(cause.shortest)));
         for (const auto& [kind, name] :
              {std::pair{Harm::Kind::Pause, "pauses"}, {Harm::Kind::Outage, "outages"}}) {
             const bool given = std::ranges::any_of(
                 sweep_.inputs, [name](const Input& input) { return input.name == name; });
             const auto it = std::ranges::find(of.causes, kind, &Cause::kind);
             if (given && !text.empty() && it == of.causes.end())
-                text += fmt::format(", not {}s", to_string(kind));
+                text += fmt::format(", not {}", name);
         }
         return text;
     }
@@ -252,13 +261,15 @@ private:
         return s >= 3 ? std::floor(s) : std::floor(s * 10) / 10;
     }
 
+    bool has_tried_all() const {
+        return sweep_.searched &&
+               std::ranges::equal(sweep_.searched_for, conclusions_.wants, {}, {}, &Want::text);
+    }
+
     void tell_none() {
         const std::size_t i = conclusions_.answer.nearest;
-        const bool tried_all =
-            sweep_.searched &&
-            std::ranges::equal(sweep_.searched_for, conclusions_.wants, {}, {}, &Want::text);
-        line(tried_all ? "No setting meets all targets."
-                       : "No setting meets all targets among those that were simulated.",
+        line(has_tried_all() ? "No setting meets all targets."
+                             : "No setting meets all targets among those that were simulated.",
              Kind::Headline, Tone::Bad);
         add(unlisted_lines(sweep_, conclusions_));
         line(fmt::format("The closest is {}:", label(result(i))));
@@ -301,10 +312,10 @@ private:
             const std::string setting = label(result(best));
             line(judged.met == Met::Yes
                      ? fmt::format("{} alone: {} meets it", conclusions_.wants[w].text, setting)
-                     : fmt::format("{} alone: no setting meets it among those that the other "
-                                   "targets have left to try; the closest is {}: {}",
-                                   conclusions_.wants[w].text, setting,
-                                   outcome(conclusions_.wants[w], judged)),
+                     : fmt::format("{} alone: no setting meets it{}; the closest is {}: {}",
+                                   conclusions_.wants[w].text,
+                                   has_tried_all() ? "" : " among those that were simulated",
+                                   setting, outcome(conclusions_.wants[w], judged)),
                  Kind::Item);
         }
     }

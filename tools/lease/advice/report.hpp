@@ -67,11 +67,12 @@ struct AnswerLine {
     /// If the answer does not fit on one screen, lines of the later ranks are left out first.
     enum class Rank {
         Essential,
+        Caveat,  ///< weakens the verdict
         Comparison,
         Warning,
         Basis,
-        Detail,
         Spacing,
+        Detail,
         Verbose
     } rank = Rank::Essential;
     std::string label = {};  ///< a word in the margin: "assumed", "read", "note"

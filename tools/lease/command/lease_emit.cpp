@@ -136,21 +136,24 @@ std::vector<AnswerLine> plain_settings(const lease::Sweep& sweep,
     if (s.system.empty() && sweep.now &&
         sweep.now->setting.stops_working_after() < sweep.now->setting.lease / 10 * 9)
         return {lease::warning_line(
-            "This deadline is too long for Kubernetes or Patroni. For their times, add --preset.",
-            AnswerLine::Rank::Comparison)};
+            "This deadline is too long for Kubernetes or Patroni. For their times, add --preset.")};
     std::string text;
     if (s.system.empty())
-        text = "for the settings of Kubernetes or etcd, add --emit";
+        text = "For the settings of Kubernetes or etcd, add --emit.";
     else if (std::ranges::count(lease::emit_names(), s.system) > 0)
-        text = fmt::format("--emit {} prints the settings to paste", s.system);
+        text = fmt::format("--emit {} prints the settings to paste.", s.system);
     else if (s.system == lease::patroni.name)
         text = fmt::format("ttl: {}, retry_timeout: {}, loop_wait: {}", lease::length_text(s.lease),
                            lease::length_text(s.deadline), lease::length_text(s.renew_every));
     else
         return {};
-    const auto rank =
-        s.system == lease::patroni.name ? AnswerLine::Rank::Essential : AnswerLine::Rank::Detail;
-    return {{AnswerLine::Kind::Plain, text, {}, false, rank, "set"}};
+    if (s.system == lease::patroni.name)
+        return {{AnswerLine::Kind::Plain, text, {}, false, AnswerLine::Rank::Essential, "set"}};
+    // One next step is enough.
+    if (!lease::knows_outages(sweep, conclusions.wants) ||
+        lease::advises_search(sweep, conclusions))
+        return {};
+    return {{AnswerLine::Kind::Plain, text, {}, false, AnswerLine::Rank::Basis, "next"}};
 }
 
 }  // namespace lockstep::cli

@@ -124,8 +124,9 @@ private:
 
     std::string_view answer_style() const {
         if (advice_is_barred(sweep_, conclusions_)) return "answer bad";
-        const bool supported =
-            recommended_ != nullptr && support_of(*recommended_, sweep_, conclusions_).is_full();
+        const bool supported = recommended_ != nullptr &&
+                               support_of(*recommended_, sweep_, conclusions_).is_full() &&
+                               !advises_search(sweep_, conclusions_);
         return supported ? "answer" : "answer open";
     }
 
@@ -173,9 +174,10 @@ private:
             if (line.kind != AnswerLine::Kind::Warning || withholds_advice(sweep_)) continue;
             const bool at_once = line.rank <= AnswerLine::Rank::Warning && shown < most_shown;
             ++(at_once ? shown : hidden);
-            (at_once ? first : rest) +=
-                fmt::format("<li>{}{}</li>\n", line.label == "warning" ? "" : line.label + " in ",
-                            escaped(line.text));
+            (at_once ? first : rest) += fmt::format(
+                "<li>{}{}</li>\n",
+                line.label == "warning" || line.label == "next" ? "" : line.label + " in ",
+                escaped(line.text));
         }
         if (!first.empty()) out_ += "<ul class=\"warnings\">\n" + first + "</ul>\n";
         if (!rest.empty())
@@ -188,15 +190,21 @@ private:
     void put_reasons() {
         using Kind = AnswerLine::Kind;
         out_ += "<div class=\"reasons\">\n<div class=\"as-simulated\">\n";
+        std::string weighing;
         for (const AnswerLine& line : lines_) {
             const bool detail =
                 line.kind == Kind::Plain && line.rank != AnswerLine::Rank::Essential;
             if (line.kind == Kind::Prices || line.label == "assumed")
                 paragraph("Assumed: " + line.text + ".");
-            else if (detail || line.kind == Kind::Item || line.kind == Kind::Checked ||
-                     line.kind == Kind::BreakEven)
+            else if (line.kind == Kind::BreakEven ||
+                     (detail && line.rank == AnswerLine::Rank::Verbose))
+                weighing += fmt::format("<p>{}</p>\n", escaped(line.text));
+            else if (detail || line.kind == Kind::Item || line.kind == Kind::Checked)
                 paragraph(line.text, line.indented ? "item" : "");
         }
+        if (!weighing.empty())
+            out_ +=
+                "<details><summary>How the choice was made</summary>\n" + weighing + "</details>\n";
         put_emitted();
         out_ += "</div>\n";
         if (recommended_ != nullptr) out_ += "<p id=\"new-options\" class=\"as-repriced\"></p>\n";

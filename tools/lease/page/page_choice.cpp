@@ -90,10 +90,11 @@ std::string price_form(const Sweep& sweep, const Conclusions& conclusions) {
     const std::string data = fmt::format(
         R"(data-crashes="{}" data-deploys="{}" data-crashes-stated="{}" data-deploys-stated="{}" )"
         R"(data-loss-stated="{}" data-unpriced-weight="{}" data-least-saving="{}" )"
-        R"(data-says-lost-time="{}")",
+        R"(data-says-lost-time="{}" data-search-headline="{}" data-within-list="{}")",
         prices.crashes_a_month, prices.deploys_a_month, prices.crashes_stated,
         prices.deploys_stated, prices.loss_cost_stated, unpriced_loss_weight, least_saving,
-        conclusions.wants.empty() && open_ended_input(sweep) == nullptr);
+        conclusions.wants.empty() && open_ended_input(sweep) == nullptr,
+        makes_choice(sweep, conclusions) ? search_headline : "", within_list);
     // The script shows the form, because the form does nothing without it.
     return fmt::format(
         R"(<form id="prices" hidden="" autocomplete="off" {}>

@@ -98,22 +98,25 @@
   // Returns the class of the box.
   function tell(winner, better, prices) {
     const [style, headline, ...lines] = winner.row.dataset[prices.lossStated ? 'pricedHead' : 'head'].split('\n');
-    say('new-headline', headline);
+    const hint = better && `Better, outside your list: ${better.name} loses ` +
+      `${costText(lostTime(better, prices))} a month.`;
+    const advisesSearch = better && form.dataset.searchHeadline;
+    if (advisesSearch) lines.unshift(hint, form.dataset.withinList + headline);
+    say('new-headline', advisesSearch ? form.dataset.searchHeadline : headline);
     byId('new-lines').replaceChildren(...lines.map((textContent) =>
       Object.assign(document.createElement('p'), { textContent })));
     say('new-lost-time', flag('saysLostTime') ? lostTimeText(winner, prices) : '');
     say('new-doubt', box.querySelector('.as-simulated .doubt')?.textContent);
-    say('new-unlisted', better && `Better, outside your list: ${better.name} loses ` +
-      `${costText(lostTime(better, prices))} a month.`);
+    say('new-unlisted', advisesSearch ? '' : hint);
     const plain = (value) => String(Number(value.toFixed(6)));
     const options = [prices.lossStated && `--loss-cost ${plain(prices.loss)}s`,
       prices.crashesStated && `--crashes ${plain(prices.crashes)}/month`,
       prices.deploysStated && `--deploys ${plain(prices.deploys)}/month`];
     const caution = weight(prices) > 1 && prices.loss > 0
-      ? 'Until you enter the cost of a loss, losses from your inputs count ten times. ' : '';
+      ? 'Until you enter the cost of a loss, the advice prefers a longer lease. ' : '';
     say('new-options', `${caution}For the settings to paste, run the command at the end of this page with ` +
       `these values: ${options.filter(Boolean).join(' ')}.`);
-    return style;
+    return advisesSearch ? 'answer open' : style;
   }
 
   const initial = JSON.stringify(readPrices());
