@@ -48,10 +48,13 @@ TEST_CASE("lease-answer: a daily pause of 14 s needs more than 15 s, unless loss
         on_one_screen(folder, std::string(daily_pause) + "--lease 5s,15s,60s --json all.json");
     INFO(answer.out);
     CHECK(answer.out.starts_with(
-        "Use a lease of 60 s, unless you must survive outages of more than 39.4 s.\n"
+        "Leave out --lease, because your list lacks the best lease.\n"
+        "Better, outside your list: 28/27.94/9.333 s (a month: 0 losses, 1.68 min lost).\n"
+        "Within your list: Use a lease of 60 s, unless you must survive outages of more than 39.4 "
+        "s.\n"
         "With it, set a deadline of 59.9 s and a renewal every 20 s.\n"));
     for (const char* words :
-         {"15/14.95/5 s 9.9 s 9.4 s 12.7 s 24.0", "outside your list: 28/",
+         {"15/14.95/5 s 9.9 s 9.4 s 12.7 s 24.0",
           "the holder crashes once a week (--crashes), and deploys do not count (--deploys)",
           "a loss costs 10 min (--loss-cost)", "pauses 1/day x 14s"})
         CHECK(tells(answer, words));
@@ -59,10 +62,11 @@ TEST_CASE("lease-answer: a daily pause of 14 s needs more than 15 s, unless loss
     CHECK_FALSE(tells(answer, "double"));
     for (const auto& [cost, lease] :
          {std::pair{"2h", "60"}, {"6.1s", "60"}, {"5.9s", "5"}, {"4s", "5"}, {"0s", "5"}})
-        CHECK(folder.lockstep_says(std::string("lease --from all.json --loss-cost ") + cost)
-                  .out.starts_with(std::string("Use a lease of ") + lease + " s"));
+        CHECK(tells(folder.lockstep_says(std::string("lease --from all.json --loss-cost ") + cost),
+                    std::string("Use a lease of ") + lease + " s"));
     const Answer verbose = folder.lockstep_says("lease --from all.json --verbose");
-    CHECK(verbose.out.starts_with("Use a lease of 60 s"));
+    CHECK(verbose.out.starts_with("Leave out --lease"));
+    CHECK(tells(verbose, "the choice assumes 1.67 h for each loss"));
     // 5 s loses 30 leases, and has 2.9 more for unseen stops. With 60 s, 4.29 crashes wait 46.3 s
     // longer each.
     CHECK(tells(verbose, "60/59.94/20 s wins if --loss-cost is more than 6.03 s."));
@@ -93,11 +97,13 @@ TEST_CASE("lease-answer: a lease outside the list is named only if it is clearly
           "[long]") {
     const Folder folder;
     const std::string lease = daily_pause;
-    expect_words(folder, lease + "--lease 5s,10s", "Try --lease 28s");
+    expect_words(folder, lease + "--lease 5s,10s", "Better, outside your list: 28/");
     expect_words(folder, lease + "--lease 120s", "Try --lease 28s");
     expect_words(folder, lease + "--lease 5s,10s --want 'losses < 2/month'",
                  "Meets all targets, outside your list", 3);
-    CHECK_FALSE(tells(on_one_screen(folder, lease + "--lease 15s,30s"), "outside your list"));
+    const Answer good = on_one_screen(folder, lease + "--lease 15s,30s");
+    CHECK(good.out.starts_with("Use a lease of 30 s"));
+    CHECK_FALSE(tells(good, "your list"));
     // Hardly an outage falls into the simulated time, but a short lease would not survive one.
     const Answer lucky = on_one_screen(folder, lease + "--lease 120s --outages '2/year x 60s'");
     CHECK_FALSE(tells(lucky, "Try --lease 28s"));
@@ -129,8 +135,9 @@ TEST_CASE("lease-answer: the fullest answers fit on one screen, with their warni
         "99/day' --want 'crash p99 < 5m' --observed '2 losses in 3d'";
     const Answer answer = on_one_screen(folder, full);
     INFO(answer.out);
-    for (const char* words : {"leaseDuration: ", "Leave ReleaseOnCancel off",
-                              "Not shown: ", "cannot be read", "--points has no effect"})
+    for (const char* words :
+         {"leaseDuration: ", "Leave ReleaseOnCancel off", "Not shown: ", "cannot be read",
+          "--points has no effect", "losses < 99/day: yes", "crash p99 < 5m: yes"})
         CHECK(tells(answer, words));
     CHECK_FALSE(tells(folder.lockstep_says(full + " --verbose"), "Not shown: "));
     expect_words(folder, "lease --lease 15s --span 9d --pauses '" + name + "' --skip-unreadable",

@@ -117,23 +117,31 @@ Expected expected_of(const Team& team, double lease_s) {
             team.crashes_a_month * (lease_s - 0.95 * gap / 2)};
 }
 
+/// Makes each event a quarter longer.
+Team with_margin(Team team) {
+    for (Events* events : {&team.pauses, &team.outages})
+        *events = {events->a_month, events->shortest_s * 1.25, events->longest_s * 1.25};
+    return team;
+}
+
+/// The choice takes the mean of the losses with and without that margin.
+Expected weighed(const Team& team, double lease_s) {
+    const Expected plain = expected_of(team, lease_s);
+    const Expected longer = expected_of(with_margin(team), lease_s);
+    return {(plain.fewest_losses + longer.fewest_losses) / 2,
+            (plain.most_losses + longer.most_losses) / 2, plain.waits_s};
+}
+
 /// True if `lease_s` costs more than `other_s`, by more than chance can hide. Both meet the same
 /// events, so chance is in the number of events that cost only one of them the lease.
 bool is_surely_worse(const Team& team, double lease_s, double other_s) {
-    const Expected one = expected_of(team, lease_s);
-    const Expected other = expected_of(team, other_s);
+    const Expected one = weighed(team, lease_s);
+    const Expected other = weighed(team, other_s);
     const double differing = simulated_months * std::max(one.most_losses - other.fewest_losses,
                                                          other.most_losses - one.fewest_losses);
     const double chance = differing > 0 ? (3.5 * std::sqrt(differing) + 1) / simulated_months : 0;
     return 0.98 * one.waits_s + (one.fewest_losses - chance) * team.loss_cost_s >
            1.02 * other.waits_s + other.most_losses * team.loss_cost_s;
-}
-
-/// The choice counts each event as a quarter longer.
-Team with_margin(Team team) {
-    for (Events* events : {&team.pauses, &team.outages})
-        *events = {events->a_month, events->shortest_s * 1.25, events->longest_s * 1.25};
-    return team;
 }
 
 /// True if the lease may survive all events of a kind, but not with that margin.
@@ -150,7 +158,7 @@ bool may_lack_margin(const Team& team, double lease_s) {
 
 bool is_beaten(const Team& team, double lease_s) {
     return std::ranges::any_of(team.leases_s, [&](int other) {
-        return !may_lack_margin(team, other) && is_surely_worse(with_margin(team), lease_s, other);
+        return !may_lack_margin(team, other) && is_surely_worse(team, lease_s, other);
     });
 }
 
@@ -198,11 +206,14 @@ TEST_CASE("lease-cheapest: no listed lease is cheaper than the recommended one",
         const double chosen_s = lease_at(report, "settings", "chosen");
         CAPTURE(chosen_s);
         CHECK_FALSE(is_beaten(team, chosen_s));
-        CHECK(report.at("answer").get<std::string>().starts_with(
-            fmt::format("Use a lease of {} s", chosen_s)));
+        const std::string text = report.at("answer");
+        const std::string advice = fmt::format("Use a lease of {} s", chosen_s);
+        CHECK((report.contains("better_unlisted")
+                   ? text.find("\nWithin your list: " + advice) != text.npos
+                   : text.starts_with(advice)));
         if (report.contains("better_unlisted")) {
-            CHECK_FALSE(is_surely_worse(with_margin(team),
-                                        lease_at(report, "unlisted", "better_unlisted"), chosen_s));
+            CHECK_FALSE(
+                is_surely_worse(team, lease_at(report, "unlisted", "better_unlisted"), chosen_s));
             ++better_leases_named;
         } else {
             CHECK_FALSE(has_far_better_lease(team, chosen_s));

@@ -74,9 +74,11 @@ TEST_CASE("lease-choice: the first screen shows the costs that the choice rests 
     const Advice advice = cases.lease(outages);
     CHECK(advice.says("Lost time: 5.88 min a month, all in waits after crashes."));
     CHECK(advice.says("5.88 min <- chosen"));
-    CHECK(advice.says("losses from your inputs count ten times"));
+    CHECK(advice.says("this is a guess, so the advice prefers a longer lease"));
     CHECK(advice.screen.find("15/10/2 s") == advice.screen.rfind("15/10/2 s"));
     CHECK(cases.lease(outages + " --deploys 2/day").says("after crashes and deploys."));
+    CHECK(
+        cases.lease(outages + " --verbose").says("deploys 2/day simulated only to time a release"));
     CHECK_FALSE(cases.lease("--outages up-rolling-restart.json").says("0 ns"));
 }
 
@@ -252,6 +254,32 @@ TEST_CASE("lease-choice: OpenShift's leader releases, and keeps its times") {
     }
     for (const char* input : {"--pauses gc-ten-minutes.log", "--outages '1/month x 60s'"})
         CHECK(cases.lease(std::string("--preset openshift ") + input).lease_s() == 137);
+}
+
+TEST_CASE("lease-choice: it follows public decisions, or says why not") {
+    const Cases cases;
+    // OpenShift renews every 26 s, and survives outages of a minute.
+    const std::string openshift =
+        "--preset kubernetes --now 137s/107s/26s --outages '1/month x 60s'";
+    CHECK(cases.lease(openshift).says(
+        "It renews 13 times as often as yours. To keep today's load, add --renew 26s."));
+    const Advice same_load = cases.lease(openshift + " --renew 26s");
+    CHECK(same_load.advised().at("outage_borne_s") >= 75);
+    CHECK_FALSE(same_load.says("times as often"));
+    // github.com/open-telemetry/opentelemetry-operator/issues/3058: with the same times, a restart
+    // took over two minutes. The proposed repair is a release at exit.
+    for (const char* facts : {" --deploys 1/week", " --deploys 2/day --emit kubernetes", ""})
+        CHECK(cases.lease(openshift + facts).says("try --release-on-cancel"));
+    // github.com/opensearch-project/opensearch-k8s-operator/pull/1553 lengthens the defaults,
+    // because slow answers of the API server cost the lease twice in an afternoon.
+    CHECK(
+        cases.lease("--preset kubernetes --now 15s/10s/2s --outages '2/day x 10s..15s'").lease_s() >
+        15);
+    // github.com/ricoberger/vault-secrets-operator/pull/373 renews every 10 s, to cut the writes.
+    const Advice quiet =
+        cases.lease("--preset kubernetes --now 15s/10s/2s --want 'renewals < 110'");
+    CHECK(quiet.lease_s() > 15);
+    CHECK(quiet.advised().at("setting").at("renew_s") >= 10);
 }
 
 TEST_CASE("lease-choice: Patroni's three settings have a preset") {

@@ -101,10 +101,12 @@ inline Question drawn() {
     if (one_in(2)) question.crashes_a_month = drawn_between(0.2, 300);
     if (one_in(4)) question.deploys_a_month = drawn_between(1, 300);
     if (one_in(2)) question.loss_cost_s = drawn_between(2, 36'000);
-    if (one_in(4))
-        question.wants.push_back(fmt::format("crash takeover {} < {}s",
-                                             one_of<std::string>({"p99", "p99", "mean"}),
-                                             drawn_between(3, 400)));
+    // The search is hardest if a limit leaves barely enough time to survive a stop.
+    const double stop_s = question.stops.front().longest_s;
+    if (one_in(3))
+        question.wants.push_back(fmt::format(
+            "crash takeover {} < {}s", one_of<std::string>({"p99", "p99", "mean"}),
+            one_in(2) ? drawn_between(3, 400) : drawn_between(stop_s + 2, stop_s * 1.3 + 6)));
     if (one_in(5))
         question.wants.push_back(fmt::format("losses < {}/month", drawn_between(0.3, 20)));
     if (one_in(6))

@@ -40,6 +40,16 @@ const Json& best_of(const Advice& advice) {
     return advice.report.at("settings").at(advice.report.at("chosen").get<std::size_t>());
 }
 
+lease::SettingResult advised_result(const Advice& advice) {
+    std::string command;
+    const auto sweep = lease::read_sweep("report", advice.report.dump(), command).value();
+    return advice.keeps() ? *sweep.now : sweep.results.at(advice.report.at("chosen"));
+}
+
+double most_often_s(const Question& question) {
+    return question.preset == "patroni" ? 1 : 0.1;
+}
+
 /// A setting that the other laws rule out does not count against the first.
 bool leaves_room(const lease::Candidate& one, const Question& question,
                  const plain_grid::Grid& grid) {
@@ -56,8 +66,38 @@ bool leaves_room(const lease::Candidate& one, const Question& question,
             return false;
     return std::ranges::none_of(grid.wants(), [&](const lease::Want& want) {
         return is_narrow(one.outage_survived, want.at_least) ||
-               (want.metric->name == "losses" && one.losses > want.at_most);
+               (want.metric->name == "losses" && one.losses_with_margin > want.at_most);
     });
+}
+
+/// Surviving a stop is worth more frequent renewals, and needs no margin if a target forbids that.
+void check_gives_up_only_if_it_must(const Advice& advice, const Question& question,
+                                    const plain_grid::Grid& grid) {
+    const auto limits_takeover = [](const lease::Want& want) {
+        return want.metric->name.starts_with("crash");
+    };
+    if (std::ranges::none_of(grid.wants(), limits_takeover)) return;
+    const lease::SettingResult advised = advised_result(advice);
+    const auto plain_cost = [&grid](lease::Candidate one) {
+        one.losses = one.result->expected->losses;
+        return grid.cost(one);
+    };
+    const lease::Candidate given = lease::candidate_of(advised, grid.inputs(), true);
+    const bool needs_room = std::ranges::any_of(grid.wants(), [&given](const lease::Want& want) {
+        return want.metric->name == "losses" && given.losses_with_margin > want.at_most;
+    });
+    for (const Stops& stops : question.stops) {
+        if (survived(advice.advised(), stops) >= stops.longest_s) continue;
+        RC_TAG("gives up on a stop");
+        const auto is_far_better = [&](const lease::Candidate& one) {
+            const double survived_s =
+                stops.option == "pauses" ? one.pause_survived : one.outage_survived;
+            return survived_s >= 1.03 * stops.longest_s &&
+                   one.outage_survived >= given.outage_survived &&
+                   (needs_room || plain_cost(one) < 0.4 * plain_cost(given));
+        };
+        RC_ASSERT(grid.find(most_often_s(question), is_far_better) == "");
+    }
 }
 
 /// Returns the number after these words, in seconds if it has a unit.
@@ -99,8 +139,8 @@ TEST_CASE("lease-laws: nothing beats the advice") {
         if (!advises(advice)) {
             RC_TAG("no setting");
             RC_ASSERT(advice.says("No setting meets all targets. The closest is "));
-            const double most_often_s = question.preset == "patroni" ? 1 : 0.1;
-            RC_ASSERT(grid.find(most_often_s, [](const lease::Candidate&) { return true; }) == "");
+            RC_ASSERT(grid.find(most_often_s(question),
+                                [](const lease::Candidate&) { return true; }) == "");
             return;
         }
         const Json& report = advice.report;
@@ -114,6 +154,7 @@ TEST_CASE("lease-laws: nothing beats the advice") {
         };
         const double renewal_s = time_of(advice.advised(), "renew_s");
         RC_ASSERT(grid.find(renewal_s, is_cheaper(0.9)) == "");
+        check_gives_up_only_if_it_must(advice, question, grid);
         // The judge is not blind: it finds a setting that is nearly as good as the advice.
         if (question.wants.empty() && !advice.keeps())
             RC_ASSERT(grid.find(renewal_s, is_cheaper(1.25)) != "");
@@ -198,14 +239,9 @@ TEST_CASE("lease-laws: there is a margin") {
                 const Question alone{.preset = question.preset,
                                      .releases = question.releases,
                                      .stops = {{stated.option, 30, length_s, length_s}}};
-                const lease::Setting setting = [&] {
-                    std::string command;
-                    const auto sweep =
-                        lease::read_sweep("report", advice.report.dump(), command).value();
-                    return advice.keeps() ? sweep.now->setting
-                                          : sweep.results.at(advice.report.at("chosen")).setting;
-                }();
-                return plain_grid::Grid(alone).simulated(setting).figures.losses.value;
+                return plain_grid::Grid(alone)
+                    .simulated(advised_result(advice).setting)
+                    .figures.losses.value;
             };
             if (losses_at(1) > 0) {
                 RC_ASSERT(advice.says("It gives up on "));
@@ -237,7 +273,7 @@ TEST_CASE("lease-laws: no figure is impossible") {
         }
         question.stops.clear();
         const auto option =
-            one_of<std::string>({"pauses", "outages", "partitions", "failovers", "disk"});
+            one_of<std::string>({"pauses", "outages", "partitions", "failovers", "disk", "rtt"});
         const double stop_s = drawn_between(1.1, 600);
         const double excerpt_s = std::min(std::ceil(stop_s * drawn_between(1.1, 10'000)), 80'000.0);
         cases.write("excerpt.csv", fmt::format("time,duration_s\n1700000000,{}\n{:.0f},\n", stop_s,

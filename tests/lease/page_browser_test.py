@@ -102,7 +102,9 @@ class PageTest(unittest.TestCase):
         self.enter("#loss-cost", value)
 
     def assert_chosen(self, lease: str) -> None:
-        self.assertRegex(self.text(".answer .big"), rf"^(Use|Keep|Change to) a lease of {lease} s")
+        answer = self.text(".answer")
+        lead = "Leave out --lease.*\n.*\nWithin your list: " if "outside your list" in answer else ""
+        self.assertRegex(answer, rf"^{lead}(Use|Keep|Change to) a lease of {lease} s")
         self.assertRegex(self.text("#lost-time .winner th"), f"^{lease}/[^\n]*$")
 
     def is_green(self) -> bool:
@@ -116,7 +118,7 @@ class PageTest(unittest.TestCase):
         for seconds in ("2", "5.9", "6.1", "7200"):
             self.enter_loss_cost(seconds, "seconds")
             said = self.lease("--from", "page.json", "--loss-cost", f"{seconds}s")
-            chosen.append(said.split()[4])
+            chosen.append(said.split("a lease of ")[1].split()[0])
             self.assert_chosen(chosen[-1])
             lost = said.split("Lost time: ")[1].split(" a month")[0]
             self.assertIn(f"Lost time: {lost}", self.text(".answer"))
@@ -193,9 +195,11 @@ class PageTest(unittest.TestCase):
         self.assertTrue(self.is_green())
 
     def test_the_box_is_green_only_if_the_data_supports_the_advice(self) -> None:
-        self.open_page(*DAILY_PAUSE, "--outages", "0")
+        self.open_page("--pauses", "1/day x 14s", "--span", "8d", "--outages", "0")
         self.assertTrue(self.is_green())
-        self.open_page(*DAILY_PAUSE)
+        self.open_page("--pauses", "1/day x 14s", "--span", "8d")
+        self.assertFalse(self.is_green())
+        self.open_page(*DAILY_PAUSE, "--outages", "0")
         self.assertFalse(self.is_green())
         self.open_page("--pauses", str(CASES / "gc-ten-minutes.log"), "--now", "15s/14.9s/2s", "--span", "8d")
         self.assert_chosen("15")

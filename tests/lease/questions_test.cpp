@@ -1,6 +1,8 @@
 // Ordinary questions that release 0.4.0 answered wrongly, or refused.
 #include "tests/lease/lease_program.hpp"
 
+#include <sys/resource.h>
+
 namespace lockstep::test::lease_questions {
 
 using lease_program::Advice;
@@ -30,15 +32,77 @@ TEST_CASE("lease-questions: a setting is found if one meets the targets") {
     CHECK(none.says("No setting meets all targets. The closest is "));
     CHECK(cases.lease(outages + "--lease 15s,20s" + few).says("among those that were simulated"));
 
-    const Advice quick = cases.lease(
-        "--preset kubernetes --now 15s/10s/2s --failovers 1/month --want 'crash takeover p99 < "
-        "5s'");
-    CHECK(quick.lease_s() == 3);
-    CHECK(quick.says("may not survive an election"));
+    const std::string elections =
+        "--preset kubernetes --now 15s/10s/2s --failovers 1/month --want ";
+    const Advice quick = cases.lease(elections + "'crash takeover p99 < 5s'");
+    CHECK(quick.lease_s() == 4);
+    CHECK(quick.advised().at("outage_borne_s") > 2.5);
+    const Advice quicker = cases.lease(elections + "'crash takeover p99 < 4s'");
+    CHECK(quicker.lease_s() == 3);
+    CHECK(quicker.says("may not survive an election"));
     // 1,000 sessions may renew every 10 s.
     const Advice rare = cases.lease(outages + "--want 'renewals < 100'");
     CHECK(advised_figure(rare, "losses") == 0);
     CHECK(advised_figure(rare, "renewals") < 100);
+}
+
+TEST_CASE("lease-questions: more frequent renewals survive a stop in spite of a target") {
+    const Cases cases;
+    const std::string question =
+        "--preset kubernetes --pauses '1/day x 14s' --outages 0 --want 'crash takeover p99 < 20s'";
+    for (const char* more :
+         {"", " --want 'losses < 1/month'", " --now 15s/10s/2s --emit kubernetes"}) {
+        const Advice advice = cases.lease(question + more);
+        CHECK(advice.says("a lease of 18 s, a deadline of 16 s and a renewal every 0.5 s."));
+        CHECK(advice.says("It has little margin: pauses of 14 s"));
+        CHECK(advised_figure(advice, "losses") == 0);
+    }
+    // No renewal survives this pause, so the service gets no more load.
+    const Advice hopeless =
+        cases.lease("--preset kubernetes --pauses '1/day x 21s' --want 'crash p99 < 20s'");
+    CHECK(hopeless.advised().at("setting").at("renew_s") == 2);
+    // The longest pause is out of reach, but the daily one is not.
+    std::string log = "time,duration_s\n";
+    for (int day = 0; day <= 60; ++day)
+        log += fmt::format("{},{}\n", 1'700'000'000 + day * 86'400, day == 30 ? 100 : 14);
+    cases.write("daily.csv", log);
+    CHECK(advised_figure(
+              cases.lease("--preset kubernetes --pauses daily.csv --want 'crash p99 < 20s'"),
+              "losses") == Approx(0.5).margin(0.2));
+}
+
+TEST_CASE("lease-questions: each target is searched alone, too") {
+    const Cases cases;
+    for (const std::string other : {"losses < 1/month", "renewals < 100"}) {
+        const Advice advice = cases.lease(
+            "--preset kubernetes --outages '2/day x 60s' --want 'crash mean < 5s' --want '" +
+            other + "'");
+        CHECK(advice.code == 3);
+        CHECK(advice.says("crash mean < 5s alone: "));
+        CHECK_FALSE(advice.says("no setting meets it"));
+    }
+}
+
+TEST_CASE("lease-questions: an impossible target costs at most ten times a plain question",
+          "[long]") {
+    const Cases cases;
+    const auto processor_s = [&cases](const std::string& options) {
+        const auto used_s = [] {
+            rusage usage{};
+            getrusage(RUSAGE_CHILDREN, &usage);
+            return static_cast<double>(usage.ru_utime.tv_sec) +
+                   static_cast<double>(usage.ru_utime.tv_usec) / 1e6;
+        };
+        const double before_s = used_s();
+        CHECK(cases.lockstep_says("lease " + options).code != 2);
+        return used_s() - before_s;
+    };
+    const double plain_s = processor_s("--pauses '1/day x 14s'");
+    const std::string question = fmt::format(
+        "--preset kubernetes --rtt '{0}/ping.txt' --disk '{0}/etcd-metrics.txt' --want 'crash p99 "
+        "< 2s'",
+        std::string(places::test_dir) + "/../examples/lease");
+    CHECK(processor_s(question + " --want 'losses < 1/month'") < 10 * plain_s);
 }
 
 TEST_CASE("lease-questions: a longer lease keeps the renewal, and leaves a margin") {
@@ -119,6 +183,28 @@ TEST_CASE("lease-questions: an excerpt is no rate") {
     CHECK(cases.lease("--disk one-sync.log --lease 6s --want 'losses < 100/month'").code == 3);
 }
 
+TEST_CASE("lease-questions: slow answers in an excerpt are one incident") {
+    const Cases cases;
+    const std::string timed = "time,rtt_ms\n1700000000,2\n1700000001,9000\n1700000002,12000\n";
+    cases.write("timed.csv", timed + "1700000020,2\n");
+    cases.write("plain.txt", "2ms\n9s\n12s\n2ms\n");
+    cases.write("ping.txt",
+                "[1772359201.0] 64 bytes from 127.0.0.1: icmp_seq=1 ttl=64 time=0.5 ms\n"
+                "[1772359207.0] 64 bytes from 127.0.0.1: icmp_seq=7 ttl=64 time=0.5 ms\n"
+                "[1772359220.0] 64 bytes from 127.0.0.1: icmp_seq=8 ttl=64 time=12000 ms\n");
+    for (const std::string log : {"timed.csv", "plain.txt", "ping.txt"}) {
+        const Advice advice = cases.lease("--emit kubernetes --rtt " + log);
+        CHECK(advice.code == 3);
+        CHECK(advice.screen.starts_with("Too little data to choose."));
+        CHECK(advice.says("answers slower than 1 s count as outages"));
+        CHECK(advice.says("--want 'outage survived > 12s'"));
+        CHECK(advice.figure(10, "losses") == Approx(1));
+        CHECK(advice.figure(60, "crash takeover mean") == Approx(62.4).margin(0.5));
+    }
+    cases.write("month.csv", timed + "1700000003,2\n1702592000,2\n");
+    CHECK(cases.lease("--lease 15s --rtt month.csv").says("round trips: 5 in 30 days"));
+}
+
 TEST_CASE("lease-questions: a histogram stands for pauses only if it is known, chosen or alone") {
     const Cases cases;
     const Advice advice = cases.lease("--pauses 'controller.metrics in 30d' --lease 15s,30s");
@@ -172,6 +258,13 @@ TEST_CASE("lease-questions: --now takes a lease alone, and the preset supplies t
     CHECK(advice.says("10/10/3.333 s"));
     CHECK(cases.lease("--preset kubernetes --now 30s --outages 0").says("30/20/4 s"));
     CHECK(cases.lease("--preset patroni --now 30s --outages 0").says("30/10/10 s"));
+    const std::string assumed =
+        "assumed today you have a lease of 60 s, a deadline of 40 s and a renewal every 8 s "
+        "(--now)";
+    CHECK(cases.lease("--preset kubernetes --outages 0 --now 60s").says(assumed));
+    CHECK(lease_program::words_of(cases.lockstep_says("lease --from report.json").out)
+              .find(assumed) != std::string::npos);
+    CHECK_FALSE(cases.lease("--preset kubernetes --outages 0 --now 60s/40s/8s").says("today you"));
     program::refuses("lease --preset consul --now 5s", "at least 10 s");
 }
 

@@ -151,7 +151,7 @@ TEST_CASE("wants: the cheapest setting that meets all of them is the answer") {
     sweep.results[1].harms = {{Harm::Kind::Outage, "api.csv:7", milliseconds(8'400), 9, 5}};
     CHECK(has(answer_text(sweep, rare), "misses it because of outages over 8 s."));
     sweep.results[1].causes.pop_back();
-    CHECK(has(answer_text(sweep, rare), "misses it because of outages over 8 s, not stops."));
+    CHECK(has(answer_text(sweep, rare), "misses it because of outages over 8 s, not pauses."));
     CHECK(has(answer_text(sweep, rare), "outage of 8.4 s: 5 of 9 cost the lease  api.csv:7"));
     // A target that says nothing about losses does not make them free.
     const auto wants = std::vector<Want>{parse_want("crash takeover p99 < 45s").value()};
