@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <set>
 
 /// Judges advice by trying every setting of a grid. It shares the cost and the model with the
@@ -115,14 +116,19 @@ private:
             std::set<double> renewals = typed_values(renewal_s, lease_s * 0.7, 1.3, 3);
             if (system != nullptr && !system->renewal_is_setting)
                 renewals = {lease::in_seconds(system->renew_every.of(length_of(lease_s)))};
-            for (const double every_s : renewals)
+            for (const double every_s : renewals) {
+                // Only the longest valid deadline counts. A shorter one is worse in every figure,
+                // but would evade the demand for a margin by giving up on a stop.
+                std::optional<lease::Setting> longest;
                 for (const double deadline_s :
                      has_deadline ? deadlines(lease_s, every_s) : std::set<double>{0}) {
                     lease::Setting setting = lease::with_times(
                         base_, length_of(lease_s), length_of(deadline_s), length_of(every_s));
                     if (lease::why_not(setting).empty() && lease::why_unsafe(setting).empty())
-                        all.push_back(std::move(setting));
+                        longest = std::move(setting);
                 }
+                if (longest) all.push_back(std::move(*longest));
+            }
         }
         return all;
     }

@@ -40,6 +40,8 @@ TEST_CASE("lease-questions: a setting is found if one meets the targets") {
     const Advice quicker = cases.lease(elections + "'crash takeover p99 < 4s'");
     CHECK(quicker.lease_s() == 3);
     CHECK(quicker.says("may not survive an election"));
+    // Patroni has no lease below 20 s, so only rare renewals make its mean takeover so short.
+    CHECK(cases.lease("--preset patroni --outages 0 --want 'crash mean < 14s'").lease_s() == 20);
     // 1,000 sessions may renew every 10 s.
     const Advice rare = cases.lease(outages + "--want 'renewals < 100'");
     CHECK(advised_figure(rare, "losses") == 0);

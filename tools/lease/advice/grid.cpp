@@ -76,7 +76,8 @@ std::vector<Duration> rarer_renewals(Duration renewal, Duration lease) {
     std::vector<Duration> all;
     const auto add = [&](Duration interval) {
         interval = typeable(interval, seconds(3));
-        if (interval > renewal && interval <= lease / 2 && std::ranges::count(all, interval) == 0)
+        if (interval > renewal && interval <= lease * 7 / 10 &&
+            std::ranges::count(all, interval) == 0)
             all.push_back(interval);
     };
     // A client tries again in whole intervals, which matters if few of them fit into the lease.

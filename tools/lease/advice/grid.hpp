@@ -19,8 +19,8 @@ bool can_set_renewal(const Setting& base);
 /// Returns how often to renew this lease unless a target needs more: as the preset does, or every
 /// 2 s. A lease of several minutes is renewed less often, which makes it at most 2% longer.
 Duration usual_renewal(const Setting& base, Duration lease);
-/// Returns longer intervals than `renewal`, up to half the lease. One of them may fit better into a
-/// lease.
+/// Returns longer intervals than `renewal`, up to 70% of the lease. One of them may fit better into
+/// a lease.
 std::vector<Duration> rarer_renewals(Duration renewal, Duration lease);
 
 /// Returns the longest deadline that is safe for this lease and renewal, as a person would type it.

@@ -63,6 +63,8 @@ double slow_takeover_s(const SettingResult& one) {
 /// The settings of the grid that renew at most so often.
 struct Tier {
     std::vector<SettingResult> allowed;  ///< they are expected to meet all targets
+    /// They lose more leases than a proven setting, but may still meet a target for losses.
+    std::vector<SettingResult> unproven;
     std::vector<SettingResult> all;
     std::vector<Setting> at_limits;  ///< on both sides of each limit that a target sets
     Duration longest_quick;          ///< the longest lease that meets the targets for waits
@@ -109,6 +111,7 @@ public:
         const Tier tier = needed_tier(usual);
         const Tier& plain = usual.all.empty() ? tier : usual;
         keep_cheapest(tier.allowed.empty() ? plain.all : tier.allowed);
+        if (!tier.unproven.empty()) keep_cheapest(tier.unproven);
         for (const Setting& setting : tier.at_limits) keep(setting);
         if (tier.allowed.empty() && wants_.size() > 1) keep_limits_of_each_target();
         std::ranges::stable_sort(found_, {}, [](const Setting& one) {
@@ -361,11 +364,19 @@ private:
         if (first > 0) mark(first);
         tier.allowed.insert(tier.allowed.end(), chain.begin() + static_cast<std::ptrdiff_t>(first),
                             chain.begin() + static_cast<std::ptrdiff_t>(end));
-        for (const SettingResult& other : others)
-            if (std::ranges::all_of(wants_, [&](const Want& want) {
-                    return is_as_good(other, chain[limits_waits(want) ? end - 1 : first], want);
-                }))
+        for (const SettingResult& other : others) {
+            const auto meets = [&](const Want& want) {
+                return is_as_good(other, chain[limits_waits(want) ? end - 1 : first], want);
+            };
+            const auto may_meet = [&](const Want& want) {
+                return meets(want) || (limits_losses({want}) &&
+                                       other.expected->losses_with_margin <= want.at_most);
+            };
+            if (std::ranges::all_of(wants_, meets))
                 tier.allowed.push_back(other);
+            else if (std::ranges::all_of(wants_, may_meet))
+                tier.unproven.push_back(other);
+        }
     }
 
     /// True if `one` is expected to meet a target that `proven` meets.
