@@ -48,7 +48,7 @@ TEST_CASE("lease-answer: a daily pause of 14 s needs more than 15 s, unless loss
         on_one_screen(folder, std::string(daily_pause) + "--lease 5s,15s,60s --json all.json");
     INFO(answer.out);
     CHECK(answer.out.starts_with(
-        "Leave out --lease, because your list lacks the best lease.\n"
+        "Run again without --lease.\n"
         "Better, outside your list: 28/27.94/9.333 s (a month: 0 losses, 1.68 min lost).\n"
         "Within your list: Use a lease of 60 s, unless you must survive outages of more than 39.4 "
         "s.\n"
@@ -65,7 +65,7 @@ TEST_CASE("lease-answer: a daily pause of 14 s needs more than 15 s, unless loss
         CHECK(tells(folder.lockstep_says(std::string("lease --from all.json --loss-cost ") + cost),
                     std::string("Use a lease of ") + lease + " s"));
     const Answer verbose = folder.lockstep_says("lease --from all.json --verbose");
-    CHECK(verbose.out.starts_with("Leave out --lease"));
+    CHECK(verbose.out.starts_with("Run again without --lease"));
     CHECK(tells(verbose, "the choice assumes 1.67 h for each loss"));
     // 5 s loses 30 leases, and has 2.9 more for unseen stops. With 60 s, 4.29 crashes wait 46.3 s
     // longer each.

@@ -103,7 +103,7 @@ class PageTest(unittest.TestCase):
 
     def assert_chosen(self, lease: str) -> None:
         answer = self.text(".answer")
-        lead = "Leave out --lease.*\n.*\nWithin your list: " if "outside your list" in answer else ""
+        lead = "Run again without --lease.\n.*\nWithin your list: " if "outside your list" in answer else ""
         self.assertRegex(answer, rf"^{lead}(Use|Keep|Change to) a lease of {lease} s")
         self.assertRegex(self.text("#lost-time .winner th"), f"^{lease}/[^\n]*$")
 
@@ -191,8 +191,8 @@ class PageTest(unittest.TestCase):
             chosen.append(said.split("a lease of ")[1].split()[0])
             self.assert_chosen(chosen[-1])
             self.assertIn(f"--deploys {deploys}/month", self.text("main"))
+            self.assertEqual(self.is_green(), "outside your list" not in said)
         self.assertEqual(chosen, ["137", "137", "15"])
-        self.assertTrue(self.is_green())
 
     def test_the_box_is_green_only_if_the_data_supports_the_advice(self) -> None:
         self.open_page("--pauses", "1/day x 14s", "--span", "8d", "--outages", "0")

@@ -175,8 +175,7 @@ std::vector<AnswerLine> doubt_lines(const Sweep& sweep, const std::vector<Want>&
             lines.push_back(warning_line(std::move(why)));
     }
     if (!knows_outages(sweep, wants)) {
-        lines.push_back(warning_line(
-            "No outages are given. They cost leases, too: add --outages (0 means none)."));
+        lines.push_back(warning_line("No outages are given. Add --outages (0 means none)."));
         lines.back().label = "next";
     }
     return lines;

@@ -41,8 +41,7 @@ std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Swe
 bool makes_choice(const Sweep& sweep, const Conclusions& conclusions);
 /// True if the advice is to search, because the best of the user's list is clearly not the best.
 bool advises_search(const Sweep& sweep, const Conclusions& conclusions);
-inline constexpr std::string_view search_headline =
-    "Leave out --lease, because your list lacks the best lease.";
+inline constexpr std::string_view search_headline = "Run again without --lease.";
 /// Comes before the usual headline, if search_headline has taken its place.
 inline constexpr std::string_view within_list = "Within your list: ";
 /// Names a lease outside the user's list, if one is clearly better.
