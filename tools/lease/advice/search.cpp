@@ -174,7 +174,7 @@ private:
         double losses = unbounded;
         for (const SettingResult& one : results) {
             if (one.setting.lease > longest_lease) continue;
-            losses = std::min(losses, one.expected->losses);
+            losses = std::min(losses, one.expected.value_or(Expected{}).losses);
             std::erase_if(given_up, [&one](const StatedStop& stop) {
                 return (stop.is_pause ? pause_survived(one) : outage_survived(one)) >=
                        stop.length_s;
@@ -369,8 +369,9 @@ private:
                 return is_as_good(other, chain[limits_waits(want) ? end - 1 : first], want);
             };
             const auto may_meet = [&](const Want& want) {
-                return meets(want) || (limits_losses({want}) &&
-                                       other.expected->losses_with_margin <= want.at_most);
+                return meets(want) ||
+                       (limits_losses({want}) &&
+                        other.expected.value_or(Expected{}).losses_with_margin <= want.at_most);
             };
             if (std::ranges::all_of(wants_, meets))
                 tier.allowed.push_back(other);
