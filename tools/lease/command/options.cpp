@@ -306,12 +306,10 @@ void add_lease(CommandLine& line) {
         "be read, or --observed contradicts the model.\n"
         "\n"
         "Examples:\n"
-        "  lockstep lease --pauses gc.log --loss-cost 30m --html lease.html\n"
-        "  lockstep lease --pauses gc.log --outages '2/month x 5s..90s' --preset kubernetes\n"
-        "  lockstep lease --pauses gc.log --want 'losses < 1/month' --want \\\n"
-        "    'crash takeover p99 < 20s' --emit kubernetes\n"
-        "  lockstep lease --pauses gc.log --now 15s/10s/2s --observed '3 losses in 90d'\n"
-        "  lockstep lease --pauses gc.log --lease 10s..60s --deadline 5s..40s --html map.html");
+        "  lockstep lease --pauses '1/day x 14s'\n"
+        "  lockstep lease --pauses gc.log --outages '2/month x 5s..90s' --html lease.html\n"
+        "  lockstep lease --pauses gc.log --preset kubernetes --now 15s/10s/2s\n"
+        "  lockstep lease --pauses gc.log --want 'crash takeover p99 < 20s'");
 }
 
 }  // namespace lockstep::cli
